@@ -2196,6 +2196,10 @@ paths:
             The reference `skep.invalid/PATH:ARCHITECTURE-DIGEST`, where `DIGEST` is the hexadecimal SHA-256 of the
             image configuration.
           schema: { type: string }
+        - name: size
+          in: query
+          description: The expected size of the image in bytes. It selects a node with enough space, or fails the request.
+          schema: { type: integer, format: int64 }
       responses:
         "200":
           description: The image and nodes that have it.
@@ -2216,6 +2220,10 @@ paths:
             The reference `skep.invalid/PATH:ARCHITECTURE-DIGEST`, where `DIGEST` is the hexadecimal SHA-256 of the
             image configuration.
           schema: { type: string }
+        - name: size
+          in: query
+          description: The expected size of the image in bytes. It selects a node with enough space, or fails the request.
+          schema: { type: integer, format: int64 }
         - name: deflate
           in: query
           description: Whether the body is compressed in the zlib format (RFC 1950).
@@ -3355,6 +3363,24 @@ components:
           type: array
           items: { $ref: "#/components/schemas/NodeStatusViewCertificate" }
           description: The node certificate and the root CA certificate.
+        imageSpace:
+          oneOf:
+            - $ref: "#/components/schemas/ImageSpaceView"
+            - type: "null"
+          description: The space for further images, or null if it is unknown or not limited.
+    ImageSpaceView:
+      description: The space that further images may use on a node.
+      type: object
+      required: [maxBytes, spareBytes]
+      properties:
+        maxBytes:
+          type: integer
+          format: int64
+          description: The space until the disk is nearly full, for an image that is needed.
+        spareBytes:
+          type: integer
+          format: int64
+          description: The part of it that can be used without approaching disk pressure.
     NodeStatusViewDisk:
       description: The usage of a filesystem.
       type: object

@@ -28,6 +28,7 @@ import dev.skep.api.wire.agent.SessionMessage.UnusedImages;
 import dev.skep.api.wire.agent.SessionMessage.VolumeReport;
 import dev.skep.api.wire.rest.DaemonInfo;
 import dev.skep.api.wire.rest.DiskUsageView;
+import dev.skep.api.wire.rest.ImageSpaceView;
 import dev.skep.net.DataPlane;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -73,6 +74,7 @@ public final class Agent implements AutoCloseable {
   private final AgentScheduler scheduler;
   private final NetworkReconciler networks;
   private final Optional<ImageGarbageCollector> images;
+  private final Optional<ImageDownloader> downloader;
   private final Optional<DiskReclaimer> reclaimer;
   private final Optional<DiskMonitor> disks;
   private final Optional<DiskEvictor> evictor;
@@ -210,7 +212,7 @@ public final class Agent implements AutoCloseable {
                 scheduler,
                 this::reclaimRules,
                 payloads,
-                () -> images.ifPresent(ImageGarbageCollector::requestCheck)));
+                () -> images.ifPresent(ImageGarbageCollector::onSpaceNeeded)));
     this.disks =
         storage.map(found ->
             new DiskMonitor(
@@ -230,6 +232,12 @@ public final class Agent implements AutoCloseable {
                 context,
                 this::reclaimRules,
                 reclaimer.orElseThrow()::isUnconfirmed));
+    this.downloader =
+        storage
+            .filter(_ -> diskLimit.isEnabled())
+            .map(found ->
+                new ImageDownloader(
+                    found, runtime.images(), diskLimit, reclaimer.orElseThrow(), scheduler));
     this.fetcher = new ImageFetcher(outbox::wakeSender);
     this.taskExecutor =
         new TaskExecutor(
@@ -241,7 +249,7 @@ public final class Agent implements AutoCloseable {
             name -> images.ifPresent(collector -> collector.pulled(name)),
             this::hasUpdateImage,
             fetcher,
-            reclaimer,
+            downloader,
             this::describeEvictionWait,
             settings);
     this.updateImages = new UpdateImagePuller(taskExecutor, scheduler, outbox::wakeSender);
@@ -521,6 +529,11 @@ public final class Agent implements AutoCloseable {
   /** Returns the disk pressure if it has changed. The caller must send it immediately. */
   public Optional<SessionMessage.DiskReport> pollDiskReport() {
     return disks.flatMap(DiskMonitor::pollReport);
+  }
+
+  /** Returns the space for further images, or empty if it is unknown or not limited. */
+  public Optional<ImageSpaceView> imageSpace() {
+    return downloader.flatMap(ImageDownloader::space);
   }
 
   /** Measures what uses the node's disks. The stage completes within about eight seconds. */

@@ -59,7 +59,8 @@ record DiskLimit(int percent) {
     return usages(disks, content).anyMatch(usage -> fullest(usage) > percent - 2 * HYSTERESIS);
   }
 
-  private int recoveryPercent() {
+  /** Returns the usage at which disk pressure ends. */
+  int recoveryPercent() {
     return percent - HYSTERESIS;
   }
 

@@ -109,20 +109,14 @@ final class DiskReclaimer {
   /**
    * Removes all removable images after a download has failed for lack of space, because its size is
    * unknown. Blocks.
-   *
-   * @return whether the download should be repeated
    */
-  boolean makeRoomForImage() throws InterruptedException {
-    if (!limit.isEnabled()) {
-      return false;
-    }
+  void makeRoomForImage() throws InterruptedException {
     lock.lockInterruptibly();
     try {
       reclaimFromEngine(content -> content == Content.IMAGES);
     } finally {
       lock.unlock();
     }
-    return true;
   }
 
   /** Returns whether an image was recently kept because its registry did not confirm it. */

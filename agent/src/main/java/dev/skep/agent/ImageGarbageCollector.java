@@ -120,8 +120,14 @@ final class ImageGarbageCollector {
     requestCheck();
   }
 
+  /** Checks the images soon, and lets unused pushed images expire early. */
+  void onSpaceNeeded() {
+    pushed.onSpaceNeeded(scheduler.now());
+    requestCheck();
+  }
+
   /** Checks the disk usage and the stored images soon. */
-  void requestCheck() {
+  private void requestCheck() {
     if (thresholdPercent != DISABLED) {
       checkAction.request();
     }

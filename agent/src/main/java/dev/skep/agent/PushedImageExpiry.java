@@ -20,13 +20,25 @@ final class PushedImageExpiry {
   /** Minimum time that an image without a container is kept, so that users can deploy it. */
   static final Duration GRACE_PERIOD = Duration.ofHours(1);
 
+  /** The grace period while the node needs space. A deployment follows its push within minutes. */
+  static final Duration SHORT_GRACE_PERIOD = Duration.ofMinutes(10);
+
+  /** Time for which a need for space lasts. It is renewed while disk pressure lasts. */
+  private static final Duration NEED_DURATION = Duration.ofMinutes(1);
+
   private static final Logger LOG = LoggerFactory.getLogger(PushedImageExpiry.class);
 
   private final ImageStore store;
   private final Map<String, Instant> idleSince = new HashMap<>();
+  private volatile Instant spaceNeededAt = Instant.MIN;
 
   PushedImageExpiry(ImageStore store) {
     this.store = store;
+  }
+
+  /** Shortens the grace period for a while. */
+  void onSpaceNeeded(Instant now) {
+    spaceNeededAt = now;
   }
 
   /** Returns the images that can be removed if the managers confirm that they are unused. */
@@ -38,8 +50,10 @@ final class PushedImageExpiry {
             .filter(PushedImage::matches)
             .toList();
     idleSince.keySet().retainAll(Set.copyOf(idle));
+    boolean needsSpace = now.isBefore(spaceNeededAt.plus(NEED_DURATION));
+    Duration grace = needsSpace ? SHORT_GRACE_PERIOD : GRACE_PERIOD;
     return idle.stream()
-        .filter(name -> !idleSince.computeIfAbsent(name, _ -> now).plus(GRACE_PERIOD).isAfter(now))
+        .filter(name -> !idleSince.computeIfAbsent(name, _ -> now).plus(grace).isAfter(now))
         .toList();
   }
 

@@ -4,8 +4,8 @@ import dev.skep.agent.proxy.ProxyManager;
 import dev.skep.agent.runtime.ContainerHandle;
 import dev.skep.agent.runtime.ContainerRuntime;
 import dev.skep.agent.runtime.ContainerSummary;
+import dev.skep.agent.runtime.Download;
 import dev.skep.agent.runtime.RuntimeFailure;
-import dev.skep.agent.task.ConfigErrorClassifier;
 import dev.skep.agent.task.ObservedContainer;
 import dev.skep.agent.task.TaskContext.Failure;
 import dev.skep.agent.task.TaskStateMachine;
@@ -42,7 +42,7 @@ final class TaskExecutor {
   private final Consumer<String> onImagePulled;
   private final Predicate<AssignedTask> pulledForUpdate;
   private final ImageFetcher fetcher;
-  private final Optional<DiskReclaimer> reclaimer;
+  private final Optional<ImageDownloader> downloader;
   private final Function<AssignedTask, String> evictionWait;
   private final RuntimeReachability reachability = new RuntimeReachability();
   private final FairSemaphore taskPermits;
@@ -63,7 +63,7 @@ final class TaskExecutor {
    * @param onImagePulled called with the name of each pulled image that was not already present
    * @param pulledForUpdate returns whether a task's image was pulled for its service's update
    * @param fetcher obtains the images that are not in a registry
-   * @param reclaimer frees space for an image, or is empty if the runtime has no disks
+   * @param downloader keeps images from filling the disk, or is empty if there is no disk limit
    * @param evictionWait returns what a task waits for because of an eviction, or an empty string
    * @param settings the concurrency limits
    */
@@ -76,7 +76,7 @@ final class TaskExecutor {
       Consumer<String> onImagePulled,
       Predicate<AssignedTask> pulledForUpdate,
       ImageFetcher fetcher,
-      Optional<DiskReclaimer> reclaimer,
+      Optional<ImageDownloader> downloader,
       Function<AssignedTask, String> evictionWait,
       Agent.Settings settings) {
     this.runtime = runtime;
@@ -85,7 +85,7 @@ final class TaskExecutor {
     this.volumes = volumes;
     this.proxy = proxy;
     this.fetcher = fetcher;
-    this.reclaimer = reclaimer;
+    this.downloader = downloader;
     this.evictionWait = evictionWait;
     this.onImagePulled = onImagePulled;
     this.pulledForUpdate = pulledForUpdate;
@@ -198,10 +198,10 @@ final class TaskExecutor {
     try {
       String image = task.spec().container().image();
       if (PushedImage.matches(image)) {
-        download(() -> fetcher.fetch(image, permit.transferWaitListener()));
+        download(image, () -> fetcher.fetch(image, permit.transferWaitListener()));
         return "";
       }
-      download(() -> runtime.pullImage(task, payloads.credentialsFor(task)));
+      download(image, () -> runtime.pullImage(task, payloads.credentialsFor(task)));
       if (!wasPresent) {
         onImagePulled.accept(image);
       }
@@ -214,20 +214,11 @@ final class TaskExecutor {
     }
   }
 
-  private interface Download {
-    void run() throws RuntimeFailure, InterruptedException;
-  }
-
-  /** Downloads an image. If the disk is too full for it, frees space and tries once more. */
-  private void download(Download download) throws RuntimeFailure, InterruptedException {
-    try {
-      download.run();
-    } catch (RuntimeFailure.Rejected e) {
-      if (!ConfigErrorClassifier.isOutOfSpace(e.message())
-          || reclaimer.isEmpty()
-          || !reclaimer.get().makeRoomForImage()) {
-        throw e;
-      }
+  private void download(String image, Download download)
+      throws RuntimeFailure, InterruptedException {
+    if (downloader.isPresent()) {
+      downloader.get().download(image, download);
+    } else {
       download.run();
     }
   }

@@ -65,6 +65,59 @@ class DiskPressureTest {
     }
   }
 
+  /** Replaces all tasks with one that needs the same image each time, and returns its state. */
+  private String retryLargeImage() {
+    node.runtime.missingImages.add("large:1");
+    AssignedTask next =
+        Tasks.task(tasks.size() + 1, container -> Tasks.withFixedImage(container, "large:1"));
+    tasks.add(next);
+    node.agent.assign(Tasks.fullAssignment(next));
+    node.advance(Duration.ofSeconds(5));
+    return node.state(next);
+  }
+
+  @Test
+  void imageThatDoesNotFitIsCanceledAndThenDownloadedRarely() {
+    disk.volumeBytes = 600;
+    disk.oversized = true;
+
+    // These tasks start at 0 s to 235 s, and the downloads at 0 s, 60 s and 180 s.
+    for (int i = 0; i < 48; i++) {
+      assertThat(retryLargeImage()).contains("image large:1 does not fit on the node's disk");
+      assertThat(disk.partialBytes).isZero();
+    }
+    assertThat(disk.downloads).hasValue(3);
+
+    disk.oversized = false;
+    assertThat(node.state(release())).isEqualTo("running");
+  }
+
+  @Test
+  void imageIsDownloadedAsSoonAsAForeignFileIsGone() {
+    disk.volumeBytes = 950;
+    assertThat(retryLargeImage()).contains("does not fit");
+    assertThat(disk.downloads).hasValue(0);
+
+    disk.volumeBytes = 850;
+    assertThat(retryLargeImage()).contains("does not fit", "no space left on device");
+    assertThat(retryLargeImage()).contains("does not fit", "no space left on device");
+    assertThat(disk.downloads).hasValue(1);
+
+    disk.volumeBytes = 0;
+    assertThat(retryLargeImage()).isEqualTo("running");
+  }
+
+  @Test
+  void downloadsAreNotLimitedWithoutADiskLimit() {
+    restart(80, 0);
+    disk.volumeBytes = 950;
+
+    retryLargeImage();
+    assertThat(retryLargeImage()).doesNotContain("does not fit");
+    assertThat(disk.downloads).hasValue(2);
+    assertThat(node.agent.imageSpace()).isEmpty();
+  }
+
   @Test
   void pressureBeginsAtTheLimitAndEndsWellBelowIt() {
     disk.volumeBytes = 890;
@@ -187,7 +240,7 @@ class DiskPressureTest {
                 "image",
                 ImageName.of(pushed).displayName(),
                 100,
-                "it was pushed to the cluster, so no registry has it"));
+                "it was pushed recently, or a service or a rollback needs it"));
   }
 
   @Test

@@ -20,6 +20,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /** A disk of 1,000 bytes that holds the images and archived logs of a {@link FaultyRuntime}. */
 final class FakeDisk implements NodeStorage, ImageStore, LogStore {
@@ -42,6 +44,13 @@ final class FakeDisk implements NodeStorage, ImageStore, LogStore {
   long volumeBytes;
   long logBytes;
   long usedInodes;
+  final AtomicInteger downloads = new AtomicInteger();
+
+  /** Whether a download takes nearly all free space, and continues until it is canceled. */
+  boolean oversized;
+
+  /** The layers of canceled downloads, which the containerd store keeps. */
+  volatile long partialBytes;
 
   private final FaultyRuntime runtime;
   private final Map<Id, String> imageOfTask = new HashMap<>();
@@ -51,7 +60,12 @@ final class FakeDisk implements NodeStorage, ImageStore, LogStore {
   }
 
   /** Stores a task's image. The download temporarily needs twice the image's size. */
-  void pull(AssignedTask task) throws RuntimeFailure {
+  void pull(AssignedTask task) throws RuntimeFailure, InterruptedException {
+    downloads.incrementAndGet();
+    if (oversized) {
+      partialBytes = usage().free() - 50;
+      new CountDownLatch(1).await();
+    }
     if (usage().free() < 2 * IMAGE_BYTES) {
       throw new RuntimeFailure.Rejected("write /var/lib/docker/tmp/blob: no space left on device");
     }
@@ -60,7 +74,7 @@ final class FakeDisk implements NodeStorage, ImageStore, LogStore {
   }
 
   private DiskUsage usage() {
-    long used = foreignBytes + volumeBytes + logBytes + images.size() * IMAGE_BYTES;
+    long used = foreignBytes + volumeBytes + logBytes + partialBytes + images.size() * IMAGE_BYTES;
     used += layerBytes.values().stream().mapToLong(Long::longValue).sum();
     return new DiskUsage(used, SIZE - used, usedInodes, 100 - usedInodes);
   }
@@ -130,6 +144,11 @@ final class FakeDisk implements NodeStorage, ImageStore, LogStore {
   @Override
   public void remove(StoredImage image) {
     images.remove(image.id());
+  }
+
+  @Override
+  public void discardPartialDownloads() {
+    partialBytes = 0;
   }
 
   @Override

@@ -124,6 +124,20 @@ class ImageGarbageCollectorTest {
   }
 
   @Test
+  void pushedImageExpiresEarlyWhileTheNodeNeedsSpace() throws Exception {
+    String name = new PushedImage("web", "amd64", "0".repeat(64)).toString();
+    stored.add(new StoredImage(name, List.of(name), 0, false));
+    PushedImageExpiry expiry = new PushedImageExpiry(new FakeImageStore());
+    expiry.onSpaceNeeded(Instant.EPOCH);
+    assertThat(expiry.expired(Instant.EPOCH)).isEmpty();
+
+    Instant later = Instant.EPOCH.plus(PushedImageExpiry.SHORT_GRACE_PERIOD);
+    assertThat(expiry.expired(later)).isEmpty();
+    expiry.onSpaceNeeded(later);
+    assertThat(expiry.expired(later)).containsExactly(name);
+  }
+
+  @Test
   void removesPushedImageOnlyIfExpiredAndConfirmedUnused() {
     String name = new PushedImage("web", "amd64", "0".repeat(64)).toString();
     stored.add(new StoredImage(name, List.of(name), 0, false));

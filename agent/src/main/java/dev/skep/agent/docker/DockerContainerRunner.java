@@ -12,6 +12,7 @@ import com.github.dockerjava.api.model.StreamType;
 import com.github.dockerjava.api.model.VolumeOptions;
 import dev.skep.agent.docker.EngineModel.CreateContainer;
 import dev.skep.agent.runtime.ContainerRunner;
+import dev.skep.agent.runtime.Download;
 import dev.skep.agent.runtime.RegistryCredentials;
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.api.model.ContainerSpec;
@@ -28,6 +29,7 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -36,8 +38,11 @@ import org.slf4j.LoggerFactory;
  * Runs one-off containers on a Docker Engine, which may be on another node. The engine writes a
  * container's environment to disk, but not that of an exec. The container's main process therefore
  * only enforces the timeout, and the command runs as an exec.
+ *
+ * @param diskFull returns whether the engine's disk is too full for a pull; may block
  */
-record DockerContainerRunner(DockerEngine engine) implements ContainerRunner {
+record DockerContainerRunner(DockerEngine engine, BooleanSupplier diskFull)
+    implements ContainerRunner {
   /**
    * Maximum retained output per stream, enough for a listing of about 10,000 snapshots and their
    * markers.
@@ -77,7 +82,13 @@ record DockerContainerRunner(DockerEngine engine) implements ContainerRunner {
     if (engine.find("/images/" + EnginePaths.image(image) + "/json", Object.class).isEmpty()) {
       try {
         // This host's own credentials are not used, because they must not reach other nodes.
-        new ImagePuller(engine).pull(name, credentials, () -> "");
+        Download pull = () -> new ImagePuller(engine).pull(name, credentials, () -> "");
+        if (diskFull.getAsBoolean() || !pull.runUntil(diskFull, POLL_INTERVAL)) {
+          new DockerImageStore(engine, null).discardPartialDownloads();
+          throw new RuntimeFailure.Rejected(
+              "image %s does not fit on the node's disk; free space and try again"
+                  .formatted(name.displayName()));
+        }
       } catch (InterruptedException e) {
         throw interrupted(e);
       }

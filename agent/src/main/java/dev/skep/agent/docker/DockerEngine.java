@@ -302,7 +302,8 @@ public final class DockerEngine implements AutoCloseable {
   }
 
   /** Downloads a response body within a timeout, and returns its size in bytes. */
-  long download(String uri, Duration timeout, Consumer<byte[]> consumer) throws RuntimeFailure {
+  public long download(String uri, Duration timeout, Consumer<byte[]> consumer)
+      throws RuntimeFailure {
     return call(timeout, exchange -> exchange.download(uri, () -> {}, consumer));
   }
 

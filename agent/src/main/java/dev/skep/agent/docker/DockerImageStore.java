@@ -2,11 +2,13 @@ package dev.skep.agent.docker;
 
 import static dev.skep.agent.docker.EngineModel.orEmpty;
 import static dev.skep.agent.docker.EngineModel.orZero;
+import static java.net.HttpURLConnection.HTTP_CONFLICT;
 import static java.net.HttpURLConnection.HTTP_NOT_FOUND;
 
 import com.github.dockerjava.api.DockerClient;
 import com.github.dockerjava.api.command.InspectImageResponse;
 import com.github.dockerjava.api.model.Image;
+import com.github.dockerjava.api.model.PruneType;
 import dev.skep.agent.docker.EngineModel.SystemInfo;
 import dev.skep.agent.runtime.ImageStore;
 import dev.skep.agent.runtime.RuntimeFailure;
@@ -16,6 +18,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -107,6 +110,17 @@ record DockerImageStore(DockerEngine engine, @Nullable Path directory) implement
   private void remove(String reference) throws RuntimeFailure {
     // docker-java does not encode names.
     engine.run(docker -> docker.removeImageCmd(EnginePaths.image(reference)), HTTP_NOT_FOUND);
+  }
+
+  /**
+   * The containerd store keeps those layers for hours, unless images are pruned. No image has the
+   * label in the filter, so the prune removes nothing else.
+   */
+  @Override
+  public void discardPartialDownloads() throws RuntimeFailure {
+    String label = "dev.skep.none=" + UUID.randomUUID();
+    // The engine runs one prune at a time.
+    engine.run(docker -> docker.pruneCmd(PruneType.IMAGES).withLabelFilter(label), HTTP_CONFLICT);
   }
 
   /** Inspects an image on an engine. A name without a tag or digest has the default tag. */

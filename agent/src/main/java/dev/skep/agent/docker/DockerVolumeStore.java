@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import org.apache.commons.compress.archivers.tar.TarArchiveInputStream;
 import org.jspecify.annotations.Nullable;
@@ -41,9 +42,20 @@ public final class DockerVolumeStore implements VolumeStore {
 
   private final DockerEngine engine;
   private final PauseContainers helpers;
+  private final BooleanSupplier diskFull;
 
   /** Creates a store that connects on first use to an address such as {@code unix:///a.sock}. */
   public DockerVolumeStore(String address) {
+    this(address, () -> false);
+  }
+
+  /**
+   * Creates a store whose pulls do not fill the engine's disk.
+   *
+   * @param diskFull returns whether the disk is too full for a pull; may block
+   */
+  public DockerVolumeStore(String address, BooleanSupplier diskFull) {
+    this.diskFull = diskFull;
     this.engine = new DockerEngine(address, DockerEngine.Timeouts.defaults());
     this.helpers = new PauseContainers(engine);
   }
@@ -372,7 +384,7 @@ public final class DockerVolumeStore implements VolumeStore {
 
   @Override
   public ContainerRunner containers() {
-    return new DockerContainerRunner(engine);
+    return new DockerContainerRunner(engine, diskFull);
   }
 
   @Override

@@ -102,4 +102,7 @@ public interface ImageStore {
    * @throws RuntimeFailure.Rejected if the image is now in use
    */
   void remove(StoredImage image) throws RuntimeFailure;
+
+  /** Deletes the layers of canceled pulls. Pulls that are still running may fail. */
+  default void discardPartialDownloads() throws RuntimeFailure {}
 }

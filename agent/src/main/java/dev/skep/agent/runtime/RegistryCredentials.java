@@ -1,5 +1,6 @@
 package dev.skep.agent.runtime;
 
+import dev.skep.agent.task.ConfigErrorClassifier;
 import dev.skep.api.Bytes;
 import dev.skep.api.value.Strings;
 import java.util.ArrayList;
@@ -51,6 +52,10 @@ public record RegistryCredentials(Bytes header, String description) {
       try {
         return attempt.run(logins.stream().skip(i).findFirst().map(RegistryCredentials::header));
       } catch (RuntimeFailure e) {
+        if (ConfigErrorClassifier.isOutOfSpace(e.message())) {
+          // The login was accepted, and another one would fill the disk again.
+          throw e;
+        }
         failures.add(e);
         if (Stream.<Throwable>iterate(e, Objects::nonNull, Throwable::getCause)
             .anyMatch(TimeoutException.class::isInstance)) {

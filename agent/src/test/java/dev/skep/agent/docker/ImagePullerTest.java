@@ -1,5 +1,6 @@
 package dev.skep.agent.docker;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.skep.agent.runtime.RegistryCredentials;
@@ -9,6 +10,7 @@ import dev.skep.api.value.ImageName;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -50,6 +52,29 @@ class ImagePullerTest {
   void retriesAnonymouslyWhenCredentialsAreRejected() throws Exception {
     fake.stub("/create", 200, "{\"status\":\"Download complete\"}");
     new ImagePuller(engine).pullImage(APP, CREDENTIALS);
+  }
+
+  @Test
+  void triesNoOtherLoginAfterTheDiskHasFilledUp() {
+    List<String> attempts = new ArrayList<>();
+    assertThatThrownBy(() ->
+            RegistryCredentials.tryEach(
+                CREDENTIALS,
+                login -> {
+                  attempts.add(login.isPresent() ? "login" : "anonymous");
+                  throw new RuntimeFailure.Rejected("write /blob: no space left on device");
+                }))
+        .hasMessageContaining("no space left");
+    assertThat(attempts).containsExactly("login");
+  }
+
+  @Test
+  void helperImageIsNotPulledOntoAFullDisk() {
+    fake.stub("/json", 404, "{\"message\":\"no such image\"}");
+    fake.stub("/prune", 200, "{}");
+    assertThatThrownBy(() ->
+            new DockerContainerRunner(engine, () -> true).pullIfMissing("restic:1", List.of()))
+        .hasMessageContaining("does not fit");
   }
 
   @Test

@@ -28,6 +28,7 @@ import dev.skep.api.wire.agent.SessionMessage.Reports;
 import dev.skep.api.wire.agent.SessionMessage.RequestedPulls;
 import dev.skep.api.wire.agent.SessionMessage.UnusedImages;
 import dev.skep.api.wire.rest.DiskUsageView;
+import dev.skep.api.wire.rest.ImageSpaceView;
 import dev.skep.api.wire.rest.NetworkProbeView;
 import dev.skep.net.DataPlane;
 import dev.skep.net.probe.PeerProbingDataPlane;
@@ -189,6 +190,11 @@ final class LocalAgent implements NodeAgent {
   @Override
   public CompletionStage<DiskUsageView> diskUsage() {
     return agent.diskUsage();
+  }
+
+  @Override
+  public Optional<ImageSpaceView> imageSpace() {
+    return agent.imageSpace();
   }
 
   @Override

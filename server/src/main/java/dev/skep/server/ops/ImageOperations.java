@@ -36,21 +36,26 @@ public final class ImageOperations {
     this.uploads = uploads;
   }
 
-  /** Checks whether an image must be uploaded, in which case the result has no nodes. */
-  public CompletionStage<PushedImageView> find(String reference) {
+  /**
+   * Checks whether an image must be uploaded, in which case the result has no nodes.
+   *
+   * @param bytes the expected size, or 0 if unknown; the check fails if no node has space for it
+   */
+  public CompletionStage<PushedImageView> find(String reference, long bytes) {
     ClusterImages images = images();
     PushedImage image = parse(reference);
     return CompletableFuture.supplyAsync(
-        () -> new PushedImageView(reference, images.find(image).stream().toList()),
+        () -> new PushedImageView(reference, images.find(image, upload(bytes)).stream().toList()),
         Thread::startVirtualThread);
   }
 
   /**
    * Stores an image without blocking the caller.
    *
+   * @param bytes the expected size, or 0 if unknown
    * @param archive the output of {@code docker save}, which the caller must close afterward
    */
-  public CompletionStage<PushedImageView> push(String reference, InputStream archive) {
+  public CompletionStage<PushedImageView> push(String reference, long bytes, InputStream archive) {
     ClusterImages images = images();
     PushedImage image = parse(reference);
     String client = authorizer.principal().name();
@@ -64,7 +69,7 @@ public final class ImageOperations {
         .name("skep-image-upload")
         .start(() -> {
           try {
-            List<String> first = List.of(images.store(image, archive));
+            List<String> first = List.of(images.store(image, upload(bytes), archive));
             var _ = nodes.completeOnTimeout(first, REPLICATION_WAIT.toSeconds(), TimeUnit.SECONDS);
             nodes.complete(images.replicate(image));
           } catch (RuntimeException | InterruptedException e) {
@@ -74,6 +79,10 @@ public final class ImageOperations {
           }
         });
     return nodes.thenApply(names -> new PushedImageView(reference, names));
+  }
+
+  private ClusterImages.Upload upload(long bytes) {
+    return new ClusterImages.Upload(bytes, authorizer.allows(Permission.CLUSTER_WRITE));
   }
 
   private ClusterImages images() {

@@ -1,16 +1,27 @@
 package dev.skep.server.ops;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.skep.agent.docker.DockerEngine;
 import dev.skep.agent.docker.DockerImageArchiveStore;
 import dev.skep.agent.docker.DockerVolumeStore;
 import dev.skep.agent.runtime.ImageArchiveStore;
+import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.api.Id;
 import dev.skep.api.util.Futures;
+import dev.skep.api.wire.codec.ApiCodec;
+import dev.skep.api.wire.rest.ImageSpaceView;
+import dev.skep.api.wire.rest.NodeStatusView;
 import dev.skep.server.cluster.tunnel.UnreachableException;
 import dev.skep.server.engineproxy.EngineAddress;
 import dev.skep.server.engineproxy.EngineAddressResolver;
 import dev.skep.server.leader.volume.NodeVolumes;
+import java.io.ByteArrayOutputStream;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletionException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The addresses at which this daemon reaches Docker Engines and other daemons.
@@ -25,13 +36,24 @@ public record NodeEndpoints(
     EngineAddressResolver daemons,
     Optional<EngineAddress> localEngine,
     NodeVolumes.Connector volumes) {
+  private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(10);
+  private static final int MAX_STATUS_BYTES = 64 * 1024;
+  private static final Logger LOG = LoggerFactory.getLogger(NodeEndpoints.class);
 
   /** Creates endpoints that reach each node's volumes through its engine. */
   public NodeEndpoints(
       EngineAddressResolver engines,
       EngineAddressResolver daemons,
       Optional<EngineAddress> localEngine) {
-    this(engines, daemons, localEngine, node -> new DockerVolumeStore(engineUri(engines, node)));
+    this(
+        engines,
+        daemons,
+        localEngine,
+        node ->
+            new DockerVolumeStore(
+                engineUri(engines, node),
+                () ->
+                    imageSpace(daemons, node).filter(space -> space.maxBytes() == 0).isPresent()));
   }
 
   /**
@@ -40,7 +62,23 @@ public record NodeEndpoints(
    * @throws UnreachableException if the node is unknown, is down, or has no engine
    */
   public ImageArchiveStore images(Id node) {
-    return new DockerImageArchiveStore(engineUri(engines, node));
+    return new DockerImageArchiveStore(engineUri(engines, node), () -> imageSpace(daemons, node));
+  }
+
+  /** Requests a node's space for images. Returns empty if the node does not report it in time. */
+  private static Optional<ImageSpaceView> imageSpace(EngineAddressResolver daemons, Id node) {
+    ByteArrayOutputStream body = new ByteArrayOutputStream();
+    try (DockerEngine daemon = DockerEngine.unversioned(engineUri(daemons, node))) {
+      daemon.download(
+          "/skep/v1/node/status",
+          STATUS_TIMEOUT,
+          chunk -> body.write(chunk, 0, Math.min(chunk.length, MAX_STATUS_BYTES - body.size())));
+      return Optional.ofNullable(
+          ApiCodec.decodeUntrusted(body.toString(UTF_8), NodeStatusView.class).imageSpace());
+    } catch (RuntimeFailure | UnreachableException | IllegalArgumentException e) {
+      LOG.warn("cannot get the free space of node {}: {}", node, e.getMessage());
+      return Optional.empty();
+    }
   }
 
   private static String engineUri(EngineAddressResolver engines, Id node) {

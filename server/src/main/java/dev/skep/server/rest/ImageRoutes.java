@@ -22,12 +22,22 @@ final class ImageRoutes {
   static List<ApiRoute> all() {
     return List.of(
         new Command(
-            HttpMethod.GET, "/images", context -> context.ops().images().find(name(context))),
+            HttpMethod.GET,
+            "/images",
+            context -> context.ops().images().find(name(context), size(context))),
         new Stream(HttpMethod.PUT, "/images", ImageRoutes::push));
   }
 
   private static String name(RequestContext context) {
     return context.queryParam("name").orElse("");
+  }
+
+  private static long size(RequestContext context) {
+    String text = context.queryParam("size").orElse("0");
+    if (!text.matches("[0-9]{1,18}")) {
+      throw ApiException.invalid("invalid size '" + text + "': must be a number of bytes");
+    }
+    return Long.parseLong(text);
   }
 
   private static void push(RequestContext context) {
@@ -39,7 +49,10 @@ final class ImageRoutes {
           context
               .ops()
               .images()
-              .push(name(context), context.isSet("deflate") ? new InflaterInputStream(body) : body);
+              .push(
+                  name(context),
+                  size(context),
+                  context.isSet("deflate") ? new InflaterInputStream(body) : body);
     } catch (RuntimeException e) {
       body.close();
       throw e;

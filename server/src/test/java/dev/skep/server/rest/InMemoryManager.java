@@ -666,7 +666,8 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
         List.of(new NodeStatusView.Disk(selfHostname, "state", 40, 6L << 30)),
         List.of(
             new NodeStatusView.Certificate(
-                selfHostname, "node", now, now.plus(Duration.ofDays(90)))));
+                selfHostname, "node", now, now.plus(Duration.ofDays(90)))),
+        null);
   }
 
   @Override

@@ -3,14 +3,17 @@ package dev.skep.api.wire.rest;
 import dev.skep.api.value.Immutable;
 import java.time.Instant;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The disks and certificates of a node, which are not part of the cluster state.
  *
  * @param disks the filesystems that the node could measure
  * @param certificates the node certificate and the root CA certificate
+ * @param imageSpace the space for further images, or null if it is unknown or not limited
  */
-public record NodeStatusView(List<Disk> disks, List<Certificate> certificates) {
+public record NodeStatusView(
+    List<Disk> disks, List<Certificate> certificates, @Nullable ImageSpaceView imageSpace) {
   public NodeStatusView {
     disks = Immutable.list(disks);
     certificates = Immutable.list(certificates);

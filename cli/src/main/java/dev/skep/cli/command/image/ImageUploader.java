@@ -15,7 +15,11 @@ record ImageUploader(Invocation invocation, DaemonClient daemon) {
   /** Uploads an image unless the cluster already has it. */
   void push(LocalDocker.Export image) {
     String name = image.reference().displayName();
-    String path = "/images?name=" + DaemonClient.encode(image.reference().toString());
+    String path =
+        "/images?name="
+            + DaemonClient.encode(image.reference().toString())
+            + "&size="
+            + image.bytes();
     if (!daemon.withLongTimeout().get(path, PushedImageView.class).nodes().isEmpty()) {
       invocation.printNotice("Image " + name + " is already in the cluster");
       return;

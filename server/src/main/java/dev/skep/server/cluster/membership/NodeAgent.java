@@ -5,6 +5,7 @@ import dev.skep.agent.proxy.ProxyTraffic;
 import dev.skep.agent.usage.UsageMeter;
 import dev.skep.api.Id;
 import dev.skep.api.wire.rest.DiskUsageView;
+import dev.skep.api.wire.rest.ImageSpaceView;
 import dev.skep.api.wire.rest.NetworkProbeView;
 import dev.skep.server.cluster.dispatcher.client.SessionAgent;
 import java.nio.file.Path;
@@ -45,6 +46,11 @@ public interface NodeAgent extends SessionAgent, AutoCloseable {
   /** Measures what uses this node's disks. The stage completes within about eight seconds. */
   default CompletionStage<DiskUsageView> diskUsage() {
     return CompletableFuture.completedStage(DiskUsageView.unavailable(""));
+  }
+
+  /** Returns the space for further images, or empty if it is unknown or not limited. */
+  default Optional<ImageSpaceView> imageSpace() {
+    return Optional.empty();
   }
 
   /** Returns the logs of removed containers, or empty if the runtime archives none. */

@@ -20,6 +20,7 @@ import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 import java.util.zip.GZIPInputStream;
 import org.apache.commons.compress.archivers.tar.TarArchiveEntry;
 import org.apache.commons.compress.archivers.tar.TarArchiveOutputStream;
@@ -27,9 +28,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Rewrites an untrusted {@code docker save} archive as a stream, so that loading it can create only
- * the expected image. Files are renamed to numbers, which hides all original manifests and tags
- * from the engine. A new manifest is appended only after the configuration and all layers were
- * verified.
+ * the expected image. Files are renamed, which hides all original manifests and tags from the
+ * engine. A new manifest is appended only after the configuration and all layers were verified.
+ *
+ * <p>Both image stores write the whole archive to disk, and then unpack its layers beside it. The
+ * copy fails as soon as that would exceed the {@link LoadBudget}, and nothing is unpacked.
  */
 final class ImageArchiveFilter {
   /** Maximum total size of the files, both as stored and after decompression. */
@@ -41,11 +44,22 @@ final class ImageArchiveFilter {
   /** Maximum size of the image configuration, which is held in memory. */
   private static final int MAX_CONFIG_BYTES = 512 * 1024;
 
+  /** Number of bytes between checks of the budget. */
+  private static final long BUDGET_CHECK_BYTES = 32L << 20;
+
   private static final int CHUNK_BYTES = 64 * 1024;
   private static final byte[] GZIP_MAGIC = {0x1f, (byte) 0x8b};
 
   private final PushedImage image;
   private final TarArchiveOutputStream output;
+  private final LoadBudget budget;
+
+  /**
+   * The start of each file's name. containerd locks an unfinished file by its name, and resumes it
+   * in any later load, so no two loads may share a name. A digest would not do, because the name is
+   * sent before the content is verified.
+   */
+  private final String prefix = UUID.randomUUID() + "-";
 
   /** The new name of each file, by the digest of its uncompressed content. */
   private final Map<String, String> files = new HashMap<>();
@@ -53,8 +67,10 @@ final class ImageArchiveFilter {
   private byte @Nullable [] config;
   private long storedBytes;
   private long uncompressedBytes;
+  private long checkedBytes;
 
-  private ImageArchiveFilter(PushedImage image, OutputStream target) {
+  private ImageArchiveFilter(PushedImage image, OutputStream target, LoadBudget budget) {
+    this.budget = budget;
     this.image = image;
     this.output = new TarArchiveOutputStream(target);
     output.setBigNumberMode(TarArchiveOutputStream.BIGNUMBER_STAR);
@@ -63,11 +79,12 @@ final class ImageArchiveFilter {
   /**
    * Copies an archive, and leaves both streams open.
    *
-   * @throws IOException if a stream fails or the archive does not contain the complete image, in
-   *     which case the output cannot be loaded
+   * @throws IOException if a stream fails, the archive does not contain the complete image, or the
+   *     image does not fit, in which case the output cannot be loaded
    */
-  static void copy(PushedImage image, InputStream source, OutputStream target) throws IOException {
-    ImageArchiveFilter filter = new ImageArchiveFilter(image, target);
+  static void copy(PushedImage image, InputStream source, OutputStream target, LoadBudget budget)
+      throws IOException {
+    ImageArchiveFilter filter = new ImageArchiveFilter(image, target, budget);
     ArchiveReader reader = new ArchiveReader(source);
     int count = 0;
     for (TarArchiveEntry entry = reader.nextEntry(); entry != null; entry = reader.nextEntry()) {
@@ -76,7 +93,7 @@ final class ImageArchiveFilter {
       }
       // Directories and links have no content.
       if (entry.getSize() > 0) {
-        filter.copyFile(Integer.toString(count), entry.getSize(), reader.content());
+        filter.copyFile(filter.prefix + count, entry.getSize(), reader.content());
       }
     }
     filter.finish();
@@ -93,6 +110,8 @@ final class ImageArchiveFilter {
         return;
       }
       file = new ByteArrayInputStream(bytes);
+    } else {
+      budget.require(uncompressedBytes + 2 * size);
     }
     startEntry(name, size);
     InputStream copied = new CopyingStream(file, output);
@@ -112,6 +131,10 @@ final class ImageArchiveFilter {
       for (int count = plain.read(chunk); count >= 0; count = plain.read(chunk)) {
         uncompressedBytes = addWithinLimit(uncompressedBytes, count);
         digest.update(chunk, 0, count);
+        if (storedBytes + uncompressedBytes - checkedBytes >= BUDGET_CHECK_BYTES) {
+          checkedBytes = storedBytes + uncompressedBytes;
+          budget.require(uncompressedBytes);
+        }
       }
     }
     return "sha256:" + HexFormat.of().formatHex(digest.digest());
@@ -133,12 +156,13 @@ final class ImageArchiveFilter {
         Tree.of(
             Map.of(
                 "Config",
-                Tree.of("config"),
+                Tree.of(prefix + "config"),
                 "RepoTags",
                 Tree.ofStrings(List.of(image.toString())),
                 "Layers",
                 Tree.ofStrings(layerFiles(found))));
-    writeFile("config", found);
+    budget.reserve(uncompressedBytes);
+    writeFile(prefix + "config", found);
     writeFile("manifest.json", JsonWriter.compact(Tree.of(List.of(manifest))).getBytes(UTF_8));
     output.finish();
   }

@@ -39,10 +39,12 @@ final class ImageLoad {
   /**
    * Blocks until the engine has loaded the image.
    *
-   * @throws IOException if the archive is invalid or cannot be read, or the transfer stalls
+   * @throws IOException if the archive is invalid, cannot be read or does not fit, or the transfer
+   *     stalls
    * @throws RuntimeFailure if the target fails
    */
-  static void run(PushedImage image, InputStream archive, ImageArchiveStore target)
+  static void run(
+      PushedImage image, InputStream archive, ImageArchiveStore target, LoadBudget budget)
       throws IOException, RuntimeFailure, InterruptedException {
     ImageLoad transfer = new ImageLoad();
     Pipe pipe = Pipe.open();
@@ -55,7 +57,7 @@ final class ImageLoad {
       Thread filter =
           Thread.ofVirtual()
               .name("skep-image-filter")
-              .start(() -> transfer.send(image, archive, pipe));
+              .start(() -> transfer.send(image, archive, pipe, budget));
       Thread.ofVirtual().name("skep-image-load").start(load);
       try {
         transfer.await(load);
@@ -66,10 +68,11 @@ final class ImageLoad {
     }
   }
 
-  private void send(PushedImage image, InputStream archive, Pipe pipe) {
+  private void send(PushedImage image, InputStream archive, Pipe pipe, LoadBudget budget) {
     try (OutputStream sink = new CountingSink(Channels.newOutputStream(pipe.sink()))) {
       try {
-        ImageArchiveFilter.copy(image, archive, new BufferedOutputStream(sink, BUFFER_BYTES));
+        ImageArchiveFilter.copy(
+            image, archive, new BufferedOutputStream(sink, BUFFER_BYTES), budget);
         sent = true;
       } catch (IOException e) {
         // Record the cause before the engine sees the end of the archive and reports an error.

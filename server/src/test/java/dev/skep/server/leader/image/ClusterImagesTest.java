@@ -64,7 +64,7 @@ class ClusterImagesTest {
 
   @Test
   void nodeUnderDiskPressureGetsNeitherAnUploadNorASpareCopy() throws Exception {
-    assertThat(images(false).find(IMAGE)).isPresent();
+    assertThat(images(false).find(IMAGE, new ClusterImages.Upload(0, false))).isPresent();
     assertThat(images(false).replicate(IMAGE)).hasSize(2);
   }
 

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.skep.api.state.Samples;
 import dev.skep.api.value.PushedImage;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -24,12 +25,12 @@ import org.apache.commons.compress.archivers.tar.TarArchiveOutputStream;
 import org.junit.jupiter.api.Test;
 
 class ImageArchiveFilterTest {
-  private static final byte[] LAYER = "layer".repeat(200).getBytes(UTF_8);
+  static final byte[] LAYER = "layer".repeat(200).getBytes(UTF_8);
   private static final byte[] CONFIG =
       "{\"os\":\"linux\",\"architecture\":\"amd64\",\"rootfs\":{\"diff_ids\":[\"sha256:%s\"]}}"
           .formatted(sha256(LAYER))
           .getBytes(UTF_8);
-  private static final PushedImage IMAGE = new PushedImage("web", "amd64", sha256(CONFIG));
+  static final PushedImage IMAGE = new PushedImage("web", "amd64", sha256(CONFIG));
 
   private static String sha256(byte[] content) {
     try {
@@ -39,7 +40,7 @@ class ImageArchiveFilterTest {
     }
   }
 
-  private static byte[] archive(byte[] layer) throws IOException {
+  static byte[] archive(byte[] layer) throws IOException {
     byte[] tags = "[{\"RepoTags\":[\"haproxy:3\"]}]".getBytes(UTF_8);
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     try (TarArchiveOutputStream tar = new TarArchiveOutputStream(bytes)) {
@@ -56,9 +57,15 @@ class ImageArchiveFilterTest {
     return bytes.toByteArray();
   }
 
+  private static LoadBudget budget(long bytes) {
+    return new LoadBudget(Samples.id("filter"), () -> bytes);
+  }
+
   private static Map<String, String> filter(byte[] archive) throws IOException {
     ByteArrayOutputStream output = new ByteArrayOutputStream();
-    ImageArchiveFilter.copy(IMAGE, new ByteArrayInputStream(archive), output);
+    try (LoadBudget budget = budget(Long.MAX_VALUE)) {
+      ImageArchiveFilter.copy(IMAGE, new ByteArrayInputStream(archive), output, budget);
+    }
     TarArchiveInputStream tar =
         new TarArchiveInputStream(new ByteArrayInputStream(output.toByteArray()));
     Map<String, String> files = new HashMap<>();
@@ -70,8 +77,9 @@ class ImageArchiveFilterTest {
 
   private static void assertRejected(PushedImage image, byte[] archive, String message) {
     ByteArrayOutputStream output = new ByteArrayOutputStream();
-    assertThatThrownBy(
-            () -> ImageArchiveFilter.copy(image, new ByteArrayInputStream(archive), output))
+    assertThatThrownBy(() ->
+            ImageArchiveFilter.copy(
+                image, new ByteArrayInputStream(archive), output, budget(100 << 20)))
         .isInstanceOf(IOException.class)
         .hasMessageContaining(message);
     assertThat(output.toString(UTF_8)).doesNotContain(image.toString());
@@ -80,10 +88,43 @@ class ImageArchiveFilterTest {
   @Test
   void replacesAllManifestsAndTags() throws IOException {
     Map<String, String> files = filter(archive(LAYER));
-    assertThat(files).containsOnlyKeys("2", "3", "4", "config", "manifest.json");
+    assertThat(files.keySet())
+        .extracting(name -> name.replaceFirst("^[0-9a-f-]+-", ""))
+        .containsExactlyInAnyOrder("2", "3", "4", "config", "manifest.json");
     assertThat(files.get("manifest.json"))
-        .contains(IMAGE.toString(), "[\"2\"]")
+        .contains(IMAGE.toString(), "-2\"]")
         .doesNotContain("haproxy");
+  }
+
+  @Test
+  void loadsShareNoFileNameThatContainerdStores() throws IOException {
+    assertThat(filter(archive(LAYER)).keySet())
+        .filteredOn(filter(archive(LAYER))::containsKey)
+        .containsExactly("manifest.json");
+  }
+
+  @Test
+  void rejectsFileThatDoesNotFitTwiceBeforeSendingIt() throws IOException {
+    byte[] archive = archive(new byte[1 << 20]);
+    ByteArrayOutputStream output = new ByteArrayOutputStream();
+    assertThatThrownBy(() ->
+            ImageArchiveFilter.copy(
+                IMAGE, new ByteArrayInputStream(archive), output, budget((2 << 20) - 1)))
+        .isInstanceOf(LoadBudget.NoSpaceException.class);
+    assertThat(output.size()).isZero();
+  }
+
+  @Test
+  void rejectsSmallLayerThatDoesNotFitAfterDecompression() throws IOException {
+    ByteArrayOutputStream layer = new ByteArrayOutputStream();
+    try (OutputStream gzip = new GZIPOutputStream(layer)) {
+      gzip.write(new byte[1 << 20]);
+    }
+    ByteArrayOutputStream members = new ByteArrayOutputStream();
+    for (int i = 0; i < 200; i++) {
+      layer.writeTo(members);
+    }
+    assertRejected(IMAGE, archive(members.toByteArray()), "no space left on device");
   }
 
   @Test

@@ -102,9 +102,11 @@ class StatusViewsTest {
     Map<Node, NodeStatusView> reports =
         Map.of(
             Samples.node("a"),
-                new NodeStatusView(List.of(new Disk("a", "state", 89, 0)), List.of(overdue, root)),
+                new NodeStatusView(
+                    List.of(new Disk("a", "state", 89, 0)), List.of(overdue, root), null),
             Samples.node("b"),
-                new NodeStatusView(List.of(new Disk("b", "images", 95, 0)), List.of(valid, root)));
+                new NodeStatusView(
+                    List.of(new Disk("b", "images", 95, 0)), List.of(valid, root), null));
 
     StatusView status = status(true, NodeChecks.of(reports, NOW));
 

@@ -285,7 +285,8 @@ public final class Member implements AutoCloseable {
     return new NodeStatusView(
         disks,
         List.of(
-            validity(host, "node", current.certificate()), validity(host, "root", current.root())));
+            validity(host, "node", current.certificate()), validity(host, "root", current.root())),
+        agent.imageSpace().orElse(null));
   }
 
   private static NodeStatusView.Certificate validity(

@@ -1,0 +1,150 @@
+package dev.skep.agent;
+
+import dev.skep.agent.DownloadPolicy.Failure;
+import dev.skep.agent.runtime.Download;
+import dev.skep.agent.runtime.ImageStore;
+import dev.skep.agent.runtime.ImageStore.DiskUsage;
+import dev.skep.agent.runtime.NodeStorage;
+import dev.skep.agent.runtime.RuntimeFailure;
+import dev.skep.agent.task.ConfigErrorClassifier;
+import dev.skep.api.model.DiskPressure.Content;
+import dev.skep.api.value.ImageName;
+import dev.skep.api.value.Quantities;
+import dev.skep.api.wire.rest.ImageSpaceView;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+
+/** Downloads images within the limits of the {@link DownloadPolicy}. Thread-safe. */
+final class ImageDownloader {
+  /** Interval between measurements during a download. An engine can unpack 1 GB in a second. */
+  private static final Duration CHECK_INTERVAL = Duration.ofMillis(20);
+
+  /** Maximum number of intervals to wait for the engine to delete partial layers. */
+  private static final int MAX_DISCARD_CHECKS = 250;
+
+  private final NodeStorage storage;
+  private final Optional<ImageStore> images;
+  private final DownloadPolicy policy;
+  private final DiskReclaimer reclaimer;
+  private final AgentScheduler scheduler;
+
+  /** The latest failure of each image that did not fit, by its name in the service spec. */
+  private final Map<String, Failure> failures = new ConcurrentHashMap<>();
+
+  ImageDownloader(
+      NodeStorage storage,
+      Optional<ImageStore> images,
+      DiskLimit limit,
+      DiskReclaimer reclaimer,
+      AgentScheduler scheduler) {
+    this.storage = storage;
+    this.images = images;
+    this.policy = new DownloadPolicy(limit);
+    this.reclaimer = reclaimer;
+    this.scheduler = scheduler;
+  }
+
+  /** Returns the space for further images, or empty if the disk cannot be measured. */
+  Optional<ImageSpaceView> space() {
+    return disk().map(policy::space);
+  }
+
+  /**
+   * Downloads an image. If it does not fit, removes other images, and tries once more if that has
+   * freed enough. Blocks.
+   *
+   * @throws RuntimeFailure.Rejected if the download fails, or the image does not fit
+   */
+  void download(String image, Download download) throws RuntimeFailure, InterruptedException {
+    Instant now = scheduler.now();
+    failures.values().removeIf(it -> it.isOlderThan(DownloadPolicy.MAX_DELAY.multipliedBy(2), now));
+    Optional<DiskUsage> disk = disk();
+    if (disk.isEmpty()) {
+      downloadUnmeasured(download);
+    } else if (!attempt(image, download, disk.get())) {
+      reclaimer.makeRoomForImage();
+      DiskUsage reclaimed = disk().orElse(disk.get());
+      if (!attempt(image, download, reclaimed)) {
+        throw doesNotFit(image, reclaimed);
+      }
+    }
+  }
+
+  private void downloadUnmeasured(Download download) throws RuntimeFailure, InterruptedException {
+    try {
+      download.run();
+    } catch (RuntimeFailure.Rejected e) {
+      if (!ConfigErrorClassifier.isOutOfSpace(e.message())) {
+        throw e;
+      }
+      reclaimer.makeRoomForImage();
+      download.run();
+    }
+  }
+
+  /** Returns false if the image does not fit, or is known not to fit. */
+  private boolean attempt(String image, Download download, DiskUsage disk)
+      throws RuntimeFailure, InterruptedException {
+    @Nullable Failure previous = failures.get(image);
+    if (policy.isFull(disk)
+        || (previous != null && !policy.mayRetry(previous, disk, scheduler.now()))) {
+      return false;
+    }
+    String cause = "";
+    try {
+      if (download.runUntil(() -> disk().filter(policy::isFull).isPresent(), CHECK_INTERVAL)) {
+        failures.remove(image);
+        return true;
+      }
+    } catch (RuntimeFailure.Rejected e) {
+      if (!ConfigErrorClassifier.isOutOfSpace(e.message())) {
+        throw e;
+      }
+      cause = e.message();
+    }
+    // Concurrent downloads of an image have the same previous failure, so they count once.
+    failures.put(image, Failure.after(previous, disk, scheduler.now(), cause));
+    // A download that failed on its own has left nothing, and other pulls may still be running.
+    if (cause.isEmpty()) {
+      discardPartialLayers(disk);
+    }
+    return false;
+  }
+
+  /** The engine notices a cancellation late, so one request may not release everything. */
+  private void discardPartialLayers(DiskUsage before) throws RuntimeFailure, InterruptedException {
+    for (int i = 0; i < MAX_DISCARD_CHECKS; i++) {
+      if (i % 50 == 0 && images.isPresent()) {
+        images.get().discardPartialDownloads();
+      }
+      if (disk().filter(now -> policy.hasClearlyMore(before, now)).isEmpty()) {
+        return;
+      }
+      Thread.sleep(CHECK_INTERVAL);
+    }
+  }
+
+  private RuntimeFailure.Rejected doesNotFit(String image, DiskUsage disk) {
+    @Nullable Failure failure = policy.isFull(disk) ? null : failures.get(image);
+    return new RuntimeFailure.Rejected(
+        "image %s does not fit on the node's disk, which has %s free; free space or use a smaller image; the node tries again when more space is free%s%s"
+            .formatted(
+                ImageName.of(image).displayName(),
+                disk.inodesPercent() > disk.percent()
+                    ? disk.freeInodes() + " inodes"
+                    : Quantities.bytes(disk.free()),
+                failure == null ? "" : ", or after " + failure.delay().toMinutes() + " min",
+                failure == null || failure.cause().isEmpty() ? "" : ": " + failure.cause()));
+  }
+
+  private Optional<DiskUsage> disk() {
+    return storage.disks().stream()
+        .filter(disk -> disk.contents().contains(Content.IMAGES))
+        .map(NodeStorage.Disk::usage)
+        .findFirst();
+  }
+}
