@@ -4,12 +4,23 @@ import static dev.skep.server.e2e.RealCluster.containers;
 import static dev.skep.server.e2e.RealCluster.skep;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.skep.testbed.ExampleImages;
 import dev.skep.testbed.Host;
 import dev.skep.testbed.TestBed;
 import dev.skep.testbed.image.Image;
 import dev.skep.testbed.image.Layer;
+import java.io.File;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Base64;
+import java.util.HashMap;
 import java.util.List;
+import java.util.LongSummaryStatistics;
+import java.util.Map;
+import java.util.Random;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer.OrderAnnotation;
@@ -22,10 +33,43 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests a manager whose engine and data directory share a disk of 1 GB. */
 @Tag("soak")
 @Tag("scenario")
+@Tag("pressure")
 @TestMethodOrder(OrderAnnotation.class)
 class ResourcePressureIT {
   private static final int RELEASES = 20;
   private static final int IMAGE_BYTES = 100_000_000;
+  private static final int DISK_MEBIBYTES = 1000;
+  private static final Duration FLOOD = Duration.ofMinutes(Long.getLong("skep.flood.minutes", 10));
+
+  /** More than the task history keeps, so that logs are archived. */
+  private static final int MIN_CRASHES = 8;
+
+  /**
+   * Both scripts print a block of 10 MB. A crash follows more output than a container keeps. Each
+   * block and each crash adds a byte to a file.
+   */
+  private static final String FLOOD_STACK =
+      """
+      name: shop
+      services:
+        db:
+          image: ${POSTGRES_IMAGE}
+          environment: {POSTGRES_PASSWORD: postgres, PGPASSWORD: postgres}
+          volumes: ["data:/var/lib/postgresql/data"]
+          healthcheck: {test: [CMD, psql, -h, 127.0.0.1, -U, postgres, -c, ""], interval: 1m, start_period: 3m}
+        flood:
+          image: ${IMAGE}
+          entrypoint: [sh, -c, "while :; do cat /files/block; echo >>/files/blocks; done"]
+          stop_signal: SIGKILL
+          volumes: ["${FILES}:/files"]
+        crash:
+          image: ${IMAGE}
+          entrypoint: [sh, -c, "for i in 1 2 3 4; do cat /files/block; done; echo crashed; echo >>/files/crashes; exit 1"]
+          stop_signal: SIGKILL
+          volumes: ["${FILES}:/files"]
+          deploy: {restart_policy: {delay: 100ms}}
+      volumes: {data: {}}
+      """;
 
   private static RealCluster cluster;
   private static Host host;
@@ -33,7 +77,7 @@ class ResourcePressureIT {
 
   @BeforeAll
   static void start(@TempDir Path directory) {
-    TestBed bed = TestBed.builder(directory).hosts(1).registry(true).disks(1000).start();
+    TestBed bed = TestBed.builder(directory).hosts(1).registry(true).disks(DISK_MEBIBYTES).start();
     cluster = RealCluster.uninitialized(bed);
     host = bed.host(1);
     host.stopEngine();
@@ -78,6 +122,73 @@ class ResourcePressureIT {
     }
   }
 
+  private static String sql(String container, String statement) {
+    return host.docker(
+            "exec", container, "psql", "-qAt", "-h", "127.0.0.1", "-U", "postgres", "-c", statement)
+        .orThrow()
+        .text();
+  }
+
+  private static long freeMebibytes() {
+    String command = "df -m --output=avail " + host.disk() + " | tail -1";
+    return Long.parseLong(host.exec("sh", "-c", command).orThrow().text().strip());
+  }
+
+  @Test
+  @Order(0)
+  void logFloodsDisturbNeitherTheDatabaseNorTheManager(@TempDir Path files) throws IOException {
+    cluster.setMissedHeartbeats(RealCluster.LENIENT_MISSED_HEARTBEATS);
+    Map<String, String> variables =
+        new HashMap<>(
+            ExampleImages.VOTING.publish(cluster.bed(), Path.of("..", "target", "packages")));
+    variables.put("IMAGE", cluster.image("skep/pause:1"));
+    variables.put("FILES", files.toString());
+    // Random lines hardly compress, so they also fill the archive.
+    byte[] random = new byte[7_500_000];
+    new Random(0).nextBytes(random);
+    Files.writeString(
+        files.resolve("block"),
+        Base64.getMimeEncoder(1_000, new byte[] {'\n'}).encodeToString(random) + "\n");
+    Path stack = Files.writeString(files.resolve("stack.yml"), FLOOD_STACK);
+    skep(host, variables, "apply", "-f", stack.toString()).orThrow();
+    run("wait", "service", "shop_db");
+    String database = containers(host, "shop_db").getFirst();
+    sql(database, "CREATE TABLE orders (id int)");
+
+    File blocks = files.resolve("blocks").toFile();
+    File crashes = files.resolve("crashes").toFile();
+    Instant end = Instant.now().plus(FLOOD);
+    LongSummaryStatistics free = new LongSummaryStatistics();
+    cluster.await(
+        "the floods to write three times the size of the disk",
+        FLOOD.plusMinutes(10),
+        () -> {
+          sql(database, "INSERT INTO orders VALUES (%d)".formatted(free.getCount()));
+          run("node", "update", "--label-add", "row=" + free.getCount(), host.name());
+          assertThat(describeNode()).doesNotContain("DiskPressure");
+          free.accept(freeMebibytes());
+          return Instant.now().isAfter(end)
+              && 10 * blocks.length() > 3 * DISK_MEBIBYTES
+              && crashes.length() >= MIN_CRASHES;
+        });
+
+    System.out.printf(
+        "log floods: %d MB without pause, %d crashes after 40 MB, %d inserts, at least %d MiB free%n",
+        10 * blocks.length(), crashes.length(), free.getCount(), free.getMin());
+    assertThat(containers(host, "shop_db")).containsExactly(database);
+    assertThat(sql(database, "SELECT count(*) FROM orders")).isEqualTo("" + free.getCount());
+    run("stack", "rm", "shop");
+    cluster.await(
+        "the containers to be removed",
+        () -> host.docker("ps", "-aq", "--filter=name=shop_").orThrow().text().isEmpty());
+    assertThat(run("logs", "--raw", "--grep", "^crashed$", "shop")).contains("crashed");
+
+    // The other tests need the space.
+    run("stack", "rm", "--purge", "shop");
+    cluster.await(
+        "the volume's removal", () -> skep(host, "volume", "rm", "shop_data").succeeded());
+  }
+
   @Test
   @Order(2)
   void twentyReleasesOfALargeImageDeployAndRollBack() {
@@ -105,12 +216,7 @@ class ResourcePressureIT {
     cluster.await(
         "the unused images to be removed",
         () -> {
-          long free =
-              Long.parseLong(
-                  host.exec("sh", "-c", "df -m --output=avail " + host.disk() + " | tail -1")
-                      .orThrow()
-                      .text()
-                      .strip());
+          long free = freeMebibytes();
           host.exec(
               "sh",
               "-c",
