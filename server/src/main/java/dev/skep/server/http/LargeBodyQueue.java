@@ -10,18 +10,27 @@ import io.vertx.core.http.HttpServerRequest;
 import io.vertx.ext.web.RoutingContext;
 import io.vertx.ext.web.handler.PlatformHandler;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Handles a token's requests with large bodies one at a time, so that parallel requests cannot fill
- * the heap before a quota rejects them. The body of a waiting request stays in the socket.
- * Administrators do not wait. Add this handler before the one that reads the body, and use the body
- * only in {@link #process}.
+ * the heap before a quota rejects them. The body of a waiting request stays in the socket. A delay
+ * after each body keeps the token from occupying a processor. Administrators do not wait.
+ *
+ * <p>Add this handler before the one that reads the body, and use the body only in {@link
+ * #process}.
  */
 public final class LargeBodyQueue implements PlatformHandler {
   /** Largest body that does not wait. All connections of a token can buffer 16 MiB of them. */
   private static final long SMALL_BODY_BYTES = 16 * 1024;
+
+  /** At this rate, decrypting, parsing and checking specs needs about a tenth of a processor. */
+  private static final long BYTES_PER_MILLISECOND = 1_024;
+
+  /** Maximum delay after a body, which is well below the timeouts of clients. */
+  private static final long MAX_DELAY_MILLIS = 10_000;
 
   private static final String TURN_KEY = Turn.class.getName();
 
@@ -76,13 +85,18 @@ public final class LargeBodyQueue implements PlatformHandler {
                 client.name(),
                 () -> {
                   loop.runOnContext(_ -> proceed(routing, turn.ended));
-                  return turn.ended;
+                  return turn.ended.thenCompose(_ -> delayAfter(request.bytesRead()));
                 })
             .isPresent();
     if (!queued) {
       request.resume();
       routing.fail(Rejection.temporary("too many of your requests are waiting; try again later"));
     }
+  }
+
+  private static CompletableFuture<Boolean> delayAfter(long bodyBytes) {
+    long millis = Math.min(bodyBytes / BYTES_PER_MILLISECOND, MAX_DELAY_MILLIS);
+    return new CompletableFuture<Boolean>().completeOnTimeout(true, millis, TimeUnit.MILLISECONDS);
   }
 
   private static void proceed(RoutingContext routing, CompletableFuture<Void> ended) {

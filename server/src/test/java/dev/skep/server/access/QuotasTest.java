@@ -8,6 +8,7 @@ import dev.skep.api.model.Quota;
 import dev.skep.api.value.Kind;
 import dev.skep.server.access.AccessFixture.Response;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -107,6 +108,20 @@ class QuotasTest {
       assertThat(cluster.send(access, CREATE, spec("big", "web", 0, 1_100_000)).body())
           .contains("the spec of service big_web", "the limit is 1MiB");
     }
+  }
+
+  @Test
+  void rejectedBodyDelaysTheNextLargeRequestOfItsToken() {
+    Access access = deployer("paced", new Quota(0, 0, 0, 100_000));
+    cluster.require(access, "GET /skep/v1/whoami", "");
+    long begin = System.nanoTime();
+
+    assertThat(cluster.send(access, CREATE, spec("paced", "a", 0, 1_024_000)).body())
+        .contains("quota exceeded");
+    cluster.require(access, CREATE, spec("paced", "b", 0, 20_000));
+
+    assertThat(Duration.ofNanos(System.nanoTime() - begin))
+        .isGreaterThanOrEqualTo(Duration.ofSeconds(1));
   }
 
   @Test
