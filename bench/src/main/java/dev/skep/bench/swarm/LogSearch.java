@@ -17,7 +17,6 @@ import java.util.Map;
  * @param image an image with a shell
  */
 record LogSearch(Cluster swarm, Cluster skep, Path distribution, String image) {
-  private static final int RUNS = 3;
   private static final int NODES = 3;
   private static final String SERVICE = "bench-logs";
   private static final String PATTERN = "connection refused";
@@ -30,8 +29,8 @@ record LogSearch(Cluster swarm, Cluster skep, Path distribution, String image) {
       "for i in $(seq %d); do yes '%s' | head -n 6667; echo \"$i %s\"; done; echo finished; exec sleep 86400"
           .formatted(BLOCKS, "GET /products/4711 200 12ms ".repeat(4).substring(0, 99), PATTERN);
 
-  /** Prints one result line. */
-  void print() {
+  /** Runs each search the given number of times, and prints the medians. */
+  void print(int rounds) {
     List.of(swarm, skep).forEach(this::writeLogs);
     List<Double> swarmSeconds = new ArrayList<>();
     List<Double> skepSeconds = new ArrayList<>();
@@ -41,7 +40,7 @@ record LogSearch(Cluster swarm, Cluster skep, Path distribution, String image) {
     Command search =
         Command.of(distribution.resolve("bin/skep").toString(), "logs", "--grep", PATTERN, SERVICE)
             .withEnvironment(Map.of("SKEP_SOCKET", skep.socket().toString()));
-    for (int run = 0; run < RUNS; run++) {
+    for (int round = 0; round < rounds; round++) {
       swarmSeconds.add(seconds(Command.of("sh", "-c", pipeline)));
       skepSeconds.add(seconds(search));
     }

@@ -147,7 +147,7 @@ public final class SwarmBenchmark {
     if (options.parts().contains(Scenario.LOGS)) {
       // A restarted daemon may still be reconnecting.
       skep.awaitReady(bed.hosts().size());
-      new LogSearch(swarm, skep, options.distribution(), image).print();
+      new LogSearch(swarm, skep, options.distribution(), image).print(options.rounds());
     }
   }
 
