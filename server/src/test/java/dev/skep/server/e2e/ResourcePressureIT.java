@@ -181,7 +181,9 @@ class ResourcePressureIT {
     cluster.await(
         "the containers to be removed",
         () -> host.docker("ps", "-aq", "--filter=name=shop_").orThrow().text().isEmpty());
-    assertThat(run("logs", "--raw", "--grep", "^crashed$", "shop")).contains("crashed");
+    // Only the end of these logs fits in the archive, so the search exits with code 1.
+    assertThat(skep(host, "logs", "--raw", "--grep", "^crashed$", "shop").stdout())
+        .contains("crashed");
 
     // The other tests need the space.
     run("stack", "rm", "--purge", "shop");
