@@ -105,7 +105,7 @@ class VolumeWarningsTest {
     assertThat(harms(external, bound)).hasSize(1);
     assertThat(harms(external, plain)).isEmpty();
     assertThat(renameHarms(mount(bound))).hasSize(1);
-    // The way back from a forced change is free.
+    // Reverting a forced change needs no force.
     assertThat(harms(bound, plain)).isEmpty();
 
     bindWithOptions("data", bind);

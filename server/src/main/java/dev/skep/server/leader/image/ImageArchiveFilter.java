@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  * the expected image. Files are renamed, which hides all original manifests and tags from the
  * engine. A new manifest is appended only after the configuration and all layers were verified.
  *
- * <p>Both image stores write the whole archive to disk, and then unpack its layers beside it. The
+ * <p>Both image stores write the whole archive to disk, and then unpack its layers as well. The
  * copy fails as soon as that would exceed the {@link LoadBudget}, and nothing is unpacked.
  */
 final class ImageArchiveFilter {
