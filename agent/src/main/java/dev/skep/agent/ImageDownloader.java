@@ -13,9 +13,12 @@ import dev.skep.api.value.Quantities;
 import dev.skep.api.wire.rest.ImageSpaceView;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /** Downloads images within the limits of the {@link DownloadPolicy}. Thread-safe. */
@@ -26,6 +29,9 @@ final class ImageDownloader {
   /** Maximum number of intervals to wait for the engine to delete partial layers. */
   private static final int MAX_DISCARD_CHECKS = 250;
 
+  /** Maximum number of retries of a download that keeps sharing the disk with new downloads. */
+  private static final int MAX_RETRIES = 3;
+
   private final NodeStorage storage;
   private final Optional<ImageStore> images;
   private final DownloadPolicy policy;
@@ -34,6 +40,28 @@ final class ImageDownloader {
 
   /** The latest failure of each image that did not fit, by its name in the service spec. */
   private final Map<String, Failure> failures = new ConcurrentHashMap<>();
+
+  private final Set<Attempt> running = ConcurrentHashMap.newKeySet();
+
+  /** Serializes retries. New downloads do not take it, so a slow retry cannot delay them. */
+  private final ReentrantLock retryLock = new ReentrantLock(true);
+
+  private enum Outcome {
+    DOWNLOADED,
+    DOES_NOT_FIT,
+    /** The space ran out while another image was being downloaded, which may be the cause. */
+    CONTENDED
+  }
+
+  /** A download that is running, or whose partial layers are being deleted. */
+  private static final class Attempt {
+    final String image;
+    volatile boolean contended;
+
+    Attempt(String image) {
+      this.image = image;
+    }
+  }
 
   ImageDownloader(
       NodeStorage storage,
@@ -65,10 +93,10 @@ final class ImageDownloader {
     Optional<DiskUsage> disk = disk();
     if (disk.isEmpty()) {
       downloadUnmeasured(download);
-    } else if (!attempt(image, download, disk.get())) {
+    } else if (!fits(image, download, disk.get())) {
       reclaimer.makeRoomForImage();
       DiskUsage reclaimed = disk().orElse(disk.get());
-      if (!attempt(image, download, reclaimed)) {
+      if (!fits(image, download, reclaimed)) {
         throw doesNotFit(image, reclaimed);
       }
     }
@@ -87,18 +115,63 @@ final class ImageDownloader {
   }
 
   /** Returns false if the image does not fit, or is known not to fit. */
-  private boolean attempt(String image, Download download, DiskUsage disk)
+  private boolean fits(String image, Download download, DiskUsage disk)
+      throws RuntimeFailure, InterruptedException {
+    Outcome outcome = attempt(image, download, disk, false);
+    for (int retry = 1; outcome == Outcome.CONTENDED; retry++) {
+      retryLock.lockInterruptibly();
+      try {
+        // The other canceled downloads must first release their space.
+        for (int i = 0; i < 2 * MAX_DISCARD_CHECKS && !others(image).isEmpty(); i++) {
+          Thread.sleep(CHECK_INTERVAL);
+        }
+        outcome = attempt(image, download, disk().orElse(disk), retry == MAX_RETRIES);
+      } finally {
+        retryLock.unlock();
+      }
+    }
+    return outcome == Outcome.DOWNLOADED;
+  }
+
+  /** Concurrent downloads of one image share their layers, so they do not compete for space. */
+  private List<Attempt> others(String image) {
+    return running.stream().filter(other -> !other.image.equals(image)).toList();
+  }
+
+  /** Marks the other downloads too, because they can notice the lack of space after this one. */
+  private boolean markContended(Attempt attempt) {
+    List<Attempt> others = others(attempt.image);
+    others.forEach(other -> other.contended = true);
+    return attempt.contended || !others.isEmpty();
+  }
+
+  private Outcome attempt(String image, Download download, DiskUsage disk, boolean last)
       throws RuntimeFailure, InterruptedException {
     @Nullable Failure previous = failures.get(image);
-    if (policy.isFull(disk)
-        || (previous != null && !policy.mayRetry(previous, disk, scheduler.now()))) {
-      return false;
+    if (previous != null && !policy.mayRetry(previous, disk, scheduler.now())) {
+      return Outcome.DOES_NOT_FIT;
     }
+    if (policy.isFull(disk)) {
+      boolean contended = !others(image).isEmpty() || disk().filter(policy::isFull).isEmpty();
+      return contended && !last ? Outcome.CONTENDED : Outcome.DOES_NOT_FIT;
+    }
+    Attempt attempt = new Attempt(image);
+    running.add(attempt);
+    try {
+      return transfer(attempt, download, disk, previous, last);
+    } finally {
+      running.remove(attempt);
+    }
+  }
+
+  private Outcome transfer(
+      Attempt attempt, Download download, DiskUsage disk, @Nullable Failure previous, boolean last)
+      throws RuntimeFailure, InterruptedException {
     String cause = "";
     try {
       if (download.runUntil(() -> disk().filter(policy::isFull).isPresent(), CHECK_INTERVAL)) {
-        failures.remove(image);
-        return true;
+        failures.remove(attempt.image);
+        return Outcome.DOWNLOADED;
       }
     } catch (RuntimeFailure.Rejected e) {
       if (!ConfigErrorClassifier.isOutOfSpace(e.message())) {
@@ -106,13 +179,16 @@ final class ImageDownloader {
       }
       cause = e.message();
     }
-    // Concurrent downloads of an image have the same previous failure, so they count once.
-    failures.put(image, Failure.after(previous, disk, scheduler.now(), cause));
+    boolean retry = markContended(attempt) && !last;
+    if (!retry) {
+      // Concurrent downloads of an image have the same previous failure, so they count once.
+      failures.put(attempt.image, Failure.after(previous, disk, scheduler.now(), cause));
+    }
     // A download that failed on its own has left nothing, and other pulls may still be running.
     if (cause.isEmpty()) {
       discardPartialLayers(disk);
     }
-    return false;
+    return retry ? Outcome.CONTENDED : Outcome.DOES_NOT_FIT;
   }
 
   /** The engine notices a cancellation late, so one request may not release everything. */
