@@ -17,6 +17,7 @@ import dev.skep.api.value.PushedImage;
 import dev.skep.api.wire.agent.AssignedTask;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -201,9 +202,10 @@ final class TaskExecutor {
         download(image, () -> fetcher.fetch(image, permit.transferWaitListener()));
         return "";
       }
-      download(image, () -> runtime.pullImage(task, payloads.credentialsFor(task)));
-      if (!wasPresent) {
-        onImagePulled.accept(image);
+      if (wasPresent) {
+        download(image, () -> runtime.pullImage(task, payloads.credentialsFor(task)));
+      } else {
+        pullMissing(task, image);
       }
       return "";
     } catch (RuntimeFailure.Rejected e) {
@@ -211,6 +213,42 @@ final class TaskExecutor {
       // cannot be created.
       LOG.warn("task {}: {}", task.name(), e.message());
       return e.message();
+    }
+  }
+
+  /** Pulls and records a new image. The engine may complete a pull that is canceled late. */
+  private void pullMissing(AssignedTask task, String image)
+      throws RuntimeFailure, InterruptedException {
+    AtomicInteger notRejected = new AtomicInteger();
+    try {
+      download(
+          image,
+          () -> {
+            notRejected.incrementAndGet();
+            try {
+              runtime.pullImage(task, payloads.credentialsFor(task));
+            } catch (RuntimeFailure.Rejected e) {
+              notRejected.decrementAndGet();
+              throw e;
+            }
+          });
+    } catch (RuntimeFailure.Rejected | InterruptedException e) {
+      // An image that appears although the engine rejected each pull is someone else's.
+      if (notRejected.get() > 0) {
+        recordIfPresent(task, image);
+      }
+      throw e;
+    }
+    onImagePulled.accept(image);
+  }
+
+  private void recordIfPresent(AssignedTask task, String image) {
+    try {
+      if (runtime.hasImage(task)) {
+        onImagePulled.accept(image);
+      }
+    } catch (RuntimeFailure e) {
+      LOG.debug("cannot inspect image {} after its pull was canceled: {}", image, e.message());
     }
   }
 

@@ -93,6 +93,21 @@ class DiskPressureTest {
   }
 
   @Test
+  void imageOfAPullThatIsCanceledTooLateIsCollected() {
+    disk.volumeBytes = 600;
+    disk.oversized = true;
+    disk.completesWhenCanceled = true;
+    retryLargeImage();
+    assertThat(disk.images).containsExactly("large:1");
+
+    node.agent.assign(Tasks.fullAssignment());
+    disk.volumeBytes = 850;
+    node.advance(Duration.ofMinutes(1));
+
+    assertThat(disk.images).isEmpty();
+  }
+
+  @Test
   void imageIsDownloadedAsSoonAsAForeignFileIsGone() {
     disk.volumeBytes = 950;
     assertThat(retryLargeImage()).contains("does not fit");

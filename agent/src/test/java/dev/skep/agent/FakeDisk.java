@@ -49,6 +49,9 @@ final class FakeDisk implements NodeStorage, ImageStore, LogStore {
   /** Whether a download takes nearly all free space, and continues until it is canceled. */
   boolean oversized;
 
+  /** Whether an oversized download stores its image before it is canceled. */
+  boolean completesWhenCanceled;
+
   /** The layers of canceled downloads, which the containerd store keeps. */
   volatile long partialBytes;
 
@@ -63,6 +66,10 @@ final class FakeDisk implements NodeStorage, ImageStore, LogStore {
   void pull(AssignedTask task) throws RuntimeFailure, InterruptedException {
     downloads.incrementAndGet();
     if (oversized) {
+      if (completesWhenCanceled) {
+        images.add(task.spec().container().image());
+        runtime.missingImages.remove(task.spec().container().image());
+      }
       partialBytes = usage().free() - 50;
       new CountDownLatch(1).await();
     }
