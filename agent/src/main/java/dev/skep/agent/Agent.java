@@ -227,11 +227,7 @@ public final class Agent implements AutoCloseable {
     this.diskUsage =
         storage.map(found ->
             new DiskUsageReporter(
-                runtime,
-                found,
-                context,
-                this::reclaimRules,
-                reclaimer.orElseThrow()::isUnconfirmed));
+                runtime, found, context, this::reclaimRules, reclaimer.orElseThrow()));
     this.downloader =
         storage
             .filter(_ -> diskLimit.isEnabled())

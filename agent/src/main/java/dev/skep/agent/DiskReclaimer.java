@@ -8,11 +8,13 @@ import dev.skep.agent.runtime.ImageStore.StoredImage;
 import dev.skep.agent.runtime.NodeStorage;
 import dev.skep.agent.runtime.NodeStorage.StoredContainer;
 import dev.skep.agent.runtime.RuntimeFailure;
+import dev.skep.agent.task.ObservedContainer;
 import dev.skep.api.Bytes;
 import dev.skep.api.model.DiskPressure.Content;
 import dev.skep.api.value.ImageName;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -24,6 +26,7 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -124,6 +127,26 @@ final class DiskReclaimer {
     return unconfirmed.containsKey(image.id());
   }
 
+  /**
+   * Returns the result of {@link NodeStorage#containers}, after inspecting the running containers
+   * of ended tasks. The engine keeps listing a container as running if it exited on a full disk.
+   */
+  List<StoredContainer> containers(boolean measure) throws RuntimeFailure {
+    List<StoredContainer> listed = storage.containers(measure);
+    ReclaimRules current = rules.get();
+    List<StoredContainer> containers = new ArrayList<>();
+    for (StoredContainer container : listed) {
+      @Nullable ContainerHandle handle = container.task();
+      boolean exited =
+          handle != null
+              && container.running()
+              && current.hasEnded(handle.task())
+              && runtime.observe(handle) instanceof ObservedContainer.Exited;
+      containers.add(exited ? container.asStopped() : container);
+    }
+    return containers;
+  }
+
   private void reclaimFromEngine(Predicate<Content> needsSpace) {
     Instant now = scheduler.now();
     unconfirmed
@@ -132,7 +155,7 @@ final class DiskReclaimer {
     try {
       removeImages(needsSpace);
       boolean cannotArchive = cannotArchive();
-      List<StoredContainer> containers = storage.containers(cannotArchive);
+      List<StoredContainer> containers = containers(cannotArchive);
       ReclaimRules current = rules.get();
       Set<String> removableImages =
           images().stream()

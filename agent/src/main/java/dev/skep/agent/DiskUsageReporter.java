@@ -24,7 +24,6 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -53,29 +52,24 @@ final class DiskUsageReporter {
   private final NodeStorage storage;
   private final Agent.ExecutionContext context;
   private final Supplier<ReclaimRules> rules;
-  private final Predicate<StoredImage> unconfirmed;
+  private final DiskReclaimer reclaimer;
 
   /** The running or latest measurement. Guarded by this object's monitor. */
   private @Nullable CompletableFuture<Measurement> latest;
 
   private record Measurement(Instant finishedAt, List<Item> items, String error) {}
 
-  /**
-   * Creates a reporter.
-   *
-   * @param unconfirmed returns whether an image's registry did not confirm that it has the image
-   */
   DiskUsageReporter(
       ContainerRuntime runtime,
       NodeStorage storage,
       Agent.ExecutionContext context,
       Supplier<ReclaimRules> rules,
-      Predicate<StoredImage> unconfirmed) {
+      DiskReclaimer reclaimer) {
     this.runtime = runtime;
     this.storage = storage;
     this.context = context;
     this.rules = rules;
-    this.unconfirmed = unconfirmed;
+    this.reclaimer = reclaimer;
   }
 
   /** Returns the current usage of the disks, and recent sizes of the items on them. */
@@ -143,7 +137,7 @@ final class DiskUsageReporter {
   }
 
   private void addContainersAndImages(List<Item> items, Footprints files) throws RuntimeFailure {
-    List<StoredContainer> containers = storage.containers(true);
+    List<StoredContainer> containers = reclaimer.containers(true);
     ReclaimRules current = rules.get();
     for (StoredContainer container : containers) {
       String name = container.task() == null ? "(not a task)" : container.task().name();
@@ -159,7 +153,7 @@ final class DiskUsageReporter {
     Optional<ImageStore> store = runtime.images();
     for (StoredImage image : store.isEmpty() ? List.<StoredImage>of() : store.get().list()) {
       String reason = current.whyKept(image, containers);
-      if (reason.isEmpty() && unconfirmed.test(image)) {
+      if (reason.isEmpty() && reclaimer.isUnconfirmed(image)) {
         reason = "its registry did not confirm that it has it";
       }
       String name =

@@ -30,19 +30,21 @@ record ReclaimRules(
     Map<String, Instant> pulled,
     boolean removesImages) {
 
+  /** A task's outcome is read from its container until the managers have recorded it. */
+  boolean hasEnded(Id id) {
+    Task.@Nullable Status status = statuses.get(id);
+    return status != null
+        && status.state().isTerminal()
+        && tasks.stream().anyMatch(task -> task.id().equals(id) && isStopped(task));
+  }
+
   /** Returns why a container must be kept, or an empty string if it can be removed. */
   String whyKept(StoredContainer container) {
     @Nullable ContainerHandle handle = container.task();
     if (handle == null) {
       return "it does not belong to a task";
     }
-    // A task's outcome is read from its container until the managers have recorded it.
-    Task.@Nullable Status status = statuses.get(handle.task());
-    boolean ended =
-        status != null
-            && status.state().isTerminal()
-            && tasks.stream().anyMatch(task -> task.id().equals(handle.task()) && isStopped(task));
-    if (container.running() || !ended) {
+    if (container.running() || !hasEnded(handle.task())) {
       return "its task has not ended";
     }
     return container.hasAnonymousVolumes() ? "it has an anonymous volume" : "";

@@ -274,6 +274,21 @@ class DiskPressureTest {
   }
 
   @Test
+  void removesAnExitedContainerThatTheEngineListsAsRunning() throws RuntimeFailure {
+    AssignedTask task = release();
+    node.runtime.exit(task.id(), 1);
+    disk.listedAsRunning.add(task.id());
+    node.agent.assign(Tasks.fullAssignment(task.withDesired(TaskState.SHUTDOWN)));
+    node.advance(Duration.ofSeconds(1));
+    assertThat(node.agent.diskUsage().toCompletableFuture().join().largest())
+        .containsExactly(new Item("image", "app:1", 100, ""));
+
+    disk.volumeBytes = 850;
+    node.advance(DiskMonitor.RECLAIM_INTERVAL);
+    assertThat(disk.containers(false)).isEmpty();
+  }
+
+  @Test
   void keepsAllImagesIfImageGarbageCollectionIsDisabled() {
     restart(0, 90);
     release();

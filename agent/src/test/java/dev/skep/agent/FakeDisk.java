@@ -32,6 +32,9 @@ final class FakeDisk implements NodeStorage, ImageStore, LogStore {
   final Set<String> deletedFromRegistry = new HashSet<>();
   final Set<Id> withAnonymousVolume = new HashSet<>();
 
+  /** The tasks whose exit the engine could not record in its list of containers. */
+  final Set<Id> listedAsRunning = new HashSet<>();
+
   /** The size of each task's writable layer. It counts while the container exists. */
   final Map<Id, Long> layerBytes = new HashMap<>();
 
@@ -99,7 +102,8 @@ final class FakeDisk implements NodeStorage, ImageStore, LogStore {
             new StoredContainer(
                 summary.handle(),
                 imageOfTask.getOrDefault(summary.handle().task(), ""),
-                summary.phase() == ContainerSummary.Phase.RUNNING,
+                summary.phase() == ContainerSummary.Phase.RUNNING
+                    || listedAsRunning.contains(summary.handle().task()),
                 withAnonymousVolume.contains(summary.handle().task()),
                 layerBytes.getOrDefault(summary.handle().task(), 0L),
                 0))

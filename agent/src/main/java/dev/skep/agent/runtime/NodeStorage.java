@@ -38,7 +38,12 @@ public interface NodeStorage {
       boolean running,
       boolean hasAnonymousVolumes,
       long bytes,
-      long logBytes) {}
+      long logBytes) {
+    /** Returns a copy that is not running. */
+    public StoredContainer asStopped() {
+      return new StoredContainer(task, image, false, hasAnonymousVolumes, bytes, logBytes);
+    }
+  }
 
   /**
    * The disk usage of some files.
