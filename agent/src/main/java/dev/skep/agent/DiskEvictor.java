@@ -40,7 +40,7 @@ final class DiskEvictor {
   /** Minimum number of checks between measurements of the tasks' files. */
   private static final int MIN_PAUSE_CHECKS = 5;
 
-  /** Measurements take at most about a tenth of the time, except when a disk becomes critical. */
+  /** Measurements take at most about a tenth of the time, except when a disk is almost full. */
   private static final int PAUSE_FACTOR = 10;
 
   /** Maximum number of checks to wait for the cleanup, and for a killed task to end. */
@@ -77,6 +77,12 @@ final class DiskEvictor {
   private List<List<Content>> criticalDisks = List.of();
   private List<Id> backingOff = List.of();
   private @Nullable Victim stopping;
+  private @Nullable Sample lastCheck;
+  private @Nullable Sample lastMeasurement;
+
+  /** The task that filled a disk fast at the previous check. */
+  private @Nullable Id fastWriter;
+
   private int pauseChecks;
   private int waitChecks;
 
@@ -134,6 +140,12 @@ final class DiskEvictor {
 
   private void check() {
     List<Disk> disks = storage.disks();
+    Sample current = new Sample(scheduler.now(), disks, Footprints.NONE);
+    boolean fast = lastCheck != null && policy.fillsFast(lastCheck, current);
+    lastCheck = current;
+    if (!fast) {
+      fastWriter = null;
+    }
     updateHolds(disks);
     List<List<Content>> critical =
         disks.stream().filter(policy::isCritical).map(Disk::contents).toList();
@@ -151,9 +163,11 @@ final class DiskEvictor {
     try {
       if (stopping != null) {
         finish(stopping);
-      } else if (--pauseChecks < 0
-          && (!critical.isEmpty() || EvictionPolicy.isOutdated(history, disks, scheduler.now()))) {
-        measure(!critical.isEmpty());
+      } else if (fast
+          || (--pauseChecks < 0
+              && (!critical.isEmpty()
+                  || EvictionPolicy.isOutdated(history, disks, scheduler.now())))) {
+        measure(!critical.isEmpty(), fast);
       }
     } catch (RuntimeFailure e) {
       // The engine can need the space that a manager releases. A later check tries again.
@@ -170,8 +184,9 @@ final class DiskEvictor {
    * Measures the tasks' files.
    *
    * @param critical whether a disk was critical before, so that the sizes explain its usage
+   * @param fast whether a disk would be full within seconds
    */
-  private void measure(boolean critical) throws RuntimeFailure {
+  private void measure(boolean critical, boolean fast) throws RuntimeFailure {
     Instant start = scheduler.now();
     Footprints files = storage.footprints();
     Sample sample = new Sample(scheduler.now(), storage.disks(), files);
@@ -183,19 +198,32 @@ final class DiskEvictor {
             || tasks.record(task).filter(TaskRecord::hasProcess).isPresent());
     Optional<Victim> victim =
         critical ? policy.select(history, sample, this::isEligible) : Optional.empty();
+    Optional<Victim> early =
+        fast && lastMeasurement != null
+            ? policy.selectFastWriter(history, lastMeasurement, sample, this::isEligible)
+            : Optional.empty();
+    lastMeasurement = sample;
+    @Nullable Id suspected = fastWriter;
+    fastWriter = early.map(it -> it.task().task()).orElse(null);
     if (EvictionPolicy.isOutdated(history, sample.disks(), sample.at())) {
       history.add(sample);
       if (history.size() > MAX_SAMPLES) {
         history.removeFirst();
       }
     }
-    if (victim.isPresent()) {
+    if (early.isPresent() && early.get().task().task().equals(suspected)) {
+      // The writes were no single burst, and there is no time to wait for the cleanup any longer.
+      pauseChecks = 0;
+      evict(early.get());
+    } else if (victim.isPresent()) {
       pauseChecks = 0;
       if (cleanedUp || waitChecks >= MAX_WAIT_CHECKS) {
         evict(victim.get());
       } else if (waitChecks++ == 0) {
         cleanupAction.request();
       }
+    } else if (early.isPresent()) {
+      cleanupAction.request();
     } else if (critical && !settled && sample.disks().stream().anyMatch(policy::isCritical)) {
       settled = true;
       // The holds may have been saved while the disk had no space.

@@ -32,6 +32,12 @@ record EvictionPolicy(DiskLimit limit) {
   /** The hard threshold of the data directory, just above the release of the Raft reserve. */
   private static final long STATE_THRESHOLD_BYTES = 64L << 20;
 
+  /** The free space below which a manager's store stops writing. */
+  private static final long STORE_ALARM_BYTES = 40L << 20;
+
+  /** A disk fills fast if it would be full within this time. An eviction takes a few seconds. */
+  private static final Duration FILL_HORIZON = Duration.ofSeconds(8);
+
   /** Growth is substantial at 5% of a disk, but a database needs this much for routine work. */
   private static final long MIN_GROWTH_BYTES = 128L << 20;
 
@@ -79,6 +85,26 @@ record EvictionPolicy(DiskLimit limit) {
     return gauge.capacity() - gauge.used() < threshold;
   }
 
+  /** Returns whether a disk is at the limit, and at its recent rate would be full in seconds. */
+  boolean fillsFast(Sample previous, Sample now) {
+    return now.disks().stream()
+        .flatMap(Gauge::of)
+        .anyMatch(gauge -> fillsFast(gauge, gauge.growthSince(previous).orElse(0L), previous, now));
+  }
+
+  private boolean fillsFast(Gauge gauge, long growth, Sample previous, Sample now) {
+    long room = gauge.capacity() - gauge.used();
+    long alarm = Math.min(STORE_ALARM_BYTES, gauge.capacity() / 20);
+    if (!gauge.inodes() && gauge.holds(Content.STATE) && room > alarm) {
+      room -= alarm;
+    }
+    long millis = Duration.between(previous.at(), now.at()).toMillis();
+    // A shorter interval would exaggerate a single write.
+    return millis >= 0
+        && 100 * gauge.used() >= limit.percent() * gauge.capacity()
+        && (double) growth * FILL_HORIZON.toMillis() / Math.max(millis, 1_000) > room;
+  }
+
   /** Returns whether a service that has filled a volume on a disk can run again. */
   boolean hasRoom(Disk disk) {
     long free = disk.usage().free();
@@ -111,6 +137,24 @@ record EvictionPolicy(DiskLimit limit) {
         .flatMap(Gauge::of)
         .filter(this::isCritical)
         .flatMap(gauge -> growth(gauge, history, now).victim(eligible).stream())
+        .findFirst();
+  }
+
+  /**
+   * Selects like {@link #select}, but does not wait for the hard threshold. The task's own writes
+   * since the previous measurement must fill the disk fast, so that it is not blamed for a pull.
+   */
+  Optional<Victim> selectFastWriter(
+      List<Sample> history, Sample previous, Sample now, Predicate<TaskFootprint> eligible) {
+    return now.disks().stream()
+        .flatMap(Gauge::of)
+        .flatMap(gauge -> {
+          long ofDisk = gauge.growthSince(previous).orElse(0L);
+          Growth recent = new Growth(gauge, ofDisk, previous.files(), List.of(previous), now);
+          return growth(gauge, history, now)
+              .victim(eligible.and(task -> fillsFast(gauge, recent.of(task), previous, now)))
+              .stream();
+        })
         .findFirst();
   }
 

@@ -142,6 +142,53 @@ class DiskEvictorTest {
     assertThat(node.state(writer)).isEqualTo("running");
   }
 
+  private void everySecond(int seconds, Runnable write) {
+    for (int i = 0; i < seconds && node.state(writer).equals("running"); i++) {
+      write.run();
+      node.advance(DiskEvictor.CHECK_INTERVAL);
+    }
+  }
+
+  @Test
+  void fastWriterIsEvictedBeforeTheHardThresholdButNotBelowTheLimit() {
+    restart(70);
+    disk.volumeUsers.add(writer.id());
+    node.advance(A_FEW_CHECKS);
+
+    everySecond(5, () -> disk.volumeBytes += 110);
+    node.advance(A_FEW_CHECKS);
+    assertThat(node.state(writer)).isEqualTo("running");
+
+    everySecond(6, () -> disk.volumeBytes += 40);
+    node.advance(A_FEW_CHECKS);
+    assertThat(node.state(writer)).contains("evicted");
+    assertThat(node.state(neighbor)).isEqualTo("running");
+    assertThat(disk.volumeBytes).isLessThan(750);
+  }
+
+  @Test
+  void singleBurstOrSlowGrowthBeyondTheLimitIsNoReasonToEvict() {
+    restart(70);
+    node.advance(A_FEW_CHECKS);
+    disk.layerBytes.put(writer.id(), 700L);
+    node.advance(A_FEW_CHECKS);
+    everySecond(20, () -> disk.layerBytes.merge(writer.id(), 2L, Long::sum));
+
+    assertThat(node.state(writer)).isEqualTo("running");
+  }
+
+  @Test
+  void taskThatGrewEarlierIsNotBlamedForFastWritesOfOthers() {
+    restart(70);
+    node.advance(A_FEW_CHECKS);
+    disk.layerBytes.put(writer.id(), 600L);
+    node.advance(A_FEW_CHECKS);
+    everySecond(4, () -> disk.foreignBytes += 40);
+    node.advance(A_FEW_CHECKS);
+
+    assertThat(node.state(writer)).isEqualTo("running");
+  }
+
   @Test
   void proxyIsNotEvicted() {
     AssignedTask proxy = assign(task(3).withServiceName(ProxyService.NAME));
