@@ -18,6 +18,7 @@ import dev.skep.api.value.StoredVolume;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -37,8 +38,6 @@ import org.jspecify.annotations.Nullable;
 public final class DockerVolumeStore implements VolumeStore {
   private static final String MOUNT_POINT = "/volume";
   private static final int MAX_STAMP_ARCHIVE_BYTES = 16 * 1024;
-
-  private static final Set<String> STOPPED = Set.of("created", "exited", "dead");
 
   private final DockerEngine engine;
   private final PauseContainers helpers;
@@ -166,28 +165,24 @@ public final class DockerVolumeStore implements VolumeStore {
 
   @Override
   public List<String> runningContainers(String name) throws RuntimeFailure {
-    return containersOf(name).stream()
-        .filter(container -> !isStopped(container) && !PauseContainers.includes(container))
-        .map(DockerVolumeStore::nameOf)
-        .toList();
+    return runningContainersOf(name).stream().map(DockerVolumeStore::nameOf).toList();
   }
 
   @Override
   public List<String> standaloneContainers(String name, boolean includeStopped)
       throws RuntimeFailure {
-    return containersOf(name).stream()
-        .filter(container -> includeStopped || !isStopped(container))
-        .filter(container -> !PauseContainers.includes(container))
-        .filter(container -> !Labels.isTask(nameOf(container), orEmpty(container.getLabels())))
-        .map(DockerVolumeStore::nameOf)
-        .filter(container -> !container.startsWith(ContainerRunner.BACKUP_PREFIX))
-        .toList();
+    return (includeStopped ? containersOf(name) : runningContainersOf(name))
+        .stream()
+            .filter(container -> !PauseContainers.includes(container))
+            .filter(container -> !Labels.isTask(nameOf(container), orEmpty(container.getLabels())))
+            .map(DockerVolumeStore::nameOf)
+            .filter(container -> !container.startsWith(ContainerRunner.BACKUP_PREFIX))
+            .toList();
   }
 
   @Override
   public List<String> writingTasks(String name) throws RuntimeFailure {
-    return containersOf(name).stream()
-        .filter(container -> !isStopped(container))
+    return runningContainersOf(name).stream()
         .filter(container -> Labels.isTask(nameOf(container), orEmpty(container.getLabels())))
         .filter(container ->
             orEmpty(container.getMounts()).stream()
@@ -243,11 +238,11 @@ public final class DockerVolumeStore implements VolumeStore {
     }
   }
 
-  private static void requireRemovable(String name, List<Container> containers)
-      throws RuntimeFailure.Rejected {
+  private void requireRemovable(String name, List<Container> containers) throws RuntimeFailure {
     for (Container container : containers) {
       boolean stoppedTask =
-          isStopped(container) && Labels.isTask(nameOf(container), orEmpty(container.getLabels()));
+          Labels.isTask(nameOf(container), orEmpty(container.getLabels()))
+              && ListedContainers.isStopped(engine, container);
       if (!stoppedTask && !PauseContainers.includes(container)) {
         throw new RuntimeFailure.Rejected(
             "volume %s is in use by container %s; remove the container first"
@@ -370,8 +365,15 @@ public final class DockerVolumeStore implements VolumeStore {
     engine.run(docker -> docker.removeVolumeCmd(EnginePaths.segment(name)), HTTP_NOT_FOUND);
   }
 
-  private static boolean isStopped(Container container) {
-    return STOPPED.contains(orEmpty(container.getState()));
+  /** Returns the running containers that mount a volume, except skep's guard and helpers. */
+  private List<Container> runningContainersOf(String volume) throws RuntimeFailure {
+    List<Container> running = new ArrayList<>();
+    for (Container container : containersOf(volume)) {
+      if (!PauseContainers.includes(container) && !ListedContainers.isStopped(engine, container)) {
+        running.add(container);
+      }
+    }
+    return running;
   }
 
   /** Returns the container's name without the leading slash that the engine adds. */

@@ -106,10 +106,11 @@ final class VolumeGuard {
     stopping = container;
   }
 
-  private boolean isRunningWith(Container guard, Set<String> volumes) {
+  private boolean isRunningWith(Container guard, Set<String> volumes) throws RuntimeFailure {
     return Set.of("running", "paused").contains(String.valueOf(guard.getState()))
         && !orEmpty(guard.getNames()).contains("/" + stopping)
-        && PauseContainers.volumesOf(guard).equals(volumes);
+        && PauseContainers.volumesOf(guard).equals(volumes)
+        && !ListedContainers.isStopped(engine, guard);
   }
 
   /** Waits until a call of {@link #protect} that is in progress has ended. */

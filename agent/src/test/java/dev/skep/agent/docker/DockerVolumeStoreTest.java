@@ -86,16 +86,39 @@ class DockerVolumeStoreTest {
   }
 
   @Test
+  void containerThatExitedOnAFullDiskIsNoWriterAlthoughItIsListedAsRunning() throws Exception {
+    String task =
+        """
+        {"Id": "%1$s", "Names": ["/%1$s"], "State": "running", "Mounts": [{"Name": "data", "RW": true}],
+         "Labels": {"%2$s": "n", "%3$s": "%1$s"}}
+        """;
+    engine
+        .stub(
+            "/containers/json",
+            200,
+            "[%s,%s]"
+                .formatted(
+                    task.formatted("db.1.old", Labels.NODE, Labels.TASK_NAME),
+                    task.formatted("db.1.new", Labels.NODE, Labels.TASK_NAME)))
+        .stub("/db.1.old/json", 200, "{\"State\":{\"Status\":\"exited\"}}")
+        .stub("/db.1.new/json", 200, "{\"State\":{\"Status\":\"running\"}}");
+
+    assertThat(store.writingTasks("data")).containsExactly("db.1.new");
+    assertThat(store.runningContainers("data")).containsExactly("db.1.new");
+  }
+
+  @Test
   void standaloneContainersExcludeThoseThatSkepCreated() throws Exception {
+    engine.stub("/json", 200, "{\"State\":{\"Status\":\"running\"}}");
     engine.stub(
         "/containers/json",
         200,
         """
-        [{"Names": ["/tool"], "State": "running"},
+        [{"Id": "tool", "Names": ["/tool"], "State": "running"},
          {"Names": ["/old"], "State": "exited"},
-         {"Names": ["/skep-backup-1"], "State": "running"},
+         {"Id": "backup", "Names": ["/skep-backup-1"], "State": "running"},
          {"Names": ["/guard"], "State": "running", "Labels": {"%s": "guard"}},
-         {"Names": ["/db.1.a"], "State": "running", "Labels": {"%s": "n", "%s": "db.1.a"}}]
+         {"Id": "db", "Names": ["/db.1.a"], "State": "running", "Labels": {"%s": "n", "%s": "db.1.a"}}]
         """
             .formatted(PauseContainers.LABEL, Labels.NODE, Labels.TASK_NAME));
 
