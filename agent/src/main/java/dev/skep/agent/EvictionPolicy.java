@@ -301,7 +301,7 @@ record EvictionPolicy(DiskLimit limit) {
           contents.getFirst(),
           !inVolumes || 100 * ofContainer(task, Footprints.NONE) >= gauge.capacity(),
           inVolumes,
-          "filled the disk for %s by writing %s"
+          "filled the disk for %s by writing at least %s"
               .formatted(
                   contents.stream().map(Content::displayName).collect(Collectors.joining(", ")),
                   written));

@@ -118,7 +118,7 @@ class EvictionPolicyTest {
     volume("c", 30);
     measure(100);
 
-    assertThat(victim().orElseThrow().cause()).endsWith("40GiB to its log");
+    assertThat(victim().orElseThrow().cause()).endsWith("by writing at least 40GiB to its log");
     assertThat(victim().orElseThrow().removesContainer()).isTrue();
     assertThat(victimName("b")).contains("c");
     assertThat(victimName("b", "c")).contains("a");

@@ -311,7 +311,9 @@ public final class DockerRuntime implements ContainerRuntime {
 
   @Override
   public Optional<NodeStorage> storage() {
-    return Optional.of(new DockerStorage(engine, layers, () -> directories, this::taskHandle));
+    return Optional.of(
+        new DockerStorage(
+            engine, layers, settings.procRoot(), () -> directories, this::taskHandle));
   }
 
   @Override

@@ -35,12 +35,14 @@ import org.jspecify.annotations.Nullable;
 /**
  * The disks of a host that runs a Docker Engine.
  *
+ * @param procRoot the proc file system that lists the processes of the containers
  * @param directories supplies the directories that are known so far
  * @param owner returns the task of a container
  */
 record DockerStorage(
     DockerEngine engine,
     WritableLayers layers,
+    Path procRoot,
     Supplier<Map<Content, Path>> directories,
     Function<Container, Optional<ContainerHandle>> owner)
     implements NodeStorage {
@@ -76,6 +78,7 @@ record DockerStorage(
 
   @Override
   public List<StoredContainer> containers(boolean measure) throws RuntimeFailure {
+    Optional<DeletedFiles> deleted = measure ? Optional.of(deletedFiles()) : Optional.empty();
     // The engine lists the newest container first.
     return engine
         .query(docker -> docker.listContainersCmd().withShowAll(true).withShowSize(measure))
@@ -88,7 +91,8 @@ record DockerStorage(
                 !STOPPED.contains(orEmpty(container.getState())),
                 orEmpty(container.getMounts()).stream()
                     .anyMatch(mount -> Volume.isAnonymous(orEmpty(mount.getName()))),
-                orZero(container.getSizeRw()),
+                orZero(container.getSizeRw())
+                    + deleted.map(files -> files.of(container.getId()).bytes()).orElse(0L),
                 measure ? logBytes(container.getId()) : 0))
         .toList();
   }
@@ -107,6 +111,7 @@ record DockerStorage(
     List<Container> containers =
         engine.query(docker -> docker.listContainersCmd().withShowAll(true));
     layers.retain(containers.stream().map(Container::getId).collect(Collectors.toSet()));
+    DeletedFiles deleted = deletedFiles();
     List<TaskFootprint> tasks = new ArrayList<>();
     for (Container container : containers) {
       Optional<ContainerHandle> task = owner.apply(container);
@@ -115,7 +120,8 @@ record DockerStorage(
             new TaskFootprint(
                 task.get(),
                 !STOPPED.contains(orEmpty(container.getState())),
-                layers.measure(container.getId()),
+                // In this order, a file that is deleted in between does not count twice.
+                deleted.of(container.getId()).plus(layers.measure(container.getId())),
                 new Size(logBytes(container.getId()), 0, true),
                 orEmpty(container.getMounts()).stream()
                     .filter(mount -> Boolean.TRUE.equals(mount.getRw()))
@@ -126,6 +132,14 @@ record DockerStorage(
       }
     }
     return new Footprints(tasks, volumes);
+  }
+
+  private DeletedFiles deletedFiles() {
+    Optional<String> layerDevice =
+        Optional.ofNullable(directories.get().get(Content.IMAGES))
+            .flatMap(DockerStorage::device)
+            .map(Object::toString);
+    return new DeletedFiles(procRoot, layerDevice, DeletedFiles.TIMEOUT);
   }
 
   /** Returns the size of the files of the json-file and local logging drivers. */

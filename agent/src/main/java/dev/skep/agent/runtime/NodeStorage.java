@@ -29,7 +29,8 @@ public interface NodeStorage {
    * @param task the task's handle, or null if the container does not belong to a task of this node
    * @param image the engine's ID of the container's image
    * @param hasAnonymousVolumes whether removing the container would delete a volume
-   * @param bytes the size of its writable layer, or 0 if it was not measured
+   * @param bytes the size of its writable layer and its deleted open files, or 0 if it was not
+   *     measured
    * @param logBytes the size of its log files, or 0 if they were not measured
    */
   record StoredContainer(
@@ -52,11 +53,17 @@ public interface NodeStorage {
    */
   record Size(long bytes, long inodes, boolean complete) {
     public static final Size ZERO = new Size(0, 0, true);
+
+    /** Returns the sum, which is complete only if both sizes are. */
+    public Size plus(Size other) {
+      return new Size(bytes + other.bytes, inodes + other.inodes, complete && other.complete);
+    }
   }
 
   /**
    * The files that a task's container has written.
    *
+   * @param layer its writable layer, and the deleted files on that disk that it holds open
    * @param volumes the names of the volumes that it can write to, including anonymous ones
    */
   record TaskFootprint(

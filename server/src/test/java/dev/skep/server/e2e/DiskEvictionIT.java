@@ -119,6 +119,17 @@ class DiskEvictionIT {
 
   @Test
   @Order(2)
+  void writerOfADeletedFileIsEvicted() throws IOException {
+    deploy("unlinked", "exec 3>/big; rm /big; while :; do cat /dev/zero >&3 2>&-; sleep 1; done");
+
+    awaitOutput("evicted because it filled the disk", "describe", "service", "unlinked_app");
+    awaitOutput("waiting for a delay of", "describe", "service", "unlinked_app");
+    assertThat(run("describe", "service", "unlinked_app")).contains("to its container");
+    remove("unlinked");
+  }
+
+  @Test
+  @Order(3)
   void writerOfAVolumeIsEvictedAndTheReserveRestoresTheQuorum() throws IOException {
     flood("upload", "/data/big");
 
