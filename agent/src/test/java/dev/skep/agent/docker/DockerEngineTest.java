@@ -317,12 +317,13 @@ class DockerEngineTest {
       throws RuntimeFailure {
     String listing =
         """
-        [{"Names": ["/db.1.t"], "State": "%s", "Labels": {"%s": "n", "%s": "db.1.t"}, "Mounts": [{"Name": "%s", "RW": %s}]}]
+        [{"Id": "c", "Names": ["/db.1.t"], "State": "%s", "Labels": {"%s": "n", "%s": "db.1.t"}, "Mounts": [{"Name": "%s", "RW": %s}]}]
         """;
     fake.stub(
         "/containers/json",
         200,
         listing.formatted(state, Labels.NODE, Labels.TASK_NAME, volume, writable));
+    fake.stub("/containers/c/json", 200, "{\"State\": {\"Status\": \"%s\"}}".formatted(state));
 
     try (DockerVolumeStore volumes = new DockerVolumeStore(fake.address())) {
       assertThat(volumes.writingTasks("data")).hasSize(count);
