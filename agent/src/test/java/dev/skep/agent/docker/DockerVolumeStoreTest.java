@@ -10,12 +10,16 @@ import dev.skep.api.model.VolumeStamp;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Instant;
+import java.util.Set;
 import org.apache.commons.compress.archivers.tar.TarArchiveEntry;
 import org.apache.commons.compress.archivers.tar.TarArchiveOutputStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class DockerVolumeStoreTest {
   private static final Id VOLUME = new Id(1, 2);
@@ -105,6 +109,29 @@ class DockerVolumeStoreTest {
 
     assertThat(store.writingTasks("data")).containsExactly("db.1.new");
     assertThat(store.runningContainers("data")).containsExactly("db.1.new");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"running, false", "exited, true"})
+  void guardThatIsListedAsRunningIsReplacedIfItHasExited(String state, boolean replaced)
+      throws Exception {
+    engine
+        .stub(
+            "/containers/json",
+            200,
+            """
+            [{"Id": "old", "State": "running", "Labels": {"%s": "guard"}, "Mounts": [{"Name": "data"}]}]
+            """
+                .formatted(PauseContainers.LABEL))
+        .stub("/old/json", 200, "{\"State\":{\"Status\":\"%s\"}}".formatted(state));
+
+    try (DockerEngine client =
+        new DockerEngine(engine.address(), DockerEngine.Timeouts.defaults())) {
+      new VolumeGuard(client).protect(Set.of("data"), Instant.EPOCH);
+    }
+
+    assertThat(engine.takePaths().stream().anyMatch(path -> path.contains("/containers/create")))
+        .isEqualTo(replaced);
   }
 
   @Test
