@@ -19,6 +19,7 @@ import dev.skep.api.wire.agent.AssignedTask;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -30,23 +31,40 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Evicts the tasks that {@link EvictionPolicy} selects, one at a time and without the managers, and
- * delays their replacements. It never removes a volume. Thread-safe.
+ * Evicts the tasks that {@link EvictionPolicy} selects, without the managers, and delays their
+ * replacements. It never removes a volume. Thread-safe.
  */
 final class DiskEvictor {
-  /** Interval between checks. Most checks take only a few system calls. */
+  /** Maximum interval between checks. Most checks take only a few system calls. */
   static final Duration CHECK_INTERVAL = Duration.ofSeconds(1);
 
-  /** Minimum number of checks between measurements of the tasks' files. */
-  private static final int MIN_PAUSE_CHECKS = 5;
+  /** Each GiB of free space adds this interval, in which a fast writer takes a tenth of it. */
+  private static final long CHECK_MILLIS_PER_GIB = 100;
 
-  /** Measurements take at most about a tenth of the time, except when a disk is almost full. */
-  private static final int PAUSE_FACTOR = 10;
+  /** Interval until the next check after an urgent measurement. */
+  private static final long URGENT_CHECK_MILLIS = 20;
 
-  /** Maximum number of checks to wait for the cleanup, and for a killed task to end. */
-  private static final int MAX_WAIT_CHECKS = 10;
+  /** Minimum interval between routine measurements of the tasks' files. */
+  private static final long MIN_MEASUREMENT_MILLIS = 5_000;
+
+  /** Routine measurements take at most about a tenth of the time. */
+  private static final int MEASUREMENT_FACTOR = 10;
+
+  /** Maximum time to wait for the cleanup, and for a killed task to end. */
+  private static final long MAX_WAIT_MILLIS = 10_000;
+
+  /** The time that is reserved for the next check, and for the engine to kill a task. */
+  private static final Duration KILL_TIME = Duration.ofSeconds(1);
+
+  /** The cleanup starts this long before a fast writer must be evicted. */
+  private static final Duration CLEANUP_TIME = Duration.ofSeconds(7);
+
+  private static final long NOT_WAITING = Long.MAX_VALUE;
 
   private static final int MAX_SAMPLES = 128;
+
+  /** The number of measurements from which rates are computed. */
+  private static final int MAX_RECENT_SAMPLES = 16;
 
   private static final String CONTAINER_ADVICE =
       "; make the service write less, or limit its log with the logging option 'max-size'";
@@ -73,18 +91,20 @@ final class DiskEvictor {
 
   // Only the check action accesses the following fields.
   private final List<Sample> history = new ArrayList<>();
+  private final List<Sample> recent = new ArrayList<>();
   private final Set<Id> evicted = new HashSet<>();
+
+  /** The killed tasks, each with the time until which to wait for its end. */
+  private final Map<Victim, Long> stopping = new HashMap<>();
+
   private List<List<Content>> criticalDisks = List.of();
   private List<Id> backingOff = List.of();
-  private @Nullable Victim stopping;
-  private @Nullable Sample lastCheck;
-  private @Nullable Sample lastMeasurement;
 
-  /** The task that filled a disk fast at the previous check. */
-  private @Nullable Id fastWriter;
+  /** The sum of the intervals between checks. Unlike the clock, it cannot be set back. */
+  private long elapsedMillis;
 
-  private int pauseChecks;
-  private int waitChecks;
+  private long nextMeasurementMillis;
+  private long cleanupDeadlineMillis = NOT_WAITING;
 
   /**
    * Creates an evictor, which stays inactive until {@link #start} is called.
@@ -117,7 +137,7 @@ final class DiskEvictor {
   /** Starts the checks, and resumes the holds of the previous agent process. */
   void start(List<EvictionHold> previous) {
     previous.forEach(hold -> holds.put(hold.service(), hold));
-    scheduler.schedulePeriodically(CHECK_INTERVAL, checkAction::request);
+    scheduler.schedule(CHECK_INTERVAL, checkAction::request);
   }
 
   List<EvictionHold> holds() {
@@ -139,95 +159,129 @@ final class DiskEvictor {
   }
 
   private void check() {
-    List<Disk> disks = storage.disks();
-    Sample current = new Sample(scheduler.now(), disks, Footprints.NONE);
-    boolean fast = lastCheck != null && policy.fillsFast(lastCheck, current);
-    lastCheck = current;
-    if (!fast) {
-      fastWriter = null;
+    long delayMillis = CHECK_INTERVAL.toMillis();
+    try {
+      List<Disk> disks = storage.disks();
+      for (Disk disk : disks) {
+        long gib = Math.max(1, disk.usage().free() >> 30);
+        delayMillis = Math.min(delayMillis, gib * CHECK_MILLIS_PER_GIB);
+      }
+      updateHolds(disks);
+      updateCriticalDisks(disks);
+      if (!scheduler.isStopped() && tasks.hasDesiredState() && act(disks)) {
+        delayMillis = URGENT_CHECK_MILLIS;
+      }
+    } finally {
+      elapsedMillis += delayMillis;
+      scheduler.schedule(Duration.ofMillis(delayMillis), checkAction::request);
     }
-    updateHolds(disks);
+  }
+
+  private void updateCriticalDisks(List<Disk> disks) {
     List<List<Content>> critical =
         disks.stream().filter(policy::isCritical).map(Disk::contents).toList();
     if (!criticalDisks.containsAll(critical)) {
-      pauseChecks = 0;
-      waitChecks = 0;
+      nextMeasurementMillis = elapsedMillis;
+      cleanupDeadlineMillis = NOT_WAITING;
       cleanedUp = false;
       settled = false;
     }
     criticalDisks = critical;
     settled &= !critical.isEmpty();
-    if (scheduler.isStopped() || !tasks.hasDesiredState()) {
-      return;
-    }
+  }
+
+  /** Continues the evictions, and returns whether a disk is changing fast. */
+  private boolean act(List<Disk> disks) {
+    boolean critical = !criticalDisks.isEmpty();
+    boolean urgent = !recent.isEmpty() && EvictionPolicy.isUrgent(recent.getLast(), disks);
+    boolean due =
+        stopping.isEmpty()
+            && elapsedMillis >= nextMeasurementMillis
+            && (critical
+                || recent.isEmpty()
+                || EvictionPolicy.isOutdated(history, disks, scheduler.now()));
     try {
-      if (stopping != null) {
-        finish(stopping);
-      } else if (fast
-          || (--pauseChecks < 0
-              && (!critical.isEmpty()
-                  || EvictionPolicy.isOutdated(history, disks, scheduler.now())))) {
-        measure(!critical.isEmpty(), fast);
+      if (urgent || due) {
+        measure(critical && stopping.isEmpty());
       }
+      for (Victim victim : List.copyOf(stopping.keySet())) {
+        finish(victim);
+      }
+      return urgent;
     } catch (RuntimeFailure e) {
       // The engine can need the space that a manager releases. A later check tries again.
-      settled = !critical.isEmpty();
-      stopping = null;
-      pauseChecks = MIN_PAUSE_CHECKS;
-      if (!critical.isEmpty()) {
+      settled = critical;
+      stopping.clear();
+      recent.clear();
+      nextMeasurementMillis = elapsedMillis + MIN_MEASUREMENT_MILLIS;
+      if (critical) {
         LOG.warn("cannot evict a task from the full disk: {}", e.message());
       }
+      return false;
     }
   }
 
   /**
-   * Measures the tasks' files.
+   * Measures the tasks' files, and evicts at most one task.
    *
-   * @param critical whether a disk was critical before, so that the sizes explain its usage
-   * @param fast whether a disk would be full within seconds
+   * @param critical whether a disk was critical before, so that the sizes explain its usage, and no
+   *     eviction is about to free space
    */
-  private void measure(boolean critical, boolean fast) throws RuntimeFailure {
+  private void measure(boolean critical) throws RuntimeFailure {
     Instant start = scheduler.now();
     Footprints files = storage.footprints();
     Sample sample = new Sample(scheduler.now(), storage.disks(), files);
-    long checks = Duration.between(start, sample.at()).multipliedBy(PAUSE_FACTOR).toSeconds();
-    pauseChecks = Math.clamp(checks, MIN_PAUSE_CHECKS, MIN_PAUSE_CHECKS * 120);
+    Duration took = Duration.between(start, sample.at()).abs();
+    nextMeasurementMillis =
+        elapsedMillis
+            + Math.clamp(
+                took.toMillis() * MEASUREMENT_FACTOR,
+                MIN_MEASUREMENT_MILLIS,
+                MIN_MEASUREMENT_MILLIS * 120);
     // The engine keeps listing a container as running if it exited while the disk had no space.
     evicted.removeIf(task ->
         files.find(task).isEmpty()
             || tasks.record(task).filter(TaskRecord::hasProcess).isPresent());
+    // The next measurement would come too late for a task that fills the disk within this time.
+    Duration horizon = KILL_TIME.plus(took);
+    Optional<Victim> fast = fastWriter(sample, horizon);
     Optional<Victim> victim =
         critical ? policy.select(history, sample, this::isEligible) : Optional.empty();
-    Optional<Victim> early =
-        fast && lastMeasurement != null
-            ? policy.selectFastWriter(history, lastMeasurement, sample, this::isEligible)
-            : Optional.empty();
-    lastMeasurement = sample;
-    @Nullable Id suspected = fastWriter;
-    fastWriter = early.map(it -> it.task().task()).orElse(null);
-    if (EvictionPolicy.isOutdated(history, sample.disks(), sample.at())) {
-      history.add(sample);
-      if (history.size() > MAX_SAMPLES) {
-        history.removeFirst();
-      }
-    }
-    if (early.isPresent() && early.get().task().task().equals(suspected)) {
-      // The writes were no single burst, and there is no time to wait for the cleanup any longer.
-      pauseChecks = 0;
-      evict(early.get());
+    if (fast.isPresent()) {
+      evict(fast.get());
     } else if (victim.isPresent()) {
-      pauseChecks = 0;
-      if (cleanedUp || waitChecks >= MAX_WAIT_CHECKS) {
-        evict(victim.get());
-      } else if (waitChecks++ == 0) {
-        cleanupAction.request();
-      }
-    } else if (early.isPresent()) {
+      evictAfterCleanup(victim.get());
+    } else if (fastWriter(sample, horizon.plus(CLEANUP_TIME)).isPresent()) {
       cleanupAction.request();
     } else if (critical && !settled && sample.disks().stream().anyMatch(policy::isCritical)) {
       settled = true;
       // The holds may have been saved while the disk had no space.
       onHoldsChanged.run();
+    }
+    append(recent, sample, MAX_RECENT_SAMPLES);
+    if (EvictionPolicy.isOutdated(history, sample.disks(), sample.at())) {
+      append(history, sample, MAX_SAMPLES);
+    }
+  }
+
+  private Optional<Victim> fastWriter(Sample sample, Duration horizon) {
+    return policy.selectFastWriter(history, recent, sample, horizon, this::isEligible);
+  }
+
+  private static void append(List<Sample> samples, Sample sample, int maxSize) {
+    samples.add(sample);
+    if (samples.size() > maxSize) {
+      samples.removeFirst();
+    }
+  }
+
+  private void evictAfterCleanup(Victim victim) throws RuntimeFailure {
+    nextMeasurementMillis = elapsedMillis + CHECK_INTERVAL.toMillis();
+    if (cleanedUp || elapsedMillis >= cleanupDeadlineMillis) {
+      evict(victim);
+    } else if (cleanupDeadlineMillis == NOT_WAITING) {
+      cleanupDeadlineMillis = elapsedMillis + MAX_WAIT_MILLIS;
+      cleanupAction.request();
     }
   }
 
@@ -235,6 +289,7 @@ final class DiskEvictor {
   private boolean isEligible(TaskFootprint task) {
     Id id = task.task().task();
     return !evicted.contains(id)
+        && stopping.keySet().stream().noneMatch(it -> it.task().task().equals(id))
         && assigned(id).filter(it -> ProxyService.isProxy(it.serviceName())).isEmpty();
   }
 
@@ -259,8 +314,8 @@ final class DiskEvictor {
       // As for the kubelet's hard thresholds, there is no grace period.
       runtime.kill(handle);
     }
-    stopping = victim;
-    waitChecks = 0;
+    stopping.put(victim, elapsedMillis + MAX_WAIT_MILLIS);
+    nextMeasurementMillis = elapsedMillis;
   }
 
   /** Removes the container after the task's outcome has been read from it. */
@@ -269,7 +324,7 @@ final class DiskEvictor {
     Optional<TaskRecord> record = tasks.record(handle.task()).filter(it -> it.assigned() != null);
     boolean ended = record.map(it -> it.lastStatus().state().isTerminal()).orElse(true);
     boolean running = runtime.observe(handle) instanceof ObservedContainer.Running;
-    if ((running || !ended) && waitChecks++ < MAX_WAIT_CHECKS) {
+    if ((running || !ended) && elapsedMillis < stopping.getOrDefault(victim, 0L)) {
       tasks.onContainerChanged(handle.task());
       return;
     }
@@ -279,8 +334,7 @@ final class DiskEvictor {
       tasks.onContainerChanged(handle.task());
     }
     evicted.add(handle.task());
-    stopping = null;
-    waitChecks = 0;
+    stopping.remove(victim);
     onHoldsChanged.run();
   }
 

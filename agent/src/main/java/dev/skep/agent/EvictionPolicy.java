@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -35,8 +36,11 @@ record EvictionPolicy(DiskLimit limit) {
   /** The free space below which a manager's store stops writing. */
   private static final long STORE_ALARM_BYTES = 40L << 20;
 
-  /** A disk fills fast if it would be full within this time. An eviction takes a few seconds. */
-  private static final Duration FILL_HORIZON = Duration.ofSeconds(8);
+  /** Up to this usage, a task can write at any rate, because its data may well fit. */
+  private static final int BURST_PERCENT = 80;
+
+  /** Rates are averaged over at least this time, so that a few writes are not exaggerated. */
+  private static final long MIN_RATE_MILLIS = 1_000;
 
   /** Growth is substantial at 5% of a disk, but a database needs this much for routine work. */
   private static final long MIN_GROWTH_BYTES = 128L << 20;
@@ -85,24 +89,14 @@ record EvictionPolicy(DiskLimit limit) {
     return gauge.capacity() - gauge.used() < threshold;
   }
 
-  /** Returns whether a disk is at the limit, and at its recent rate would be full in seconds. */
-  boolean fillsFast(Sample previous, Sample now) {
-    return now.disks().stream()
+  /**
+   * Returns whether the usage of a disk has changed by a tenth of its remaining room. Measuring at
+   * these steps follows a writer at any rate, and more closely as the disk fills.
+   */
+  static boolean isUrgent(Sample previous, List<Disk> disks) {
+    return disks.stream()
         .flatMap(Gauge::of)
-        .anyMatch(gauge -> fillsFast(gauge, gauge.growthSince(previous).orElse(0L), previous, now));
-  }
-
-  private boolean fillsFast(Gauge gauge, long growth, Sample previous, Sample now) {
-    long room = gauge.capacity() - gauge.used();
-    long alarm = Math.min(STORE_ALARM_BYTES, gauge.capacity() / 20);
-    if (!gauge.inodes() && gauge.holds(Content.STATE) && room > alarm) {
-      room -= alarm;
-    }
-    long millis = Duration.between(previous.at(), now.at()).toMillis();
-    // A shorter interval would exaggerate a single write.
-    return millis >= 0
-        && 100 * gauge.used() >= limit.percent() * gauge.capacity()
-        && (double) growth * FILL_HORIZON.toMillis() / Math.max(millis, 1_000) > room;
+        .anyMatch(gauge -> 10 * Math.abs(gauge.growthSince(previous).orElse(0L)) > gauge.room());
   }
 
   /** Returns whether a service that has filled a volume on a disk can run again. */
@@ -141,30 +135,57 @@ record EvictionPolicy(DiskLimit limit) {
   }
 
   /**
-   * Selects like {@link #select}, but does not wait for the hard threshold. The task's own writes
-   * since the previous measurement must fill the disk fast, so that it is not blamed for a pull.
+   * Selects like {@link #select}, but acts on the rate instead of the hard threshold. The writes of
+   * tasks alone must be about to fill the disk, so that they are not blamed for a pull. The victim
+   * must have written both before and after the previous measurement, which spares a single
+   * allocation and a burst that has ended.
+   *
+   * @param recent the measurements that directly precede {@code now}, oldest first
+   * @param horizon the time within which the disk would be full
    */
   Optional<Victim> selectFastWriter(
-      List<Sample> history, Sample previous, Sample now, Predicate<TaskFootprint> eligible) {
+      List<Sample> history,
+      List<Sample> recent,
+      Sample now,
+      Duration horizon,
+      Predicate<TaskFootprint> eligible) {
     return now.disks().stream()
         .flatMap(Gauge::of)
-        .flatMap(gauge -> {
-          long ofDisk = gauge.growthSince(previous).orElse(0L);
-          Growth recent = new Growth(gauge, ofDisk, previous.files(), List.of(previous), now);
-          return growth(gauge, history, now)
-              .victim(eligible.and(task -> fillsFast(gauge, recent.of(task), previous, now)))
-              .stream();
-        })
+        .filter(gauge -> 100 * gauge.used() > BURST_PERCENT * gauge.capacity())
+        .flatMap(gauge ->
+            growth(gauge, history, now)
+                .victim(eligible.and(fastWriters(gauge, recent, now, horizon)::contains))
+                .stream())
         .findFirst();
+  }
+
+  private static List<TaskFootprint> fastWriters(
+      Gauge gauge, List<Sample> recent, Sample now, Duration horizon) {
+    if (recent.isEmpty()) {
+      return List.of();
+    }
+    Growth latest = Growth.since(gauge, List.of(recent.getLast()), now);
+    double fillRate = (double) gauge.room() / horizon.toMillis();
+    // A short interval is imprecise, so it only has to show that the writes continue.
+    if (4 * latest.perMilli(1) <= fillRate) {
+      return List.of();
+    }
+    return IntStream.range(0, recent.size() - 1)
+        .mapToObj(i -> Growth.since(gauge, recent.subList(i, recent.size()), recent.getLast()))
+        .filter(earlier -> earlier.perMilli(MIN_RATE_MILLIS) > fillRate)
+        .flatMap(earlier ->
+            earlier.now().files().tasks().stream()
+                .filter(task -> 50 * earlier.of(task) > gauge.room()))
+        .flatMap(task -> now.files().find(task.task().task()).stream())
+        .filter(task -> 50 * latest.of(task) > gauge.room())
+        .toList();
   }
 
   private static Growth growth(Gauge gauge, List<Sample> history, Sample now) {
     for (int i = history.size() - 1; i >= 0; i--) {
-      Optional<Long> ofDisk = gauge.growthSince(history.get(i));
-      if (ofDisk.isPresent()) {
-        List<Sample> since = history.subList(i, history.size());
-        Growth growth = new Growth(gauge, ofDisk.get(), since.getFirst().files(), since, now);
-        if (Math.max(ofDisk.get(), growth.ofTasks()) >= gauge.substantial()) {
+      if (gauge.growthSince(history.get(i)).isPresent()) {
+        Growth growth = Growth.since(gauge, history.subList(i, history.size()), now);
+        if (Math.max(growth.ofDisk(), growth.ofTasks()) >= gauge.substantial()) {
           return growth;
         }
       }
@@ -186,6 +207,13 @@ record EvictionPolicy(DiskLimit limit) {
 
     long capacity() {
       return used() + (inodes ? disk.usage().freeInodes() : disk.usage().free());
+    }
+
+    /** Returns what can be written until the next harm: the store's alarm, or a full disk. */
+    long room() {
+      long free = capacity() - used();
+      long alarm = Math.min(STORE_ALARM_BYTES, capacity() / 20);
+      return !inodes && holds(Content.STATE) && free > alarm ? free - alarm : free;
     }
 
     long substantial() {
@@ -221,6 +249,11 @@ record EvictionPolicy(DiskLimit limit) {
    */
   private record Growth(
       Gauge gauge, long ofDisk, Footprints baseline, List<Sample> since, Sample now) {
+    static Growth since(Gauge gauge, List<Sample> since, Sample now) {
+      Sample first = since.getFirst();
+      return new Growth(gauge, gauge.growthSince(first).orElse(0L), first.files(), since, now);
+    }
+
     Optional<Victim> victim(Predicate<TaskFootprint> eligible) {
       List<TaskFootprint> tasks = now.files().tasks();
       long largest = tasks.stream().mapToLong(this::of).max().orElse(0);
@@ -232,6 +265,12 @@ record EvictionPolicy(DiskLimit limit) {
           .filter(eligible)
           .max(Comparator.comparingLong(this::of).thenComparing(TaskFootprint::running))
           .map(this::toVictim);
+    }
+
+    /** Returns the rate of all tasks, averaged over at least the given time. */
+    double perMilli(long minMillis) {
+      long millis = Duration.between(since.getFirst().at(), now.at()).abs().toMillis();
+      return (double) ofTasks() / Math.max(millis, minMillis);
     }
 
     long ofTasks() {

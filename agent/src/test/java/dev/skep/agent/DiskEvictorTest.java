@@ -11,9 +11,13 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.LongConsumer;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests an agent whose tasks fill its disk. No manager reacts to its reports. */
 class DiskEvictorTest {
@@ -91,12 +95,13 @@ class DiskEvictorTest {
   void writerOfAVolumeIsStoppedBeforeTheReserveIsReleasedAndWaitsForSpaceAcrossRestarts()
       throws RuntimeFailure {
     disk.volumeUsers.add(writer.id());
-    node.advance(Duration.ofHours(7));
+    disk.volumeBytes = 20;
+    node.advance(A_FEW_CHECKS);
     disk.volumeBytes = 900;
     assertThat(node.agent.isEvictionPending()).isTrue();
     node.advance(A_FEW_CHECKS);
 
-    assertThat(node.state(writer)).contains("evicted", "900B to the volume data");
+    assertThat(node.state(writer)).contains("evicted", "880B to the volume data");
     assertThat(node.agent.isEvictionPending()).isFalse();
     assertThat(disk.containers(false)).hasSize(2);
 
@@ -149,21 +154,78 @@ class DiskEvictorTest {
     }
   }
 
-  @Test
-  void fastWriterIsEvictedBeforeTheHardThresholdButNotBelowTheLimit() {
-    restart(70);
+  /** Writes in steps of 10 ms until the task has written a total or has been killed. */
+  private void write(AssignedTask task, int bytesPerSecond, int total, LongConsumer file) {
+    long written = 0;
+    for (int step = 1; written < total && node.state(task).equals("running"); step++) {
+      long next = Math.min(total, (long) bytesPerSecond * step / 100);
+      file.accept(next - written);
+      written = next;
+      node.advance(Duration.ofMillis(10));
+    }
+  }
+
+  private LongConsumer layerOf(AssignedTask task) {
+    return bytes -> disk.layerBytes.merge(task.id(), bytes, Long::sum);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {30, 100, 300, 1_000})
+  void fastWriterIsEvictedInTimeForTheEngineToKillIt(int bytesPerSecond) {
     disk.volumeUsers.add(writer.id());
-    node.advance(A_FEW_CHECKS);
 
-    everySecond(5, () -> disk.volumeBytes += 110);
-    node.advance(A_FEW_CHECKS);
-    assertThat(node.state(writer)).isEqualTo("running");
+    write(writer, bytesPerSecond, 900, bytes -> disk.volumeBytes += bytes);
 
-    everySecond(6, () -> disk.volumeBytes += 40);
-    node.advance(A_FEW_CHECKS);
-    assertThat(node.state(writer)).contains("evicted");
+    assertThat(node.state(writer)).contains("evicted", "to the volume data");
     assertThat(node.state(neighbor)).isEqualTo("running");
-    assertThat(disk.volumeBytes).isLessThan(750);
+    // The image takes 100 bytes, and the store's alarm is at 50 free bytes.
+    long room = 850 - disk.volumeBytes;
+    assertThat(room).isBetween(Math.min(bytesPerSecond * 3L / 4, 100), 150L);
+  }
+
+  @Test
+  void writerThatSleepsBetweenLargeWritesIsEvictedBeforeTheDiskIsFull() {
+    disk.volumeUsers.add(writer.id());
+    everySecond(9, () -> disk.volumeBytes += 100);
+
+    assertThat(node.state(writer)).contains("evicted");
+    assertThat(disk.volumeBytes).isLessThan(850);
+  }
+
+  @Test
+  void writersThatAreFastOnlyTogetherAreEvictedBeforeTheHardThreshold() {
+    AssignedTask second = assign(task(3));
+    write(
+        writer,
+        60,
+        385,
+        bytes -> {
+          layerOf(writer).accept(bytes);
+          layerOf(second).accept(bytes);
+        });
+    node.advance(A_FEW_CHECKS);
+
+    assertThat(node.state(writer) + node.state(second)).contains("evicted");
+    assertThat(node.state(neighbor)).isEqualTo("running");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"10000, 300", "1000, 700", "100, 730", "20, 790"})
+  void burstThatFitsIsNotEvicted(int bytesPerSecond, int total) {
+    write(writer, bytesPerSecond, total, layerOf(writer));
+    node.advance(A_FEW_CHECKS);
+
+    assertThat(node.state(writer)).isEqualTo("running");
+  }
+
+  @Test
+  void databaseThatAllocatesItsFilesAtOnceIsNotEvicted() {
+    write(writer, 1_000, 50, layerOf(writer));
+    node.advance(Duration.ofMillis(200));
+    layerOf(writer).accept(730);
+    write(writer, 5, 20, layerOf(writer));
+
+    assertThat(node.state(writer)).isEqualTo("running");
   }
 
   @Test

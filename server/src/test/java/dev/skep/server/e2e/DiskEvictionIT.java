@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests tasks that write without pause to the 1 GB disk of the only manager. */
+/** Tests tasks that write 100 to 300 MiB/s to the 1 GB disk of the only manager. */
 @Tag("soak")
 @Tag("scenario")
 @TestMethodOrder(OrderAnnotation.class)
@@ -44,7 +44,11 @@ class DiskEvictionIT {
     cluster.startDaemon(host, "--disk-limit", "90");
     run("swarm", "init");
 
-    deploy("shop", "dd if=/dev/zero of=/data/rows bs=1M count=150 && touch /data/done; sleep 9999");
+    // Like a database, the neighbor exits if a write fails.
+    deploy(
+        "shop",
+        "dd if=/dev/zero of=/data/rows bs=1M count=150 && touch /data/done;"
+            + " while head -c 8192 /dev/zero >>/data/journal; do sleep 0.2; done");
     cluster.await("the neighbor's data", () -> host.exec("test", "-e", data("done")).succeeded());
     neighbor = containers(host, "shop_app");
   }
@@ -58,6 +62,9 @@ class DiskEvictionIT {
 
   @AfterEach
   void neighborAndItsDataSurvive() {
+    assertThat(host.exec("test", "-e", host.disk() + "/skep/member/raft-reserve").succeeded())
+        .as("the manager has not needed its reserve")
+        .isTrue();
     assertThat(containers(host, "shop_app")).hasSize(1).isEqualTo(neighbor);
     assertThat(host.exec("stat", "-c", "%s", data("rows")).orThrow().text().strip())
         .isEqualTo(String.valueOf(150 << 20));
@@ -93,8 +100,12 @@ class DiskEvictionIT {
     cluster.await("'" + text + "'", () -> skep(host, arguments).stdout().contains(text));
   }
 
-  private static void flood(String stack, String file) throws IOException {
-    deploy(stack, "echo flooding; while :; do cat /dev/zero >>" + file + " 2>&-; sleep 1; done");
+  /** Appends to a file that is open as descriptor 3, at up to 10 times the step per second. */
+  private static void flood(String stack, String open, int stepMebibytes) throws IOException {
+    deploy(
+        stack,
+        "echo flooding; %s; while :; do dd if=/dev/zero bs=1M count=%d >&3 2>&- & sleep 0.1; wait; done"
+            .formatted(open, stepMebibytes));
     awaitOutput("evicted because it filled the disk", "describe", "service", stack + "_app");
   }
 
@@ -106,7 +117,7 @@ class DiskEvictionIT {
   @Test
   @Order(1)
   void writerOfItsContainerIsEvictedAndKeepsItsLog() throws IOException {
-    flood("layer", "/big");
+    flood("layer", "exec 3>/big", 30);
 
     awaitOutput("waiting for a delay of", "describe", "service", "layer_app");
     cluster.await(
@@ -120,9 +131,8 @@ class DiskEvictionIT {
   @Test
   @Order(2)
   void writerOfADeletedFileIsEvicted() throws IOException {
-    deploy("unlinked", "exec 3>/big; rm /big; while :; do cat /dev/zero >&3 2>&-; sleep 1; done");
+    flood("unlinked", "exec 3>/big; rm /big", 10);
 
-    awaitOutput("evicted because it filled the disk", "describe", "service", "unlinked_app");
     awaitOutput("waiting for a delay of", "describe", "service", "unlinked_app");
     assertThat(run("describe", "service", "unlinked_app")).contains("to its container");
     remove("unlinked");
@@ -130,8 +140,20 @@ class DiskEvictionIT {
 
   @Test
   @Order(3)
-  void writerOfAVolumeIsEvictedAndTheReserveRestoresTheQuorum() throws IOException {
-    flood("upload", "/data/big");
+  void burstThatFitsIsNotEvicted() throws IOException {
+    deploy(
+        "download",
+        "dd if=/dev/zero of=/big bs=1M count=300; sleep 3; rm /big; echo done; sleep 9999");
+
+    awaitOutput("done", "logs", "download");
+    assertThat(run("describe", "service", "download_app")).doesNotContain("evicted");
+    remove("download");
+  }
+
+  @Test
+  @Order(5)
+  void writerOfAVolumeIsEvictedAndItsDataIsKept() throws IOException {
+    flood("upload", "exec 3>/data/big", 10);
 
     awaitOutput("waiting for free disk space", "describe", "service", "upload_app");
     remove("upload");
