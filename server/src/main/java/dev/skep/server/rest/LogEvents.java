@@ -142,7 +142,7 @@ final class LogEvents implements LogSink {
         "missing",
         new TaskLogLine.MissingLogsNotice(
             gap.message(),
-            !(gap instanceof LogGap.NotScheduled),
+            !(gap instanceof LogGap.NotScheduled || gap instanceof LogGap.Truncated),
             gap instanceof LogGap.Unreadable unreadable && unreadable.archived()));
   }
 

@@ -181,9 +181,10 @@ class ResourcePressureIT {
     cluster.await(
         "the containers to be removed",
         () -> host.docker("ps", "-aq", "--filter=name=shop_").orThrow().text().isEmpty());
-    // Only the end of these logs fits in the archive, so the search exits with code 1.
-    assertThat(skep(host, "logs", "--raw", "--grep", "^crashed$", "shop").stdout())
-        .contains("crashed");
+    // Only the end of these logs fits in the archive, which is not an error.
+    var search = skep(host, "logs", "--raw", "--grep", "^crashed$", "shop");
+    assertThat(search.exitCode()).as(search.stderr()).isZero();
+    assertThat(search.stdout()).contains("crashed");
 
     // The other tests need the space.
     run("stack", "rm", "--purge", "shop");

@@ -15,6 +15,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
+import java.util.List;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -55,6 +56,10 @@ class CliArchivedLogsTest {
 
   /** Archives a run that started a number of seconds after the first, with one line per second. */
   private void archive(int run, int exitCode, String... lines) throws Exception {
+    archive(run, exitCode, false, lines);
+  }
+
+  private void archive(int run, int exitCode, boolean truncated, String... lines) throws Exception {
     Instant start = START.plusSeconds(run);
     Buffer frames = Buffer.buffer();
     for (int i = 0; i < lines.length; i++) {
@@ -73,13 +78,30 @@ class CliArchivedLogsTest {
             start,
             start.plusSeconds(lines.length),
             true,
-            false,
+            truncated,
             "task: non-zero exit (" + exitCode + ")",
             ""),
         out -> {
           out.write(frames.getBytes());
           return true;
         });
+  }
+
+  /** Runs {@code skep logs}, and repeats it if a busy node did not list its archive in time. */
+  private CliResult logs(String... arguments) {
+    String[] command =
+        Stream.concat(Stream.of("logs"), Stream.of(arguments)).toArray(String[]::new);
+    return await()
+        .pollInSameThread()
+        .pollDelay(Duration.ZERO)
+        .atMost(Duration.ofMinutes(2))
+        .until(() -> cli.skep(command), result -> !result.err().contains("may be missing"));
+  }
+
+  private String logsOk(String... arguments) {
+    CliResult result = logs(arguments);
+    assertThat(result.code()).as(result.err()).isZero();
+    return result.out();
   }
 
   private void removeStack(String... options) {
@@ -102,7 +124,7 @@ class CliArchivedLogsTest {
                 .containsSubsequence(
                     "Earlier failure", "exit (7)", "cannot migrate", "exit (1)", "stale lock 1\n")
                 .doesNotContain("stale lock 2"));
-    assertThat(cli.runOk("logs", "--raw", "shop").lines())
+    assertThat(logsOk("--raw", "shop").lines())
         .hasSize(52)
         .startsWith("cannot migrate")
         .containsSequence(
@@ -111,7 +133,7 @@ class CliArchivedLogsTest {
 
     removeStack();
 
-    assertThat(cli.runOk("logs", "--grep", "migr.te$", "shop"))
+    assertThat(logsOk("--grep", "migr.te$", "shop"))
         .matches("shop_queue.1@node-. \\| cannot migrate\n");
     assertThat(cli.runOk("service", "logs", "--raw", task(0))).isEqualTo("cannot migrate\n");
   }
@@ -122,12 +144,12 @@ class CliArchivedLogsTest {
     archive(1, 1, "x");
     String second = START.plusSeconds(1).toString();
 
-    assertThat(cli.runOk("logs", "--raw", "--tail=1", "shop")).isEqualTo("recovered\n");
+    assertThat(logsOk("--raw", "--tail=1", "shop")).isEqualTo("recovered\n");
     removeStack();
-    assertThat(cli.runOk("logs", "--raw", "--since", second, "--until", second, "shop").lines())
+    assertThat(logsOk("--raw", "--since", second, "--until", second, "shop").lines())
         .containsExactlyInAnyOrder("c", "x");
-    assertThat(cli.runOk("logs", "--raw", "--tail=1", "shop_queue")).isEqualTo("x\ne\n");
-    assertThat(cli.runOk("logs", "--since=1s", "shop_queue")).isEmpty();
+    assertThat(logsOk("--raw", "--tail=1", "shop_queue")).isEqualTo("x\ne\n");
+    assertThat(logsOk("--since=1s", "shop_queue")).isEmpty();
   }
 
   @Test
@@ -135,7 +157,7 @@ class CliArchivedLogsTest {
     archive(0, 1, "crashed", "other");
     String soon = Instant.now().plusSeconds(1).toString();
 
-    assertThat(cli.runOk("logs", "-f", "--until", soon, "--raw", "--grep", "ed$", "shop").lines())
+    assertThat(logsOk("-f", "--until", soon, "--raw", "--grep", "ed$", "shop").lines())
         .containsExactlyInAnyOrder("crashed", "recovered");
   }
 
@@ -147,7 +169,7 @@ class CliArchivedLogsTest {
     byte[] content = Files.readAllBytes(file);
     Files.write(file, Arrays.copyOf(content, content.length / 2));
 
-    CliResult result = cli.skep("logs", "--raw", "shop");
+    CliResult result = logs("--raw", "shop");
 
     assertThat(result.out()).isEqualTo("intact\nrecovered\n");
     assertThat(result.code()).isEqualTo(1);
@@ -155,10 +177,22 @@ class CliArchivedLogsTest {
         .contains("the archived log " + file + " is damaged", "the output is incomplete")
         .hasLineCount(2);
 
-    CliResult search = cli.skep("logs", "--raw", "--grep", "lost|intact", "shop");
+    CliResult search = logs("--raw", "--grep", "lost|intact", "shop");
     assertThat(search.code()).isEqualTo(1);
     assertThat(search.out()).isEqualTo("intact\n");
     assertThat(search.err()).contains("is damaged", "the search is incomplete");
+  }
+
+  @Test
+  void truncatedLogIsNotAnError() throws Exception {
+    archive(0, 1, true, "crashed");
+
+    for (CliResult result :
+        List.of(logs("--raw", "shop"), logs("--raw", "--grep", "crashed", "shop"))) {
+      assertThat(result.out()).startsWith("crashed\n");
+      assertThat(result.err()).contains("only the last lines").hasLineCount(1);
+      assertThat(result.code()).isZero();
+    }
   }
 
   @Test
@@ -172,18 +206,18 @@ class CliArchivedLogsTest {
             .anyMatch(it -> it.state().isTerminal()));
     cli.containers().remove(running);
 
-    CliResult result = cli.skep("logs", "shop");
+    CliResult result = logs("shop");
     assertThat(result.code()).isZero();
     assertThat(result.err()).contains("(" + running + ") is missing");
 
-    CliResult search = cli.skep("logs", "--grep", "recovered", "shop");
+    CliResult search = logs("--grep", "recovered", "shop");
     assertThat(search.code()).isEqualTo(1);
     assertThat(search.err()).contains("is missing", "the search is incomplete");
   }
 
   @Test
   void patternOverALimitIsAUsageError() {
-    CliResult result = cli.skep("logs", "--grep", "(a{999}){999}", "shop");
+    CliResult result = logs("--grep", "(a{999}){999}", "shop");
 
     assertThat(result.code()).isEqualTo(2);
     assertThat(result.err()).contains("--grep", "limit of 1000 instructions");
@@ -220,9 +254,9 @@ class CliArchivedLogsTest {
     }
     cli.containers().stop();
 
-    CliResult result = cli.skep("logs", "--raw", "shop", "mon");
+    CliResult result = logs("--raw", "shop", "mon");
 
-    assertThat(result.out().lines()).hasSize(20);
+    assertThat(result.out().lines()).as(result.err()).hasSize(20);
     assertThat(result.err()).contains("the engine is down");
   }
 }

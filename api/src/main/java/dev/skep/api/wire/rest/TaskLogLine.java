@@ -24,7 +24,8 @@ public record TaskLogLine(
   /**
    * A notice that some of the requested logs are unavailable or incomplete.
    *
-   * @param unread whether lines may exist that were not read; false if a task has no log yet
+   * @param unread whether lines may exist that were not read; false if a task has no log yet, or if
+   *     a size limit has discarded the lines
    * @param archiveError whether a node failed to read an archived log, such as a damaged file
    */
   public record MissingLogsNotice(String message, boolean unread, boolean archiveError) {}
