@@ -40,6 +40,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -91,31 +92,48 @@ public final class AccessReview {
   }
 
   /**
-   * Makes a deployer's concurrent transactions conflict, so that each is checked against a state
-   * that includes the earlier ones, on whichever manager. Each requires the version of the same
-   * token, and increments it. A deployer without a token is a Git source, which only the leader
-   * runs.
+   * Makes a deployer's transaction conflict with the concurrent ones that it must be checked after,
+   * on whichever manager. It increments the version of a token for the deployer's stacks, as a sync
+   * does for its Git source. It also requires the versions of that token and of all deployers of
+   * the stacks that it writes. Deployers of other stacks cannot delay it.
    */
   private static Transaction serialized(ClusterState state, Access access, Transaction tx) {
-    return state
-        .resources(Kind.TOKEN)
-        // The usage belongs to the stacks, whatever else the tokens permit.
-        .filter(token -> ((Token) token).access().stacks().equals(access.stacks()))
-        .min(Comparator.comparing(Resource::id))
-        .map(token ->
-            tx.withPreconditions(
-                    append(tx.preconditions(), Transaction.Precondition.unchanged(token)))
-                .withMutations(append(tx.mutations(), new Mutation.Put(token))))
-        .orElse(tx);
+    List<Token> tokens = state.resources(Kind.TOKEN).map(Token.class::cast).toList();
+    Optional<Token> own =
+        tokens.stream()
+            // The usage belongs to the stacks, whatever else the tokens permit.
+            .filter(token -> token.access().stacks().equals(access.stacks()))
+            .min(Comparator.comparing(Resource::id));
+    List<String> stacks = writtenStacks(tx);
+    Predicate<Access> sharesStack =
+        other -> !other.isAdmin() && stacks.stream().anyMatch(other::manages);
+    Stream<Transaction.Precondition> versions =
+        Stream.<Stream<? extends Resource>>of(
+                own.stream(),
+                tokens.stream().filter(token -> sharesStack.test(token.access())),
+                state.gitSources().filter(source -> sharesStack.test(source.spec().access())))
+            .flatMap(deployers -> deployers.map(Transaction.Precondition::unchanged))
+            .distinct();
+    return tx.withPreconditions(Stream.concat(tx.preconditions().stream(), versions).toList())
+        .withMutations(
+            Stream.concat(tx.mutations().stream(), own.stream().map(Mutation.Put::new)).toList());
   }
 
-  /** Returns whether a transaction conflicts with the concurrent ones of the same deployer. */
+  private static List<String> writtenStacks(Transaction tx) {
+    return tx.mutations().stream()
+        .flatMap(mutation ->
+            switch (mutation) {
+              case Mutation.Put(Stack stack) -> Stream.of(stack.meta().name());
+              case Mutation.Put(Resource object) -> Stream.of(Stack.nameIn(object.meta().labels()));
+              default -> Stream.<String>empty();
+            })
+        .distinct()
+        .toList();
+  }
+
+  /** Returns whether a transaction conflicts with the concurrent ones of a token. */
   public static boolean isSerialized(Transaction tx) {
     return tx.preconditions().stream().anyMatch(it -> it.kind() == Kind.TOKEN && it.version() > 0);
-  }
-
-  private static <T> List<T> append(List<T> list, T element) {
-    return Stream.concat(list.stream(), Stream.of(element)).toList();
   }
 
   private static AdmittedRequest withDeployer(AdmittedRequest admitted, Access access) {

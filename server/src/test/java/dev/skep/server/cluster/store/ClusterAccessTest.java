@@ -12,6 +12,7 @@ import dev.skep.admission.token.TokenAdmission;
 import dev.skep.api.Bytes;
 import dev.skep.api.Id;
 import dev.skep.api.model.Access;
+import dev.skep.api.model.GitSource;
 import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Quota;
@@ -39,6 +40,7 @@ import java.lang.reflect.Proxy;
 import java.security.SecureRandom;
 import java.time.InstantSource;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -299,11 +301,67 @@ class ClusterAccessTest {
   void requestsToDifferentManagersCannotTogetherExceedAQuota() {
     Access deployer = createToken("ci", 3);
     Access other = createToken("cd", 2);
+
+    assertExceedsQuota(deployer, createTwoTasks(other, "shop_first"));
+  }
+
+  @Test
+  void tokensWithOverlappingPatternsCannotTogetherExceedAQuota() {
+    Access deployer = createToken("ci", "sh*", 3);
+    Access other = createToken("cd", "shop*", 3);
+
+    assertExceedsQuota(deployer, createTwoTasks(other, "shop_first"));
+  }
+
+  @Test
+  void gitSourceCannotOvertakeATokenPastAQuota() {
+    Access deployer = createToken("ci", "sh*", 3);
+    GitSource source = createSource();
+
+    assertExceedsQuota(
+        deployer,
+        (state, request) -> {
+          AdmittedRequest admitted =
+              createTwoTasks(source.spec().access(), "shop_first").evaluate(state, request);
+          // A sync records its result in the source, in the same transaction.
+          List<Mutation> mutations = new ArrayList<>(admitted.transaction().mutations());
+          mutations.add(new Mutation.Put(state.gitSource(source.id()).orElseThrow()));
+          return admitted.withTransaction(admitted.transaction().withMutations(mutations));
+        });
+  }
+
+  @Test
+  void tokenCannotOvertakeAGitSourcePastAQuota() {
+    Access other = createToken("ci", "sh*", 3);
+
+    assertExceedsQuota(createSource().spec().access(), createTwoTasks(other, "shop_first"));
+  }
+
+  @Test
+  void deployerOfAnotherStackDoesNotDelayARequest() {
+    Access deployer = createToken("ci", "*", 100);
+    Access other = createToken("cd", "blog", 100);
+    AtomicInteger evaluations = new AtomicInteger();
+
+    await(
+        access.submit(
+            "ci",
+            deployer,
+            (state, request) -> {
+              deployOnAnotherManager(other, "blog_" + evaluations.incrementAndGet());
+              return createTwoTasks(deployer, "shop_web").evaluate(state, request);
+            }));
+
+    assertThat(evaluations).hasValue(1);
+  }
+
+  /** Commits another request between the check of a deployer's request and its commit. */
+  private void assertExceedsQuota(Access deployer, AdmissionFunction overtaking) {
     AtomicInteger evaluations = new AtomicInteger();
     AdmissionFunction overtaken =
         (state, request) -> {
           if (evaluations.getAndIncrement() == 0) {
-            await(accessTo(store).submit("cd", other, createTwoTasks(other, "shop_first")));
+            await(accessTo(store).submit("cd", overtaking));
           }
           return createTwoTasks(deployer, "shop_second").evaluate(state, request);
         };
@@ -357,14 +415,28 @@ class ClusterAccessTest {
         .doesNotContain("token");
   }
 
+  private static Access deployer(String pattern, int tasks) {
+    return new Access(
+        Access.Role.DEPLOYER,
+        List.of(pattern),
+        Set.of(Access.Grant.EXTERNAL_NETWORKS),
+        List.of(),
+        new Quota(tasks, 0, 0, 0));
+  }
+
+  private GitSource createSource() {
+    GitSource sample = Samples.source("repo");
+    GitSource source = sample.withSpec(sample.spec().withAccess(deployer("shop*", 3)));
+    store.commit(Transaction.of(Id.random(random), List.of(new Mutation.Put(source))));
+    return source;
+  }
+
   private Access createToken(String name, int tasks) {
-    Access deployer =
-        new Access(
-            Access.Role.DEPLOYER,
-            List.of("shop"),
-            Set.of(Access.Grant.EXTERNAL_NETWORKS),
-            List.of(),
-            new Quota(tasks, 0, 0, 0));
+    return createToken(name, "shop", tasks);
+  }
+
+  private Access createToken(String name, String pattern, int tasks) {
+    Access deployer = deployer(pattern, tasks);
     Token token =
         new Token(Metadata.of(Samples.id(name), name, Map.of()), deployer, "h", "", "root", null);
     store.commit(Transaction.of(Id.random(random), List.of(new Mutation.Put(token))));
@@ -376,7 +448,8 @@ class ClusterAccessTest {
   }
 
   private static AdmissionFunction createTwoTasks(Access deployer, String name) {
-    ServiceSpec spec = Samples.spec(name, 2).withLabels(Map.of(Stack.NAMESPACE_LABEL, "shop"));
+    String stack = name.substring(0, name.indexOf('_'));
+    ServiceSpec spec = Samples.spec(name, 2).withLabels(Map.of(Stack.NAMESPACE_LABEL, stack));
     return (state, request) ->
         AccessReview.of(
             state,
