@@ -102,7 +102,26 @@ final class TaskExecutor {
     return reachability.problem();
   }
 
-  /** Records that the runtime did not respond or could not complete a request. */
+  /**
+   * Returns whether the runtime responds to a ping, and records an outage if it does not. It sends
+   * no ping during a known outage.
+   */
+  boolean checkReachable() {
+    if (problem().isPresent()) {
+      return false;
+    }
+    try {
+      runtime.ping();
+      return true;
+    } catch (RuntimeFailure.Rejected _) {
+      return true;
+    } catch (RuntimeFailure e) {
+      recordFailure(e);
+      return false;
+    }
+  }
+
+  /** Records that the runtime could not complete a request that concerns the whole node. */
   void recordFailure(RuntimeFailure failure) {
     reachability.recordFailure(failure);
   }

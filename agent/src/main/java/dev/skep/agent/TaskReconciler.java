@@ -244,7 +244,12 @@ final class TaskReconciler {
 
   private void logFailure(Exception failure) {
     switch (failure) {
-      case RuntimeFailure.Unavailable unavailable -> taskExecutor.recordFailure(unavailable);
+      case RuntimeFailure.Unavailable unavailable -> {
+        // The error may concern only this task, such as a network that has not arrived yet.
+        if (taskExecutor.checkReachable()) {
+          LOG.warn("task {}: {}", record.handle().name(), unavailable.message());
+        }
+      }
       case RuntimeFailure.Rejected rejected ->
           LOG.warn("task {}: {}", record.handle().name(), rejected.message());
       default -> LOG.error("task {}: internal agent error", record.handle().name(), failure);

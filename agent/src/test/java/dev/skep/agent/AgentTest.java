@@ -413,6 +413,22 @@ class AgentTest {
   }
 
   @Test
+  void temporaryFailureOfOneTaskIsNotAnEngineOutage() {
+    SimulatedNode node = new SimulatedNode();
+    node.runtime.temporaryCreateError = "network shop_default is not available on this node yet";
+
+    node.agent.assign(fullAssignment(ONE));
+    for (int second = 0; second < 30; second++) {
+      node.advance(Duration.ofSeconds(1));
+      assertThat(node.agent.problem()).isEmpty();
+    }
+
+    node.runtime.temporaryCreateError = "";
+    node.advance(Duration.ofSeconds(15));
+    assertThat(node.state(ONE)).isEqualTo("running");
+  }
+
+  @Test
   void resumesMonitoringTasksAfterRestartWithoutManagers() {
     AssignmentCache cache = cache();
     SimulatedNode node = new SimulatedNode(task -> Behavior.DEFAULT, cache);

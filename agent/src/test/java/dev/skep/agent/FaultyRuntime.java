@@ -43,6 +43,9 @@ final class FaultyRuntime implements ContainerRuntime {
   /** The error with which pulls fail, or an empty string if they succeed. */
   volatile String pullError = "";
 
+  /** The temporary error with which creations fail, or an empty string if they succeed. */
+  volatile String temporaryCreateError = "";
+
   /** Runs at the beginning of each pull. */
   volatile Runnable beforePull = () -> {};
 
@@ -312,6 +315,9 @@ final class FaultyRuntime implements ContainerRuntime {
       throws RuntimeFailure {
     if (!hasImage(task)) {
       throw new RuntimeFailure.Rejected("No such image: " + task.spec().container().image());
+    }
+    if (!temporaryCreateError.isEmpty()) {
+      throw new RuntimeFailure.Unavailable(temporaryCreateError);
     }
     Behavior behavior = behaviors.apply(task);
     if (!behavior.createError().isEmpty()) {
