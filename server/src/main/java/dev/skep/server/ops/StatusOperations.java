@@ -45,7 +45,7 @@ public final class StatusOperations {
         .thenComposeAsync(state ->
             checker
                 .check(state)
-                .thenCombine(images.check(state), NodeChecks::plus)
+                .thenCombine(images.check(state), NodeChecks::withImages)
                 .thenApplyAsync(checks -> render(state, true, checks)))
         .exceptionallyComposeAsync(failure ->
             Futures.unwrap(failure) instanceof StoreException.NoQuorum

@@ -93,6 +93,23 @@ public final class ClusterImages {
         && nodes.stream().anyMatch(node -> !unreachable.contains(node.id()));
   }
 
+  /**
+   * Returns the name of the only reachable node that has the image, if another reachable node could
+   * keep a spare copy. Otherwise, returns empty.
+   */
+  public Optional<String> findOnlyHolder(PushedImage image) {
+    List<Node> nodes = candidates(image);
+    List<Node> holders =
+        nodes.stream()
+            .filter(node -> check(node, image) == Presence.PRESENT)
+            .limit(COPIES)
+            .toList();
+    return holders.size() == 1
+            && nodes.stream().filter(node -> !unreachable.contains(node.id())).count() > 1
+        ? Optional.of(holders.getFirst().meta().name())
+        : Optional.empty();
+  }
+
   /** Returns the instructions for restoring a lost image. The local name must match its path. */
   public static String restoreHint(PushedImage image) {
     return "deploy a new build, or tag the same build as %1$s and run 'skep image push %1$s'"

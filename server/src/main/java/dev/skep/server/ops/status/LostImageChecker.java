@@ -5,22 +5,25 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.PushedImage;
 import dev.skep.api.wire.rest.HealthView;
 import dev.skep.api.wire.rest.StatusView.Problem;
+import dev.skep.api.wire.rest.StatusView.Warning;
 import dev.skep.server.leader.image.ClusterImages;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Finds services whose pushed image is on no node, for example after {@code docker image prune
- * --all}. Thread-safe and non-blocking.
+ * --all}, and such images without a spare copy. Thread-safe and non-blocking.
  */
 public final class LostImageChecker {
   static final String REASON = "ImageLost";
@@ -39,8 +42,16 @@ public final class LostImageChecker {
   private final ClusterImages.Connector connector;
   private final InstantSource clock;
   private Instant checkedAt = Instant.EPOCH;
-  private CompletableFuture<List<Problem>> scan = CompletableFuture.completedFuture(List.of());
-  private List<Problem> previous = List.of();
+  private Findings previous = new Findings(List.of(), List.of());
+  private CompletableFuture<Findings> scan = CompletableFuture.completedFuture(previous);
+
+  /**
+   * The result of a check.
+   *
+   * @param problems one for each service whose image is lost
+   * @param warnings one for each image of a service that has no spare copy
+   */
+  public record Findings(List<Problem> problems, List<Warning> warnings) {}
 
   /** Creates a checker. It connects to engines only if a service uses a pushed image. */
   public LostImageChecker(ClusterImages.Connector connector, InstantSource clock) {
@@ -49,17 +60,21 @@ public final class LostImageChecker {
   }
 
   /** Returns a recent result, with at most one problem for each service. */
-  public synchronized CompletionStage<List<Problem>> check(ClusterState state) {
+  public synchronized CompletionStage<Findings> check(ClusterState state) {
     Instant now = clock.instant();
     boolean expired = Duration.between(checkedAt, now).abs().compareTo(CACHE_TTL) >= 0;
-    if (scan.isDone() && (expired || !scan.resultNow().isEmpty())) {
+    if (scan.isDone() && (expired || !scan.resultNow().problems().isEmpty())) {
       checkedAt = now;
-      List<Problem> known = scan.resultNow();
+      Findings known = scan.resultNow();
       previous = known;
       ClusterImages images = new ClusterImages(state, connector);
       scan =
           CompletableFuture.supplyAsync(
-                  () -> problems(state, images::isLost, known, now), Thread::startVirtualThread)
+                  () ->
+                      new Findings(
+                          problems(state, images::isLost, known.problems(), now),
+                          warnings(state, images::findOnlyHolder)),
+                  Thread::startVirtualThread)
               .exceptionally(failure -> {
                 LOG.warn("cannot check the pushed images", failure);
                 return known;
@@ -89,6 +104,28 @@ public final class LostImageChecker {
               health -> problems.add(new Problem("service", id, service.meta().name(), health)));
     }
     return problems;
+  }
+
+  /** Warns about each image of a service that only one node has. */
+  static List<Warning> warnings(
+      ClusterState state, Function<PushedImage, Optional<String>> onlyHolder) {
+    return state
+        .activeServices()
+        .flatMap(service -> state.spec(service.id()).stream())
+        .map(spec -> spec.task().container().image())
+        .distinct()
+        .sorted()
+        .flatMap(name -> PushedImage.parse(name).stream())
+        .flatMap(image -> onlyHolder.apply(image).map(node -> noSpareCopy(image, node)).stream())
+        .toList();
+  }
+
+  private static Warning noSpareCopy(PushedImage image, String node) {
+    return new Warning(
+        "NoSpareImageCopy",
+        ("only node %s has image %s, so no task can start with it if that node fails; skep"
+                + " creates a spare copy within 5 minutes if another node has enough free disk space")
+            .formatted(node, image.displayName()));
   }
 
   private static HealthView lost(PushedImage image, Instant since) {

@@ -7,6 +7,7 @@ import dev.skep.api.wire.rest.NodeStatusView;
 import dev.skep.api.wire.rest.NodeStatusView.Certificate;
 import dev.skep.api.wire.rest.NodeStatusView.Disk;
 import dev.skep.api.wire.rest.StatusView.Problem;
+import dev.skep.api.wire.rest.StatusView.Warning;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -21,10 +22,12 @@ import java.util.stream.Stream;
  *
  * @param reports the reports of the nodes that responded
  * @param problems the findings, such as certificates that expire soon
+ * @param warnings the findings that make nothing unhealthy
  */
-public record NodeChecks(List<NodeStatusView> reports, List<Problem> problems) {
+public record NodeChecks(
+    List<NodeStatusView> reports, List<Problem> problems, List<Warning> warnings) {
   /** The result if no node was checked. */
-  public static final NodeChecks NONE = new NodeChecks(List.of(), List.of());
+  public static final NodeChecks NONE = new NodeChecks(List.of(), List.of(), List.of());
 
   /** Age of a node certificate that is reported as a problem. Nodes renew by 80% at the latest. */
   private static final int OVERDUE_RENEWAL_PERCENT = 85;
@@ -35,11 +38,18 @@ public record NodeChecks(List<NodeStatusView> reports, List<Problem> problems) {
   public NodeChecks {
     reports = List.copyOf(reports);
     problems = List.copyOf(problems);
+    warnings = List.copyOf(warnings);
   }
 
   /** Returns a copy that also has the problems that another check found. */
   public NodeChecks plus(List<Problem> more) {
-    return new NodeChecks(reports, Stream.concat(problems.stream(), more.stream()).toList());
+    return new NodeChecks(
+        reports, Stream.concat(problems.stream(), more.stream()).toList(), warnings);
+  }
+
+  /** Returns a copy that also has the findings about pushed images. */
+  public NodeChecks withImages(LostImageChecker.Findings images) {
+    return new NodeChecks(reports, plus(images.problems()).problems(), images.warnings());
   }
 
   /**
@@ -56,7 +66,7 @@ public record NodeChecks(List<NodeStatusView> reports, List<Problem> problems) {
           .filter(problem -> !found.contains(problem))
           .forEach(found::add);
     });
-    return new NodeChecks(List.copyOf(latest.values()), found);
+    return new NodeChecks(List.copyOf(latest.values()), found, List.of());
   }
 
   private static Problem expiring(Node node, Certificate certificate) {

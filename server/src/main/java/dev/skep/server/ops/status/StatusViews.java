@@ -124,7 +124,7 @@ public final class StatusViews {
         count(withFindings(services, checks)),
         problems.subList(0, listed),
         problems.size() - listed,
-        StatusWarnings.of(state),
+        StatusWarnings.of(state, checks),
         checks.fullestDisk().orElse(null),
         checks.firstToExpire().orElse(null),
         Math.max(0, nodes.size() - checks.reports().size()));

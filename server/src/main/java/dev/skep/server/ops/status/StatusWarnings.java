@@ -23,13 +23,14 @@ final class StatusWarnings {
 
   private StatusWarnings() {}
 
-  static List<Warning> of(ClusterState state) {
+  static List<Warning> of(ClusterState state, NodeChecks checks) {
     return Stream.of(
             managerCount(state),
             stateSize(state),
             abandonedCopies(state),
             unmountedVolumes(state),
-            backups(state))
+            backups(state),
+            checks.warnings().stream())
         .flatMap(warnings -> warnings)
         .limit(StatusView.MAX_PROBLEMS)
         .toList();

@@ -132,6 +132,19 @@ class ImageSpaceTest {
   }
 
   @Test
+  void imageHasOnlyOneHolderUntilAnotherNodeHasSpace() throws Exception {
+    assertThat(cluster().findOnlyHolder(IMAGE)).isEmpty();
+    stores.get(2).images.put(IMAGE, SIZE);
+    stores.forEach(store -> store.space = new ImageSpaceView(SIZE, 0));
+    cluster().replicate(IMAGE);
+    assertThat(cluster().findOnlyHolder(IMAGE)).contains(name(2));
+
+    stores.get(1).space = new ImageSpaceView(100 * SIZE, 100 * SIZE);
+    cluster().replicate(IMAGE);
+    assertThat(cluster().findOnlyHolder(IMAGE)).isEmpty();
+  }
+
+  @Test
   void imageThatATaskWaitsForMayUseAllButTheMargin() throws Exception {
     stores.get(0).images.put(IMAGE, SIZE);
     stores.get(1).space = new ImageSpaceView(2 * SIZE, 0);

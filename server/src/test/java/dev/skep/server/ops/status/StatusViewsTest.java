@@ -131,6 +131,22 @@ class StatusViewsTest {
   }
 
   @Test
+  void imageWithoutASpareCopyIsAWarning() {
+    commit("create", Samples.create(web(new PushedImage("web", "amd64", "a".repeat(64)))));
+    var findings =
+        new LostImageChecker.Findings(
+            List.of(), LostImageChecker.warnings(store.state(), _ -> Optional.of("b")));
+
+    assertThat(status(true, NodeChecks.NONE.withImages(findings)).warnings())
+        .singleElement()
+        .satisfies(warning -> {
+          assertThat(warning.reason()).isEqualTo("NoSpareImageCopy");
+          assertThat(warning.message()).startsWith("only node b has image skep.invalid/web:");
+        });
+    assertThat(LostImageChecker.warnings(store.state(), _ -> Optional.empty())).isEmpty();
+  }
+
+  @Test
   void lostImagesDoNotHideOtherProblems() {
     HealthView lost = HealthView.degraded("ImageLost", "no reachable node has the image", NOW);
     HealthView down = HealthView.degraded("CrashLoop", "tasks keep failing", NOW);
