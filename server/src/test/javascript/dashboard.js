@@ -3,7 +3,7 @@
 const { applyChange, buildCluster, hue, lastFailure, statusClass, tasksOf } = await import('/dashboard/model.js');
 const { mergeEvents } = await import('/dashboard/events.js');
 const { buildLanes } = await import('/dashboard/rollout.js');
-const { formatAge, formatBytes, formatNanos, shortName } = await import('/dashboard/format.js');
+const { formatAge, formatBytes, formatNanos, formatQuota, shortName } = await import('/dashboard/format.js');
 const { command } = await import('/dashboard/actions.js');
 const { follow, get, parseEvents, path } = await import('/dashboard/api.js');
 const { findLocalReferences } = await import('/dashboard/apply.js');
@@ -18,6 +18,11 @@ const assertEqual = (description, actual, expected) => {
     failures.push(`${description}: got ${JSON.stringify(actual)}, but expected ${JSON.stringify(expected)}`);
   }
 };
+
+assertEqual('a quota shows only the limited amounts', formatQuota({
+  used: { tasks: 3, nanoCpus: 5e8, memoryBytes: 1024, storedBytes: 0 },
+  limit: { tasks: 50, nanoCpus: 2e9, memoryBytes: 0, storedBytes: 32 << 20 },
+}), '3 of 50 tasks, 0.5 of 2 CPUs, 0 B of 32 MiB stored');
 
 const task = (id, overrides) => ({ id, name: `web.${id}`, serviceId: 's', nodeId: 'n1', state: 'running', desired: 'running', createdAt: '2026-01-01T00:00:00Z', ...overrides });
 const service = { id: 's', name: 'web', mode: 'replicated', desired: 2 };

@@ -17,6 +17,17 @@ export function formatBytes(count) {
   return `${value < 10 && power ? value.toFixed(1) : Math.round(value)} ${['B', 'KiB', 'MiB', 'GiB', 'TiB'][power]}`;
 }
 
+const QUOTA_AMOUNTS = [
+  ['tasks', String, 'tasks'],
+  ['nanoCpus', (nanos) => nanos / 1e9, 'CPUs'],
+  ['memoryBytes', formatBytes, 'memory'],
+  ['storedBytes', formatBytes, 'stored'],
+];
+
+/** Formats the use of each amount that a quota limits, such as "3 of 50 tasks". */
+export const formatQuota = ({ used, limit }) =>
+  QUOTA_AMOUNTS.filter(([key]) => limit[key] > 0).map(([key, format, unit]) => `${format(used[key])} of ${format(limit[key])} ${unit}`).join(', ');
+
 const DURATION_UNITS = [['h', 3600e9], ['m', 60e9], ['s', 1e9]];
 
 /** Formats a duration in nanoseconds in Compose syntax, such as 500ms or 1m30s. */

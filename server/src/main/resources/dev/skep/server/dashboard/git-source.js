@@ -5,6 +5,7 @@ import { get, path, post } from './api.js';
 import { ActionButtons, command, DialogButton, ErrorMessage } from './actions.js';
 import { Age, Health, HealthNotice, Link, NotFound, Outcome, Properties, usePolling } from './components.js';
 import { Timeline } from './events.js';
+import { formatQuota } from './format.js';
 import { isAdmin } from './identity.js';
 import { HEALTH } from './lists.js';
 import { html, useState } from './preact.js';
@@ -90,6 +91,7 @@ function Details({ feed, source, reload }) {
       ['Prune', spec.prune ? 'on' : 'off'],
       ['Self-heal', spec.selfHeal ? 'on' : 'off'],
       ['Apply set', spec.set],
+      ['Quota', source.quota && formatQuota(source.quota)],
     ]} />
     ${source.drift.length > 0 && html`<${Drift} drift=${source.drift} />`}
     <section class="syncs" aria-label="Syncs">
