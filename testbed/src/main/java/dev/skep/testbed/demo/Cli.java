@@ -24,6 +24,24 @@ record Cli(Path executable, Path socket) {
    * command fails.
    */
   void show(String... arguments) {
+    int exit = showAndGetExitCode(arguments);
+    if (exit != 0) {
+      throw new TestBedException(
+          "`skep %s` exited with code %d".formatted(String.join(" ", arguments), exit));
+    }
+  }
+
+  /**
+   * Shows a command that joins a cluster as a manager, and waits for the join. On a busy machine,
+   * the command times out while the daemon continues in the background.
+   */
+  void showJoin(String... arguments) {
+    if (showAndGetExitCode(arguments) != 0) {
+      Demo.await("the node to join", () -> command("node", "ls").run().succeeded());
+    }
+  }
+
+  private int showAndGetExitCode(String... arguments) {
     System.out.println("\n$ skep " + String.join(" ", arguments));
     // On a terminal, the command draws its progress in place.
     ProcessBuilder builder = command(arguments).processBuilder();
@@ -31,11 +49,7 @@ record Cli(Path executable, Path socket) {
         Optional.ofNullable(System.console()).filter(Console::isTerminal).isPresent();
     ExecResult result = run(terminal ? builder.inheritIO() : builder.redirectErrorStream(true));
     System.out.print(result.stdout());
-    int exit = result.exitCode();
-    if (exit != 0) {
-      throw new TestBedException(
-          "`skep %s` exited with code %d".formatted(String.join(" ", arguments), exit));
-    }
+    return result.exitCode();
   }
 
   /** Runs a command silently and returns its output. */

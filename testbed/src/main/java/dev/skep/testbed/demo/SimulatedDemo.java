@@ -45,7 +45,7 @@ public record SimulatedDemo(DemoProcesses processes, List<String> skepd, Path sk
     String token = leader.cli().read("swarm", "join-token", "-q", "manager");
     for (Node node : nodes.subList(1, nodes.size())) {
       node.cli()
-          .show(
+          .showJoin(
               "swarm",
               "join",
               "--token",

@@ -47,7 +47,7 @@ record ThreeHostDemo(Path directory, DemoProcesses processes, Path distribution,
     first.show("swarm", "init");
     String token = first.read("swarm", "join-token", "-q", "manager");
     for (Host host : List.of(bed.host(2), bed.host(3))) {
-      cli(host).show("swarm", "join", "--token", token, bed.host(1).address() + ":2377");
+      cli(host).showJoin("swarm", "join", "--token", token, bed.host(1).address() + ":2377");
     }
     first.show("node", "ls");
 
