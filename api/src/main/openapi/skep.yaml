@@ -4906,7 +4906,7 @@ components:
     ServiceViewScaleResponse:
       description: The response to a scale request.
       type: object
-      required: [id, name, replicas, revision]
+      required: [id, name, replicas, revision, warnings]
       properties:
         id:
           type: string
@@ -4920,6 +4920,10 @@ components:
           format: int64
           description: >-
             The revision of the commit, or the current revision if the service already had that number of replicas.
+        warnings:
+          type: array
+          items: { $ref: "#/components/schemas/ManifestProblem" }
+          description: The policy violations and the consequences of the change.
     PortView:
       description: A published port.
       type: object
@@ -5076,7 +5080,9 @@ components:
           description: A description of which logs are missing and why.
         unread:
           type: boolean
-          description: Whether lines may exist that were not read. It is false if a task has no log yet.
+          description: >-
+            Whether lines may exist that were not read. It is false if a task has no log yet, or if a size limit has
+            discarded the lines.
         archiveError:
           type: boolean
           description: Whether a node failed to read an archived log, such as a damaged file.

@@ -218,11 +218,15 @@ final class ServiceHandlers {
                 .createFromSpec(
                     request.imageAuth(desired.task().container().image()),
                     state -> ReferenceResolver.toModel(state, desired, Optional.empty())))
-        .thenApply(id ->
+        .thenApply(created ->
             DockerResponse.created(
                 new JsonObjectBuilder()
-                    .put("ID", Tree.of(id.toString()))
-                    .put("Warnings", Scalar.NULL_VALUE)));
+                    .put("ID", Tree.of(created.id().toString()))
+                    .put("Warnings", toTree(created.warnings()))));
+  }
+
+  private static Tree toTree(List<String> warnings) {
+    return warnings.isEmpty() ? Scalar.NULL_VALUE : RecordMapper.toTree(warnings);
   }
 
   /**
@@ -312,8 +316,7 @@ final class ServiceHandlers {
                     rollback
                         ? Optional.empty()
                         : Optional.of(state -> current -> toUpdatedSpec(state, desired, current))))
-        .thenApply(
-            warnings -> warnings.isEmpty() ? Scalar.NULL_VALUE : RecordMapper.toTree(warnings))
+        .thenApply(ServiceHandlers::toTree)
         .thenApply(warnings ->
             DockerResponse.ok(new JsonObjectBuilder().put("Warnings", warnings).build()));
   }

@@ -241,20 +241,23 @@ record ChangeRequest(
                 Comparator.comparing(change -> ManifestKind.declaring(change.kind()).orElseThrow()))
             .map(change -> toView(change, find(state, change)))
             .toList();
-    Stream<Problem> consequences =
-        ImpactReview.warnings(admitted, force).stream()
-            .map(message -> new Problem(Problem.Severity.WARNING, "", 0, 0, message));
     return new ChangeReport(
         stack,
         set,
         revision.value(),
         tasks != null,
         changes,
-        Stream.of(warnings.stream(), violations(admitted), consequences)
-            .flatMap(problems -> problems)
-            .map(ManifestProblem::of)
+        Stream.concat(warnings.stream().map(ManifestProblem::of), warningsOf(admitted).stream())
             .toList(),
         tasks);
+  }
+
+  /** Returns the policy violations and the consequences of an admitted request. */
+  List<ManifestProblem> warningsOf(AdmittedRequest admitted) {
+    Stream<Problem> consequences =
+        ImpactReview.warnings(admitted, force).stream()
+            .map(message -> new Problem(Problem.Severity.WARNING, "", 0, 0, message));
+    return Stream.concat(violations(admitted), consequences).map(ManifestProblem::of).toList();
   }
 
   /**

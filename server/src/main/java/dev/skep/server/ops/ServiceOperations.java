@@ -18,6 +18,7 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.ImageName;
 import dev.skep.api.value.Kind;
 import dev.skep.api.wire.rest.ChangeReport;
+import dev.skep.api.wire.rest.ManifestProblem;
 import dev.skep.api.wire.rest.ServiceView;
 import dev.skep.manifests.flags.InvalidFlagException;
 import dev.skep.manifests.flags.ServiceChange;
@@ -162,7 +163,8 @@ public final class ServiceOperations {
               service.id().toString(),
               service.meta().name(),
               replicas,
-              result.committed().revision().value());
+              result.committed().revision().value(),
+              change.warningsOf(result.admitted()));
         });
   }
 
@@ -231,18 +233,30 @@ public final class ServiceOperations {
         .thenApply(pinning -> pinning.resolved().getOrDefault(image, ResolvedImage.unknown("")));
   }
 
+  /** The ID of a new service, and the warnings about it. */
+  public record Created(Id id, List<String> warnings) {}
+
   /**
-   * Creates a service from a complete spec, without resolving its image, and returns its ID.
+   * Creates a service from a complete spec, without resolving its image.
    *
    * @param spec computes the spec from the state at commit time; must be pure
    */
-  public CompletionStage<Id> createFromSpec(
+  public CompletionStage<Created> createFromSpec(
       ImageAuth auth, Function<ClusterState, ServiceSpec> spec) {
+    ChangeRequest change = authorizer.changeStacks();
     return submit(
-            authorizer.changeStacks(),
+            change,
             auth,
             (state, request) -> ServiceAdmission.create(state, request, spec.apply(state)))
-        .thenApply(result -> ChangeRequest.createdId(result, Kind.SERVICE));
+        .thenApply(result ->
+            new Created(ChangeRequest.createdId(result, Kind.SERVICE), messages(change, result)));
+  }
+
+  /** Returns the warnings about a committed change, for a client that has no force option. */
+  private static List<String> messages(ChangeRequest change, SubmitResult result) {
+    return change.withForce(true).warningsOf(result.admitted()).stream()
+        .map(ManifestProblem::message)
+        .toList();
   }
 
   /**
@@ -250,7 +264,8 @@ public final class ServiceOperations {
    * takes a bound volume from the service is rejected.
    *
    * @param edit computes the spec from the state at commit time; empty to restore the previous spec
-   * @return warnings about the other consequences for which the native API would require force
+   * @return the warnings, including the other consequences for which the native API would require
+   *     force
    */
   public CompletionStage<List<String>> replace(
       String ref,
@@ -282,7 +297,7 @@ public final class ServiceOperations {
                   OperationException.requireVersion(service, version);
                   return replacement.evaluate(state, request);
                 })))
-        .thenApply(result -> ImpactReview.harms(result.admitted()));
+        .thenApply(result -> messages(change, result));
   }
 
   /**

@@ -56,6 +56,22 @@ class CliPoliciesTest {
   }
 
   @Test
+  void scaleReportsPolicyViolationsAndOtherWarnings() throws IOException {
+    cli.runOk("service", "create", "-d", "--name=db", "--mount=src=data,dst=/data", "db:1");
+    cli.write(
+        "p.yml",
+        policy("properties: {deploy: {properties: {replicas: {maximum: 1}}}}")
+            .replace("spec:\n", "spec:\n  enforce: warn\n"));
+    cli.runOk("apply", "-f", "p.yml");
+
+    CliResult result = cli.skep("service", "scale", "-d", "--force", "db=2");
+
+    assertThat(result.code()).as(result.err()).isZero();
+    assertThat(result.err())
+        .contains("follow the policy", "warning: service db runs several tasks");
+  }
+
+  @Test
   void examplePoliciesRejectViolationsWithSourcePosition() throws IOException {
     cli.runOk("apply", "-R", "-f", EXAMPLES, "--set", "policies");
     assertThat(apply(COMPLIANT_STACK).err()).isEmpty();

@@ -183,6 +183,12 @@ public record ServiceView(
    *
    * @param revision the revision of the commit, or the current revision if the service already had
    *     that number of replicas
+   * @param warnings the policy violations and the consequences of the change
    */
-  public record ScaleResponse(String id, String name, long replicas, long revision) {}
+  public record ScaleResponse(
+      String id, String name, long replicas, long revision, List<ManifestProblem> warnings) {
+    public ScaleResponse {
+      warnings = Immutable.list(warnings);
+    }
+  }
 }

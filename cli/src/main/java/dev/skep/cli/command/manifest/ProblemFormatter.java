@@ -52,7 +52,12 @@ public final class ProblemFormatter {
 
   /** Prints the warnings of a request that has no manifests, and flushes the stream. */
   public static void printWarnings(ChangeReport report, PrintStream out) {
-    new ProblemFormatter(List.of(), Map.of()).print(report.warnings(), out);
+    printWarnings(report.warnings(), out);
+  }
+
+  /** Prints warnings that refer to no manifests, and flushes the stream. */
+  public static void printWarnings(List<ManifestProblem> warnings, PrintStream out) {
+    new ProblemFormatter(List.of(), Map.of()).print(warnings, out);
   }
 
   /** Prints the problems and flushes the stream. */

@@ -131,6 +131,7 @@ public final class ServiceCommands extends CommandGroup {
                 force.addTo(DaemonClient.servicePath(service) + "/scale"),
                 new ServiceView.ScaleRequest(replicas(specifier.substring(equals + 1))),
                 ServiceView.ScaleResponse.class);
+        ProblemFormatter.printWarnings(scaled.warnings(), invocation().err());
         println(service + " scaled to " + scaled.replicas());
         return new WaitOptions.CommittedChange(scaled.id(), service, scaled.revision(), true);
       } catch (DaemonException e) {
