@@ -20,8 +20,8 @@ public abstract sealed class RuntimeFailure extends Exception {
   }
 
   /**
-   * Thrown when the runtime is unreachable or does not respond, or cannot serve one request yet.
-   * The same call may succeed later. Only a failed {@link ContainerRuntime#ping} proves an outage.
+   * Thrown when the runtime is unreachable or does not respond, or cannot serve one request yet. A
+   * retry may succeed. Only a failed {@link ContainerRuntime#ping} proves an outage.
    */
   public static final class Unavailable extends RuntimeFailure {
     /**
