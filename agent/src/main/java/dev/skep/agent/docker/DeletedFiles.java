@@ -6,7 +6,9 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryIteratorException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermission;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -33,7 +35,7 @@ final class DeletedFiles {
   /** The number of paths in one command, which stays well below ARG_MAX. */
   private static final int BATCH_SIZE = 2_000;
 
-  /** Prints "root DEVICE 0" for a root directory, and "DEVICE INODE BLOCKS" for a deleted file. */
+  /** Prints "root DEVICE 0" for a root directory, and "DEVICE:INODE BLOCKS PATH" for a file. */
   private static final List<String> EXPRESSION =
       List.of(
           "-maxdepth",
@@ -48,9 +50,19 @@ final class DeletedFiles {
           "-links",
           "0",
           "-printf",
-          "%D %i %b\\n");
+          "%D:%i %b %p\\n");
 
-  private record Inode(String device, String number) {}
+  /**
+   * A deleted file.
+   *
+   * @param inode the device and the inode number, separated by a colon
+   * @param writable whether the descriptor is open for writing
+   */
+  private record OpenFile(String inode, long blocks, boolean writable) {
+    String device() {
+      return inode.substring(0, inode.indexOf(':'));
+    }
+  }
 
   /** The directories of processes in proc(5), by container ID. */
   private final Map<String, Set<Path>> processes = new HashMap<>();
@@ -86,7 +98,9 @@ final class DeletedFiles {
 
   /**
    * Returns the size of a container's deleted files in its root file system, and in its mounts from
-   * the disk of the writable layers. Files in memory and on other disks do not count. Blocks.
+   * the disk of the writable layers. A file in a mount counts only if it is open for writing,
+   * because a reader is not responsible for what others write and delete. Files in memory and on
+   * other disks do not count. Blocks.
    */
   Size of(String container) {
     long deadline = System.nanoTime() + timeout.toNanos();
@@ -110,8 +124,8 @@ final class DeletedFiles {
         paths.addAll(deleted);
       }
     }
-    Set<String> devices = new HashSet<>(layerDevice.stream().toList());
-    Map<Inode, Long> blocks = new HashMap<>();
+    Set<String> rootDevices = new HashSet<>();
+    List<OpenFile> files = new ArrayList<>();
     for (int from = 0; from < paths.size(); from += BATCH_SIZE) {
       List<String> arguments = new ArrayList<>(List.of("-L"));
       arguments.addAll(paths.subList(from, Math.min(paths.size(), from + BATCH_SIZE)));
@@ -120,9 +134,9 @@ final class DeletedFiles {
       Consumer<String[]> collect =
           fields -> {
             if (fields[0].equals("root")) {
-              devices.add(fields[1]);
+              rootDevices.add(fields[1]);
             } else {
-              blocks.put(new Inode(fields[0], fields[1]), Long.parseLong(fields[2]));
+              files.add(new OpenFile(fields[0], Long.parseLong(fields[1]), isWritable(fields[2])));
             }
           };
       if (!DirectorySize.find(arguments, remaining, collect)) {
@@ -130,7 +144,13 @@ final class DeletedFiles {
         break;
       }
     }
-    blocks.keySet().removeIf(inode -> !devices.contains(inode.device()));
+    Map<String, Long> blocks = new HashMap<>();
+    for (OpenFile file : files) {
+      if (rootDevices.contains(file.device())
+          || (file.writable() && layerDevice.equals(Optional.of(file.device())))) {
+        blocks.put(file.inode(), file.blocks());
+      }
+    }
     long total = blocks.values().stream().mapToLong(Long::longValue).sum();
     return new Size(total * DirectorySize.BLOCK_BYTES, blocks.size(), complete);
   }
@@ -139,6 +159,17 @@ final class DeletedFiles {
   private static boolean isDeleted(Path descriptor) {
     try {
       return Files.readSymbolicLink(descriptor).toString().endsWith(" (deleted)");
+    } catch (IOException _) {
+      // The file has been closed.
+      return false;
+    }
+  }
+
+  /** The permissions of a link in proc_pid_fd(5) show the access mode of its descriptor. */
+  private static boolean isWritable(String descriptor) {
+    try {
+      return Files.getPosixFilePermissions(Path.of(descriptor), LinkOption.NOFOLLOW_LINKS)
+          .contains(PosixFilePermission.OWNER_WRITE);
     } catch (IOException _) {
       // The file has been closed.
       return false;

@@ -30,6 +30,9 @@ class DeletedFilesTest {
       rm big
       echo ready
       read -r line
+      exec 3>&-
+      echo closed
+      read -r line
       """;
 
   @TempDir private Path directory;
@@ -80,6 +83,21 @@ class DeletedFilesTest {
     assertOnlyBigCounts(new DeletedFiles(proc, device, TIMEOUT).of(CONTAINER));
     assertThat(new DeletedFiles(proc, Optional.empty(), TIMEOUT).of(CONTAINER))
         .isEqualTo(Size.ZERO);
+  }
+
+  @Test
+  void readerIsChargedOnlyForFilesInItsRootFileSystem() throws IOException {
+    String owner = "b".repeat(64);
+    addProcess("1", "0::/docker/" + CONTAINER, Path.of("/proc"));
+    addProcess("2", "0::/docker/" + owner, directory);
+    child.outputWriter().append('\n').flush();
+    assertThat(child.inputReader().readLine()).isEqualTo("closed");
+    Optional<String> device = Optional.of(Files.getAttribute(directory, "unix:dev").toString());
+
+    DeletedFiles files = new DeletedFiles(proc, device, TIMEOUT);
+
+    assertThat(files.of(CONTAINER)).isEqualTo(Size.ZERO);
+    assertOnlyBigCounts(files.of(owner));
   }
 
   @Test
