@@ -12,8 +12,10 @@ import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.agent.task.ObservedContainer;
 import dev.skep.agent.task.TaskContext.Failure;
 import dev.skep.api.Id;
+import dev.skep.api.model.ContainerSpec.Mount;
 import dev.skep.api.model.DiskPressure.Content;
 import dev.skep.api.model.ProxyService;
+import dev.skep.api.model.Volume;
 import dev.skep.api.util.CoalescingTask;
 import dev.skep.api.wire.agent.AssignedTask;
 import java.time.Duration;
@@ -32,7 +34,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Evicts the tasks that {@link EvictionPolicy} selects, without the managers, and delays their
- * replacements. It never removes a volume. Thread-safe.
+ * replacements. It never removes a named volume. Thread-safe.
  */
 final class DiskEvictor {
   /** Maximum interval between checks. Most checks take only a few system calls. */
@@ -122,7 +124,7 @@ final class DiskEvictor {
       Runnable onHoldsChanged) {
     this.runtime = runtime;
     this.storage = storage;
-    this.policy = new EvictionPolicy(limit);
+    this.policy = new EvictionPolicy(limit, this::hasDisposableVolumes);
     this.scheduler = scheduler;
     this.tasks = tasks;
     this.onHoldsChanged = onHoldsChanged;
@@ -293,6 +295,19 @@ final class DiskEvictor {
         && assigned(id).filter(it -> ProxyService.isProxy(it.serviceName())).isEmpty();
   }
 
+  /**
+   * Returns whether the task's spec mounts all of its anonymous volumes, which marks their data as
+   * disposable. A volume that only the image declares may hold data that the user meant to keep.
+   */
+  private boolean hasDisposableVolumes(TaskFootprint task) {
+    long mounted =
+        assigned(task.task().task()).stream()
+            .flatMap(it -> it.spec().container().mounts().stream())
+            .filter(it -> it.type() == Mount.Type.VOLUME && it.source().isEmpty() && !it.readOnly())
+            .count();
+    return task.volumes().stream().filter(Volume::isAnonymous).count() <= mounted;
+  }
+
   private Optional<AssignedTask> assigned(Id task) {
     return tasks.record(task).map(TaskRecord::assigned);
   }
@@ -330,7 +345,8 @@ final class DiskEvictor {
     }
     // A forced removal also ends a container whose exit the engine could not record.
     if (victim.removesContainer() || running) {
-      runtime.reclaim(handle, record.map(it -> it.lastStatus().error()).orElse(""));
+      runtime.reclaim(
+          handle, record.map(it -> it.lastStatus().error()).orElse(""), victim.removesVolumes());
       tasks.onContainerChanged(handle.task());
     }
     evicted.add(handle.task());

@@ -195,7 +195,7 @@ final class DiskReclaimer {
   private void removeContainer(ContainerHandle handle, ReclaimRules current) throws RuntimeFailure {
     try {
       runtime.reclaim(
-          handle, Objects.requireNonNull(current.statuses().get(handle.task())).error());
+          handle, Objects.requireNonNull(current.statuses().get(handle.task())).error(), false);
       LOG.info("removed stopped container {} to free disk space", handle.name());
     } catch (RuntimeFailure.Rejected e) {
       LOG.info("cannot remove container {}: {}", handle.name(), e.message());

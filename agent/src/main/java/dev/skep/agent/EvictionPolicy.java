@@ -25,8 +25,10 @@ import java.util.stream.Stream;
  * <p>The baseline is the latest measurement since which the disk or the tasks have grown
  * substantially. A task is evicted if the tasks together caused most of that growth, and it is one
  * of the largest contributors.
+ *
+ * @param hasDisposableVolumes returns whether a task's anonymous volumes can be removed
  */
-record EvictionPolicy(DiskLimit limit) {
+record EvictionPolicy(DiskLimit limit, Predicate<TaskFootprint> hasDisposableVolumes) {
   /** The hard threshold is 2% of a disk, up to this number of free bytes. */
   private static final long MAX_THRESHOLD_BYTES = 1L << 30;
 
@@ -62,13 +64,16 @@ record EvictionPolicy(DiskLimit limit) {
    *
    * @param disk the first content of the disk that the task has filled
    * @param removesContainer whether removing the container frees a useful part of the disk
-   * @param inVolumes whether most of the growth is in volumes, so that the disk stays full
+   * @param removesVolumes whether its anonymous volumes are removed with the container
+   * @param inVolumes whether most of the growth is in volumes that are kept, so that the disk stays
+   *     full
    * @param cause what the task did, such as {@code filled the disk for volumes by writing …}
    */
   record Victim(
       ContainerHandle task,
       Content disk,
       boolean removesContainer,
+      boolean removesVolumes,
       boolean inVolumes,
       String cause) {}
 
@@ -130,7 +135,8 @@ record EvictionPolicy(DiskLimit limit) {
     return now.disks().stream()
         .flatMap(Gauge::of)
         .filter(this::isCritical)
-        .flatMap(gauge -> growth(gauge, history, now).victim(eligible).stream())
+        .flatMap(
+            gauge -> growth(gauge, history, now).victim(eligible, hasDisposableVolumes).stream())
         .findFirst();
   }
 
@@ -154,7 +160,9 @@ record EvictionPolicy(DiskLimit limit) {
         .filter(gauge -> 100 * gauge.used() > BURST_PERCENT * gauge.capacity())
         .flatMap(gauge ->
             growth(gauge, history, now)
-                .victim(eligible.and(fastWriters(gauge, recent, now, horizon)::contains))
+                .victim(
+                    eligible.and(fastWriters(gauge, recent, now, horizon)::contains),
+                    hasDisposableVolumes)
                 .stream())
         .findFirst();
   }
@@ -254,7 +262,8 @@ record EvictionPolicy(DiskLimit limit) {
       return new Growth(gauge, gauge.growthSince(first).orElse(0L), first.files(), since, now);
     }
 
-    Optional<Victim> victim(Predicate<TaskFootprint> eligible) {
+    Optional<Victim> victim(
+        Predicate<TaskFootprint> eligible, Predicate<TaskFootprint> disposable) {
       List<TaskFootprint> tasks = now.files().tasks();
       long largest = tasks.stream().mapToLong(this::of).max().orElse(0);
       if (largest == 0 || 2 * ofTasks() < ofDisk) {
@@ -264,7 +273,7 @@ record EvictionPolicy(DiskLimit limit) {
           .filter(task -> 4 * of(task) >= largest)
           .filter(eligible)
           .max(Comparator.comparingLong(this::of).thenComparing(TaskFootprint::running))
-          .map(this::toVictim);
+          .map(task -> toVictim(task, disposable.test(task)));
     }
 
     /** Returns the rate of all tasks, averaged over at least the given time. */
@@ -320,7 +329,7 @@ record EvictionPolicy(DiskLimit limit) {
       return gauge.growth(Content.VOLUMES, before, after);
     }
 
-    private Victim toVictim(TaskFootprint task) {
+    private Victim toVictim(TaskFootprint task, boolean disposable) {
       boolean inVolumes = 2 * ofContainer(task, baseline) < of(task);
       long layer = ofLayer(task, baseline);
       long log = ofLog(task, baseline);
@@ -333,12 +342,14 @@ record EvictionPolicy(DiskLimit limit) {
             gauge.format(ofVolume(name))
                 + (Volume.isAnonymous(name) ? " to the anonymous volume " : " to the volume ")
                 + name;
+        inVolumes = !disposable || !Volume.isAnonymous(name);
       }
       List<Content> contents = gauge.disk().contents();
       return new Victim(
           task.task(),
           contents.getFirst(),
           !inVolumes || 100 * ofContainer(task, Footprints.NONE) >= gauge.capacity(),
+          disposable,
           inVolumes,
           "filled the disk for %s by writing at least %s"
               .formatted(

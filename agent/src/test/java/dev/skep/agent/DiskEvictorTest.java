@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.api.Id;
+import dev.skep.api.model.ContainerSpec.Mount;
 import dev.skep.api.model.ProxyService;
 import dev.skep.api.model.Task.StatusCause;
 import dev.skep.api.wire.agent.AssignedTask;
@@ -114,6 +115,36 @@ class DiskEvictorTest {
     disk.volumeBytes = 100;
     node.advance(A_FEW_CHECKS);
     assertThat(node.state(second)).isEqualTo("running");
+  }
+
+  private void fillAnonymousVolume(AssignedTask task) {
+    disk.volumeName = "a".repeat(64);
+    disk.volumeUsers.add(task.id());
+    disk.volumeBytes = 20;
+    node.advance(A_FEW_CHECKS);
+    disk.volumeBytes = 900;
+    node.advance(A_FEW_CHECKS);
+  }
+
+  @Test
+  void anonymousVolumeThatTheServiceMountsIsRemovedWithTheContainer() {
+    List<Mount> mounts = List.of(Mount.of(Mount.Type.VOLUME, "", "/cache", false));
+    AssignedTask cached =
+        assign(Tasks.task(3, it -> Tasks.withFixedImage(it, "app:1").mounts(mounts)));
+    fillAnonymousVolume(cached);
+
+    assertThat(node.state(cached)).contains("to the anonymous volume").doesNotContain("is kept");
+    assertThat(disk.volumeBytes).isZero();
+    assertThat(node.state(assign(task(4)))).isEqualTo("running");
+  }
+
+  @Test
+  void volumeThatOnlyTheImageDeclaresIsKeptWithItsContainer() throws RuntimeFailure {
+    fillAnonymousVolume(writer);
+
+    assertThat(node.state(writer)).contains("to the anonymous volume", "the volume is kept");
+    assertThat(disk.volumeBytes).isEqualTo(900);
+    assertThat(disk.containers(false)).hasSize(2);
   }
 
   @Test

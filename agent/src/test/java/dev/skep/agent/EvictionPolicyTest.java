@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 class EvictionPolicyTest {
   private static final long GIB = 1L << 30;
 
-  private final EvictionPolicy policy = new EvictionPolicy(new DiskLimit(90));
+  private final EvictionPolicy policy = new EvictionPolicy(new DiskLimit(90), _ -> false);
   private final List<Sample> samples = new ArrayList<>();
   private final Map<String, Size> volumes = new HashMap<>();
   private final Map<String, TaskFootprint> tasks = new HashMap<>();

@@ -43,6 +43,7 @@ final class FakeDisk implements NodeStorage, ImageStore, LogStore {
   /** The tasks that mount the only volume. */
   final Set<Id> volumeUsers = new HashSet<>();
 
+  String volumeName = "data";
   long foreignBytes;
   long volumeBytes;
   long logBytes;
@@ -123,10 +124,10 @@ final class FakeDisk implements NodeStorage, ImageStore, LogStore {
                   new Size(
                       layerBytes.getOrDefault(task, 0L), layerInodes.getOrDefault(task, 0L), true),
                   Size.ZERO,
-                  volumeUsers.contains(task) ? List.of("data") : List.of());
+                  volumeUsers.contains(task) ? List.of(volumeName) : List.of());
             })
             .toList(),
-        Map.of("data", new Size(volumeBytes, 0, true)));
+        Map.of(volumeName, new Size(volumeBytes, 0, true)));
   }
 
   @Override

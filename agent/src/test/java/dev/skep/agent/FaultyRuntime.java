@@ -16,6 +16,7 @@ import dev.skep.agent.task.ObservedContainer.Running;
 import dev.skep.api.Bytes;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.wire.agent.AssignedTask;
@@ -365,6 +366,18 @@ final class FaultyRuntime implements ContainerRuntime {
     available().remove(handle);
     if (disk != null) {
       disk.layerBytes.remove(handle.task());
+    }
+  }
+
+  @Override
+  public void reclaim(ContainerHandle handle, String error, boolean withVolumes)
+      throws RuntimeFailure {
+    remove(handle);
+    if (withVolumes
+        && disk != null
+        && disk.volumeUsers.contains(handle.task())
+        && Volume.isAnonymous(disk.volumeName)) {
+      disk.volumeBytes = 0;
     }
   }
 

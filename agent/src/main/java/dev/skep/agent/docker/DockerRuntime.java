@@ -496,15 +496,16 @@ public final class DockerRuntime implements ContainerRuntime {
 
   @Override
   public void remove(ContainerHandle handle, String error) throws RuntimeFailure {
-    remove(handle, error, false);
+    remove(handle, error, false, true);
   }
 
   @Override
-  public void reclaim(ContainerHandle handle, String error) throws RuntimeFailure {
-    remove(handle, error, true);
+  public void reclaim(ContainerHandle handle, String error, boolean withVolumes)
+      throws RuntimeFailure {
+    remove(handle, error, true, withVolumes);
   }
 
-  private void remove(ContainerHandle handle, String error, boolean reclaiming)
+  private void remove(ContainerHandle handle, String error, boolean reclaiming, boolean withVolumes)
       throws RuntimeFailure {
     Optional<InspectContainerResponse> found = inspect(handle);
     if (found.isEmpty()) {
@@ -515,7 +516,7 @@ public final class DockerRuntime implements ContainerRuntime {
             archive -> ContainerLogs.archive(engine, found.get(), error, reclaiming, archive));
     // Scripts delete the volumes of a removed stack as soon as its containers are gone.
     guard.awaitChange();
-    removeContainer(handle.name(), !reclaiming);
+    removeContainer(handle.name(), withVolumes);
     afterRemoval.ifPresent(Runnable::run);
   }
 

@@ -215,12 +215,14 @@ public interface ContainerRuntime extends AutoCloseable {
   }
 
   /**
-   * Removes the container of a task that is still assigned, to free disk space. Its anonymous
-   * volumes are kept, and even an empty log is archived, so that it is not reported as deleted.
+   * Removes the container of a task that is still assigned, to free disk space. Even an empty log
+   * is archived, so that it is not reported as deleted.
    *
    * @param error the task's error, or an empty string if it did not fail
+   * @param withVolumes whether to remove its anonymous volumes
    */
-  default void reclaim(ContainerHandle handle, String error) throws RuntimeFailure {
+  default void reclaim(ContainerHandle handle, String error, boolean withVolumes)
+      throws RuntimeFailure {
     remove(handle, error);
   }
 

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests tasks that write 100 to 300 MiB/s to the 1 GB disk of the only manager. */
+/** Tests tasks that fill the 1 GB disk of the only manager. */
 @Tag("soak")
 @Tag("scenario")
 @TestMethodOrder(OrderAnnotation.class)
@@ -44,11 +44,10 @@ class DiskEvictionIT {
     cluster.startDaemon(host, "--disk-limit", "90");
     run("swarm", "init");
 
-    // Like a database, the neighbor exits if a write fails.
     deploy(
         "shop",
         "dd if=/dev/zero of=/data/rows bs=1M count=150 && touch /data/done;"
-            + " while head -c 8192 /dev/zero >>/data/journal; do sleep 0.2; done");
+            + " while sleep 0.1; do head -c 8192 /dev/zero >>/data/journal || touch /dev/shm/failed; done");
     cluster.await("the neighbor's data", () -> host.exec("test", "-e", data("done")).succeeded());
     neighbor = containers(host, "shop_app");
   }
@@ -62,9 +61,6 @@ class DiskEvictionIT {
 
   @AfterEach
   void neighborAndItsDataSurvive() {
-    assertThat(host.exec("test", "-e", host.disk() + "/skep/member/raft-reserve").succeeded())
-        .as("the manager has not needed its reserve")
-        .isTrue();
     assertThat(containers(host, "shop_app")).hasSize(1).isEqualTo(neighbor);
     assertThat(host.exec("stat", "-c", "%s", data("rows")).orThrow().text().strip())
         .isEqualTo(String.valueOf(150 << 20));
@@ -87,7 +83,7 @@ class DiskEvictionIT {
           app:
             image: %s
             command: [sh, -c, '%s']
-            volumes: ['data:/data']
+            volumes: ['data:/data', /cache]
         volumes:
           data:
         """
@@ -100,13 +96,16 @@ class DiskEvictionIT {
     cluster.await("'" + text + "'", () -> skep(host, arguments).stdout().contains(text));
   }
 
-  /** Appends to a file that is open as descriptor 3, at up to 10 times the step per second. */
-  private static void flood(String stack, String open, int stepMebibytes) throws IOException {
+  /** Writes about 100 MiB/s to descriptor 3, which a shell command opens. */
+  private static void flood(String stack, String open) throws IOException {
     deploy(
         stack,
-        "echo flooding; %s; while :; do dd if=/dev/zero bs=1M count=%d >&3 2>&- & sleep 0.1; wait; done"
-            .formatted(open, stepMebibytes));
+        "echo flooding; %s; while :; do dd if=/dev/zero bs=1M count=10 >&3 2>&- & sleep 0.1; wait; done"
+            .formatted(open));
     awaitOutput("evicted because it filled the disk", "describe", "service", stack + "_app");
+    assertThat(host.docker("exec", neighbor.getFirst(), "ls", "/dev/shm").orThrow().stdout())
+        .as("the neighbor's record of a failed write")
+        .isEmpty();
   }
 
   private static void remove(String stack) {
@@ -117,7 +116,7 @@ class DiskEvictionIT {
   @Test
   @Order(1)
   void writerOfItsContainerIsEvictedAndKeepsItsLog() throws IOException {
-    flood("layer", "exec 3>/big", 30);
+    flood("layer", "exec 3>/big");
 
     awaitOutput("waiting for a delay of", "describe", "service", "layer_app");
     cluster.await(
@@ -131,7 +130,7 @@ class DiskEvictionIT {
   @Test
   @Order(2)
   void writerOfADeletedFileIsEvicted() throws IOException {
-    flood("unlinked", "exec 3>/big; rm /big", 10);
+    flood("unlinked", "exec 3>/big; rm /big");
 
     awaitOutput("waiting for a delay of", "describe", "service", "unlinked_app");
     assertThat(run("describe", "service", "unlinked_app")).contains("to its container");
@@ -151,10 +150,34 @@ class DiskEvictionIT {
   }
 
   @Test
-  @Order(5)
-  void writerOfAVolumeIsEvictedAndItsDataIsKept() throws IOException {
-    flood("upload", "exec 3>/data/big", 10);
+  @Order(4)
+  void anonymousVolumeIsRemovedWithItsWriter() throws IOException {
+    flood("cache", "exec 3>/cache/big");
 
+    awaitOutput("waiting for a delay of", "describe", "service", "cache_app");
+    String volumes = host.disk() + "/docker/volumes";
+    cluster.await(
+        "the volume to be removed",
+        () -> host.exec("find", volumes, "-name", "big").stdout().isBlank());
+    remove("cache");
+  }
+
+  @Test
+  @Order(5)
+  void writerOfAVolumeIsEvictedBeforeTheDiskIsFull() throws IOException {
+    flood("steady", "exec 3>/data/big");
+
+    remove("steady");
+    host.exec("rm", host.disk() + "/docker/volumes/steady_data/_data/big").orThrow();
+  }
+
+  @Test
+  @Order(6)
+  void writerOfAVolumeIsEvictedAndTheReserveRestoresTheQuorum() throws IOException {
+    // At the speed of memory, the disk is usually full before the task can be killed.
+    deploy("upload", "while :; do cat /dev/zero >>/data/big 2>&-; sleep 1; done");
+
+    awaitOutput("evicted because it filled the disk", "describe", "service", "upload_app");
     awaitOutput("waiting for free disk space", "describe", "service", "upload_app");
     remove("upload");
     host.exec("test", "-s", host.disk() + "/docker/volumes/upload_data/_data/big").orThrow();
