@@ -33,7 +33,8 @@ public record DiskPressure(Content content, boolean inodes, int limitPercent) {
   /** Returns the problem and its remedy for the node with the given name. */
   public String message(String node) {
     return ("the disk for %s has reached its limit of %d%% %s, so the node gets no task that can"
-            + " run elsewhere; run 'skep describe node %s' to see what uses the disk")
+            + " run elsewhere; run 'skep describe node %s' to see what uses the disk, and check"
+            + " the bind mounts and other files on the host, which it does not list")
         .formatted(content.displayName(), limitPercent, inodes ? "of inodes" : "of space", node);
   }
 }
