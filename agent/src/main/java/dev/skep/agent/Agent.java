@@ -4,7 +4,6 @@ import dev.skep.agent.AssignmentCache.CachedState;
 import dev.skep.agent.fencing.LeaseManager;
 import dev.skep.agent.proxy.ProxyManager;
 import dev.skep.agent.runtime.ContainerRuntime;
-import dev.skep.agent.runtime.NodeStorage;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Task;
@@ -74,11 +73,7 @@ public final class Agent implements AutoCloseable {
   private final AgentScheduler scheduler;
   private final NetworkReconciler networks;
   private final Optional<ImageGarbageCollector> images;
-  private final Optional<ImageDownloader> downloader;
-  private final Optional<DiskReclaimer> reclaimer;
-  private final Optional<DiskMonitor> disks;
-  private final Optional<DiskEvictor> evictor;
-  private final Optional<DiskUsageReporter> diskUsage;
+  private final Optional<DiskComponents> disks;
   private final Optional<ProxyManager> proxy;
   private final VolumeReconciler volumes;
   private final TaskExecutor taskExecutor;
@@ -201,39 +196,19 @@ public final class Agent implements AutoCloseable {
                     this::assigned,
                     this::scheduleCacheSave,
                     outbox::wakeSender));
-    DiskLimit diskLimit = new DiskLimit(settings.diskLimit());
-    Optional<NodeStorage> storage = runtime.storage();
-    this.reclaimer =
-        storage.map(found ->
-            new DiskReclaimer(
-                runtime,
-                found,
-                diskLimit,
-                scheduler,
-                this::reclaimRules,
-                payloads,
-                () -> images.ifPresent(ImageGarbageCollector::onSpaceNeeded)));
     this.disks =
-        storage.map(found ->
-            new DiskMonitor(
-                found,
-                diskLimit,
-                scheduler,
-                reclaimer.orElseThrow()::reclaim,
-                () -> {
-                  outbox.wakeSender();
-                  scheduleCacheSave();
-                }));
-    this.diskUsage =
-        storage.map(found ->
-            new DiskUsageReporter(
-                runtime, found, context, this::reclaimRules, reclaimer.orElseThrow()));
-    this.downloader =
-        storage
-            .filter(_ -> diskLimit.isEnabled())
-            .map(found ->
-                new ImageDownloader(
-                    found, runtime.images(), diskLimit, reclaimer.orElseThrow(), scheduler));
+        DiskComponents.create(
+            runtime,
+            new DiskLimit(settings.diskLimit()),
+            context,
+            scheduler,
+            payloads,
+            new DiskComponents.Callbacks(
+                this::reconcilers,
+                this::reclaimRules,
+                () -> images.ifPresent(ImageGarbageCollector::onSpaceNeeded),
+                outbox::wakeSender,
+                this::scheduleCacheSave));
     this.fetcher = new ImageFetcher(outbox::wakeSender);
     this.taskExecutor =
         new TaskExecutor(
@@ -245,7 +220,7 @@ public final class Agent implements AutoCloseable {
             name -> images.ifPresent(collector -> collector.pulled(name)),
             this::hasUpdateImage,
             fetcher,
-            downloader,
+            disks.flatMap(DiskComponents::downloader),
             this::describeEvictionWait,
             settings);
     this.updateImages = new UpdateImagePuller(taskExecutor, scheduler, outbox::wakeSender);
@@ -258,18 +233,6 @@ public final class Agent implements AutoCloseable {
             scheduler,
             this::scheduleCacheSave,
             immediateSave::request);
-    this.evictor =
-        storage
-            .filter(_ -> diskLimit.isEnabled())
-            .map(found ->
-                new DiskEvictor(
-                    runtime,
-                    found,
-                    diskLimit,
-                    scheduler,
-                    reconcilers,
-                    reclaimer.orElseThrow()::reclaim,
-                    this::scheduleCacheSave));
   }
 
   /** Loads the cached assignments and starts watching the runtime. */
@@ -285,8 +248,7 @@ public final class Agent implements AutoCloseable {
     }
     proxy.ifPresent(manager -> manager.start(reconcilers::wakeAll));
     images.ifPresent(collector -> collector.start(cachedState.images()));
-    disks.ifPresent(monitor -> monitor.start(cachedState.pressure()));
-    evictor.ifPresent(it -> it.start(cachedState.holds()));
+    disks.ifPresent(components -> components.start(cachedState));
     watches =
         List.of(
             runtime.watch(new RuntimeEventHandler()),
@@ -400,8 +362,8 @@ public final class Agent implements AutoCloseable {
         desired.revision() == 0 ? cachedState.networks() : desired,
         volumes.assigned(),
         images.map(ImageGarbageCollector::pulled).orElse(Map.of()),
-        evictor.map(DiskEvictor::holds).orElse(List.of()),
-        disks.map(DiskMonitor::lastPressure).orElse(null));
+        evictor().map(DiskEvictor::holds).orElse(List.of()),
+        disks.map(it -> it.monitor().lastPressure()).orElse(null));
   }
 
   /** Returns the tasks that are assigned to this node. */
@@ -524,18 +486,18 @@ public final class Agent implements AutoCloseable {
 
   /** Returns the disk pressure if it has changed. The caller must send it immediately. */
   public Optional<SessionMessage.DiskReport> pollDiskReport() {
-    return disks.flatMap(DiskMonitor::pollReport);
+    return disks.flatMap(it -> it.monitor().pollReport());
   }
 
   /** Returns the space for further images, or empty if it is unknown or not limited. */
   public Optional<ImageSpaceView> imageSpace() {
-    return downloader.flatMap(ImageDownloader::space);
+    return disks.flatMap(DiskComponents::downloader).flatMap(ImageDownloader::space);
   }
 
   /** Measures what uses the node's disks. The stage completes within about eight seconds. */
   public CompletionStage<DiskUsageView> diskUsage() {
-    return diskUsage
-        .map(DiskUsageReporter::report)
+    return disks
+        .map(it -> it.usage().report())
         .orElseGet(() -> CompletableFuture.completedStage(DiskUsageView.unavailable("")));
   }
 
@@ -544,11 +506,19 @@ public final class Agent implements AutoCloseable {
    * stopped the tasks that fill it. They would use up any space that is freed now.
    */
   public boolean isEvictionPending() {
-    return evictor.filter(DiskEvictor::isEvictionPending).isPresent();
+    return evictor().filter(DiskEvictor::isEvictionPending).isPresent();
   }
 
   private String describeEvictionWait(AssignedTask task) {
-    return evictor.map(it -> it.describeWait(task)).orElse("");
+    return evictor().map(it -> it.describeWait(task)).orElse("");
+  }
+
+  private Optional<DiskEvictor> evictor() {
+    return disks.flatMap(DiskComponents::evictor);
+  }
+
+  private TaskReconcilers reconcilers() {
+    return reconcilers;
   }
 
   private ReclaimRules reclaimRules() {
@@ -649,7 +619,7 @@ public final class Agent implements AutoCloseable {
     return taskExecutor
         .describe()
         .withVolumes(volumes.inventory())
-        .withDiskPressure(disks.map(DiskMonitor::pressure).orElse(null));
+        .withDiskPressure(disks.map(it -> it.monitor().pressure()).orElse(null));
   }
 
   /** Stops the agent. Containers keep running, and the runtime is not closed. */

@@ -28,6 +28,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -79,7 +80,7 @@ final class DiskEvictor {
   private final NodeStorage storage;
   private final EvictionPolicy policy;
   private final AgentScheduler scheduler;
-  private final TaskReconcilers tasks;
+  private final Supplier<TaskReconcilers> tasks;
   private final Runnable onHoldsChanged;
   private final CoalescingTask checkAction;
   private final CoalescingTask cleanupAction;
@@ -119,7 +120,7 @@ final class DiskEvictor {
       NodeStorage storage,
       DiskLimit limit,
       AgentScheduler scheduler,
-      TaskReconcilers tasks,
+      Supplier<TaskReconcilers> tasks,
       Runnable cleanup,
       Runnable onHoldsChanged) {
     this.runtime = runtime;
@@ -170,7 +171,7 @@ final class DiskEvictor {
       }
       updateHolds(disks);
       updateCriticalDisks(disks);
-      if (!scheduler.isStopped() && tasks.hasDesiredState() && act(disks)) {
+      if (!scheduler.isStopped() && tasks.get().hasDesiredState() && act(disks)) {
         delayMillis = URGENT_CHECK_MILLIS;
       }
     } finally {
@@ -243,7 +244,7 @@ final class DiskEvictor {
     // The engine keeps listing a container as running if it exited while the disk had no space.
     evicted.removeIf(task ->
         files.find(task).isEmpty()
-            || tasks.record(task).filter(TaskRecord::hasProcess).isPresent());
+            || tasks.get().record(task).filter(TaskRecord::hasProcess).isPresent());
     // The next measurement would come too late for a task that fills the disk within this time.
     Duration horizon = KILL_TIME.plus(took);
     Optional<Victim> fast = fastWriter(sample, horizon);
@@ -309,7 +310,7 @@ final class DiskEvictor {
   }
 
   private Optional<AssignedTask> assigned(Id task) {
-    return tasks.record(task).map(TaskRecord::assigned);
+    return tasks.get().record(task).map(TaskRecord::assigned);
   }
 
   private void evict(Victim victim) throws RuntimeFailure {
@@ -325,7 +326,7 @@ final class DiskEvictor {
     if (runtime.observe(handle) instanceof ObservedContainer.Running) {
       String advice = victim.inVolumes() ? VOLUME_ADVICE : CONTAINER_ADVICE;
       Failure failure = new Failure("task: evicted because it " + victim.cause() + advice, "");
-      tasks.record(handle.task()).ifPresent(record -> record.recordFailure(failure));
+      tasks.get().record(handle.task()).ifPresent(record -> record.recordFailure(failure));
       // As for the kubelet's hard thresholds, there is no grace period.
       runtime.kill(handle);
     }
@@ -336,18 +337,19 @@ final class DiskEvictor {
   /** Removes the container after the task's outcome has been read from it. */
   private void finish(Victim victim) throws RuntimeFailure {
     ContainerHandle handle = victim.task();
-    Optional<TaskRecord> record = tasks.record(handle.task()).filter(it -> it.assigned() != null);
+    Optional<TaskRecord> record =
+        tasks.get().record(handle.task()).filter(it -> it.assigned() != null);
     boolean ended = record.map(it -> it.lastStatus().state().isTerminal()).orElse(true);
     boolean running = runtime.observe(handle) instanceof ObservedContainer.Running;
     if ((running || !ended) && elapsedMillis < stopping.getOrDefault(victim, 0L)) {
-      tasks.onContainerChanged(handle.task());
+      tasks.get().onContainerChanged(handle.task());
       return;
     }
     // A forced removal also ends a container whose exit the engine could not record.
     if (victim.removesContainer() || running) {
       runtime.reclaim(
           handle, record.map(it -> it.lastStatus().error()).orElse(""), victim.removesVolumes());
-      tasks.onContainerChanged(handle.task());
+      tasks.get().onContainerChanged(handle.task());
     }
     evicted.add(handle.task());
     stopping.remove(victim);
@@ -370,7 +372,7 @@ final class DiskEvictor {
     if (changed || !current.equals(backingOff)) {
       backingOff = current;
       onHoldsChanged.run();
-      tasks.wakeAll();
+      tasks.get().wakeAll();
     }
   }
 }
