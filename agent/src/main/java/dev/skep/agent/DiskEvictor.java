@@ -21,6 +21,7 @@ import dev.skep.api.wire.agent.AssignedTask;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -58,6 +59,9 @@ final class DiskEvictor {
 
   /** The time that is reserved for the next check, and for the engine to kill a task. */
   private static final Duration KILL_TIME = Duration.ofSeconds(1);
+
+  /** Slow measurements advance an eviction only up to this time, because the data may fit. */
+  private static final Duration MAX_HORIZON = Duration.ofSeconds(8);
 
   /** The cleanup starts this long before a fast writer must be evicted. */
   private static final Duration CLEANUP_TIME = Duration.ofSeconds(7);
@@ -246,7 +250,7 @@ final class DiskEvictor {
         files.find(task).isEmpty()
             || tasks.get().record(task).filter(TaskRecord::hasProcess).isPresent());
     // The next measurement would come too late for a task that fills the disk within this time.
-    Duration horizon = KILL_TIME.plus(took);
+    Duration horizon = Collections.min(List.of(KILL_TIME.plus(took), MAX_HORIZON));
     Optional<Victim> fast = fastWriter(sample, horizon);
     Optional<Victim> victim =
         critical ? policy.select(history, sample, this::isEligible) : Optional.empty();
