@@ -222,6 +222,7 @@ public final class Agent implements AutoCloseable {
             fetcher,
             disks.flatMap(DiskComponents::downloader),
             this::describeEvictionWait,
+            new EngineContention(scheduler::now, Runtime.getRuntime().availableProcessors()),
             settings);
     this.updateImages = new UpdateImagePuller(taskExecutor, scheduler, outbox::wakeSender);
     this.reconcilers =

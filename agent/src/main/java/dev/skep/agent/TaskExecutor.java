@@ -46,6 +46,7 @@ final class TaskExecutor {
   private final Optional<ImageDownloader> downloader;
   private final Function<AssignedTask, String> evictionWait;
   private final RuntimeReachability reachability = new RuntimeReachability();
+  private final EngineContention contention;
   private final FairSemaphore taskPermits;
   private final FairSemaphore pullPermits;
 
@@ -66,6 +67,7 @@ final class TaskExecutor {
    * @param fetcher obtains the images that are not in a registry
    * @param downloader keeps images from filling the disk, or is empty if there is no disk limit
    * @param evictionWait returns what a task waits for because of an eviction, or an empty string
+   * @param contention limits each stack while several are changing containers
    * @param settings the concurrency limits
    */
   TaskExecutor(
@@ -79,6 +81,7 @@ final class TaskExecutor {
       ImageFetcher fetcher,
       Optional<ImageDownloader> downloader,
       Function<AssignedTask, String> evictionWait,
+      EngineContention contention,
       Agent.Settings settings) {
     this.runtime = runtime;
     this.payloads = payloads;
@@ -90,7 +93,8 @@ final class TaskExecutor {
     this.evictionWait = evictionWait;
     this.onImagePulled = onImagePulled;
     this.pulledForUpdate = pulledForUpdate;
-    this.taskPermits = new FairSemaphore(settings.parallelTasks());
+    this.contention = contention;
+    this.taskPermits = new FairSemaphore(settings.parallelTasks(), contention::limit);
     this.pullPermits = new FairSemaphore(settings.parallelPulls());
     this.refreshPermits = new FairSemaphore(settings.parallelPulls());
   }
@@ -157,6 +161,11 @@ final class TaskExecutor {
   /** Blocks until a task permit is available. See {@link TaskPermit#acquire}. */
   TaskPermit acquirePermit(String stack, Consumer<String> onWait) {
     return TaskPermit.acquire(taskPermits, stack, onWait);
+  }
+
+  /** See {@link EngineContention#recordChange}. */
+  void recordChange(String stack) {
+    contention.recordChange(stack);
   }
 
   ObservedContainer observe(ContainerHandle handle) throws RuntimeFailure {

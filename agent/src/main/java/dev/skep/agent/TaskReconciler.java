@@ -328,6 +328,9 @@ final class TaskReconciler {
 
   private void execute(TaskAction action, TaskPermit permit) throws RuntimeFailure {
     record.beginAction(action);
+    if (!(action instanceof TaskAction.Report)) {
+      taskExecutor.recordChange(queueOwner);
+    }
     switch (action) {
       case TaskAction.Report report -> {
         // A report can trigger a write of the cache, which must contain the new status.

@@ -13,6 +13,7 @@ import java.util.Optional;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.IntSupplier;
 
 /**
  * A semaphore of which no owner can hold all permits. An owner gets a permit only while it holds
@@ -28,16 +29,29 @@ public final class FairSemaphore {
   /** The signals of the waiting threads by owner, in the order of the owners' turns. */
   private final Map<String, Deque<Semaphore>> waiting = new LinkedHashMap<>();
 
+  private final IntSupplier limit;
   private int free;
 
   /** Creates a semaphore with twice as many permits as a single owner can hold. */
   public FairSemaphore(int maxPerOwner) {
-    free = 2 * maxPerOwner;
+    this(maxPerOwner, () -> maxPerOwner);
+  }
+
+  /**
+   * Creates a semaphore whose owners can be limited further for a time.
+   *
+   * @param limit returns how many permits an owner can hold now, at least 1. Owners keep the
+   *     permits that they have, and a higher limit reaches the waiting threads with the next
+   *     release.
+   */
+  public FairSemaphore(int maxPerOwner, IntSupplier limit) {
+    this.limit = limit;
+    this.free = 2 * maxPerOwner;
   }
 
   /** Acquires a permit if the owner can have one now, and returns whether it did. */
   public synchronized boolean tryAcquire(String owner) {
-    if (heldBy(owner) >= free) {
+    if (heldBy(owner) >= Math.min(free, limit.getAsInt())) {
       return false;
     }
     free--;

@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -27,10 +28,13 @@ public final class HostileDeployerBenchmark {
       HostileDeployerFixture fixture =
           new HostileDeployerFixture(cluster, Path.of("target", "packages"));
       for (int round = 0; round < ROUNDS; round++) {
-        normal.addAll(measure("normal", fixture));
+        normal.addAll(measure("normal", fixture::updateOtherStack));
         try (HostileDeployer.Attacks attacks = fixture.deployer().attack()) {
           attacks.awaitLimits();
-          attacked.addAll(measure("attacked", fixture));
+          fixture.awaitBusyWorker();
+          Instant begin = Instant.now();
+          attacked.addAll(measure("attacked", fixture::updateOtherStack));
+          requireLoad(fixture, begin);
           System.out.println("rounds of each attack: " + attacks);
         }
         fixture.deployer().removeLoad();
@@ -46,11 +50,22 @@ public final class HostileDeployerBenchmark {
     MeasurementLog.cost("fairness: update beside a hostile deployer / normal update", ratio);
   }
 
-  private static List<Double> measure(String condition, HostileDeployerFixture fixture) {
+  /** Throws unless the deployer has made the worker replace containers since a time. */
+  private static void requireLoad(HostileDeployerFixture fixture, Instant since) {
+    long created = fixture.countBusyContainers(since);
+    System.out.println("new containers of the deployer: " + created);
+    if (created == 0) {
+      throw new IllegalStateException(
+          "the deployer did not load the worker:\n"
+              + fixture.admin("describe service " + HostileDeployer.BUSY_SERVICE).stdout());
+    }
+  }
+
+  private static List<Double> measure(String condition, Runnable update) {
     List<Double> seconds = new ArrayList<>();
     for (int i = 0; i < UPDATES_PER_ROUND; i++) {
       long begin = System.nanoTime();
-      fixture.updateOtherStack();
+      update.run();
       seconds.add((System.nanoTime() - begin) / 1e9);
       System.out.printf("%-8s %5.1f s%n", condition, seconds.getLast());
     }

@@ -13,6 +13,9 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
+import java.time.Instant;
+import java.time.OffsetDateTime;
+import java.time.format.DateTimeFormatter;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -124,6 +127,27 @@ final class HostileDeployerFixture {
   /** Replaces the two tasks of {@code zed_web} on the worker, and waits for the update to end. */
   void updateOtherStack() {
     admin("service update --force zed_web").orThrow();
+  }
+
+  /** Returns how many containers of the deployer's busy service were created since a time. */
+  long countBusyContainers(Instant since) {
+    String filter = "--filter=name=" + HostileDeployer.BUSY_SERVICE;
+    DateTimeFormatter format = DateTimeFormatter.ofPattern("uuuu-MM-dd HH:mm:ss Z");
+    return worker()
+        .docker("ps", "--all", "--format={{.CreatedAt}}", filter)
+        .orThrow()
+        .text()
+        .lines()
+        .map(line -> OffsetDateTime.parse(line.substring(0, line.lastIndexOf(' ')), format))
+        .filter(created -> created.toInstant().isAfter(since))
+        .count();
+  }
+
+  /** Waits until the worker creates a container of the deployer's busy service. */
+  void awaitBusyWorker() {
+    Instant now = Instant.now();
+    cluster.await(
+        "a new container of the deployer", RealCluster.TIMEOUT, () -> countBusyContainers(now) > 0);
   }
 
   /** Waits until the worker has no container of the deployer's busy service. */
