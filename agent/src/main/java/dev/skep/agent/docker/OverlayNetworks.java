@@ -23,9 +23,11 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -61,6 +63,9 @@ final class OverlayNetworks {
   private List<Overlay> available = List.of();
   private Map<Id, Overlay> known = Map.of();
   private final NetworkNames names = new NetworkNames();
+
+  /** The networks whose names belong to old networks that the engine cannot remove. */
+  private final Set<Id> renamed = new HashSet<>();
 
   /** The last creation error of each network, used to log each error only once. */
   private final Map<Id, String> lastErrors = new HashMap<>();
@@ -135,6 +140,7 @@ final class OverlayNetworks {
   synchronized NetworkResult reconcile(List<Overlay> desired) throws RuntimeFailure {
     known = desired.stream().collect(Collectors.toMap(Overlay::id, Function.identity()));
     lastErrors.keySet().retainAll(known.keySet());
+    renamed.clear();
     Map<String, Network> existing = existing();
     for (Map.Entry<String, Network> entry : List.copyOf(existing.entrySet())) {
       Network network = entry.getValue();
@@ -263,24 +269,52 @@ final class OverlayNetworks {
    * Returns an error message if the desired network conflicts with a deleted cluster network that
    * still exists in the engine. The engine does not allow two networks to share a name, VNI or
    * subnet. The old network is removed once it has no containers.
+   *
+   * <p>The engine can lose count of a network's endpoints, and then refuses to remove the network
+   * until it restarts (moby/moby#42119). The desired network gets another name in that case, unless
+   * standalone containers need its name.
    */
-  private Optional<String> conflict(Overlay desired, Collection<Network> existing) {
-    return existing.stream()
-        .filter(network ->
-            known.values().stream().noneMatch(candidate -> belongsTo(candidate, network)))
-        .filter(network -> conflictsWith(network, desired))
-        .map(network ->
-            "a container on this node is still attached to the conflicting old network "
-                + network.getName()
-                + "; remove the container (see docker network inspect "
-                + network.getName()
-                + ")")
-        .findFirst();
+  private Optional<String> conflict(Overlay desired, Collection<Network> existing)
+      throws RuntimeFailure {
+    for (Network old : existing) {
+      boolean overlaps = overlaps(old, desired);
+      if (known.values().stream().anyMatch(candidate -> belongsTo(candidate, old))
+          || !(overlaps || NetworkNames.conflictsWith(old, desired))) {
+        continue;
+      }
+      if (existing.stream().anyMatch(network -> belongsTo(desired, network))) {
+        return Optional.empty();
+      }
+      if (hasContainers(old)) {
+        return Optional.of(
+            ("a container on this node is still attached to the conflicting old network %1$s;"
+                    + " remove the container (see docker network inspect %1$s)")
+                .formatted(old.getName()));
+      }
+      // The last container may have left since the previous attempt.
+      if (removeUnused(old)) {
+        continue;
+      }
+      if (overlaps || desired.standaloneBlock() != null) {
+        return Optional.of(
+            "the Docker Engine on this node cannot remove the conflicting old network "
+                + old.getName()
+                + ", although it has no containers; restart the Docker Engine");
+      }
+      renamed.add(desired.id());
+    }
+    return Optional.empty();
   }
 
-  private static boolean conflictsWith(Network existing, Overlay desired) {
-    return NetworkNames.conflictsWith(existing, desired)
-        || DeviceNames.bridge(desired.vni())
+  private boolean hasContainers(Network network) throws RuntimeFailure {
+    List<String> filter = List.of(network.getId());
+    return !engine
+        .query(docker -> docker.listContainersCmd().withShowAll(true).withNetworkFilter(filter))
+        .isEmpty();
+  }
+
+  private static boolean overlaps(Network existing, Overlay desired) {
+    return DeviceNames.bridge(desired.vni())
             .equals(orEmpty(existing.getOptions()).get(BRIDGE_NAME_OPTION))
         || subnets(existing).stream()
             .flatMap(config -> Cidr.tryParse(orEmpty(config.getSubnet())).stream())
@@ -331,7 +365,8 @@ final class OverlayNetworks {
   }
 
   private void create(Overlay overlay) throws RuntimeFailure {
-    String name = NetworkNames.choose(engine, overlay);
+    String suffix = renamed.contains(overlay.id()) ? "-" + overlay.vni() : "";
+    String name = NetworkNames.choose(engine, overlay) + suffix;
     try {
       bridges.create(overlay);
     } catch (KernelException e) {
