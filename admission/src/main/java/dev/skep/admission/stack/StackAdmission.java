@@ -59,7 +59,7 @@ public final class StackAdmission {
     } else {
       throw Rejection.failedPrecondition(
           "stack " + name + " was removed, and only its last state can be restored",
-          "Run 'skep rollback stack %s' without --to.".formatted(name));
+          "Run 'skep stack rollback %s' without --to.".formatted(name));
     }
     BackupPasswords.warnIfLost(state, tx);
     PortTransfers.checkAndReorder(state, tx);

@@ -1,5 +1,6 @@
 package dev.skep.cli.command;
 
+import dev.skep.cli.command.base.CommandResolver;
 import dev.skep.cli.command.base.Subcommand;
 import java.util.ArrayList;
 import java.util.List;
@@ -17,7 +18,8 @@ final class HelpCommand extends Subcommand implements Callable<Integer> {
   @Override
   public Integer call() {
     // Drop the command's arguments: "exec" and "service create" would pass --help to the container.
-    List<String> path = new RootCommand(invocation()).commandPath(words);
+    RootCommand root = new RootCommand(invocation());
+    List<String> path = root.commandPath(CommandResolver.resolve(root, words));
     return RootCommand.run(
         invocation(), Stream.concat(path.stream(), Stream.of("--help")).toArray(String[]::new));
   }

@@ -5,13 +5,12 @@ import dev.skep.cli.command.backup.BackupCommands;
 import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ClientCommand;
 import dev.skep.cli.command.base.CommandGroup;
+import dev.skep.cli.command.base.CommandResolver;
 import dev.skep.cli.command.base.ConnectionOptions;
 import dev.skep.cli.command.base.ErrorHandler;
-import dev.skep.cli.command.base.ExitCode;
 import dev.skep.cli.command.base.Invocation;
 import dev.skep.cli.command.base.Subcommand;
-import dev.skep.cli.command.base.Suggestions;
-import dev.skep.cli.command.cluster.ConfigCommand;
+import dev.skep.cli.command.cluster.ConfigCommands;
 import dev.skep.cli.command.cluster.NetworkCommands;
 import dev.skep.cli.command.cluster.NodeCommands;
 import dev.skep.cli.command.cluster.RouteCommands;
@@ -31,13 +30,13 @@ import dev.skep.cli.command.install.ClusterCommands;
 import dev.skep.cli.command.logs.LogsCommand;
 import dev.skep.cli.command.manifest.ApplyCommand;
 import dev.skep.cli.command.manifest.DiffCommand;
+import dev.skep.cli.command.manifest.RenderCommand;
 import dev.skep.cli.command.manifest.ValidateCommand;
 import dev.skep.cli.command.migration.ImportCommands;
 import dev.skep.cli.command.registry.RegistryCommands;
 import dev.skep.cli.command.service.JobCommands;
 import dev.skep.cli.command.service.ServiceCommands;
 import dev.skep.cli.command.stack.DeleteCommand;
-import dev.skep.cli.command.stack.RollbackCommands;
 import dev.skep.cli.command.stack.StackCommands;
 import dev.skep.cli.command.token.TokenCommands;
 import dev.skep.cli.command.top.TopCommand;
@@ -52,7 +51,6 @@ import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
 
 /** The root command, which dispatches the arguments to a subcommand and returns its exit code. */
 @Command(
@@ -76,7 +74,7 @@ public final class RootCommand extends CommandGroup {
     add("apply", ApplyCommand::new);
     add("diff", DiffCommand::new);
     add("validate", ValidateCommand::new);
-    add("rollback", RollbackCommands::new);
+    add("render", RenderCommand::new);
     add("wait", WaitCommand::new);
     add("delete", DeleteCommand::new);
     add("git", GitCommands::new);
@@ -104,7 +102,7 @@ public final class RootCommand extends CommandGroup {
     add("network", NetworkCommands::new);
     add("volume", VolumeCommands::new);
     add("secret", SecretCommands::new);
-    add("config", ConfigCommand::new);
+    add("config", ConfigCommands::new);
     add("image", ImageCommands::new);
     add("registry", RegistryCommands::new);
     add("token", TokenCommands::new);
@@ -149,7 +147,12 @@ public final class RootCommand extends CommandGroup {
     if (arguments.length > 0 && arguments[0].equals(Completer.COMMAND)) {
       return root.complete(List.of(arguments).subList(1, arguments.length));
     }
-    String[] ordered = root.moveConnectionOptions(arguments);
+    String[] ordered;
+    try {
+      ordered = root.normalize(arguments);
+    } catch (CliException unknownCommand) {
+      return ErrorHandler.report(unknownCommand, invocation);
+    }
     CommandLine skep =
         root.commandLine(ordered)
             .setOut(new PrintWriter(invocation.out(), true, invocation.out().charset()))
@@ -165,7 +168,6 @@ public final class RootCommand extends CommandGroup {
         .versionProvider(() -> new String[] {"skep version " + SkepVersion.current()});
     HelpPage.install(skep, root::heading);
     try {
-      Suggestions.checkCommands(skep, ordered);
       int exitCode = skep.execute(ordered);
       if (exitCode == ok()) {
         invocation.flushOutput();
@@ -173,9 +175,6 @@ public final class RootCommand extends CommandGroup {
       return exitCode;
     } catch (CliException outputFailure) {
       return ErrorHandler.report(outputFailure, invocation);
-    } catch (ParameterException unknownCommand) {
-      ErrorHandler.printUsageError(unknownCommand, invocation);
-      return ExitCode.USAGE.number();
     } finally {
       invocation.out().flush();
       invocation.err().flush();
@@ -200,14 +199,18 @@ public final class RootCommand extends CommandGroup {
   }
 
   /**
-   * Allows the connection options before the command, as in the Docker CLI. In that position, they
-   * are ignored by commands that do not connect, so that they can be part of a shell alias.
+   * Resolves aliases, and allows the connection options before the command, as in the Docker CLI.
+   * In that position, they are ignored by commands that do not connect, so that they can be part of
+   * a shell alias.
+   *
+   * @throws CliException if a command does not exist
    */
-  private String[] moveConnectionOptions(String... arguments) {
+  private String[] normalize(String... arguments) {
     List<String> words = new ArrayList<>(List.of(arguments));
     List<String> options = removeConnectionOptions(words);
+    words = CommandResolver.resolve(this, words);
     if (options.isEmpty()) {
-      return arguments;
+      return words.toArray(String[]::new);
     }
     RootCommand probe = new RootCommand(invocation);
     List<String> path = probe.commandPath(words);

@@ -87,6 +87,19 @@ class HelpTest {
         .isEqualTo(new Result(0, "skep version " + SkepVersion.current() + "\n", ""));
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "rollback stack, stack rollback",
+    "backup create, cluster backup",
+    "backup restore, cluster restore",
+    "config -f stack.yml, render",
+    "--context prod rollback stack, stack rollback",
+    "stack down, stack rm"
+  })
+  void acceptsOtherSpellings(String other, String preferred) {
+    assertThat(skep(other + " --help")).isEqualTo(skep(preferred + " --help"));
+  }
+
   @Test
   void groupsCommandsInTopLevelHelp() {
     assertThat(skep("help").out())
@@ -149,11 +162,25 @@ class HelpTest {
           help servce         | unknown command 'servce' for 'skep'; did you mean 'service'?
           service scael web=2 | unknown command 'scael' for 'skep service'; did you mean 'scale'?
           dash                | unknown command 'dash' for 'skep'; did you mean 'dashboard'?
-          deploy              | unknown command 'deploy' for 'skep'; did you mean 'stack deploy'?
+          deploy              | unknown command 'deploy' for 'skep'; did you mean 'skep apply' or 'skep stack deploy'?
+          events              | unknown command 'events' for 'skep'; did you mean 'skep watch --since 1h'?
+          node drain n        | unknown command 'drain' for 'skep node'; did you mean 'skep node update --availability drain NODE'?
+          service restart web | unknown command 'restart' for 'skep service'; did you mean 'skep service update --force SERVICE'?
+          restart service web | unknown command 'restart' for 'skep'; did you mean 'skep service update --force SERVICE'?
+          rollback service x  | unknown command 'rollback' for 'skep'; did you mean 'skep service rollback'?
+          list nodes          | unknown command 'list' for 'skep'; did you mean 'skep node ls'?
+          service delete web  | unknown command 'delete' for 'skep service'; did you mean 'rm'?
+          service down web    | unknown command 'down' for 'skep service'
+          stack describe shop | unknown command 'describe' for 'skep stack'; did you mean 'skep describe stack NAME'?
+          cluster unlock      | unknown command 'unlock' for 'skep cluster'; did you mean 'skep swarm unlock'?
+          swarm upgrade       | unknown command 'upgrade' for 'skep swarm'; did you mean 'skep cluster upgrade'?
+          image ls            | unknown command 'ls' for 'skep image'; did you mean 'docker image ls'?
+          image frobnicate    | unknown command 'frobnicate' for 'skep image'
+          -H ssh://a aply     | unknown command 'aply' for 'skep'; did you mean 'apply'?
           frobnicate          | unknown command 'frobnicate' for 'skep'
           apply --wiat        | unknown option '--wiat'; did you mean '--wait'?
           apply stack.yml     | unexpected argument 'stack.yml'; did you mean '-f stack.yml'?
-          rollback shop       | unknown command 'shop' for 'skep rollback'; did you mean 'stack shop'?
+          rollback shop       | unknown command 'rollback' for 'skep'; did you mean 'skep stack rollback' or 'skep service rollback'?
           node update --label a=b n | unknown option '--label'; did you mean '--label-add' or '--label-rm'?
           """)
   void suggestsSimilarCommandOrOption(String line, String message) {

@@ -31,7 +31,7 @@ class WaitingCommandsTest {
           Map.ofEntries(
               Map.entry("apply", "-f compose.yml --stack shop --wait"),
               Map.entry("stack deploy", "-c compose.yml --detach=false shop"),
-              Map.entry("rollback stack", "shop --wait"),
+              Map.entry("stack rollback", "shop --wait"),
               Map.entry("service create", "--name web web:1"),
               Map.entry("service update", "--force web"),
               Map.entry("service scale", "web=1"),

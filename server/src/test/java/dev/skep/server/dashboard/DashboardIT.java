@@ -191,7 +191,7 @@ class DashboardIT {
     browser.await("networks", "document.querySelectorAll('.attachment').length >= 5");
     // The service report cannot be scheduled, so the first revision does not converge.
     browser.click("Deploy anyway");
-    browser.awaitText("skep rollback stack shop --to 1");
+    browser.awaitText("skep stack rollback shop --to 1");
     browser.awaitText("the target did not converge");
     browser.awaitText("deploy.replicas");
     browser.confirm();

@@ -235,7 +235,7 @@ class StackPlanTest {
   void statusNamesTheCommandThatClearsAnAutomaticRollback() throws IOException {
     applyAndWait("web:1", "db:1", "rollback");
     applyAndWait(InMemoryManager.BROKEN_IMAGE, "db:1", "rollback");
-    Polling.until(() -> cli.skep("status").out().contains("'skep rollback stack shop'"));
+    Polling.until(() -> cli.skep("status").out().contains("'skep stack rollback shop'"));
 
     cli.runOk("rollback", "stack", "shop");
 

@@ -33,26 +33,34 @@ import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Callable;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** Implements the {@code skep backup} commands. */
-@Command(name = "backup", description = "Manage backups of the cluster state and volumes")
+/** Implements the {@code skep backup} commands, and backs up and restores the cluster state. */
+@Command(
+    name = "backup",
+    description = "Manage scheduled backups, and the keys and files of cluster backups")
 public final class BackupCommands extends CommandGroup {
   public BackupCommands() {
-    commands.put("keygen", Keygen::new);
-    commands.put("create", Create::new);
-    commands.put("verify", Verify::new);
-    commands.put("restore", Restore::new);
     commands.put("ls", ScheduledBackupCommands.Ls::new);
     commands.put("run", ScheduledBackupCommands.Run::new);
     commands.put("cancel", ScheduledBackupCommands.Cancel::new);
     commands.put("history", ScheduledBackupCommands.History::new);
     commands.put("snapshots", ScheduledBackupCommands.Snapshots::new);
     commands.put("forget", ScheduledBackupCommands.Forget::new);
+    commands.put("keygen", Keygen::new);
+    commands.put("verify", Verify::new);
+  }
+
+  /** Adds {@code backup} and {@code restore} to the commands of {@code skep cluster}. */
+  public static void addClusterCommands(Map<String, Supplier<Subcommand>> cluster) {
+    cluster.put("backup", Create::new);
+    cluster.put("restore", Restore::new);
   }
 
   /** Returns the reason for an I/O error without repeating the file name. */
@@ -92,7 +100,7 @@ public final class BackupCommands extends CommandGroup {
     return file;
   }
 
-  @Command(name = "keygen", description = "Create an age key pair for encrypting backups")
+  @Command(name = "keygen", description = "Create an age key pair for encrypting cluster backups")
   static final class Keygen extends Subcommand implements Callable<Integer> {
     @Option(
         names = {"-o", "--output"},
@@ -122,7 +130,7 @@ public final class BackupCommands extends CommandGroup {
     }
   }
 
-  @Command(name = "create", description = "Write an encrypted backup of the cluster state and keys")
+  @Command(name = "backup", description = "Write an encrypted backup of the cluster state and keys")
   static final class Create extends ClientCommand {
     @Option(
         names = {"-o", "--output"},
@@ -182,7 +190,9 @@ public final class BackupCommands extends CommandGroup {
     }
   }
 
-  @Command(name = "verify", description = "Check that a backup is complete and can be decrypted")
+  @Command(
+      name = "verify",
+      description = "Check that a cluster backup file is complete and can be decrypted")
   static final class Verify extends Subcommand implements Callable<Integer> {
     @Mixin private BackupFile file = new BackupFile();
 

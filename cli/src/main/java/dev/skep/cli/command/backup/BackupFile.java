@@ -61,7 +61,7 @@ final class BackupFile {
       return decrypt(path, identities);
     } catch (UnsupportedRecipientStanzaException e) {
       throw CliException.failed(
-          "cannot decrypt %s: it was not encrypted to the key in %s; use the identity of a recipient that was passed to 'skep backup create'"
+          "cannot decrypt %s: it was not encrypted to the key in %s; use the identity of a recipient that was passed to 'skep cluster backup'"
               .formatted(file, identitySource()));
     } catch (IOException | GeneralSecurityException | RuntimeException e) {
       // Damaged input must never be reported as an internal error.

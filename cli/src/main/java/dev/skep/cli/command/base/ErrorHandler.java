@@ -50,7 +50,7 @@ public final class ErrorHandler {
   }
 
   /** Prints a usage error, a suggestion for a mistyped option, and a pointer to the help. */
-  public static void printUsageError(CommandLine.ParameterException error, Invocation invocation) {
+  private static void printUsageError(CommandLine.ParameterException error, Invocation invocation) {
     CommandLine line = error.getCommandLine();
     String message =
         error instanceof UnmatchedArgumentException unmatched

@@ -3,38 +3,101 @@ package dev.skep.cli.command.base;
 import dev.skep.api.validation.engine.SpellingSuggester;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import picocli.CommandLine;
-import picocli.CommandLine.ParameterException;
 
 /** Suggests corrections for mistyped commands and options. */
 public final class Suggestions {
   private Suggestions() {}
 
   /**
-   * Checks that the leading arguments name existing commands. This runs before parsing, because
-   * picocli ignores an unknown command if {@code --help} follows it.
+   * Returns the error message for an unknown command.
    *
-   * @throws ParameterException if a command does not exist; the message suggests similar commands
+   * @param path the words that name the group
+   * @param rest the unknown word, followed by the remaining words
    */
-  public static void checkCommands(CommandLine root, String... arguments) {
-    CommandLine group = root;
-    for (String word : arguments) {
-      if (word.startsWith("-") || group.getSubcommands().isEmpty()) {
-        return;
-      }
-      CommandLine next = group.getSubcommands().get(word);
-      if (next == null) {
-        throw new ParameterException(
-            group,
-            "unknown command '%s' for '%s'%s"
-                .formatted(
-                    word,
-                    group.getCommandSpec().qualifiedName(),
-                    didYouMean(similarCommands(group, word))));
-      }
-      group = next;
+  static String describeUnknown(
+      CommandGroup root, CommandGroup group, List<String> path, List<String> rest) {
+    String name = String.join(" ", Stream.concat(Stream.of("skep"), path.stream()).toList());
+    String word = rest.getFirst();
+    // The most certain search is first. Only the nested search instantiates all subcommands.
+    List<Supplier<List<String>>> searches =
+        List.of(
+            () -> path.isEmpty() && rest.size() > 1 ? inGroup(root, rest.get(1), word) : List.of(),
+            () -> CommandHints.find(path.isEmpty() ? name : path.getLast(), word),
+            () -> inCounterpart(root, path, word),
+            () -> synonyms(word).filter(group.commands::containsKey).limit(1).toList(),
+            () -> SpellingSuggester.findClosest(word, group.commands.keySet()).stream().toList(),
+            () -> nested(group, name, word),
+            () ->
+                group.commands.keySet().stream()
+                    .filter(command -> !word.isEmpty() && command.startsWith(word))
+                    .toList());
+    List<String> found = List.of();
+    for (int i = 0; i < searches.size() && found.isEmpty(); i++) {
+      found = searches.get(i).get();
     }
+    return "unknown command '"
+        + word
+        + "' for '"
+        + name
+        + "'"
+        + didYouMean(found)
+        + "\nSee '"
+        + name
+        + " --help'.";
+  }
+
+  /**
+   * Returns the command for a verb and a noun in the wrong order, as in {@code skep scale service}.
+   * The noun can be plural.
+   */
+  private static List<String> inGroup(CommandGroup root, String noun, String verb) {
+    String name = noun.endsWith("s") ? noun.substring(0, noun.length() - 1) : noun;
+    Supplier<Subcommand> factory = root.commands.get(name);
+    if (factory == null || !(factory.get() instanceof CommandGroup group)) {
+      return List.of();
+    }
+    return Stream.concat(
+            Stream.of(CommandResolver.expandAlias(List.of(name), verb)), synonyms(verb))
+        .filter(group.commands::containsKey)
+        .findFirst()
+        .map(command -> List.of("skep " + name + " " + command))
+        .orElseGet(() -> CommandHints.find(name, verb));
+  }
+
+  /** Looks for a command of {@code cluster} in {@code swarm}, and vice versa. */
+  private static List<String> inCounterpart(CommandGroup root, List<String> path, String word) {
+    return switch (String.join(" ", path)) {
+      case "cluster" -> inGroup(root, "swarm", word);
+      case "swarm" -> inGroup(root, "cluster", word);
+      default -> List.of();
+    };
+  }
+
+  private static Stream<String> synonyms(String word) {
+    return switch (word) {
+      case "delete", "del", "destroy" -> Stream.of("rm");
+      case "add", "new", "create" -> Stream.of("create", "add");
+      case "get" -> Stream.of("ls");
+      case "edit", "set", "rotate" -> Stream.of("update");
+      case "tasks" -> Stream.of("ps");
+      case "undo" -> Stream.of("rollback");
+      case "pause" -> Stream.of("suspend");
+      case "start", "trigger" -> Stream.of("run");
+      default -> Stream.of();
+    };
+  }
+
+  /** For example, {@code skep ps} exists as {@code skep service ps} and {@code skep stack ps}. */
+  private static List<String> nested(CommandGroup group, String groupName, String word) {
+    return group.commands.entrySet().stream()
+        .filter(entry ->
+            entry.getValue().get() instanceof CommandGroup sub && sub.commands.containsKey(word))
+        .map(entry -> groupName + " " + entry.getKey() + " " + word)
+        .toList();
   }
 
   /** Returns the error message for an argument that the command does not accept. */
@@ -57,28 +120,6 @@ public final class Suggestions {
             variants.isEmpty()
                 ? SpellingSuggester.suggestion(name, longNames)
                 : didYouMean(variants));
-  }
-
-  private static List<String> similarCommands(CommandLine group, String word) {
-    // For example, "skep ps" exists as "skep service ps" and "skep stack ps".
-    List<String> nested =
-        group.getSubcommands().values().stream()
-            .filter(sub -> sub.getSubcommands().containsKey(word))
-            .map(sub -> sub.getCommandName() + " " + word)
-            .toList();
-    if (!nested.isEmpty()) {
-      return nested;
-    }
-    Set<String> names = group.getSubcommands().keySet();
-    List<String> similar =
-        SpellingSuggester.findClosest(word, names)
-            .map(List::of)
-            .orElseGet(() ->
-                names.stream().filter(name -> !word.isEmpty() && name.startsWith(word)).toList());
-    // If there is only one subcommand, it was probably omitted, as in "skep rollback shop".
-    return similar.isEmpty() && names.size() == 1
-        ? List.of(names.iterator().next() + " " + word)
-        : similar;
   }
 
   private static String didYouMean(List<String> commands) {

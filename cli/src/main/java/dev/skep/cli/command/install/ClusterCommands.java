@@ -3,18 +3,20 @@ package dev.skep.cli.command.install;
 import dev.skep.api.wire.json.RecordMapper;
 import dev.skep.api.wire.rest.ClusterVersionView;
 import dev.skep.cli.client.DaemonClient;
+import dev.skep.cli.command.backup.BackupCommands;
 import dev.skep.cli.command.base.ClientCommand;
 import dev.skep.cli.command.base.CommandGroup;
 import java.util.List;
 import picocli.CommandLine.Command;
 
 /** Implements the {@code skep cluster} commands. */
-@Command(name = "cluster", description = "Create or upgrade a cluster over SSH")
+@Command(name = "cluster", description = "Create, upgrade, back up or restore a whole cluster")
 public final class ClusterCommands extends CommandGroup {
   public ClusterCommands() {
     commands.put("create", ClusterCreateCommand::new);
     commands.put("upgrade", ClusterUpgradeCommand::new);
     commands.put("finalize", Finalize::new);
+    BackupCommands.addClusterCommands(commands);
   }
 
   static ClusterVersionView versions(DaemonClient daemon) {

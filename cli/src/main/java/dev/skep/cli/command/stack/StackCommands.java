@@ -28,6 +28,7 @@ public final class StackCommands extends CommandGroup {
     commands.put("ps", Ps::new);
     commands.put("services", Services::new);
     commands.put("history", History::new);
+    commands.put("rollback", StackRollbackCommand::new);
     commands.put("rm", Rm::new);
   }
 
@@ -49,24 +50,18 @@ public final class StackCommands extends CommandGroup {
         command.println("Purging stack " + stack);
       }
     } catch (DaemonException e) {
-      handleNotFound(command, stack, e);
+      if (!e.hasCode(ErrorResponse.NOT_FOUND)) {
+        throw e;
+      }
+      command.invocation().err().println("Nothing found in stack: " + stack);
     }
-  }
-
-  /** Prints Docker's notice for a missing stack and returns success. Rethrows any other error. */
-  static int handleNotFound(ClientCommand command, String stack, DaemonException failure) {
-    if (!failure.hasCode(ErrorResponse.NOT_FOUND)) {
-      throw failure;
-    }
-    command.invocation().err().println("Nothing found in stack: " + stack);
-    return ClientCommand.ok();
   }
 
   @Command(name = "ls", aliases = "list", description = "List stacks")
   static final class Ls extends ListCommand {
     @Option(
         names = "--removed",
-        description = "List the removed stacks that 'skep rollback stack' can restore")
+        description = "List the removed stacks that 'skep stack rollback' can restore")
     private boolean removed;
 
     @Override
@@ -96,18 +91,14 @@ public final class StackCommands extends CommandGroup {
 
     @Override
     public Integer call() {
-      try {
-        return list(DaemonClient.stackPath(stack) + "/services");
-      } catch (DaemonException e) {
-        return handleNotFound(this, stack, e);
-      }
+      return list(DaemonClient.stackPath(stack) + "/services");
     }
   }
 
   @Command(
       name = "history",
       description =
-          "List the revisions of a stack and their outcomes (restore one with 'skep rollback stack')")
+          "List the revisions of a stack and their outcomes (restore one with 'skep stack rollback')")
   static final class History extends ListCommand {
     @Parameters(paramLabel = "STACK", description = "Stack name")
     private String stack = "";

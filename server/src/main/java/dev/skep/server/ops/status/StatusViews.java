@@ -198,7 +198,7 @@ public final class StatusViews {
               stack
                   .filter(owner -> state.gitSourceOf(owner).isEmpty())
                   .map(owner ->
-                      "; deploy again, or return to the last working revision with 'skep rollback stack %s'"
+                      "; deploy again, or return to the last working revision with 'skep stack rollback %s'"
                           .formatted(owner.meta().name()))
                   .orElse("");
           default -> "";

@@ -47,7 +47,7 @@ final class Actions {
             .anyMatch(Workload::isBroken);
     workload
         .recorder()
-        .add(new Deployment(start, "skep rollback stack", broken, rollback.succeeded()));
+        .add(new Deployment(start, "skep stack rollback", broken, rollback.succeeded()));
   }
 
   private static void deploy(Workload workload, boolean broken) {

@@ -266,8 +266,8 @@ class ChecksTest {
   void brokenVersionMustNotSucceed() {
     events.add(new Deployment(at(1), "skep git sync", true, false));
     events.add(new Deployment(at(2), "skep apply", false, true));
-    events.add(new Deployment(at(3), "skep rollback stack", true, true));
-    assertViolation("skep rollback stack");
+    events.add(new Deployment(at(3), "skep stack rollback", true, true));
+    assertViolation("skep stack rollback");
   }
 
   @Test

@@ -1,4 +1,4 @@
-package dev.skep.cli.command.cluster;
+package dev.skep.cli.command.manifest;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -20,8 +20,8 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests {@code skep config}. The command works offline, so no daemon is started. */
-class ConfigCommandTest {
+/** Tests {@code skep render}. The command works offline, so no daemon is started. */
+class RenderCommandTest {
   private static final String VALID_FILE = "services: {a: {image: 'x:$TAG', ports: ['80:8080']}}\n";
 
   @TempDir private Path tempDir;
@@ -30,11 +30,11 @@ class ConfigCommandTest {
   private Map<String, String> environment = Map.of();
   private InputStream in = InputStream.nullInputStream();
 
-  private int config(String... arguments) {
+  private int render(String... arguments) {
     out.reset();
     err.reset();
     String[] all = new String[arguments.length + 1];
-    all[0] = "config";
+    all[0] = "render";
     System.arraycopy(arguments, 0, all, 1, arguments.length);
     return RootCommand.run(
         new Invocation(
@@ -66,7 +66,7 @@ class ConfigCommandTest {
   void printsCanonicalFormAsYaml() throws IOException {
     write("a.yml", VALID_FILE);
     environment = Map.of("TAG", "1");
-    assertThat(config("-f", "a.yml", "--strict")).as(err()).isZero();
+    assertThat(render("-f", "a.yml", "--strict")).as(err()).isZero();
     assertThat(out())
         .isEqualTo(
             """
@@ -86,7 +86,7 @@ class ConfigCommandTest {
   void printsCanonicalFormAsJson() throws IOException {
     write("a.yml", VALID_FILE);
     environment = Map.of("TAG", "1");
-    assertThat(config("-f", "a.yml", "--format", "json")).as(err()).isZero();
+    assertThat(render("-f", "a.yml", "--format", "json")).as(err()).isZero();
     Tree service = JsonReader.read(out()).at("services").at("a");
     assertThat(service.at("image").text()).isEqualTo("x:1");
     assertThat(service.at("ports").items().getFirst().at("published").number()).isEqualTo(80);
@@ -105,16 +105,16 @@ class ConfigCommandTest {
         """);
     environment = Map.of("HOME", "/home/me", "x", "y");
     for (String format : List.of("yaml", "json")) {
-      assertThat(config("-f", "a.yml", "--format", format)).as(err()).isZero();
+      assertThat(render("-f", "a.yml", "--format", format)).as(err()).isZero();
       String once = out();
       assertThat(once).contains("shop", "pa$$$$w0rd$$x$${HOME}", "5$$", "^/a$$", "costs $$5");
       in = new ByteArrayInputStream(once.getBytes(StandardCharsets.UTF_8));
-      assertThat(config("-f", "-", "--format", format)).as(err()).isZero();
+      assertThat(render("-f", "-", "--format", format)).as(err()).isZero();
       assertThat(out()).isEqualTo(once);
     }
-    assertThat(config("-f", "a.yml", "--strict")).isEqualTo(1);
+    assertThat(render("-f", "a.yml", "--strict")).isEqualTo(1);
     write("a.yml", "services: {a: {image: x, command: 'echo $$HOME'}}\n");
-    assertThat(config("-f", "a.yml", "--strict")).isZero();
+    assertThat(render("-f", "a.yml", "--strict")).isZero();
     assertThat(out())
         .as("strict mode prints dollar signs unescaped, as Docker does")
         .contains("$HOME")
@@ -125,7 +125,7 @@ class ConfigCommandTest {
   void dockerApiFormatPrintsDeployRequests() throws IOException {
     write("a.yml", VALID_FILE);
     environment = Map.of("TAG", "1");
-    assertThat(config("-f", "a.yml", "--stack", "s", "--format", "docker-api", "--strict"))
+    assertThat(render("-f", "a.yml", "--stack", "s", "--format", "docker-api", "--strict"))
         .as(err())
         .isZero();
     Tree requests = JsonReader.read(out());
@@ -142,11 +142,11 @@ class ConfigCommandTest {
     write(".env", "HOST=unasked\n");
     write("my.env", "# tags\nexport TAG=\"1.0\" # quoted\nHOST='a'\n");
     environment = Map.of("TAG", "2");
-    assertThat(config("-f", "a.yml", "--env-file", "my.env", "--format", "json")).isZero();
+    assertThat(render("-f", "a.yml", "--env-file", "my.env", "--format", "json")).isZero();
     Tree service = JsonReader.read(out()).at("services").at("a");
     assertThat(service.at("image").text()).isEqualTo("x:2");
     assertThat(service.at("hostname").text()).isEqualTo("a");
-    assertThat(config("-f", "a.yml", "--format", "json")).isZero();
+    assertThat(render("-f", "a.yml", "--format", "json")).isZero();
     assertThat(JsonReader.read(out()).at("services").at("a").at("hostname").text())
         .isEqualTo("none");
   }
@@ -155,14 +155,14 @@ class ConfigCommandTest {
   void reportsInvalidEnvFileWithLineNumber() throws IOException {
     write("a.yml", VALID_FILE);
     write("my.env", "A=1\nwhat is this\n");
-    assertThat(config("-f", "a.yml", "--env-file", "my.env")).isNotZero();
+    assertThat(render("-f", "a.yml", "--env-file", "my.env")).isNotZero();
     assertThat(err()).contains("my.env: line 2").doesNotContain("Exception");
   }
 
   @Test
   void printsErrorWithPositionAndCaret() throws IOException {
     write("a.yml", "version: \"3.8\"\nservices:\n  a:\n    imgae: x\n");
-    assertThat(config("-f", "a.yml", "--strict")).isEqualTo(1);
+    assertThat(render("-f", "a.yml", "--strict")).isEqualTo(1);
     assertThat(out()).isEmpty();
     assertThat(err())
         .contains("a.yml:4:5: error: unknown key 'imgae'")
@@ -173,8 +173,8 @@ class ConfigCommandTest {
   @Test
   void validationDependsOnOutputFormat() throws IOException {
     write("a.yml", "services: {a: {command: x}}\n");
-    assertThat(config("-f", "a.yml", "--strict")).isZero();
-    assertThat(config("-f", "a.yml", "-s", "s", "--strict", "--format", "docker-api")).isEqualTo(1);
+    assertThat(render("-f", "a.yml", "--strict")).isZero();
+    assertThat(render("-f", "a.yml", "-s", "s", "--strict", "--format", "docker-api")).isEqualTo(1);
     assertThat(err()).contains("has no image");
   }
 
@@ -182,7 +182,7 @@ class ConfigCommandTest {
   void mergesStandardInputAndFiles() throws IOException {
     write("b.yml", "services: {a: {hostname: h}}\n");
     in = new ByteArrayInputStream("services: {a: {image: x}}\n".getBytes(StandardCharsets.UTF_8));
-    assertThat(config("-f", "-", "-f", "b.yml", "--strict", "--format", "json")).as(err()).isZero();
+    assertThat(render("-f", "-", "-f", "b.yml", "--strict", "--format", "json")).as(err()).isZero();
     Tree service = JsonReader.read(out()).at("services").at("a");
     assertThat(service.at("image").text()).isEqualTo("x");
     assertThat(service.at("hostname").text()).isEqualTo("h");
@@ -191,7 +191,7 @@ class ConfigCommandTest {
   @Test
   void unknownFormatIsUsageError() throws IOException {
     write("a.yml", VALID_FILE);
-    assertThat(config("-f", "a.yml", "--format", "toml")).isEqualTo(2);
+    assertThat(render("-f", "a.yml", "--format", "toml")).isEqualTo(2);
     assertThat(err()).contains("must be yaml, json or docker-api");
   }
 }

@@ -1,15 +1,11 @@
-package dev.skep.cli.command.cluster;
+package dev.skep.cli.command.manifest;
 
-import dev.skep.api.value.Kind;
 import dev.skep.api.wire.json.JsonWriter;
 import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.rest.ManifestProblem;
 import dev.skep.cli.command.base.CliException;
-import dev.skep.cli.command.base.CommandGroup;
 import dev.skep.cli.command.base.ExitCode;
-import dev.skep.cli.command.manifest.ManifestFiles;
-import dev.skep.cli.command.manifest.ParseOptions;
-import dev.skep.cli.command.manifest.ProblemFormatter;
+import dev.skep.cli.command.base.Subcommand;
 import dev.skep.manifests.ManifestReader;
 import dev.skep.manifests.NormalizeResult;
 import dev.skep.manifests.ReadOptions;
@@ -26,15 +22,11 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.TypeConversionException;
 
 /**
- * Implements {@code skep config}. With files, it prints the merged Compose files in canonical form,
- * or the requests that {@code docker stack deploy} would send, without contacting a daemon. With a
- * subcommand, it manages the cluster's configs.
+ * Implements {@code skep render}, which prints the merged Compose files in canonical form, or the
+ * requests that {@code docker stack deploy} would send, without contacting a daemon.
  */
-@Command(
-    name = "config",
-    synopsisSubcommandLabel = "[COMMAND]",
-    description = "Manage configs, or render Compose files in canonical form (with -f)")
-public final class ConfigCommand extends CommandGroup implements Callable<Integer> {
+@Command(name = "render", description = "Print merged Compose files in canonical form")
+public final class RenderCommand extends Subcommand implements Callable<Integer> {
   /** Placeholder stack name for output formats that do not depend on it. */
   private static final String PLACEHOLDER_STACK_NAME = "stack";
 
@@ -42,7 +34,7 @@ public final class ConfigCommand extends CommandGroup implements Callable<Intege
   @Mixin private ParseOptions parseOptions = new ParseOptions();
 
   @Option(
-      names = {"-o", "--format"},
+      names = {"-o", "--output", "--format"},
       paramLabel = "FORMAT",
       converter = FormatConverter.class,
       description =
@@ -68,10 +60,6 @@ public final class ConfigCommand extends CommandGroup implements Callable<Intege
         default -> throw new TypeConversionException("must be yaml, json or docker-api");
       };
     }
-  }
-
-  public ConfigCommand() {
-    new PayloadCommands(Kind.CONFIG).addTo(commands);
   }
 
   @Override
