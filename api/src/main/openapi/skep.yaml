@@ -3839,6 +3839,11 @@ components:
         strict:
           type: boolean
           description: For a stack, whether to parse the files exactly as the docker CLI does.
+        stackDeploy:
+          type: boolean
+          description: >-
+            For a stack, whether to follow Swarm where Swarm and Docker Compose give the files different meanings, as
+            `skep stack deploy` does.
         profiles:
           type: array
           items:

@@ -65,7 +65,7 @@ public final class ManifestBenchmark {
     Inputs inputs = new Inputs(Map.of("TAG", "2.1"), Map.of());
     Duration parsing = MedianTimer.median(WARM_UPS, RUNS, () -> parse(text));
     report(text, "YAML parsing", parsing, parsing);
-    for (Dialect mode : Dialect.values()) {
+    for (Dialect mode : List.of(Dialect.DOCKER_STACK, Dialect.COMPOSE_SPEC)) {
       ReadOptions options =
           new ReadOptions("shop", "/srv/shop", FeatureCheck.SKIPPED, mode, Set.of());
       Supplier<Object> read = () -> ManifestReader.read(sources, inputs, inputs, options);

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.skep.api.intent.DesiredPayload;
 import dev.skep.api.intent.Problem;
 import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.TaskSpec.RestartPolicy;
 import dev.skep.manifests.input.Inputs;
 import dev.skep.manifests.input.Source;
 import dev.skep.manifests.support.FeatureCheck;
@@ -386,5 +387,18 @@ class DockerComposeCompatibilityTest {
         .containsExactly(
             "4:15 env file /w/gone.env does not exist",
             "6:28 variable S is not set; it provides the content of secret 's'");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"COMPOSE_SPEC, NONE, 0", "STACK_DEPLOY, ANY, 1", "DOCKER_STACK, ANY, 1"})
+  void restartNoTakesEffectExceptWhereSwarmIsFollowed(
+      Dialect dialect, RestartPolicy.Condition condition, int warnings) {
+    ReadResult result =
+        TestManifests.readAs(dialect, service("restart: \"no\""), Map.of(), Map.of());
+    assertThat(TestManifests.stack(result).services().getFirst().restart().condition())
+        .isEqualTo(condition);
+    assertThat(TestManifests.warnings(result))
+        .hasSize(warnings)
+        .allMatch(warning -> warning.contains("restart: \"no\" has no effect"));
   }
 }

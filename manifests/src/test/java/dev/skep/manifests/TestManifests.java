@@ -6,8 +6,10 @@ import dev.skep.api.intent.Problem;
 import dev.skep.manifests.input.Inputs;
 import dev.skep.manifests.input.Source;
 import dev.skep.manifests.support.FeatureCheck;
+import dev.skep.manifests.tree.Dialect;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 /**
  * Test helpers that read a manifest as the file {@code f.yml}, for the stack {@code s}, in the
@@ -37,6 +39,19 @@ public final class TestManifests {
     Inputs inputs = new Inputs(variables, contents);
     return ManifestReader.read(
         List.of(new Source("f.yml", text)), inputs, inputs, new ReadOptions("s", "/w", features));
+  }
+
+  /** Reads a manifest in a dialect, with the given variables and files. */
+  public static ReadResult readAs(
+      Dialect dialect, String text, Map<String, String> variables, Map<String, String> files) {
+    Map<String, Bytes> contents = new java.util.HashMap<>();
+    files.forEach((path, content) -> contents.put(path, Bytes.utf8(content)));
+    Inputs inputs = new Inputs(variables, contents);
+    return ManifestReader.read(
+        List.of(new Source("f.yml", text)),
+        inputs,
+        inputs,
+        new ReadOptions("s", "/w", FeatureCheck.SKIPPED, dialect, Set.of()));
   }
 
   /** Returns the stack of an accepted manifest. Fails the test if the manifest was rejected. */

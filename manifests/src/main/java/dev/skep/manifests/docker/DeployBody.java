@@ -120,7 +120,11 @@ final class DeployBody {
       return Optional.empty();
     }
     return switch (name) {
-      case "", "no" -> Optional.empty();
+      case "" -> Optional.empty();
+      case "no" ->
+          dialect.followsDockerCompose()
+              ? Optional.of(BodyBuilder.at(service.at("restart")).text("Condition", "none").build())
+              : Optional.empty();
       case "always", "unless-stopped" ->
           Optional.of(BodyBuilder.at(service.at("restart")).text("Condition", "any").build());
       case "on-failure" ->

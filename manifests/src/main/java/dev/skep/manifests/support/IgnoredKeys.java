@@ -2,6 +2,7 @@ package dev.skep.manifests.support;
 
 import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.Position;
+import dev.skep.manifests.tree.Dialect;
 import dev.skep.manifests.tree.Problems;
 import java.util.Map;
 import java.util.TreeMap;
@@ -52,18 +53,21 @@ final class IgnoredKeys {
             .ifPresent(entry ->
                 problems.warning(
                     entry.key(), "'" + key + "' of service '" + name + "' is ignored: " + reason)));
-    warnAboutRestart(service, problems);
+    warnAboutRestart(service, Dialect.DOCKER_STACK, problems);
   }
 
   /** Warns if the service's {@code restart} key has no effect. */
-  static void warnAboutRestart(Mapping service, Problems problems) {
-    service.entry("restart").ifPresent(entry -> warnAboutRestart(service, entry.key(), problems));
+  static void warnAboutRestart(Mapping service, Dialect dialect, Problems problems) {
+    service
+        .entry("restart")
+        .ifPresent(entry -> warnAboutRestart(service, entry.key(), dialect, problems));
   }
 
-  private static void warnAboutRestart(Mapping service, Position at, Problems problems) {
+  private static void warnAboutRestart(
+      Mapping service, Position at, Dialect dialect, Problems problems) {
     if (service.findMapping("deploy").flatMap(deploy -> deploy.get("restart_policy")).isPresent()) {
       problems.warning(at, "'restart' is ignored because deploy.restart_policy is set");
-    } else if (service.text("restart").equals("no")) {
+    } else if (service.text("restart").equals("no") && !dialect.followsDockerCompose()) {
       problems.warning(
           at,
           "restart: \"no\" has no effect in a stack, so tasks are still restarted; use"

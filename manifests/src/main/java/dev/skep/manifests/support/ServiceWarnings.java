@@ -82,8 +82,8 @@ public final class ServiceWarnings {
       String name = dependency.service().substring(prefix.length());
       problems.warning(
           locator.positionOf("dependencies[" + name + "].condition"),
-          ("'%s' restarts after it completes; set deploy.restart_policy.condition: on-failure on"
-                  + " that service")
+          ("'%s' restarts after it completes; set deploy.restart_policy.condition on that"
+                  + " service to none, or to on-failure to retry it")
               .formatted(name));
     }
   }

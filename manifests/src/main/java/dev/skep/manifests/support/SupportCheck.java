@@ -73,7 +73,7 @@ public final class SupportCheck {
         .forEach((name, entry) -> {
           Mapping service = (Mapping) entry.value();
           if (dialect.appliesAllKeys()) {
-            IgnoredKeys.warnAboutRestart(service, problems);
+            IgnoredKeys.warnAboutRestart(service, dialect, problems);
             SyntaxChecks.check(service, problems);
             checkRules(stack.name(), converted, routes, name, entry);
           } else {

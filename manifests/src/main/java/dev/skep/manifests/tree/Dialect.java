@@ -1,14 +1,32 @@
 package dev.skep.manifests.tree;
 
 /**
- * The rules by which Compose files are read. Both dialects use the same pipeline. Each method names
+ * The rules by which Compose files are read. All dialects use the same pipeline. Each method names
  * one difference between them.
  */
 public enum Dialect {
   /** Strict mode: matches {@code docker stack} exactly, and rejects the same files. */
   DOCKER_STACK,
   /** The default mode: the Compose Specification, which includes all version 3 keys. */
-  COMPOSE_SPEC;
+  COMPOSE_SPEC,
+  /**
+   * The mode of {@code skep stack deploy}: accepts the keys of the default mode, but follows Swarm
+   * where {@code docker stack} and {@code docker compose} give a file different meanings.
+   */
+  STACK_DEPLOY;
+
+  /**
+   * Returns whether {@code docker compose} determines the meaning of a file that {@code docker
+   * stack} also accepts but runs differently.
+   */
+  public boolean followsDockerCompose() {
+    return this == COMPOSE_SPEC;
+  }
+
+  /** Returns the dialect for the files of one stack. Strict mode takes precedence. */
+  public static Dialect of(boolean strict, boolean stackDeploy) {
+    return strict ? DOCKER_STACK : stackDeploy ? STACK_DEPLOY : COMPOSE_SPEC;
+  }
 
   /**
    * Returns whether {@code version} selects the allowed keys and must be the same in all files. If
@@ -23,7 +41,7 @@ public enum Dialect {
    * lone dollar sign is literal, and top-level extension fields are not interpolated.
    */
   public boolean hasSpecInterpolation() {
-    return this == COMPOSE_SPEC;
+    return this != DOCKER_STACK;
   }
 
   /**
@@ -47,6 +65,6 @@ public enum Dialect {
    * whether services are checked against the cluster's rules.
    */
   public boolean appliesAllKeys() {
-    return this == COMPOSE_SPEC;
+    return this != DOCKER_STACK;
   }
 }

@@ -105,7 +105,6 @@ class SupportCheckTest {
         "expose: [\"80\"] | 4:5 'expose'",
         "logging: {driver: local, options: {max-file: \"1\"}} | 4:39 the local log driver"
             + " compresses",
-        "restart: \"no\" | 4:5 restart: \"no\" has no effect",
         "networks: {n: {ipv6_address: '2001:db8::5'}} | 4:20 'ipv6_address' of 'n' is ignored",
       })
   void warnsAboutIgnoredOrIneffectiveSettings(String line, String warning) {

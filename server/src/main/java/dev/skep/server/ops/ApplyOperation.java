@@ -183,7 +183,7 @@ record ApplyOperation(
     }
     List<Source> sources =
         applyRequest.files().stream().map(file -> new Source(file.name(), file.text())).toList();
-    Dialect mode = applyRequest.strict() ? Dialect.DOCKER_STACK : Dialect.COMPOSE_SPEC;
+    Dialect mode = Dialect.of(applyRequest.strict(), applyRequest.stackDeploy());
     ReadOptions options =
         new ReadOptions(
             change.stack(), applyRequest.directory(), FeatureCheck.ENABLED, mode, profiles);

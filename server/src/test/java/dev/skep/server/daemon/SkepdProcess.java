@@ -176,6 +176,7 @@ final class SkepdProcess implements AutoCloseable {
             false,
             false,
             false,
+            false,
             List.of(),
             "",
             List.of(),

@@ -265,6 +265,7 @@ final class DashboardFixture implements AutoCloseable {
                 false,
                 false,
                 false,
+                false,
                 List.of(),
                 "",
                 List.of(),

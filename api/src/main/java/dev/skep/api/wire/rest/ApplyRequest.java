@@ -22,6 +22,8 @@ import java.util.Map;
  * @param noPrune for a stack, whether objects that are no longer in the files are kept as part of
  *     the stack
  * @param strict for a stack, whether to parse the files exactly as the docker CLI does
+ * @param stackDeploy for a stack, whether to follow Swarm where Swarm and Docker Compose give the
+ *     files different meanings, as {@code skep stack deploy} does
  * @param profiles the profiles to enable in addition to services without a profile; {@code *}
  *     enables all profiles
  * @param resolveImage when to resolve image tags to digests: {@code always} (the default if empty),
@@ -40,6 +42,7 @@ public record ApplyRequest(
     boolean prune,
     boolean noPrune,
     boolean strict,
+    boolean stackDeploy,
     List<String> profiles,
     String resolveImage,
     List<RegistryView.Login> logins,

@@ -203,6 +203,7 @@ public final class ManifestUpload {
         prune,
         !prune,
         options.strict,
+        options.stackDeploy,
         options.profiles,
         images.resolveMode(),
         images.sendsRegistryAuth()

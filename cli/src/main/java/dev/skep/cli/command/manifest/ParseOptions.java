@@ -33,6 +33,20 @@ public final class ParseOptions {
   @Option(names = "--warnings-as-errors", description = "Treat warnings as errors")
   boolean warningsAsErrors;
 
+  boolean stackDeploy;
+
+  /** Returns the options of {@code skep stack deploy}, which keeps the behavior of Swarm. */
+  public static ParseOptions forStackDeploy() {
+    ParseOptions options = new ParseOptions();
+    options.stackDeploy = true;
+    return options;
+  }
+
+  /** Returns the rules for the files of a single stack. */
+  public Dialect dialect() {
+    return Dialect.of(strict, stackDeploy);
+  }
+
   /** Returns whether files are parsed with the rules of {@code docker stack}. */
   public boolean isStrict() {
     return strict;
@@ -49,7 +63,7 @@ public final class ParseOptions {
         loaded.stack(),
         ClientPaths.toUnix(loaded.directory()),
         features,
-        strict ? Dialect.DOCKER_STACK : Dialect.COMPOSE_SPEC,
+        dialect(),
         Set.copyOf(profiles));
   }
 

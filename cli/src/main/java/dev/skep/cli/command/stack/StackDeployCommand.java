@@ -87,7 +87,8 @@ final class StackDeployCommand extends ClientCommand {
     ManifestFiles manifest = ManifestFiles.ofStack(stack, files);
     manifest.requireSingleStack(invocation(), "-c");
     ContextCheck.check(this, manifest);
-    ManifestUpload upload = new ManifestUpload(invocation(), manifest, new ParseOptions(), images);
+    ManifestUpload upload =
+        new ManifestUpload(invocation(), manifest, ParseOptions.forStackDeploy(), images);
     DaemonClient daemon = daemon();
     ChangeReport changes =
         RecordMapper.read(upload.send(daemon, false, prune, force.isSet()), ChangeReport.class);
