@@ -3894,7 +3894,12 @@ components:
       properties:
         path:
           type: string
-          description: The absolute path on the client.
+          description: >-
+            The absolute path on the client. For the source of a relative bind mount, the path has the prefix
+            `archive:`, and the content is an archive. The archive is a zlib stream of big-endian 32-bit integers and
+            strings. It has the number of entries, followed by each entry's path, mode, owner, group, length, and
+            content. A path is a 16-bit length followed by modified UTF-8, and is empty for the first entry, the
+            root. A directory has the length -1 and precedes its children.
         content:
           type: string
           description: The file content, encoded in base64 (RFC 4648).

@@ -25,6 +25,7 @@ import dev.skep.manifests.interpolate.Interpolation;
 import dev.skep.manifests.normalize.BuildNormalizer;
 import dev.skep.manifests.normalize.CanonicalForm;
 import dev.skep.manifests.normalize.InlineFiles;
+import dev.skep.manifests.normalize.ProjectMounts;
 import dev.skep.manifests.normalize.RequiredInputs;
 import dev.skep.manifests.support.SupportCheck;
 import dev.skep.manifests.tree.Dialect;
@@ -103,6 +104,7 @@ public final class ManifestReader {
   private NormalizeResult normalize() {
     Optional<Mapping> file =
         merged()
+            .map(this::withRelativeMounts)
             .map(files::restoreInlineContent)
             .map(this::toCanonicalForm)
             .map(JobSection::fromServices)
@@ -153,12 +155,22 @@ public final class ManifestReader {
         : new CanonicalForm(dialect, problems).of(merged, NEWEST);
   }
 
+  private Mapping withRelativeMounts(Mapping file) {
+    return dialect.followsDockerCompose()
+        ? ProjectMounts.relativize(file, options.directory())
+        : file;
+  }
+
   private ReadResult read() {
-    Optional<Mapping> declared = merged();
+    Optional<Mapping> declared = merged().map(this::withRelativeMounts);
     if (declared.isEmpty()) {
       return rejected();
     }
-    Mapping file = PreStartJobs.expand(JobSection.expand(declared.get(), problems), problems);
+    Mapping withJobs = PreStartJobs.expand(JobSection.expand(declared.get(), problems), problems);
+    Mapping file =
+        dialect.followsDockerCompose()
+            ? ProjectMounts.expand(withJobs, options.stack(), options.directory(), files, problems)
+            : withJobs;
     DesiredStack stack = convert(declared.get(), file);
     SupportCheck.check(file, stack, options.features(), dialect, problems);
     return problems.hasErrors()

@@ -58,7 +58,7 @@ class HostileInputTest {
           environment: {A: 1, B: "${B?}", C: null}
           env_file: [./e.env]
           ports: ["80-82:80-82/udp", {target: 80, mode: host}, 9]
-          volumes: ["./a:/b:ro", vv:/c, {type: tmpfs, target: /d, tmpfs: {size: 9}}]
+          volumes: ["/a:/b:ro", vv:/c, {type: tmpfs, target: /d, tmpfs: {size: 9}}]
           tmpfs: "/e:size=1m"
           networks: {n: {aliases: [q]}}
           secrets: [s, {source: s, target: t, mode: 0440}]

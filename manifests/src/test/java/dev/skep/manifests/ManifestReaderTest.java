@@ -188,7 +188,7 @@ class ManifestReaderTest {
                 command: "echo $$HOME 'a: b' c#d"
                 environment: {MULTI: "a\\nb\\t\\"ü\\u2028", NUMBER: 0777, EMPTY: "", NOT: null}
                 ports: [{target: 80, mode: host}, "1000-1002:1-3/udp"]
-                volumes: [./x:/x:ro]
+                volumes: [/x:/x:ro]
                 healthcheck: {test: "exit 0", interval: 1.5s}
                 deploy: {update_config: {max_failure_ratio: 0.25}, labels: ["yes=no"]}
             """,

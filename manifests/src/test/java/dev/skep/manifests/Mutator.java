@@ -102,6 +102,7 @@ public final class Mutator {
           "0.5",
           "A=b",
           "./a:/b",
+          "./a:/b:ro",
           "a:/b:ro",
           "3.8",
           "/x",

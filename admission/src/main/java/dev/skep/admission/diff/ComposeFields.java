@@ -1,5 +1,7 @@
 package dev.skep.admission.diff;
 
+import dev.skep.api.model.ContainerSpec;
+import dev.skep.api.model.ContainerSpec.FileReference;
 import dev.skep.api.model.LocalBuild;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.Payload;
@@ -33,7 +35,7 @@ final class ComposeFields {
 
   /** Default owner and mode of a secret or config file: owned by root and world-readable. */
   private static final Map<String, Object> FILE_DEFAULTS =
-      Map.of("uid", "0", "gid", "0", "mode", 0444);
+      Map.of("uid", "0", "gid", "0", "mode", 0444, "archive", false);
 
   /** Names of the fields that can identify a list element, in order of preference. */
   private static final List<String> IDENTIFYING_KEYS =
@@ -55,7 +57,12 @@ final class ComposeFields {
   /** Returns the flattened fields of a service. */
   static SortedMap<String, String> of(ServiceSpec spec) {
     ComposeFields service = new ComposeFields();
-    service.addRecord("", "", ApiCodec.toTree(spec.withRoutes(List.of())));
+    ContainerSpec container = spec.task().container();
+    ContainerSpec withoutArchives =
+        container.withSecrets(container.secrets().stream().filter(it -> !it.archive()).toList());
+    ServiceSpec plain = spec.withTask(spec.task().withContainer(withoutArchives));
+    service.addRecord("", "", ApiCodec.toTree(plain.withRoutes(List.of())));
+    container.secrets().stream().filter(FileReference::archive).forEach(service::addArchive);
     spec.routes().forEach(service::addRoute);
     service.fields.remove("name");
     service.fields.remove("swarm_syntax");
@@ -96,6 +103,11 @@ final class ComposeFields {
         .labels()
         .forEach((name, value) -> object.put("labels." + name, quoteIfEmpty(value)));
     return object.fields;
+  }
+
+  /** Adds a project's files as the mount that the user wrote, instead of as a secret. */
+  private void addArchive(FileReference file) {
+    put("volumes[" + file.target() + "].content", ComposeValues.digest(file.digest()));
   }
 
   /** Adds a route's port or redirect, and those of its other keys that differ from the default. */

@@ -7,8 +7,10 @@ import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.ContainerSpec.FileReference;
 import dev.skep.api.model.Node;
 import dev.skep.api.util.AtomicFile;
+import dev.skep.api.value.FileArchive;
 import dev.skep.api.wire.agent.AssignedTask;
 import java.io.IOException;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -16,6 +18,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.stream.Stream;
 
 /**
@@ -62,6 +65,7 @@ public final class TaskFiles {
       for (FileReference config : container.configs()) {
         files.add(write(directory, files.size(), "config", CONFIGS, config, contents, templates));
       }
+      createMountPoints(container, files);
       return files;
     } catch (IOException e) {
       throw new RuntimeFailure.Rejected("cannot write secrets and configs: " + messageOf(e), e);
@@ -130,8 +134,13 @@ public final class TaskFiles {
       throw new RuntimeFailure.Rejected(
           description + ": the data has not been received from the managers");
     }
-    Bytes expanded = templates.expand(file, description, content);
     Path path = directory.resolve(String.valueOf(index));
+    TaskFile written = new TaskFile(path, base.resolve(file.target()).normalize().toString());
+    if (file.archive()) {
+      extract(description, content, path);
+      return written;
+    }
+    Bytes expanded = templates.expand(file, description, content);
     Files.createFile(
         path, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
     Files.write(path, expanded.toArray(), StandardOpenOption.WRITE);
@@ -144,7 +153,50 @@ public final class TaskFiles {
           description + ": cannot set the owner and mode; skepd must run as root: " + messageOf(e),
           e);
     }
-    return new TaskFile(path, base.resolve(file.target()).normalize().toString());
+    return written;
+  }
+
+  private static void extract(String description, Bytes content, Path path)
+      throws RuntimeFailure.Rejected {
+    try {
+      ArchiveFiles.extract(FileArchive.decode(content), path);
+    } catch (IOException e) {
+      // The message of a file system error has a file name, which is part of the secret.
+      String reason =
+          e instanceof FileSystemException failure
+              ? Objects.requireNonNullElse(failure.getReason(), e.getClass().getSimpleName())
+              : messageOf(e);
+      throw new RuntimeFailure.Rejected(description + ": cannot extract the files: " + reason);
+    }
+  }
+
+  /** Creates the missing mount points of the mounts that are inside an extracted directory. */
+  private static void createMountPoints(ContainerSpec container, List<TaskFile> files)
+      throws IOException {
+    for (TaskFile parent : files) {
+      if (!Files.isDirectory(parent.source())) {
+        continue;
+      }
+      for (TaskFile file : files) {
+        createMountPoint(parent, file.target(), Files.isDirectory(file.source()));
+      }
+      for (ContainerSpec.Mount mount : container.mounts()) {
+        // The type of a host path or a subpath is known only to the engine.
+        if (mount.type() != ContainerSpec.Mount.Type.BIND && mount.subpath().isEmpty()) {
+          createMountPoint(parent, mount.target(), true);
+        }
+      }
+    }
+  }
+
+  private static void createMountPoint(TaskFile parent, String target, boolean isDirectory)
+      throws IOException {
+    String prefix = parent.target() + "/";
+    List<String> names = List.of(target.split("/"));
+    if (target.startsWith(prefix) && !names.contains("..") && !target.contains("\0")) {
+      ArchiveFiles.createMountPoint(
+          parent.source(), target.substring(prefix.length()), isDirectory);
+    }
   }
 
   private static int number(String description, String text) throws RuntimeFailure.Rejected {

@@ -10,10 +10,14 @@ import static org.awaitility.Awaitility.await;
 import dev.skep.agent.AssignmentCache;
 import dev.skep.agent.Tasks;
 import dev.skep.agent.runtime.RuntimeFailure;
+import dev.skep.api.Bytes;
+import dev.skep.api.model.ContainerSpec.Mount;
 import dev.skep.api.model.ContainerSpecBuilder;
+import dev.skep.api.value.FileArchive;
 import dev.skep.api.value.TaskState;
 import dev.skep.api.wire.agent.AssignedTask;
 import dev.skep.api.wire.agent.AssignedVolume;
+import dev.skep.api.wire.agent.SessionMessage.Payload;
 import dev.skep.testbed.Engines;
 import dev.skep.testbed.Host;
 import dev.skep.testbed.TestBed;
@@ -112,6 +116,43 @@ class DockerRuntimeHostIT {
     node.agent.assign(incrementalAssignment(2, task.withDesired(TaskState.SHUTDOWN)));
     node.awaitState(task, "shutdown");
     await().atMost(TIMEOUT).untilAsserted(() -> assertThat(files).isEmptyDirectory());
+  }
+
+  @Test
+  void mountsProjectFilesLikeBindMounts() throws IOException {
+    FileArchive tree = new FileArchive();
+    tree.add(new FileArchive.Entry("", 0755, 0, 0, null));
+    tree.add(new FileArchive.Entry("empty", 0755, 0, 0, null));
+    tree.add(new FileArchive.Entry("run.sh", 0755, 0, 0, Bytes.utf8("#!/bin/sh\necho ran\n")));
+    tree.add(new FileArchive.Entry("sub", 0700, 1000, 1000, null));
+    tree.add(new FileArchive.Entry("sub/schlüssel", 0600, 1000, 1000, Bytes.utf8("key ")));
+    FileArchive single = new FileArchive();
+    single.add(new FileArchive.Entry("", 0644, 0, 0, Bytes.utf8("nested")));
+    AssignedTask task =
+        task(
+            1,
+            "skep/pause:1",
+            container ->
+                container
+                    .user("1000")
+                    .mounts(List.of(Mount.of(Mount.Type.TMPFS, "", "/usr/sbin/cache", false)))
+                    .secrets(
+                        List.of(
+                            file("single", "/usr/sbin/d/a.conf", "0", "0", 0).withArchive(true),
+                            file("tree", "/usr/sbin", "0", "0", 0).withArchive(true))));
+
+    node.agent.assign(
+        fullAssignment(
+            List.of(
+                new Payload("digest-tree", tree.encode()),
+                new Payload("digest-single", single.encode())),
+            task));
+    node.awaitState(task, "running");
+
+    assertThat(engine.exec(task, "sh", "-c", "cd /usr/sbin; echo *; ./run.sh; cat sub/* d/a.conf"))
+        .isEqualTo("cache d empty run.sh sub\nran\nkey nested");
+    assertThat(engine.exec(task, "sh", "-c", "echo x 2>&1 >/usr/sbin/sub/new || true"))
+        .contains("Read-only file system");
   }
 
   @Test

@@ -253,6 +253,8 @@ public record ContainerSpec(
    * @param mode the file's permission bits
    * @param templateDriver the template language that the node uses to expand the content for each
    *     task, or empty if the content is not a template
+   * @param archive whether the content is a {@link dev.skep.api.value.FileArchive}, which the node
+   *     extracts and mounts at the target. The archive determines the owners and modes.
    */
   @Withers
   public record FileReference(
@@ -263,7 +265,8 @@ public record ContainerSpec(
       String uid,
       String gid,
       int mode,
-      String templateDriver)
+      String templateDriver,
+      boolean archive)
       implements ContainerSpecFileReferenceBuilder.With {
     /** Name of the only supported template driver. */
     public static final String GOLANG = "golang";
@@ -271,6 +274,19 @@ public record ContainerSpec(
     public FileReference {
       digest = Immutable.string(digest);
       templateDriver = Immutable.string(templateDriver);
+    }
+
+    /** Creates a reference to content that is mounted as one file. */
+    public FileReference(
+        String name,
+        @Nullable Id object,
+        String digest,
+        String target,
+        String uid,
+        String gid,
+        int mode,
+        String templateDriver) {
+      this(name, object, digest, target, uid, gid, mode, templateDriver, false);
     }
 
     /** Returns whether the content is a template. */

@@ -11,7 +11,9 @@ public final class NameRules {
    */
   public static final int MAX_OBJECT_NAME_LENGTH = 63;
 
-  private static final int MAX_FILE_NAME_LENGTH = 64;
+  /** Maximum length of a secret or config name. */
+  public static final int MAX_FILE_NAME_LENGTH = 64;
+
   private static final Pattern OBJECT =
       Pattern.compile("[a-zA-Z0-9](?:[-_a-zA-Z0-9]*[a-zA-Z0-9])?");
   private static final Pattern FILE = Pattern.compile("[a-zA-Z0-9](?:[-_.a-zA-Z0-9]*[a-zA-Z0-9])?");

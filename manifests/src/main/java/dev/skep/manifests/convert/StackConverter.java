@@ -14,6 +14,7 @@ import dev.skep.api.model.ServiceSpec.Dependency;
 import dev.skep.api.model.ServiceSpec.Dependency.Condition;
 import dev.skep.api.model.TaskSpec;
 import dev.skep.api.validation.rules.PayloadRules;
+import dev.skep.api.value.FileArchive;
 import dev.skep.api.value.Kind;
 import dev.skep.api.wire.docker.ServiceCodec;
 import dev.skep.api.wire.json.Mapping;
@@ -27,8 +28,10 @@ import dev.skep.manifests.tree.Problems;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 /** Converts a Compose file to a stack by building its API requests and then decoding them. */
 public final class StackConverter {
@@ -36,6 +39,7 @@ public final class StackConverter {
   private final StackRequests requests;
   private final Map<String, String> secretTemplates;
   private final Map<String, String> configTemplates;
+  private final Set<String> archives = new HashSet<>();
   private final Dialect dialect;
   private final Problems problems;
 
@@ -47,6 +51,11 @@ public final class StackConverter {
     this.problems = problems;
     secretTemplates = templateDrivers(requests.secrets());
     configTemplates = templateDrivers(requests.configs());
+    for (DeclaredResource secret : requests.secrets()) {
+      if (request(secret).pairs("Labels").containsKey(FileArchive.LABEL)) {
+        archives.add(secret.name());
+      }
+    }
   }
 
   /**
@@ -104,7 +113,7 @@ public final class StackConverter {
                 dialect.appliesAllKeys()
                     ? new EngineConverter(definition).convert()
                     : EngineOptions.none())
-            .secrets(withTemplateDrivers(task.container().secrets(), secretTemplates))
+            .secrets(withArchives(withTemplateDrivers(task.container().secrets(), secretTemplates)))
             .configs(withTemplateDrivers(task.container().configs(), configTemplates))
             .build();
     ServiceSpec spec =
@@ -137,6 +146,10 @@ public final class StackConverter {
     return files.stream()
         .map(file -> file.withTemplateDriver(drivers.getOrDefault(file.name(), "")))
         .toList();
+  }
+
+  private List<FileReference> withArchives(List<FileReference> secrets) {
+    return secrets.stream().map(file -> file.withArchive(archives.contains(file.name()))).toList();
   }
 
   private static void requireTarget(Fields port) {

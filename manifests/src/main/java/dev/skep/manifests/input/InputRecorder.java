@@ -37,6 +37,13 @@ public final class InputRecorder implements Environment, ReferencedFiles {
     return content;
   }
 
+  @Override
+  public Bytes archive(String path, String project) throws IOException {
+    Bytes archive = referenced.archive(path, project);
+    files.put(ARCHIVE_PREFIX + path, archive);
+    return archive;
+  }
+
   /** Returns the variables and files recorded so far. */
   public Inputs inputs() {
     return new Inputs(variables, files);

@@ -4,6 +4,7 @@ import dev.skep.api.Bytes;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
@@ -25,6 +26,14 @@ public record Inputs(Map<String, String> variables, Map<String, Bytes> files)
   /** Returns inputs with no variables and no files. */
   public static Inputs none() {
     return new Inputs(Map.of(), Map.of());
+  }
+
+  /** Returns the absolute paths of the files and directories that were archived for mounts. */
+  public List<String> archivedPaths() {
+    return files.keySet().stream()
+        .filter(path -> path.startsWith(ARCHIVE_PREFIX))
+        .map(path -> path.substring(ARCHIVE_PREFIX.length()))
+        .toList();
   }
 
   @Override

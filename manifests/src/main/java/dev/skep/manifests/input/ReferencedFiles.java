@@ -1,14 +1,11 @@
 package dev.skep.manifests.input;
 
 import dev.skep.api.Bytes;
+import dev.skep.api.value.FileArchive;
 import dev.skep.manifests.values.InvalidValueException;
 import java.io.IOException;
-import java.io.InputStream;
-import java.nio.file.AccessDeniedException;
 import java.nio.file.FileSystem;
 import java.nio.file.FileSystems;
-import java.nio.file.Files;
-import java.nio.file.InvalidPathException;
 import java.nio.file.NoSuchFileException;
 
 /**
@@ -17,6 +14,9 @@ import java.nio.file.NoSuchFileException;
  */
 @FunctionalInterface
 public interface ReferencedFiles {
+  /** The prefix of the path under which {@link Inputs} and requests have the archive of a path. */
+  String ARCHIVE_PREFIX = "archive:";
+
   /**
    * Reads a file.
    *
@@ -53,14 +53,32 @@ public interface ReferencedFiles {
 
   /** Returns an instance that reads from the given file system. */
   static ReferencedFiles onDisk(FileSystem files) {
-    return (path, maxBytes) -> {
-      try (InputStream in = Files.newInputStream(ClientPaths.toLocal(path, files))) {
-        return Bytes.of(in.readNBytes(maxBytes));
-      } catch (AccessDeniedException e) {
-        throw new IOException("permission denied", e);
-      } catch (InvalidPathException e) {
-        throw new IOException(e.getReason(), e);
-      }
-    };
+    return new DiskFiles(files);
+  }
+
+  /**
+   * Returns a file or directory as an encoded {@link FileArchive}. Symbolic links are replaced with
+   * their targets. By default, this validates the archive that a client has recorded.
+   *
+   * @param path the absolute path of the file or directory
+   * @param project the absolute directory that symbolic links must not leave
+   * @throws NoSuchFileException if the path does not exist
+   * @throws IOException if it cannot be archived; the message gives the reason and the fix
+   */
+  default Bytes archive(String path, String project) throws IOException {
+    return FileArchive.decode(read(ARCHIVE_PREFIX + path, FileArchive.MAX_BYTES)).encode();
+  }
+
+  /** Returns the error for a path that a symbolic link leads out of the project directory. */
+  static IOException linkLeavesProject(String path) {
+    return new IOException(
+        path
+            + " leaves the project directory through a symbolic link; replace the link with a copy");
+  }
+
+  /** Returns the error for a symbolic link whose target does not exist. */
+  static IOException brokenLink(String path) {
+    return new IOException(
+        path + " is a symbolic link whose target does not exist; remove the link");
   }
 }

@@ -31,4 +31,27 @@ public final class UnixPath {
     }
     return "/" + String.join("/", parts);
   }
+
+  /** Returns whether a normalized absolute path is the given directory or is below it. */
+  public static boolean isWithin(String path, String directory) {
+    return directory.equals("/") || (path + "/").startsWith(directory + "/");
+  }
+
+  /** Returns the longest path that is or contains each of two absolute paths. */
+  public static String commonAncestor(String first, String second) {
+    String ancestor = clean(first);
+    String other = clean(second);
+    while (!isWithin(other, ancestor)) {
+      ancestor = parent(ancestor);
+    }
+    return ancestor;
+  }
+
+  /** Returns an absolute path relative to a directory. The result starts with a dot. */
+  public static String relativize(String directory, String path) {
+    String ancestor = commonAncestor(directory, path);
+    String up = clean(clean(directory).substring(ancestor.length())).replaceAll("[^/]+", "..");
+    String down = clean(clean(path).substring(ancestor.length()));
+    return (up.equals("/") ? "." : up.substring(1)) + (down.equals("/") ? "" : down);
+  }
 }

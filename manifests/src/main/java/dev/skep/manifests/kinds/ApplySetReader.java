@@ -16,6 +16,7 @@ import dev.skep.manifests.input.InputRecorder;
 import dev.skep.manifests.input.Inputs;
 import dev.skep.manifests.input.ReferencedFiles;
 import dev.skep.manifests.input.Source;
+import dev.skep.manifests.input.UnixPath;
 import dev.skep.manifests.tree.Fields;
 import dev.skep.manifests.tree.Problems;
 import dev.skep.manifests.validate.KindValidator;
@@ -29,6 +30,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -53,6 +55,10 @@ public final class ApplySetReader {
   /** Matches the keys of which each manifest has at least one, also in JSON. */
   private static final Pattern MANIFEST_KEY =
       Pattern.compile("(?m)\\b(apiVersion|services|jobs)[\"']?\\s*:|^include\\s*:");
+
+  /** Matches the keys of which a Compose file needs one to run a container. */
+  private static final Pattern WORKLOAD_KEY =
+      Pattern.compile("\\b(?:image|build|extends|include)[\"']? *:");
 
   private final List<ManifestFile> files;
   private final Problems problems = new Problems();
@@ -85,9 +91,39 @@ public final class ApplySetReader {
       Environment environment,
       ReferencedFiles referenced,
       ReadOptions options) {
-    return new ApplySetReader(
-            files, new InputRecorder(environment, referenced), options, ReadScope.ALL)
-        .read();
+    Function<List<ManifestFile>, ReadResult> reader =
+        manifests ->
+            new ApplySetReader(
+                    manifests, new InputRecorder(environment, referenced), options, ReadScope.ALL)
+                .read();
+    ReadResult result = reader.apply(files);
+    List<ManifestFile> manifests = withoutMountedFiles(files, result.inputs());
+    return manifests.size() == files.size() || manifests.isEmpty()
+        ? result
+        : reader.apply(manifests);
+  }
+
+  /**
+   * Removes the YAML files that services mount, because they are an application's own files. A
+   * mount that includes a manifest removes no files, because skipping a manifest would prune its
+   * objects.
+   */
+  private static List<ManifestFile> withoutMountedFiles(List<ManifestFile> files, Inputs inputs) {
+    List<ManifestFile> manifests = new ArrayList<>(files);
+    for (String path : inputs.archivedPaths()) {
+      List<ManifestFile> mounted =
+          files.stream().filter(file -> UnixPath.isWithin(file.path(), path)).toList();
+      if (mounted.stream().noneMatch(ApplySetReader::resemblesManifest)) {
+        manifests.removeAll(mounted);
+      }
+    }
+    return manifests;
+  }
+
+  private static boolean resemblesManifest(ManifestFile file) {
+    return file.explicit()
+        || isNative(file.text())
+        || MANIFEST_KEY.matcher(file.text()).find() && WORKLOAD_KEY.matcher(file.text()).find();
   }
 
   /**

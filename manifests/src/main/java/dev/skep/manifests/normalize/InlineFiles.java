@@ -101,6 +101,11 @@ public final class InlineFiles implements ReferencedFiles {
   }
 
   @Override
+  public Bytes archive(String path, String project) throws IOException {
+    return files.archive(path, project);
+  }
+
+  @Override
   public Bytes read(String path, int maxBytes) throws IOException {
     Bytes content =
         Optional.ofNullable(inline.get(path)).flatMap(InlineContent::bytes).orElse(null);

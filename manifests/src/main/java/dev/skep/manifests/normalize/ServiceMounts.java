@@ -71,8 +71,16 @@ final class ServiceMounts {
     }
     String path = context.expandHome(source.text());
     boolean absolute = path.startsWith("/") || WINDOWS_PATH.matcher(path).matches();
+    Position at = source.position();
     return mount.with(
         "source",
-        Scalar.text(source.position(), absolute ? path : context.absoluteWithoutHome(path)));
+        absolute
+            ? Scalar.text(at, path)
+            : new Scalar(at, Scalar.Type.STRING, context.absoluteWithoutHome(path), path));
+  }
+
+  /** Returns whether the normalized source of a bind mount was written as a relative path. */
+  static boolean wasRelative(Scalar source) {
+    return !source.text().equals(source.sourceText());
   }
 }

@@ -287,8 +287,10 @@ class ComposeSpecTest {
         Map.of(
             "/w/common/base.yml",
             "services:\n  base:\n    image: base\n    environment: {A: 1, B: 1}\n"
-                + "    volumes: [\"./data:/data\"]\n    extends: root\n"
-                + "  root: {image: root, command: [run]}\n");
+                + "    env_file: a.env\n    extends: root\n"
+                + "  root: {image: root, command: [run]}\n",
+            "/w/common/a.env",
+            "C=3\n");
     ReadResult result =
         read(
             Dialect.COMPOSE_SPEC,
@@ -299,8 +301,7 @@ class ComposeSpecTest {
     ContainerSpec a = TestManifests.stack(result).services().get(0).task().container();
     assertThat(a.image()).isEqualTo("base:latest");
     assertThat(a.args()).containsExactly("run");
-    assertThat(a.env()).containsExactly("A=1", "B=2");
-    assertThat(a.mounts().getFirst().source()).isEqualTo("/w/common/data");
+    assertThat(a.env()).containsExactly("A=1", "B=2", "C=3");
     assertThat(TestManifests.stack(result).services().get(1).task().container().image())
         .isEqualTo("other:latest");
     assertThat(result.inputs().files()).containsKey("/w/common/base.yml");

@@ -235,7 +235,7 @@ class StackConverterTest {
                   - data:/d:ro,nocopy
                   - {type: volume, source: shared, target: /s, volume: {subpath: part}}
                   - /anonymous
-                  - ./conf:/c
+                  - /w/conf:/c
                   - {type: tmpfs, target: /v, tmpfs: {size: 100}}
             volumes:
               data: {driver: nfs, driver_opts: {o: 1}, labels: {a: b}}

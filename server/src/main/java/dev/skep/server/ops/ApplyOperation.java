@@ -68,7 +68,8 @@ record ApplyOperation(
     if (files.files().isEmpty()) {
       throw Rejection.invalid("'files' must contain at least one manifest");
     }
-    ReadResult.Accepted accepted = prepare(change, read(change, files));
+    ReadResult.Accepted accepted =
+        prepare(change, read(change, files), Dialect.of(files.strict(), files.stackDeploy()));
     RouteSecretCheck.check(accepted, Set.of());
     boolean isSet = !change.set().isEmpty();
     ApplyOptions options =
@@ -110,6 +111,11 @@ record ApplyOperation(
 
   /** Checks parsed manifests and the requester's rights, and then decrypts their secrets. */
   static ReadResult.Accepted prepare(ChangeRequest change, ReadResult manifests) {
+    return prepare(change, manifests, Dialect.COMPOSE_SPEC);
+  }
+
+  private static ReadResult.Accepted prepare(
+      ChangeRequest change, ReadResult manifests, Dialect dialect) {
     if (!(manifests instanceof ReadResult.Accepted accepted)) {
       throw OperationException.invalidManifest(manifests.problems());
     }
@@ -117,7 +123,9 @@ record ApplyOperation(
     AccessReview.checkDeclared(state, change.principal().access(), accepted.state());
     checkPolicies(accepted);
     try {
-      return new SecretDecryptor(state, change.cluster()::decryptString).decrypt(accepted);
+      return new SecretDecryptor(state, change.cluster()::decryptString)
+          .decrypt(
+              dialect.followsDockerCompose() ? HostPathWarnings.addTo(accepted, state) : accepted);
     } catch (RejectedException e) {
       throw located(accepted, e);
     }

@@ -4,17 +4,21 @@ import static dev.skep.server.access.AccessFixture.SHOP_DEPLOYER;
 import static dev.skep.server.access.AccessFixture.files;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.skep.api.Bytes;
 import dev.skep.api.Id;
 import dev.skep.api.model.Access;
 import dev.skep.api.model.Access.Grant;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.Resource;
+import dev.skep.api.value.FileArchive;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.RegistryName;
 import dev.skep.api.wire.docker.RegistryAuth;
 import dev.skep.api.wire.json.JsonReader;
 import dev.skep.server.access.AccessFixture.Response;
+import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Base64;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
@@ -111,7 +115,7 @@ class DeployerLimitsTest {
           """
           bind-mounts | volumes: ['/:/host'] | ``
           bind-mounts | volumes: ['/etc:/host:ro'] | ``
-          bind-mounts | volumes: ['./data:/data'] | ``
+          bind-mounts | volumes: ['/data:/data'] | ``
           bind-mounts | volumes: ['/var/run/docker.sock:/var/run/docker.sock'] | ``
           bind-mounts | volumes: [{type: bind, source: /run/skep, target: /run/skep}] | ``
           bind-mounts | volumes: ['vol:/v'] | volumes: {vol: {driver_opts: {type: none, o: bind, device: /}}}
@@ -537,5 +541,19 @@ class DeployerLimitsTest {
         .contains(
             "shares host new.test with stack shop-first, which receives the requests for /login");
     cluster.require(SHOP_DEPLOYER, "DELETE /skep/v1/stacks/shop-first", "");
+  }
+
+  @Test
+  void projectFilesNeedNoGrant() throws IOException {
+    FileArchive archive = new FileArchive();
+    archive.add(new FileArchive.Entry("", 0644, 0, 0, Bytes.utf8("a")));
+    String body =
+        """
+        {"directory":"/w","referenced":[{"path":"archive:/w/a","content":"%s"}],
+         "files":[{"name":"f.yml","text":"services: {web: {image: web, volumes: ['./a:/a:ro']}}"}]}
+        """
+            .formatted(Base64.getEncoder().encodeToString(archive.encode().toArray()));
+
+    cluster.require(Access.deployer(List.of("files")), "POST /skep/v1/stacks/files", body);
   }
 }

@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.stream.Stream;
 
 /**
  * Detects task settings that the Docker Engine would reject on every node. Reporting them at
@@ -28,6 +29,9 @@ final class EngineRules {
 
   /** Smallest CPU limit. The kernel's minimum quota is 1 ms per 100 ms period. */
   private static final long MIN_NANO_CPUS = 10_000_000;
+
+  /** Maximum number of archives in a container. The node keeps their files in memory. */
+  private static final int MAX_ARCHIVES = 32;
 
   private static final long MIN_CFS_MICROS = 1_000;
   private static final long MAX_CFS_PERIOD_MICROS = 1_000_000;
@@ -67,6 +71,7 @@ final class EngineRules {
     container.ulimits().forEach(this::checkUlimit);
     container.secrets().forEach(file -> checkOwner("secrets", file));
     container.configs().forEach(file -> checkOwner("configs", file));
+    checkArchives();
     for (int i = 0; i < container.mounts().size(); i++) {
       checkMount("mounts[" + i + "]", container.mounts().get(i));
     }
@@ -119,6 +124,19 @@ final class EngineRules {
         path + ".uid", file.name() + ": ", EngineOptionValidator.validateFileOwner(file.uid()));
     reportWithPrefix(
         path + ".gid", file.name() + ": ", EngineOptionValidator.validateFileOwner(file.gid()));
+  }
+
+  private void checkArchives() {
+    Stream.concat(container.secrets().stream(), container.configs().stream())
+        .filter(FileReference::archive)
+        .skip(MAX_ARCHIVES)
+        .findFirst()
+        .ifPresent(file ->
+            report(
+                "secrets[" + file.target() + "]",
+                Optional.of(
+                    "a service can mount at most %s relative paths; mount their directories instead"
+                        .formatted(MAX_ARCHIVES))));
   }
 
   private void checkMount(String path, Mount mount) {

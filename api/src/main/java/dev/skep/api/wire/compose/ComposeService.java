@@ -220,6 +220,7 @@ public final class ComposeService {
       // Every mount has this field, but it applies only to volumes, so omit it when false.
       case Boolean noCopy when !noCopy && component.equals("noCopy") -> "";
       case Boolean preserve when !preserve && component.equals("preserveClientIp") -> "";
+      case Boolean archive when !archive && component.equals("archive") -> "";
       case Boolean flag -> flag;
       case Number zero
           when zero.doubleValue() == 0 && !ZERO_ALLOWED_COMPONENTS.contains(component) ->

@@ -182,6 +182,7 @@ final class ContainerCodec {
         uid,
         gid,
         mode,
-        codec.text("TemplateDriver", value.templateDriver()));
+        codec.text("TemplateDriver", value.templateDriver()),
+        codec.bool("Archive", value.archive()));
   }
 }

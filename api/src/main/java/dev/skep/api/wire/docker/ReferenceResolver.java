@@ -23,7 +23,7 @@ public final class ReferenceResolver {
 
   /**
    * Replaces network names with IDs for a Docker API response. Names that are not cluster networks
-   * are left unchanged. The versions and template drivers of file references are removed.
+   * are left unchanged. File references lose the fields that Swarm does not have.
    */
   public static ServiceSpec toSwarm(ClusterState state, ServiceSpec spec) {
     return spec.withTask(toSwarm(state, spec.task()));
@@ -40,7 +40,9 @@ public final class ReferenceResolver {
   }
 
   private static List<FileReference> withoutVersions(List<FileReference> files) {
-    return files.stream().map(file -> file.withDigest("").withTemplateDriver("")).toList();
+    return files.stream()
+        .map(file -> file.withDigest("").withTemplateDriver("").withArchive(false))
+        .toList();
   }
 
   /**
@@ -92,6 +94,7 @@ public final class ReferenceResolver {
             .findFirst();
     return file.withObject(existing.map(FileReference::object).orElse(null))
         .withDigest(existing.map(FileReference::digest).orElse(""))
+        .withArchive(existing.map(FileReference::archive).orElse(file.archive()))
         .withTemplateDriver(
             existing.map(FileReference::templateDriver).orElse(file.templateDriver()));
   }

@@ -82,7 +82,8 @@ public record ApplyRequest(
   /**
    * A file that a manifest refers to, such as the content of a secret.
    *
-   * @param path the absolute path on the client
+   * @param path the absolute path on the client. For the source of a relative bind mount, it has
+   *     the prefix {@code archive:}, and the content is a {@link dev.skep.api.value.FileArchive}.
    * @param content the file content, encoded in base64 (RFC 4648)
    */
   public record ReferencedFile(String path, String content) {

@@ -2,6 +2,9 @@ package dev.skep.server.leader.git;
 
 import dev.skep.api.Bytes;
 import dev.skep.api.model.GitCommit;
+import dev.skep.api.value.FileArchive;
+import dev.skep.manifests.input.ReferencedFiles;
+import dev.skep.manifests.input.UnixPath;
 import dev.skep.manifests.kinds.ManifestFilter;
 import java.io.IOException;
 import java.io.InputStream;
@@ -39,6 +42,9 @@ public final class Checkout {
 
   private static final int MAX_PATH_BYTES = 4096;
 
+  /** The only permission bit that Git records. */
+  private static final int EXECUTABLE = 0100;
+
   /** Maximum number of bytes to read in total. Compression can hide far more than this. */
   private static final long MAX_READ_BYTES = 128L * 1024 * 1024;
 
@@ -56,7 +62,11 @@ public final class Checkout {
   private int entriesListed;
 
   /** An entry of a tree, with its path from the root. */
-  private record Entry(int type, ObjectId id, String path) {}
+  private record Entry(int mode, ObjectId id, String path) {
+    int type() {
+      return mode & FileMode.TYPE_MASK;
+    }
+  }
 
   /**
    * An entry below a directory.
@@ -170,6 +180,58 @@ public final class Checkout {
     return Bytes.of(Arrays.copyOf(content, Math.min(content.length, maxBytes)));
   }
 
+  /**
+   * Returns a file or directory with the modes of a checkout, and with the targets of its symbolic
+   * links in their place.
+   *
+   * @param project the directory that the links must not leave
+   * @throws NoSuchFileException if the commit does not have the path
+   */
+  FileArchive archive(String path, String project) throws IOException {
+    FileArchive archive = new FileArchive();
+    addTo(archive, "", path, "/" + find(project).path());
+    return archive;
+  }
+
+  private void addTo(FileArchive archive, String name, String path, String project)
+      throws IOException {
+    Entry entry;
+    try {
+      entry = find(path);
+    } catch (NoSuchFileException e) {
+      throw name.isEmpty() ? e : ReferencedFiles.brokenLink(path);
+    } catch (IOException e) {
+      throw new IOException(path + ": " + e.getMessage(), e);
+    }
+    if (!UnixPath.isWithin("/" + entry.path(), project)) {
+      throw ReferencedFiles.linkLeavesProject(path);
+    } else if (entry.type() == FileMode.TYPE_FILE) {
+      int mode = (entry.mode() & EXECUTABLE) == 0 ? 0644 : 0755;
+      archive.add(new FileArchive.Entry(name, mode, 0, 0, readForArchive(entry.path())));
+      return;
+    }
+    archive.add(new FileArchive.Entry(name, 0755, 0, 0, null));
+    try (TreeWalk walk = new TreeWalk(repository)) {
+      walk.addTree(entry.id());
+      while (walk.next()) {
+        String child = walk.getNameString();
+        addTo(
+            archive,
+            FileArchive.child(name, child),
+            FileArchive.child(entry.path(), child),
+            project);
+      }
+    }
+  }
+
+  private Bytes readForArchive(String path) throws IOException {
+    try {
+      return read(path, FileArchive.MAX_BYTES + 1);
+    } catch (IOException e) {
+      throw new IOException(path + ": " + e.getMessage(), e);
+    }
+  }
+
   /** Like Git, this ignores an attributes file that is a symbolic link. */
   private byte[] readAttributes(String directory) throws IOException {
     Optional<Entry> file =
@@ -234,8 +296,7 @@ public final class Checkout {
     String path = parent.path().isEmpty() ? name : parent.path() + "/" + name;
     try (TreeWalk walk = TreeWalk.forPath(repository, name, parent.id())) {
       return Optional.ofNullable(walk)
-          .map(found ->
-              new Entry(found.getRawMode(0) & FileMode.TYPE_MASK, found.getObjectId(0), path));
+          .map(found -> new Entry(found.getRawMode(0), found.getObjectId(0), path));
     }
   }
 

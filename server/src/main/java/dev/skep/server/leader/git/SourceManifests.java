@@ -66,16 +66,17 @@ public record SourceManifests(GitSourceSpec spec, Checkout checkout) {
                 + "'; check the source's path. Nothing was pruned");
       }
       ReadResult result =
-          ApplySetReader.read(files, Environment.of(spec.variables()), this::readFile, options());
+          ApplySetReader.read(
+              files,
+              Environment.of(spec.variables()),
+              new CommitFiles(checkout, root()),
+              options());
       if (!(result instanceof ReadResult.Accepted accepted)) {
         return rejected(result.problems());
       }
       List<Problem> errors =
-          Stream.of(
-                  relativeMounts(accepted),
-                  emptyFiles(files, accepted),
-                  misnamedFiles(listing.others(), accepted, prunable))
-              .flatMap(problems -> problems)
+          Stream.concat(
+                  emptyFiles(files, accepted), misnamedFiles(listing.others(), accepted, prunable))
               .toList();
       return errors.isEmpty() ? accepted : rejected(errors);
     } catch (InvalidValueException e) {
@@ -217,27 +218,24 @@ public record SourceManifests(GitSourceSpec spec, Checkout checkout) {
     return Source.decode(path, files.read("the file", path, Limits.MAX_BYTES).toArray()).text();
   }
 
-  private Bytes readFile(String path, int maxBytes) throws IOException {
-    if (!path.startsWith(root())) {
-      throw Checkout.outside();
+  /** Provides the files of a commit under the imaginary directory of the clone. */
+  private record CommitFiles(Checkout checkout, String root) implements ReferencedFiles {
+    @Override
+    public Bytes read(String path, int maxBytes) throws IOException {
+      return checkout.read(inRepository(path), maxBytes);
     }
-    return checkout.read(path.substring(root().length()), maxBytes);
-  }
 
-  /** The repository's files do not exist on the nodes, so such a mount would fail or be empty. */
-  private static Stream<Problem> relativeMounts(ReadResult.Accepted accepted) {
-    return accepted.state().stacks().stream()
-        .flatMap(stack -> stack.services().stream())
-        .filter(service ->
-            service.task().container().mounts().stream()
-                .anyMatch(mount -> (mount.source() + "/").startsWith(MOUNT_POINT)))
-        .map(service ->
-            error(
-                accepted.positionOf(service.name(), List.of("volumes")),
-                "service "
-                    + service.name()
-                    + " mounts a relative path, but the repository's files do not exist"
-                    + " on the nodes; use 'configs', a volume, or an absolute path"));
+    @Override
+    public Bytes archive(String path, String project) throws IOException {
+      return checkout.archive(inRepository(path), inRepository(project)).encode();
+    }
+
+    private String inRepository(String path) throws IOException {
+      if (!(path + "/").startsWith(root)) {
+        throw Checkout.outside();
+      }
+      return path.substring(Math.min(root.length(), path.length()));
+    }
   }
 
   /** A failed script or merge can truncate a file, which must not prune its objects. */

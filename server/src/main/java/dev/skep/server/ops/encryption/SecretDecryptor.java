@@ -10,6 +10,7 @@ import dev.skep.api.intent.Problem;
 import dev.skep.api.model.DecryptionKey;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.EncryptedFormat;
+import dev.skep.api.value.FileArchive;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.SealedValue;
 import dev.skep.api.wire.json.Position;
@@ -66,7 +67,10 @@ public record SecretDecryptor(ClusterState state, Function<SealedValue, String> 
   }
 
   private static Optional<EncryptedFormat> formatOf(DesiredPayload payload) {
-    return payload.external() ? Optional.empty() : EncryptedFormat.of(payload.content());
+    // An archive can contain encrypted files, which are mounted as they are.
+    return payload.external() || payload.labels().containsKey(FileArchive.LABEL)
+        ? Optional.empty()
+        : EncryptedFormat.of(payload.content());
   }
 
   private static Problem warning(ReadResult.Accepted manifests, DesiredPayload config) {

@@ -3,8 +3,10 @@ package dev.skep.server.leader.git;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.skep.api.Bytes;
 import dev.skep.api.intent.ObjectName;
 import dev.skep.api.model.GitSourceSpec;
+import dev.skep.api.value.FileArchive;
 import dev.skep.api.value.Kind;
 import dev.skep.manifests.ReadResult;
 import java.io.IOException;
@@ -47,6 +49,11 @@ class SourceManifestsTest {
 
   /** Returns the problems of a commit with the files, or an empty string if it is accepted. */
   private String problems() throws IOException {
+    ReadResult result = read();
+    return result instanceof ReadResult.Accepted ? "" : result.problems().toString();
+  }
+
+  private ReadResult read() throws IOException {
     try (Repository repository = new InMemoryRepository(new DfsRepositoryDescription("test"));
         ObjectInserter objects = repository.newObjectInserter()) {
       DirCache index = DirCache.newInCore();
@@ -57,7 +64,9 @@ class SourceManifestsTest {
         entry.setFileMode(
             content.equals(SUBMODULE)
                 ? FileMode.GITLINK
-                : content.startsWith(LINK) ? FileMode.SYMLINK : FileMode.REGULAR_FILE);
+                : content.startsWith(LINK)
+                    ? FileMode.SYMLINK
+                    : content.startsWith("#!") ? FileMode.EXECUTABLE_FILE : FileMode.REGULAR_FILE);
         entry.setObjectId(
             objects.insert(Constants.OBJ_BLOB, content.replace(LINK, "").getBytes(UTF_8)));
         builder.add(entry);
@@ -70,10 +79,8 @@ class SourceManifestsTest {
       ObjectId id = objects.insert(commit);
       objects.flush();
       GitSourceSpec spec = GitSourceSpec.of("https://git.example/a", "prod").withPath("prod");
-      ReadResult result =
-          new SourceManifests(spec, new Checkout(repository, id))
-              .read(true, Set.of(new ObjectName(Kind.STACK, "old")));
-      return result instanceof ReadResult.Accepted ? "" : result.problems().toString();
+      return new SourceManifests(spec, new Checkout(repository, id))
+          .read(true, Set.of(new ObjectName(Kind.STACK, "old")));
     }
   }
 
@@ -192,5 +199,47 @@ class SourceManifestsTest {
     files.put(path, content);
 
     assertProblem(expected);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          ./conf       | app.yml | services: [a]             | none
+          ./conf       | app.yml | ''                        | none
+          ./conf       | link    | -> ../stack.yml           | none
+          ../../assets | a       | a                         | none
+          ../..        | a       | a                         | none
+          .            | app.yml | a: b                      | not a manifest
+          ./conf       | a.yml   | services: {a: {image: 1}} | image
+          ./conf       | link    | -> ../../../assets/page.txt | leaves the project directory
+          ./conf       | .link   | -> /etc/passwd            | outside the repository
+          ./conf       | .link   | -> none                   | target does not exist
+          ./conf       | .link   | -> .                      | loop of symbolic links
+          ./conf       | .lib    | (submodule)               | is a submodule
+          ./none       | a       | a                         | prod/shop/none does not exist
+          ../../..     | a       | a                         | outside the repository
+          """)
+  void relativeMountIsReadFromTheCommit(String source, String name, String content, String expected)
+      throws IOException {
+    files.put(
+        "prod/shop/stack.yml",
+        "services: {web: {image: web, volumes: ['%s:/c:ro']}}".formatted(source));
+    files.put("prod/shop/conf/" + name, content);
+
+    assertProblem(expected);
+  }
+
+  @Test
+  void mountedScriptStaysExecutable() throws IOException {
+    files.put("prod/shop/stack.yml", "services: {web: {image: web, volumes: ['./bin:/b:ro']}}");
+    files.putAll(Map.of("prod/shop/bin/run", "#!/bin/sh", "prod/shop/bin/sub/data", "a"));
+
+    Bytes archive = ((ReadResult.Accepted) read()).stack().secrets().getFirst().content();
+
+    assertThat(FileArchive.decode(archive).entries())
+        .map(entry -> "%s %o".formatted(entry.path(), entry.mode()))
+        .containsExactly(" 755", "run 755", "sub 755", "sub/data 644");
   }
 }
