@@ -171,6 +171,9 @@ public final class ManifestReader {
         dialect.followsDockerCompose()
             ? ProjectMounts.expand(withJobs, options.stack(), options.directory(), files, problems)
             : withJobs;
+    if (dialect.followsDockerCompose()) {
+      ProjectMounts.warnAboutClientPaths(file, recorder.inputs().variables(), problems);
+    }
     DesiredStack stack = convert(declared.get(), file);
     SupportCheck.check(file, stack, options.features(), dialect, problems);
     return problems.hasErrors()

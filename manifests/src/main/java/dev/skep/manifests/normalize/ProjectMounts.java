@@ -2,6 +2,7 @@ package dev.skep.manifests.normalize;
 
 import dev.skep.api.Bytes;
 import dev.skep.api.validation.engine.Placeholder;
+import dev.skep.api.validation.engine.VolumeOptions;
 import dev.skep.api.value.FileArchive;
 import dev.skep.api.value.NameRules;
 import dev.skep.api.wire.json.Mapping;
@@ -21,6 +22,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 import java.util.zip.CRC32;
 
 /**
@@ -100,10 +102,54 @@ public final class ProjectMounts {
   public static Mapping expand(
       Mapping file, String stack, String directory, InlineFiles files, Problems problems) {
     ProjectMounts mounts = new ProjectMounts(file, stack, directory, files, problems);
+    file.mappingOrEmpty(VOLUMES).fields().values().forEach(mounts::checkDevice);
     Mapping expanded = file.mapValues(SERVICES, (_, service) -> mounts.expandService(service));
     return mounts.keys.isEmpty()
         ? expanded
         : expanded.with(SECRETS, new Mapping(file.positionOf(SECRETS), mounts.secrets));
+  }
+
+  /**
+   * Warns about bind mounts whose source is in the client's working or home directory, because it
+   * is not sent although it is likely a file of the project.
+   *
+   * @param variables the variables that the files reference
+   */
+  public static void warnAboutClientPaths(
+      Mapping file, Map<String, String> variables, Problems problems) {
+    for (Tree service : file.mappingOrEmpty(SERVICES).fields().values()) {
+      for (Tree mount : service.at(VOLUMES).items()) {
+        String source = mount.at(SOURCE).text();
+        Stream.of("PWD", "HOME")
+            .filter(name -> isBind(mount) && variables.getOrDefault(name, "").length() > 1)
+            .filter(name -> UnixPath.isWithin(source, variables.getOrDefault(name, "")))
+            .findFirst()
+            .ifPresent(name ->
+                problems.warning(
+                    mount.position(),
+                    ("%s is based on your $%s, but is not sent with the stack, so a task cannot start"
+                            + " on a node that does not have this path; use a relative path with"
+                            + " ':ro', or a named volume")
+                        .formatted(source, name)));
+      }
+    }
+  }
+
+  /** Docker Compose resolves the path against the project, and the engine against its own root. */
+  private void checkDevice(Tree volume) {
+    Tree options = volume.at("driver_opts");
+    Tree device = options.at("device");
+    List<String> flags = List.of(options.at("o").text().split(","));
+    if (List.of("", VolumeOptions.LOCAL).contains(volume.at("driver").text())
+        && (flags.contains("bind") || flags.contains("rbind"))
+        && device.isPresent()
+        && !device.text().startsWith("/")
+        && !device.text().startsWith(Placeholder.OPEN)) {
+      problems.error(
+          device.position(),
+          "the volume binds the relative path %s, but the project directory is not on the nodes; remove 'driver_opts', or use an absolute path on the node"
+              .formatted(device.text()));
+    }
   }
 
   private static boolean isBind(Tree mount) {

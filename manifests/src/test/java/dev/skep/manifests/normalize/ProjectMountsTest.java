@@ -2,6 +2,7 @@ package dev.skep.manifests.normalize;
 
 import static dev.skep.manifests.TestManifests.errors;
 import static dev.skep.manifests.TestManifests.stack;
+import static dev.skep.manifests.TestManifests.warnings;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.Bytes;
@@ -249,5 +250,27 @@ class ProjectMountsTest {
 
     assertThat(errors(result))
         .containsExactly("4:15 cannot send ./conf with the stack: the archive is malformed");
+  }
+
+  @Test
+  void warnsAboutPathsThatAreBasedOnTheClientsDirectories() {
+    Inputs inputs = new Inputs(Map.of("PWD", "/w", "HOME", "/home/ann"), Map.of());
+    String text = service("'${PWD}/a:/a:ro', '~/b:/b', '/work:/c'");
+
+    assertThat(warnings(ManifestReader.read(sources(text), inputs, inputs, options())))
+        .satisfiesExactly(
+            first -> assertThat(first).contains("/w/a is based on your $PWD"),
+            second -> assertThat(second).contains("/home/ann/b is based on your $HOME"));
+  }
+
+  @Test
+  void rejectsVolumeThatBindsARelativePath() {
+    String text =
+        service("vv:/v") + "volumes: {vv: {driver_opts: {type: none, o: bind, device: %s}}}";
+
+    assertThat(errors(read(text.formatted("./data"))))
+        .singleElement()
+        .satisfies(error -> assertThat(error).startsWith("5:").contains("relative path ./data"));
+    assertThat(errors(read(text.formatted("/data")))).isEmpty();
   }
 }
