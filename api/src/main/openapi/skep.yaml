@@ -3821,7 +3821,8 @@ components:
             type: string
           description: >-
             The variables that the manifests refer to and that are set on the client; no other client variables are
-            sent.
+            sent. The key `DIRECTORY/NAME` sets a variable from the `.env` file in that directory, which applies if
+            `NAME` is not set.
         referenced:
           type: array
           items:

@@ -36,6 +36,9 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Reads Compose files by running the pipeline stages in order: YAML parsing, variable
@@ -214,15 +217,19 @@ public final class ManifestReader {
   }
 
   /**
-   * Returns the stack name that the files declare, if any. If several files declare a name, the
-   * last one wins.
+   * Returns the value of {@code COMPOSE_PROJECT_NAME}, or else the stack name that the files
+   * declare, if any. If several files declare a name, the last one wins.
    *
    * @param environment the variables to interpolate
    */
   public static Optional<String> findStackName(List<Source> sources, Environment environment) {
-    return sources.reversed().stream()
-        .flatMap(source -> StackName.find(source, environment).stream())
-        .findFirst();
+    return environment
+        .lookup(StackName.VARIABLE)
+        .filter(name -> !name.isEmpty())
+        .or(() ->
+            sources.reversed().stream()
+                .flatMap(source -> StackName.find(source, environment).stream())
+                .findFirst());
   }
 
   /** Returns the value of {@code x-context} in a file, or empty if it has none or is invalid. */
@@ -257,21 +264,42 @@ public final class ManifestReader {
     if (problems.hasErrors()) {
       return Optional.empty();
     }
+    Environment variables = variables();
+    if (problems.hasErrors()) {
+      return Optional.empty();
+    }
     return new ComposeLoader(files, dialect, problems)
-        .merge(parts, new FileContext(options.directory(), recorder, files))
-        .map(file -> dialect.isVersioned() ? file : selectServices(file))
+        .merge(parts, new FileContext(options.directory(), variables, files))
+        .map(file -> dialect.isVersioned() ? file : selectServices(file, variables))
         .filter(_ -> !problems.hasErrors());
   }
 
+  private Environment variables() {
+    return dialect.followsDockerCompose()
+        ? Environment.of(Map.of(StackName.VARIABLE, options.stack()))
+            .or(recorder.forProject(options.directory(), problems::report))
+        : recorder;
+  }
+
+  /** Returns the profiles of the options, or else those of {@code COMPOSE_PROFILES}. */
+  private Set<String> profiles(Environment variables) {
+    return options.profiles().isEmpty() && dialect.followsDockerCompose()
+        ? variables.lookup("COMPOSE_PROFILES").stream()
+            .flatMap(list -> Stream.of(list.split(",")))
+            .map(String::strip)
+            .collect(Collectors.toSet())
+        : options.profiles();
+  }
+
   /** Applies the stack name and the profiles, and checks the inputs of the enabled services. */
-  private Mapping selectServices(Mapping file) {
+  private Mapping selectServices(Mapping file, Environment variables) {
     Mapping named =
         StackName.withStackName(
             BuildNormalizer.withDefaultContexts(file, options.directory()),
             options.stack(),
             problems);
     return RequiredInputs.check(
-        Profiles.apply(named, options.profiles(), problems), files, problems);
+        Profiles.apply(named, profiles(variables), problems), files, problems);
   }
 
   /**

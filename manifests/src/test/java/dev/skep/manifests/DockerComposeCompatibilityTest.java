@@ -255,9 +255,14 @@ class DockerComposeCompatibilityTest {
   }
 
   @Test
-  void parsesEnvFilesLikeDockerStackAndWarnsOncePerDifference() {
+  void stackDeployParsesEnvFilesLikeDockerStackAndWarnsOncePerDifference() {
     String text = service("env_file: app.env") + "  b: {image: x, env_file: [app.env]}\n";
-    ReadResult result = read(text, Map.of(), "A=\"x y\"\nB='z'\nexport C=1\nD=secret # why\nE=\n");
+    ReadResult result =
+        TestManifests.readAs(
+            Dialect.STACK_DEPLOY,
+            text,
+            Map.of(),
+            Map.of("/w/app.env", "A=\"x y\"\nB='z'\nexport C=1\nD=secret # why\nE=\n"));
     assertThat(environment(result))
         .containsExactly("A=\"x y\"", "B='z'", "C=1", "D=secret # why", "E=");
     assertThat(TestManifests.warnings(result))
@@ -400,5 +405,73 @@ class DockerComposeCompatibilityTest {
     assertThat(TestManifests.warnings(result))
         .hasSize(warnings)
         .allMatch(warning -> warning.contains("restart: \"no\" has no effect"));
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "B=\"hunter2\"",
+        "B='hunter2'",
+        "B=hunter2 # why",
+        "B=hunter2 ",
+        "B= hunter2",
+        "B=pa$hunter2",
+        "B=hunter2$$",
+        "B=${A}hunter2",
+        "B:hunter2",
+        "B=\"hunter2",
+        "B=${hunter2"
+      })
+  void rejectsEnvFileThatComposeAndSwarmReadDifferently(String line) {
+    String file = "A=1\n" + line + "\n";
+    String text = service("env_file: app.env");
+    assertThat(TestManifests.errors(read(text, Map.of(), file)))
+        .singleElement()
+        .asString()
+        .contains("/w/app.env", "line 2", "env_file_format")
+        .doesNotContain("hunter2");
+    assertThat(read("x-skep: {env_file_format: raw}\n" + text, Map.of(), file).problems())
+        .isEmpty();
+  }
+
+  @Test
+  void acceptsEnvFileWhoseValuesAreUnambiguous() {
+    ReadResult result =
+        read(
+            service("env_file: app.env"),
+            Map.of(),
+            "# c\r\nexport A=a#b\r\nB={\"c\": 5$}\nC=\nD\n");
+    assertThat(environment(result)).containsExactly("A=a#b", "B={\"c\": 5$}", "C=");
+    assertThat(result.problems()).isEmpty();
+  }
+
+  @Test
+  void topLevelEnvFileFormatAppliesToServicesAndJobsThatSetNone() {
+    String text =
+        """
+        x-skep: {env_file_format: compose}
+        services:
+          a: {image: x, env_file: app.env}
+          b: {image: x, env_file: app.env, x-skep: {env_file_format: raw}}
+          c: {image: x}
+        jobs:
+          d: {image: x, env_file: app.env, triggers: {manual: true}}
+        """;
+    ReadResult result = read(text, Map.of(), "A='x'\n");
+    assertThat(result.problems()).isEmpty();
+    assertThat(TestManifests.stack(result).services())
+        .extracting(spec -> String.join(",", spec.task().container().env()))
+        .containsExactly("A=x", "A='x'", "", "A=x");
+    assertThat(TestManifests.errors(read(text.replace("compose", "shell"), Map.of(), "")))
+        .containsExactly("1:27 'env_file_format' must be compose or raw");
+  }
+
+  /** The values were recorded from Docker Compose 5.5.1. */
+  @Test
+  void envFileRefersToTheProjectThenTheServiceThenEarlierLines() {
+    String lines =
+        "env_file: app.env\n    environment: {E: e}\n    x-skep: {env_file_format: compose}";
+    assertThat(environment(read(service(lines), Map.of("P", "p"), "P=1\nE=2\nQ=3\nZ=$P $E $Q\n")))
+        .containsExactlyInAnyOrder("P=1", "E=e", "Q=3", "Z=p e 3");
   }
 }

@@ -46,7 +46,7 @@ class RoundTripTest {
           image: ${IMAGE:-web:1}
           command: sh -c 'echo $$HOME $$$$ $${A}'
           entrypoint: ["/bin/sh", "$$0", "a$$"]
-          env_file: [web.env]
+          env_file: [{path: web.env, format: raw}]
           environment: {PRICE: 5$$, PATTERN: "^a$$|$${b}", "KEY$$": $$, GIVEN: "${GIVEN}", EMPTY: ""}
           labels: ["traefik.rule=PathRegexp(`^/a$$`)", "b$$=$$c"]
           annotations: {a: $$b}

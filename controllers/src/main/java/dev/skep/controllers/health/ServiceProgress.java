@@ -229,6 +229,10 @@ public final class ServiceProgress {
     } else if (hasNoEligibleNode()) {
       return ReasonCode.NO_ELIGIBLE_NODE.of().message();
     }
+    if (!spec.isJob() && stateOfTasks().equals(ProgressView.STUCK)) {
+      return "%s (retry with 'skep service update --force %s')"
+          .formatted(describeTasks(), service.meta().name());
+    }
     return portConflict(ReasonCode.PORT_UNAVAILABLE)
         .map(conflict -> conflict + "; stop that process or publish a different port")
         .orElseGet(this::describeTasks);

@@ -183,7 +183,9 @@ class ServiceProgressTest {
     fail(newest(1), "exit (1)");
     assertThat(progress().state()).isEqualTo(ProgressView.STUCK);
     assertThat(progress().message())
-        .isEqualTo("0 out of 1 tasks are in the desired state; 1/1 is failed: exit (1)");
+        .isEqualTo(
+            "0 out of 1 tasks are in the desired state; 1/1 is failed: exit (1)"
+                + " (retry with 'skep service update --force web')");
   }
 
   @Test

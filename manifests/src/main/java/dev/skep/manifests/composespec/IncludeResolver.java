@@ -9,6 +9,7 @@ import dev.skep.manifests.input.Environment;
 import dev.skep.manifests.input.FileContext;
 import dev.skep.manifests.input.UnixPath;
 import dev.skep.manifests.interpolate.DotEnv;
+import dev.skep.manifests.interpolate.DotEnvFiles;
 import dev.skep.manifests.tree.Problems;
 import dev.skep.manifests.validate.Fingerprint;
 import dev.skep.manifests.values.InvalidValueException;
@@ -57,6 +58,11 @@ record IncludeResolver(Loader loader, Problems problems) {
     // Variables from the including environment take precedence over those from the include's env
     // files.
     Environment variables = context.variables().or(name -> Optional.ofNullable(defaults.get(name)));
+    if (item.at("env_file").isNull()) {
+      variables =
+          new DotEnvFiles(context.variables(), context.files(), _ -> {})
+              .forProject(directory, problems::report);
+    }
     for (Tree envFile : oneOrMany(item.at("env_file"))) {
       defaults.putAll(readEnvFile(envFile, context, variables));
     }

@@ -15,6 +15,9 @@ import java.util.regex.Pattern;
 
 /** Handles the top-level keys with which a Compose file declares its stack name and context. */
 public final class StackName {
+  /** The variable that overrides {@code name}. During interpolation it is the stack's name. */
+  public static final String VARIABLE = "COMPOSE_PROJECT_NAME";
+
   private static final String KEY = "name";
 
   /** Matches files that may contain the key. This quick check avoids parsing most files twice. */

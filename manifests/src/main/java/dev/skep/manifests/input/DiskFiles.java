@@ -24,7 +24,11 @@ record DiskFiles(FileSystem files) implements ReferencedFiles {
   @Override
   public Bytes read(String path, int maxBytes) throws IOException {
     try {
-      return read(ClientPaths.toLocal(path, files), maxBytes);
+      Path file = ClientPaths.toLocal(path, files);
+      if (Files.isDirectory(file)) {
+        throw new IsDirectoryException();
+      }
+      return read(file, maxBytes);
     } catch (AccessDeniedException e) {
       throw new IOException("permission denied", e);
     } catch (InvalidPathException e) {

@@ -1,7 +1,9 @@
 package dev.skep.manifests.input;
 
+import dev.skep.api.intent.Problem;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Consumer;
 
 /** Provides the variables that a manifest can reference. */
 @FunctionalInterface
@@ -11,6 +13,22 @@ public interface Environment {
    * the variable is not set.
    */
   Optional<String> lookup(String name);
+
+  /**
+   * Returns the variables of the {@code .env} file of a project, which are fallbacks for those of
+   * this environment. By default there are none.
+   *
+   * @param directory the absolute path of the project's directory
+   * @param problems receives the file's errors and warnings
+   */
+  default Environment dotEnv(String directory, Consumer<Problem> problems) {
+    return _ -> Optional.empty();
+  }
+
+  /** Returns the variables for a project: those of this environment, then {@link #dotEnv}. */
+  default Environment forProject(String directory, Consumer<Problem> problems) {
+    return or(dotEnv(directory, problems));
+  }
 
   /** Returns an environment that uses the fallback for variables that this one does not set. */
   default Environment or(Environment fallback) {

@@ -1,10 +1,12 @@
 package dev.skep.manifests.input;
 
 import dev.skep.api.Bytes;
+import dev.skep.api.intent.Problem;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Consumer;
 
 /**
  * Records the variables and files that manifests reference, so that another machine can process the
@@ -27,6 +29,16 @@ public final class InputRecorder implements Environment, ReferencedFiles {
     Optional<String> value = environment.lookup(name);
     value.ifPresent(text -> variables.put(name, text));
     return value;
+  }
+
+  @Override
+  public Environment dotEnv(String directory, Consumer<Problem> problems) {
+    Environment file = environment.dotEnv(directory, problems);
+    return name -> {
+      Optional<String> value = file.lookup(name);
+      value.ifPresent(text -> variables.put(Inputs.dotEnvKey(directory, name), text));
+      return value;
+    };
   }
 
   @Override

@@ -1,19 +1,22 @@
 package dev.skep.manifests.input;
 
 import dev.skep.api.Bytes;
+import dev.skep.api.intent.Problem;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Consumer;
 
 /**
  * The external variables and files that a manifest used. Reading the same text with these inputs
  * produces the same result on any machine, so a client sends only these inputs with the manifest,
  * not its whole environment.
  *
- * @param variables the variables that were referenced and set
+ * @param variables the variables that were referenced and set. A variable from a {@code .env} file
+ *     has the key {@code DIRECTORY/NAME}.
  * @param files the contents of the files that were referenced and readable, keyed by absolute path
  */
 public record Inputs(Map<String, String> variables, Map<String, Bytes> files)
@@ -39,6 +42,15 @@ public record Inputs(Map<String, String> variables, Map<String, Bytes> files)
   @Override
   public Optional<String> lookup(String name) {
     return Optional.ofNullable(variables.get(name));
+  }
+
+  @Override
+  public Environment dotEnv(String directory, Consumer<Problem> problems) {
+    return name -> lookup(dotEnvKey(directory, name));
+  }
+
+  static String dotEnvKey(String directory, String name) {
+    return directory + "/" + name;
   }
 
   @Override

@@ -1,11 +1,15 @@
 package dev.skep.manifests.interpolate;
 
+import dev.skep.api.intent.Problem;
+import dev.skep.api.intent.Problem.Severity;
 import dev.skep.manifests.input.Environment;
 import dev.skep.manifests.tree.Dialect;
 import dev.skep.manifests.values.InvalidValueException;
 import java.util.LinkedHashMap;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SequencedMap;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -16,8 +20,8 @@ import java.util.regex.Pattern;
  * value from the surrounding environment.
  *
  * <p>Quotes around a value are removed, and a quoted value can span multiple lines. A {@code #}
- * that follows whitespace starts a comment. Variables are interpolated into all values except
- * single-quoted ones.
+ * that follows a space inside an unquoted value starts a comment. Variables are interpolated into
+ * all values except single-quoted ones.
  *
  * @see <a href="https://docs.docker.com/reference/compose-file/services/#env_file-format">Env file
  *     format</a>
@@ -32,23 +36,24 @@ public final class DotEnv {
   /** Matches the start of an assignment, or a line that contains only a name. */
   private static final Pattern NAME =
       Pattern.compile(
-          "(?:export[ \\t]+)?([A-Za-z0-9_][A-Za-z0-9_./-]*)[ \\t]*(?:([=:])|(?=\\n)|$)");
+          "(?:export[ \\t]+)?([\\p{L}\\p{N}_./\\[\\]-]+)[ \\t\\r]*(?:([=:])|(?=\\n)|$)");
 
-  private static final Pattern COMMENT = Pattern.compile("[ \\t]#.*", Pattern.DOTALL);
+  /** Matches the escape sequences of a double-quoted value. */
+  private static final Pattern ESCAPE = Pattern.compile("\\\\([abfnrtv$\"\\\\]|0[0-3][0-7]{2})");
 
   /** Matches the text that is allowed after a quoted value. */
-  private static final Pattern AFTER_QUOTE = Pattern.compile("[ \\t]*(?:#[^\\n]*)?(?:\\n|$)");
+  private static final Pattern AFTER_QUOTE = Pattern.compile("[ \\t\\r]*(?:#[^\\n]*)?(?:\\n|$)");
 
   private final String text;
   private final Environment environment;
-  private final Consumer<String> warnings;
+  private final BiConsumer<Integer, String> warnings;
   private final SequencedMap<String, String> variables = new LinkedHashMap<>();
   private long characters = 0;
   private int offset = 0;
   private int line = 1;
 
-  private DotEnv(String text, Environment environment, Consumer<String> warnings) {
-    this.text = text;
+  private DotEnv(String text, Environment environment, BiConsumer<Integer, String> warnings) {
+    this.text = text.startsWith("\uFEFF") ? text.substring(1) : text;
     this.environment = environment;
     this.warnings = warnings;
   }
@@ -57,7 +62,8 @@ public final class DotEnv {
    * Parses an env file. If a variable is assigned more than once, the last value wins.
    *
    * @param text the file content
-   * @param environment looks up variables that are not defined earlier in the file
+   * @param environment the variables that values can refer to, which take precedence over those
+   *     defined earlier in the file
    * @param warnings receives warnings, each of which includes the line number
    * @throws InvalidValueException if a line is invalid; the message includes the line number but
    *     never a value
@@ -65,12 +71,43 @@ public final class DotEnv {
   public static SequencedMap<String, String> parse(
       String text, Environment environment, Consumer<String> warnings)
       throws InvalidValueException {
-    String lines = text.startsWith("\uFEFF") ? text.substring(1) : text;
-    DotEnv file = new DotEnv(lines.replace("\r\n", "\n"), environment, warnings);
-    while (file.findStatement()) {
-      file.parseStatement();
+    DotEnv file =
+        new DotEnv(
+            text, environment, (line, warning) -> warnings.accept("line " + line + ": " + warning));
+    try {
+      return file.parseStatements();
+    } catch (InvalidValueException e) {
+      throw new InvalidValueException("line " + file.line + ": " + e.problem());
     }
-    return file.variables;
+  }
+
+  /**
+   * Parses an env file, and reports its problems at their lines.
+   *
+   * @param name the file name for the problems
+   * @return the variables, which are empty after an error
+   */
+  static Map<String, String> parse(
+      String name, String text, Environment environment, Consumer<Problem> problems) {
+    DotEnv file =
+        new DotEnv(
+            text,
+            environment,
+            (line, warning) ->
+                problems.accept(new Problem(Severity.WARNING, name, line, 1, warning)));
+    try {
+      return file.parseStatements();
+    } catch (InvalidValueException e) {
+      problems.accept(new Problem(Severity.ERROR, name, file.line, 1, e.problem()));
+      return Map.of();
+    }
+  }
+
+  private SequencedMap<String, String> parseStatements() throws InvalidValueException {
+    while (findStatement()) {
+      parseStatement();
+    }
+    return variables;
   }
 
   /**
@@ -100,34 +137,31 @@ public final class DotEnv {
   private void parseStatement() throws InvalidValueException {
     Matcher name = NAME.matcher(text).region(offset, text.length());
     if (!name.lookingAt()) {
-      throw new InvalidValueException(
-          "line " + line + " is not a valid variable assignment; use the format NAME=value");
+      throw new InvalidValueException("not a valid variable assignment; use the format NAME=value");
     }
     offset = name.end();
     if (name.group(2) == null) {
       environment.lookup(name.group(1)).ifPresent(value -> variables.put(name.group(1), value));
     } else {
-      String value = value();
+      String value = value(name.group(1));
       characters += value.length();
       variables.put(name.group(1), value);
     }
   }
 
-  private String value() throws InvalidValueException {
-    int valueStart = offset;
+  private String value(String name) throws InvalidValueException {
     while (offset < text.length() && (text.charAt(offset) == ' ' || text.charAt(offset) == '\t')) {
       offset++;
     }
     char first = offset < text.length() ? text.charAt(offset) : '\n';
     if (first == '\'' || first == '"') {
-      int startLine = line;
       String quoted = quoted(first);
-      return first == '"' ? interpolate(unescape(quoted), startLine) : quoted;
+      return first == '"' ? interpolate(name, unescape(quoted)) : quoted;
     }
-    // Keep the leading whitespace, because a comment starts only after whitespace.
-    String rest = text.substring(valueStart, endOfLine());
+    String rest = text.substring(offset, endOfLine());
+    int comment = rest.indexOf(" #");
     offset = endOfLine();
-    return interpolate(COMMENT.matcher(rest).replaceFirst("").strip(), line);
+    return interpolate(name, (comment < 0 ? rest : rest.substring(0, comment)).strip());
   }
 
   /**
@@ -143,9 +177,7 @@ public final class DotEnv {
         Matcher rest = AFTER_QUOTE.matcher(text).region(i + 1, text.length());
         if (!rest.lookingAt()) {
           throw new InvalidValueException(
-              ("line %s: unexpected text after the closing quote; enclose the whole value in"
-                      + " quotes")
-                  .formatted(line));
+              "unexpected text after the closing quote; enclose the whole value in quotes");
         }
         offset = i + 1 + rest.group().stripTrailing().length();
         return value.toString();
@@ -159,7 +191,8 @@ public final class DotEnv {
         value.append(next);
       }
     }
-    throw new InvalidValueException("line " + startLine + ": missing closing quote");
+    line = startLine;
+    throw new InvalidValueException("missing closing quote");
   }
 
   /**
@@ -167,40 +200,38 @@ public final class DotEnv {
    * treats it as a literal.
    */
   private static String unescape(String text) {
-    StringBuilder result = new StringBuilder();
-    for (int i = 0; i < text.length(); i++) {
-      char next = text.charAt(i);
-      if (next != '\\') {
-        result.append(next);
-        continue;
-      }
-      char escaped = text.charAt(++i);
-      switch (escaped) {
-        case 'n' -> result.append('\n');
-        case 'r' -> result.append('\r');
-        case 't' -> result.append('\t');
-        case '$' -> result.append("$$");
-        case '"', '\\' -> result.append(escaped);
-        default -> result.append(next).append(escaped);
-      }
-    }
-    return result.toString();
+    return ESCAPE
+        .matcher(text)
+        .replaceAll(match -> Matcher.quoteReplacement(escapedText(match.group(1))));
   }
 
-  private String interpolate(String value, int lineNumber) throws InvalidValueException {
-    try {
-      return Template.substitute(
-          value,
-          name -> Optional.ofNullable(variables.get(name)).or(() -> environment.lookup(name)),
-          Dialect.COMPOSE_SPEC,
-          MAX_CHARACTERS - characters,
-          name ->
-              warnings.accept(
-                  ("line %s: variable %s is not set; defaulting to an empty string. For a literal"
-                          + " dollar sign, use $$ or single quotes")
-                      .formatted(lineNumber, name)));
-    } catch (InvalidValueException e) {
-      throw new InvalidValueException("line " + lineNumber + ": " + e.problem());
-    }
+  private static String escapedText(String sequence) {
+    return switch (sequence.charAt(0)) {
+      case 'a' -> "\007";
+      case 'b' -> "\b";
+      case 'f' -> "\f";
+      case 'n' -> "\n";
+      case 'r' -> "\r";
+      case 't' -> "\t";
+      case 'v' -> "\013";
+      case '$' -> "$$";
+      case '0' -> Character.toString(Integer.parseInt(sequence, 8));
+      default -> sequence;
+    };
+  }
+
+  /** The warning omits the unset variable, whose name is often part of a password. */
+  private String interpolate(String name, String value) throws InvalidValueException {
+    return Template.substitute(
+        value,
+        environment.or(other -> Optional.ofNullable(variables.get(other))),
+        Dialect.COMPOSE_SPEC,
+        MAX_CHARACTERS - characters,
+        _ ->
+            warnings.accept(
+                line,
+                ("the value of %s refers to a variable that is not set, which becomes an empty"
+                        + " string. For a literal dollar sign, use $$ or single quotes")
+                    .formatted(name)));
   }
 }

@@ -172,9 +172,14 @@ public final class Interpolation {
   private void warnUnset(Scalar scalar, String name) {
     problems.warning(
         scalar.position(),
-        ("variable %s is not set; defaulting to an empty string. Set it with --env-file (.env is"
-                + " not loaded automatically), provide a default with ${%s:-default}, or use $$ for a"
-                + " literal dollar sign")
-            .formatted(name, name));
+        ("variable %s is not set; defaulting to an empty string. %s, provide a default with"
+                + " ${%s:-default}, or use $$ for a literal dollar sign")
+            .formatted(
+                name,
+                dialect.followsDockerCompose()
+                    ? "Set it in a .env file next to the Compose file (or with --env-file, or with"
+                        + " --var for a Git source)"
+                    : "Set it in your environment (like docker stack, this command ignores .env)",
+                name));
   }
 }

@@ -251,7 +251,10 @@ public final class ApplySetReader {
         name, kind == ManifestKind.STACK ? StackCollector.envelope(tree) : tree, schemaProblems);
     problems.addAll(schemaProblems.inSourceOrder(List.of(file.name())));
     if (!schemaProblems.hasErrors()) {
-      FileContext context = new FileContext(file.directory(), recorder, recorder);
+      // Few documents use variables, so .env is read only on demand.
+      Environment variables =
+          variable -> recorder.forProject(file.directory(), problems::report).lookup(variable);
+      FileContext context = new FileContext(file.directory(), variables, recorder);
       Document document = new Document(kind, file, new Fields(tree, problems), context);
       register(kind, document.name(), document.namePosition());
       convert(document).ifPresent(objects::add);

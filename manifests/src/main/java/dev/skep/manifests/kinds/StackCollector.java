@@ -12,6 +12,8 @@ import dev.skep.api.wire.json.Tree;
 import dev.skep.manifests.ManifestReader;
 import dev.skep.manifests.ReadOptions;
 import dev.skep.manifests.ReadResult;
+import dev.skep.manifests.composespec.StackName;
+import dev.skep.manifests.input.Environment;
 import dev.skep.manifests.input.InputFile;
 import dev.skep.manifests.input.InputRecorder;
 import dev.skep.manifests.input.ReferencedFiles;
@@ -266,9 +268,16 @@ final class StackCollector {
    * Returns the stack name that the files declare, or else the name of the first file's directory.
    */
   private String nameOf(List<ComposeDocument> files) {
+    ManifestFile first = files.getFirst().file();
+    Environment dotEnv = recorder.dotEnv(first.directory(), problems::report);
+    // A name in the user's shell must not rename the stacks of a directory, which could prune them.
+    Environment variables =
+        name ->
+            (name.equals(StackName.VARIABLE) && !first.explicit() ? dotEnv : recorder.or(dotEnv))
+                .lookup(name);
     return ManifestReader.findStackName(
-            files.stream().map(ComposeDocument::source).toList(), recorder)
-        .orElseGet(() -> DefaultStackName.of(files.getFirst().file().directory()));
+            files.stream().map(ComposeDocument::source).toList(), variables)
+        .orElseGet(() -> DefaultStackName.of(first.directory()));
   }
 
   private boolean shouldSkip(ComposeDocument candidate) {

@@ -16,28 +16,32 @@ import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
 
 /**
  * Reads the env files of services. {@code docker stack} and {@code docker compose} parse these
- * files differently; for example, {@code docker stack} treats quotes as part of the value. The
- * {@code docker stack} rules apply unless the service selects another format, and each difference
- * from {@code docker compose} produces one warning.
+ * files differently; for example, {@code docker stack} treats quotes as part of the value. A file
+ * for which they give different values is an error, unless a format is selected.
  */
 record EnvFiles(FileContext context, Dialect dialect, Problems problems) {
   private static final String EXTENSION = "x-skep";
   private static final String FORMAT = "env_file_format";
 
+  private static final String FORMAT_LOCATION = "at the top level of the Compose file";
+
   private static final String COMPOSE_FORMAT_HINT =
-      ", or set 'x-skep: {env_file_format: compose}' on the service to parse the file as docker"
-          + " compose does";
+      ", or set 'x-skep: {env_file_format: compose}' "
+          + FORMAT_LOCATION
+          + " to parse the file as docker compose does";
 
   /** The rules for parsing an env file. */
   enum Format {
     /**
-     * No format was specified. Uses the {@code docker stack} rules and warns about differences from
-     * {@code docker compose}.
+     * No format was specified, so both rules must give the same values. {@code stack deploy} uses
+     * the {@code docker stack} rules and warns about differences.
      */
     UNSPECIFIED,
     /**
@@ -47,6 +51,26 @@ record EnvFiles(FileContext context, Dialect dialect, Problems problems) {
     RAW,
     /** Uses the {@code docker compose} rules. */
     COMPOSE
+  }
+
+  /** Moves a file's top-level format to each of its services that has env files but no format. */
+  static Mapping withDefaultFormat(Mapping file, Problems problems) {
+    Optional<Tree> format = file.mappingOrEmpty(EXTENSION).get(FORMAT);
+    if (format.isEmpty()) {
+      return file;
+    }
+    if (!Set.of("compose", "raw").contains(format.get().text())) {
+      problems.error(format.get().position(), "'" + FORMAT + "' must be compose or raw");
+    }
+    return withoutFormat(file)
+        .mapValues(
+            "services",
+            (_, service) -> {
+              Mapping extension = service.mappingOrEmpty(EXTENSION);
+              return service.at("env_file").isNull() || extension.get(FORMAT).isPresent()
+                  ? service
+                  : service.with(EXTENSION, extension.with(FORMAT, format.get()));
+            });
   }
 
   /** Returns the env file format that a service specifies. */
@@ -78,18 +102,24 @@ record EnvFiles(FileContext context, Dialect dialect, Problems problems) {
    * Reads an env file and adds its variables.
    *
    * @param file the path of the file, or a mapping with {@code path} and {@code format}
+   * @param declared the service's {@code environment}, which values can refer to
    * @param variables the variables from earlier files; new variables are added to this map
    * @return the absolute path if the file does not exist. In strict mode, a missing file is
    *     reported immediately instead.
    */
-  Optional<Scalar> load(Tree file, Format format, Map<String, Entry> variables) {
+  Optional<Scalar> load(Tree file, Format format, Mapping declared, Map<String, Entry> variables) {
     boolean raw = file instanceof Mapping entry && entry.get("format").isPresent();
     Tree declaredPath = file instanceof Mapping ? file.at("path") : file;
     Position at = declaredPath.position();
     String path = context.absolute(declaredPath.text());
     try {
       String text = context.readEnvFile(path);
-      Map<String, String> read = read(text, raw ? Format.RAW : format, at, path, variables);
+      Environment known =
+          context
+              .variables()
+              .or(name -> declared.get(name).filter(value -> !value.isNull()).map(Tree::text))
+              .or(name -> Optional.ofNullable(variables.get(name)).map(it -> it.value().text()));
+      Map<String, String> read = read(text, raw ? Format.RAW : format, at, path, known);
       read.forEach((name, value) -> variables.put(name, new Entry(at, Scalar.text(at, value))));
     } catch (NoSuchFileException e) {
       Scalar missing = Scalar.text(at, path);
@@ -106,14 +136,15 @@ record EnvFiles(FileContext context, Dialect dialect, Problems problems) {
   }
 
   private Map<String, String> read(
-      String text, Format format, Position at, String path, Map<String, Entry> earlier)
+      String text, Format format, Position at, String path, Environment known)
       throws InvalidValueException {
     Consumer<String> warnings =
         warning -> problems.warningOnce(at, "env file " + path + ", " + warning);
     if (format == Format.COMPOSE) {
-      Environment defined =
-          name -> Optional.ofNullable(earlier.get(name)).map(entry -> entry.value().text());
-      return DotEnv.parse(text, defined.or(context.variables()), warnings);
+      return DotEnv.parse(text, known, warnings);
+    }
+    if (format == Format.UNSPECIFIED && dialect.followsDockerCompose()) {
+      return readUnambiguous(text, known);
     }
     EnvFile file = dialect.decodesLikeDockerCli() ? EnvFile.parse(text) : parseLeniently(text);
     if (format == Format.UNSPECIFIED && !dialect.decodesLikeDockerCli()) {
@@ -121,6 +152,40 @@ record EnvFiles(FileContext context, Dialect dialect, Problems problems) {
           .forEach((difference, line) ->
               warnings.accept("line " + line + ": " + difference.message() + COMPOSE_FORMAT_HINT));
     }
+    return values(file);
+  }
+
+  /** Returns the variables of a file, provided that both formats give the same ones. */
+  private Map<String, String> readUnambiguous(String text, Environment known)
+      throws InvalidValueException {
+    EnvFile file = parseLeniently(text);
+    Map<String, String> compose;
+    try {
+      compose = DotEnv.parse(text, known, _ -> {});
+    } catch (InvalidValueException e) {
+      throw new InvalidValueException(
+          "%s. docker compose cannot read this file; to take its values literally, as docker stack does, add 'x-skep: {%s: raw}' %s"
+              .formatted(e.problem(), FORMAT, FORMAT_LOCATION));
+    }
+    Map<String, String> raw = values(file);
+    if (raw.equals(compose)) {
+      return raw;
+    }
+    String line =
+        file.lines().stream()
+            .filter(it -> !Objects.equals(raw.get(it.name()), compose.get(it.name())))
+            .findFirst()
+            .or(() -> file.lines().stream().filter(it -> it.value().isEmpty()).findFirst())
+            .map(it -> "line " + it.number())
+            .orElse("the file");
+    throw new InvalidValueException(
+        ("docker compose and docker stack read %s differently. Add 'x-skep: {%s: compose}' %s to"
+                + " remove quotes and comments and expand variables, as docker compose does. Use"
+                + " 'raw' instead to take the values literally, as docker stack does")
+            .formatted(line, FORMAT, FORMAT_LOCATION));
+  }
+
+  private Map<String, String> values(EnvFile file) {
     Map<String, String> values = new LinkedHashMap<>();
     for (EnvFile.Line line : file.lines()) {
       line.value()

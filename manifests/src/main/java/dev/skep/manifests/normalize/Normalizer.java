@@ -46,7 +46,10 @@ public final class Normalizer {
         return file;
       }
     }
-    Mapping rewritten = dialect.isVersioned() ? file : composeSpec.apply(file);
+    Mapping rewritten =
+        dialect.isVersioned()
+            ? file
+            : EnvFiles.withDefaultFormat(composeSpec.apply(file), problems);
     return rewritten
         .without("version")
         .mapValues("services", (_, service) -> services.normalize(service))

@@ -42,7 +42,9 @@ final class ServiceEnvironment {
     List<Tree> missing = new ArrayList<>();
     EnvFiles.Format format = reader.formatFor(service);
     for (Tree file : service.at(ENV_FILE_KEY).items()) {
-      reader.load(file, format, variables).ifPresent(missing::add);
+      reader
+          .load(file, format, service.mappingOrEmpty(ENVIRONMENT_KEY), variables)
+          .ifPresent(missing::add);
     }
     variables.putAll(service.mappingOrEmpty(ENVIRONMENT_KEY).mapValues(this::resolve).entries());
     Mapping resolved =

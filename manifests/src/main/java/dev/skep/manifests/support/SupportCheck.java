@@ -56,8 +56,8 @@ public final class SupportCheck {
         .ifPresent(entry ->
             problems.error(
                 entry.key(),
-                "'x-skep' is not supported at the top level of a file in this version; set it on"
-                    + " each service that it applies to"));
+                "'x-skep' is not supported at the top level of a file, except for 'env_file_format'"
+                    + " outside strict mode; set it on each service that it applies to"));
     file.at("networks").fields().values().forEach(this::checkNetworkExtension);
     file.at("secrets").fields().values().forEach(this::checkTemplateDriver);
     file.at("configs").fields().values().forEach(this::checkTemplateDriver);

@@ -58,12 +58,15 @@ public final class Problems {
 
   /** Adds problems that were collected separately. */
   public void addAll(List<Problem> problems) {
-    for (Problem problem : problems) {
-      Position at = new Position(problem.file(), problem.line(), problem.column());
-      switch (problem.severity()) {
-        case ERROR -> error(at, problem.message());
-        case WARNING -> addWarning(problem);
-      }
+    problems.forEach(this::report);
+  }
+
+  /** Adds a problem that was found separately. */
+  public void report(Problem problem) {
+    Position at = new Position(problem.file(), problem.line(), problem.column());
+    switch (problem.severity()) {
+      case ERROR -> error(at, problem.message());
+      case WARNING -> addWarning(problem);
     }
   }
 

@@ -13,6 +13,7 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 
 /**
  * An env file as {@code docker stack} parses it, with one {@code NAME=value} per line. Values are
@@ -57,10 +58,11 @@ public record EnvFile(List<Line> lines, Map<SyntaxWarning, Integer> syntaxWarnin
   /**
    * A line that sets a variable.
    *
+   * @param number the 1-based line number
    * @param name the variable name
    * @param value the value, or empty if the line contains only a name
    */
-  public record Line(String name, Optional<String> value) {}
+  public record Line(int number, String name, Optional<String> value) {}
 
   /**
    * Syntax that shells, frameworks and {@code docker compose} interpret differently from {@code
@@ -149,10 +151,12 @@ public record EnvFile(List<Line> lines, Map<SyntaxWarning, Integer> syntaxWarnin
       }
       warnings.accept(
           parts.group(1) == null ? SyntaxWarning.SPACED_SEPARATOR : SyntaxWarning.EXPORT);
-      return checked(new Line(parts.group(2), Optional.ofNullable(parts.group(3))), warnings);
+      return checked(
+          new Line(number, parts.group(2), Optional.ofNullable(parts.group(3))), warnings);
     }
     return checked(
-        new Line(name, equals < 0 ? Optional.empty() : Optional.of(line.substring(equals + 1))),
+        new Line(
+            number, name, equals < 0 ? Optional.empty() : Optional.of(line.substring(equals + 1))),
         warnings);
   }
 
@@ -190,12 +194,15 @@ public record EnvFile(List<Line> lines, Map<SyntaxWarning, Integer> syntaxWarnin
    * @throws InvalidValueException if the content is not valid UTF-8
    */
   public static String text(Bytes content) throws InvalidValueException {
+    byte[] bytes = content.toArray();
+    ByteBuffer input = ByteBuffer.wrap(bytes);
     try {
-      String text =
-          StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(content.toArray())).toString();
+      String text = StandardCharsets.UTF_8.newDecoder().decode(input).toString();
       return text.startsWith(BYTE_ORDER_MARK) ? text.substring(1) : text;
     } catch (CharacterCodingException e) {
-      throw new InvalidValueException("the file is not valid UTF-8; save it with UTF-8 encoding");
+      long line = 1 + IntStream.range(0, input.position()).filter(i -> bytes[i] == '\n').count();
+      throw new InvalidValueException(
+          "line " + line + " is not valid UTF-8; save the file with UTF-8 encoding");
     }
   }
 }

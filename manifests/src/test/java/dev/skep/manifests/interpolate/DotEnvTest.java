@@ -15,10 +15,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests the {@code .env} parser. The expected values come from the format's documentation. */
+/** Tests the {@code .env} parser. The expected values were recorded from Docker Compose 5.5.1. */
 class DotEnvTest {
   private static final Map<String, String> SHELL_VARIABLES =
-      Map.of("SHELL_ONLY", "sh", "A", "outer");
+      Map.of("SHELL_ONLY", "sh", "BOTH", "outer");
 
   private final List<String> warnings = new ArrayList<>();
 
@@ -53,7 +53,7 @@ class DotEnvTest {
             entry("D", "a\n\"b\""),
             entry("E", ""),
             entry("F", "a#b"),
-            entry("G", ""),
+            entry("G", "# nothing but a comment"),
             entry("H", "#fff"),
             entry("I", "as in YAML"),
             entry("J", "it's"),
@@ -76,6 +76,19 @@ class DotEnvTest {
         "X=$SHELL_ONLY | sh",
         "X=^a$ | ^a$",
         "SHELL_ONLY | sh",
+        "X=a\\nb | a\\nb",
+        "X='a\\nb' | a\\nb",
+        "X='a\\\\' | a\\\\",
+        "X=a\t#c | a\t#c",
+        "X=\"a\"#c | a",
+        "X=\"\\0101\\c\\x41\\'\" | A\\c\\x41\\'",
+        "X=\"$$a \\\\$SHELL_ONLY\" | $a \\sh",
+        "X=$1a | $1a",
+        "X:1 | 1",
+        "export\tX=1 | 1",
+        "-X=1 | 1",
+        "x[0]=1 | 1",
+        "\u00e4=1 | 1",
       })
   void expandsVariablesExceptInSingleQuotes(String line, String value)
       throws InvalidValueException {
@@ -85,17 +98,32 @@ class DotEnvTest {
   @Test
   void parsesMultilineQuotedValues() throws InvalidValueException {
     assertThat(parse("\uFEFFKEY=\"-----BEGIN\r\nabc\r\n-----END\"\r\nB=2\r\nGONE\r\n"))
-        .containsExactly(entry("KEY", "-----BEGIN\nabc\n-----END"), entry("B", "2"));
+        .containsExactly(entry("KEY", "-----BEGIN\r\nabc\r\n-----END"), entry("B", "2"));
   }
 
   @Test
   void warnsAboutUnsetVariableWithLineNumber() throws InvalidValueException {
     assertThat(parse("A=\"x\ny\"\nPASSWORD=pa$word")).containsEntry("PASSWORD", "pa");
-    assertThat(warnings).singleElement().asString().contains("line 3", "variable word");
+    assertThat(warnings)
+        .singleElement()
+        .asString()
+        .contains("line 3", "PASSWORD")
+        .doesNotContain("word");
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"-A=b", "A='b", "A=\"b\" c", "a b=c", "=b", "A=${b c}"})
+  @ValueSource(
+      strings = {
+        "a+b=1",
+        "Y # c",
+        "A=${B:?}",
+        "A=${B:-a #b}",
+        "A='b",
+        "A=\"b\" c",
+        "a b=c",
+        "=b",
+        "A=${b c}"
+      })
   void rejectsMalformedLineWithLineNumber(String line) {
     assertThatThrownBy(() -> parse("X=\"1\"\n" + line + "\nB=3"))
         .isInstanceOf(InvalidValueException.class)
@@ -109,5 +137,16 @@ class DotEnvTest {
       text.append("A%d=$A%d$A%d\n".formatted(i, i - 1, i - 1));
     }
     assertThatThrownBy(() -> parse(text.toString())).hasMessageContaining("too long");
+  }
+
+  @Test
+  void prefersTheEnvironmentToEarlierLinesDuringInterpolation() throws InvalidValueException {
+    assertThat(parse("BOTH=file\nX=$BOTH"))
+        .containsOnly(entry("BOTH", "file"), entry("X", "outer"));
+  }
+
+  @Test
+  void resolvesControlCharactersInDoubleQuotes() throws InvalidValueException {
+    assertThat(parse("X=\"\\a\\b\\f\\v\"")).containsEntry("X", "\007\b\f\013");
   }
 }

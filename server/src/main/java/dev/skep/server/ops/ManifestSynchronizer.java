@@ -190,6 +190,8 @@ public final class ManifestSynchronizer implements SourceSynchronizer {
     new TreeMap<>(accepted.inputs().files())
         .forEach((path, content) ->
             text.append('\0').append(path).append('\0').append(cluster.digest(content)));
+    new TreeMap<>(accepted.inputs().variables())
+        .forEach((name, value) -> text.append('\0').append(name).append('\0').append(value));
     return cluster.digest(Bytes.utf8(text.toString()));
   }
 

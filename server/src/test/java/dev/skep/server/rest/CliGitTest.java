@@ -268,6 +268,23 @@ class CliGitTest {
   }
 
   @Test
+  void commitThatChangesOnlyDotEnvIsDeployed() {
+    repository.write("shop/.env", "TAG=1\nNAME=ignored\n");
+    push("shop", "${NAME}:${TAG:-0}");
+    follow("prod", "--var=NAME=web", "--interval=1s");
+    assertThat(cli.runOk("service", "ls")).contains("web:1");
+
+    String commit = repository.write("shop/.env", "TAG=2\n").push("Change the tag");
+    assertThat(waitFor("prod", commit).code()).isZero();
+    assertThat(cli.runOk("service", "ls")).contains("web:2");
+
+    repository.write("shop/.env", "TAG=3\nPASSWORD='hunter2\n").push("Break it");
+    assertThat(cli.skep("git", "sync", "prod").err())
+        .contains(" shop/.env:2:1")
+        .doesNotContain("hunter2");
+  }
+
+  @Test
   void symbolicLinksWorkOnlyInsideTheRepository() throws IOException {
     repository.write("base/web.txt", STACK.formatted("web:1")).write("prod/shop/README", "");
     Path link = repository.directory().resolve("prod/shop/stack.yml");

@@ -78,6 +78,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
@@ -414,6 +415,19 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
             .flatMap(service -> state.tasksOfService(service.id()))
             .filter(task -> task.state() == TaskState.RUNNING)
             .map(task -> report(task, TaskState.FAILED, "started", "task: non-zero exit (1)"))
+            .toArray(Mutation[]::new));
+  }
+
+  /** Waits until a service has a running task, and makes its running tasks exit with code 0. */
+  void completeRunningTasks(String service) {
+    Id id = store.state().serviceByName(service).orElseThrow().id();
+    Supplier<Stream<Task>> running =
+        () -> store.state().tasksOfService(id).filter(task -> task.state() == TaskState.RUNNING);
+    Polling.until(() -> running.get().findAny().isPresent());
+    commit(
+        running
+            .get()
+            .map(task -> report(task, TaskState.COMPLETE, "finished", ""))
             .toArray(Mutation[]::new));
   }
 

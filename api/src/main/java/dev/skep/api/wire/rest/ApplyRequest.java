@@ -14,7 +14,8 @@ import java.util.Map;
  * @param stack for an apply set, the name of the stack formed by the explicitly named Compose
  *     files; empty to use the name of the first file's directory
  * @param environment the variables that the manifests refer to and that are set on the client; no
- *     other client variables are sent
+ *     other client variables are sent. The key {@code DIRECTORY/NAME} sets a variable from the
+ *     {@code .env} file in that directory, which applies if {@code NAME} is not set.
  * @param referenced the files that the manifests refer to
  * @param dryRun whether to report the changes without applying them
  * @param prune for an apply set, whether to delete objects that it owns and that are no longer in

@@ -3,6 +3,7 @@ package dev.skep.cli.command.image;
 import dev.skep.api.intent.Problem;
 import dev.skep.api.value.Architectures;
 import dev.skep.api.value.PushedImage;
+import dev.skep.api.wire.json.Tree;
 import dev.skep.api.wire.rest.NodeView;
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.command.base.CliException;
@@ -15,6 +16,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /** The images that were built on this machine for the services in some manifests. */
@@ -30,28 +32,33 @@ public final class ServiceBuilds {
   /**
    * Checks all {@code build} sections and then builds their images. The cluster does not change.
    *
+   * @param variables returns the variables of a project, given the name of one of its files
    * @throws CliException if a section is invalid or a build fails
    */
   public static ServiceBuilds run(
       Invocation invocation,
       DaemonClient daemon,
       ReadResult.Accepted manifests,
-      Environment variables) {
+      Function<String, Environment> variables) {
     for (Problem problem : manifests.problems()) {
       if (problem.preventsBuild()) {
         throw CliException.failed(problem.toString());
       }
     }
-    BuildPlanner planner =
-        new BuildPlanner(architectures(daemon), variables, invocation.directory().getFileSystem());
+    Set<String> architectures = architectures(daemon);
     Map<String, String> builders = manifests.builders();
     Map<String, BuildPlan> plans = new TreeMap<>();
     builders
         .values()
-        .forEach(service ->
-            plans.put(
-                service,
-                planner.plan(Objects.requireNonNull(manifests.services().get(service)).value())));
+        .forEach(service -> {
+          Tree definition = Objects.requireNonNull(manifests.services().get(service)).value();
+          BuildPlanner planner =
+              new BuildPlanner(
+                  architectures,
+                  variables.apply(definition.position().file()),
+                  invocation.directory().getFileSystem());
+          plans.put(service, planner.plan(definition));
+        });
 
     Map<BuildPlan, LocalDocker.Export> built = new HashMap<>();
     plans.forEach(

@@ -88,6 +88,7 @@ public final class ApplyCommand extends ClientCommand {
           "--no-prune applies only to the Compose files of a single stack; an apply set is pruned"
               + " only with --prune");
     }
+    manifest.useDialect(parseOptions.dialect());
     ContextCheck.check(this, manifest);
     if (format == Format.json) {
       return applyWithJson(isApplySet ? prune : !noPrune);

@@ -25,7 +25,8 @@ public final class ContextCheck {
       // The substring check avoids parsing most files twice.
       Optional<String> declared =
           file.text().contains("x-context")
-              ? ManifestReader.findContext(file.source(), manifest.environment(invocation))
+              ? ManifestReader.findContext(
+                  file.source(), manifest.variablesOf(invocation, file.name()))
               : Optional.empty();
       Optional<String> current = declared.flatMap(_ -> command.implicitContext());
       if (current.isPresent() && !current.equals(declared)) {

@@ -1,17 +1,23 @@
 package dev.skep.cli.command.manifest;
 
+import dev.skep.api.intent.Problem;
 import dev.skep.api.model.ApplySet;
+import dev.skep.api.value.ControlCharacters;
 import dev.skep.api.value.NameRules;
 import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.Invocation;
 import dev.skep.manifests.ManifestReader;
+import dev.skep.manifests.composespec.StackName;
 import dev.skep.manifests.input.ClientPaths;
 import dev.skep.manifests.input.Environment;
+import dev.skep.manifests.input.ReferencedFiles;
 import dev.skep.manifests.input.Source;
 import dev.skep.manifests.interpolate.DotEnv;
+import dev.skep.manifests.interpolate.DotEnvFiles;
 import dev.skep.manifests.kinds.ApplySetReader;
 import dev.skep.manifests.kinds.DefaultStackName;
 import dev.skep.manifests.kinds.ManifestFile;
+import dev.skep.manifests.tree.Dialect;
 import dev.skep.manifests.values.InvalidValueException;
 import dev.skep.manifests.yaml.Limits;
 import java.io.IOException;
@@ -75,11 +81,14 @@ public final class ManifestFiles {
       names = "--env-file",
       paramLabel = "FILE",
       description =
-          "Read interpolation variables from a file (can be repeated). Environment variables take"
-              + " precedence, and .env is not read automatically")
+          "Read interpolation variables from a file instead of .env (can be repeated). Environment"
+              + " variables take precedence")
   private List<String> envFiles = new ArrayList<>();
 
   private @Nullable List<ManifestFile> cachedFiles;
+  private @Nullable Environment cachedEnvironment;
+  private boolean followsDockerCompose = true;
+  private final Set<String> dotEnvFiles = new HashSet<>();
 
   /**
    * The loaded files of a stack.
@@ -89,12 +98,18 @@ public final class ManifestFiles {
   public record LoadedStack(
       String stack, Path directory, List<Source> sources, Environment environment) {}
 
-  /** Creates options for the Compose files of a stack whose name is already known. */
+  /** Creates options for the files of {@code stack deploy}, which names the stack. */
   public static ManifestFiles ofStack(String stack, List<String> files) {
     ManifestFiles manifest = new ManifestFiles();
     manifest.stack = stack;
     manifest.files = files;
+    manifest.useDialect(Dialect.STACK_DEPLOY);
     return manifest;
+  }
+
+  /** Selects the rules for variables: {@code docker stack} does not read {@code .env}. */
+  public void useDialect(Dialect dialect) {
+    followsDockerCompose = dialect.followsDockerCompose();
   }
 
   /** Returns the stack name that the user specified, or an empty string if there is none. */
@@ -196,9 +211,15 @@ public final class ManifestFiles {
     Environment environment = environment(invocation);
     List<Source> sources = collect(invocation).stream().map(ManifestFile::source).toList();
     Path directory = directory(invocation);
-    String name = stack.isEmpty() ? nameOf(sources, directory, environment) : stack;
+    // The reader reports the problems of .env together with those of the Compose files.
+    String name =
+        stack.isEmpty()
+            ? nameOf(
+                sources, directory, environment.forProject(ClientPaths.toUnix(directory), _ -> {}))
+            : stack;
     Optional<String> problem = NameRules.validateObjectName(name);
     if (problem.isPresent() && (fallbackName.isEmpty() || !stack.isEmpty())) {
+      variables(invocation, directory);
       throw CliException.usage("invalid stack: " + problem.get() + "; specify a name with --stack");
     }
     return new LoadedStack(
@@ -217,16 +238,91 @@ public final class ManifestFiles {
     }
   }
 
-  private static String nameOf(List<Source> sources, Path directory, Environment environment) {
-    return ManifestReader.findStackName(sources, environment)
+  /**
+   * Returns the name of the stack that the files define.
+   *
+   * @throws CliException if no valid name can be derived, or the {@code .env} file is invalid
+   */
+  public String stackName(Invocation invocation) {
+    variables(invocation, directory(invocation));
+    return load(invocation, "").stack();
+  }
+
+  /**
+   * Returns the variables of the project that a manifest belongs to, given its name in messages.
+   *
+   * @throws CliException if its {@code .env} file is invalid
+   */
+  Environment variablesOf(Invocation invocation, String name) {
+    boolean merged =
+        !isApplySet(invocation)
+            || collect(invocation).stream()
+                .anyMatch(file -> file.explicit() && file.name().equals(name));
+    return variables(
+        invocation,
+        merged ? directory(invocation) : absolute(name, invocation).normalize().resolveSibling(""));
+  }
+
+  private Environment variables(Invocation invocation, Path directory) {
+    return environment(invocation)
+        .forProject(
+            ClientPaths.toUnix(directory),
+            problem -> {
+              if (problem.severity() == Problem.Severity.ERROR) {
+                throw CliException.failed(problem.toString());
+              }
+            });
+  }
+
+  private String nameOf(List<Source> sources, Path directory, Environment environment) {
+    Environment variables =
+        name ->
+            environment
+                .lookup(name)
+                .filter(_ -> followsDockerCompose || !name.equals(StackName.VARIABLE));
+    return ManifestReader.findStackName(sources, variables)
         .orElseGet(() -> DefaultStackName.of(ClientPaths.toUnix(directory)));
   }
 
   /**
    * Returns the variables for interpolation. The process environment overrides env files, and later
-   * files override earlier ones.
+   * files override earlier ones. Without env files, each project has those of its {@code .env}.
    */
   Environment environment(Invocation invocation) {
+    if (cachedEnvironment == null) {
+      List<String> named = envFiles(invocation);
+      Environment variables = readVariables(invocation, named);
+      String disable = invocation.environment().getOrDefault("COMPOSE_DISABLE_ENV_FILE", "");
+      cachedEnvironment =
+          followsDockerCompose && named.isEmpty() && !disable.matches("(?i)1|t|true")
+              ? new DotEnvFiles(
+                  variables,
+                  ReferencedFiles.onDisk(invocation.directory().getFileSystem()),
+                  path -> reportDotEnv(invocation, path))
+              : variables;
+    }
+    return cachedEnvironment;
+  }
+
+  /** Prints the name of a {@code .env} file, given its absolute Unix path, unless it is known. */
+  void reportDotEnv(Invocation invocation, String path) {
+    Path file = ClientPaths.toLocal(path, invocation.directory().getFileSystem());
+    Path directory = invocation.directory();
+    String name = (file.startsWith(directory) ? directory.relativize(file) : file).toString();
+    if (dotEnvFiles.add(name)) {
+      invocation.printNotice("note: reading variables from " + ControlCharacters.escape(name));
+    }
+  }
+
+  /** Returns the env files that replace {@code .env}. */
+  List<String> envFiles(Invocation invocation) {
+    String listed = invocation.environment().getOrDefault("COMPOSE_ENV_FILES", "");
+    return envFiles.isEmpty() && followsDockerCompose && !listed.isEmpty()
+        ? List.of(listed.split(","))
+        : envFiles;
+  }
+
+  private static Environment readVariables(Invocation invocation, List<String> envFiles) {
     Map<String, String> variables = new HashMap<>();
     for (String file : envFiles) {
       try {

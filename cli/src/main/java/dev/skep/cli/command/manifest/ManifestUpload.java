@@ -22,6 +22,7 @@ import dev.skep.manifests.ReadOptions;
 import dev.skep.manifests.ReadResult;
 import dev.skep.manifests.input.ClientPaths;
 import dev.skep.manifests.input.Inputs;
+import dev.skep.manifests.interpolate.DotEnvFiles;
 import dev.skep.manifests.kinds.ApplySetReader;
 import dev.skep.manifests.support.FeatureCheck;
 import java.util.ArrayList;
@@ -107,7 +108,8 @@ public final class ManifestUpload {
       if (requested) {
         builds =
             Optional.of(
-                ServiceBuilds.run(invocation, daemon, accepted, manifest.environment(invocation)));
+                ServiceBuilds.run(
+                    invocation, daemon, accepted, file -> manifest.variablesOf(invocation, file)));
       } else {
         invocation.printNotice("note: images are not rebuilt without --build");
       }
@@ -161,8 +163,15 @@ public final class ManifestUpload {
   }
 
   private void reportWarnings(Tree changes) {
+    // The daemon gets only the variables of a .env file, so it does not find the file's problems.
     List<ManifestProblem> warnings =
-        RecordMapper.readAll(changes.at("warnings"), ManifestProblem.class);
+        Stream.concat(
+                readResult.problems().stream()
+                    .filter(problem -> DotEnvFiles.isDotEnv(problem.file()))
+                    .map(ManifestProblem::of),
+                RecordMapper.readAll(changes.at("warnings"), ManifestProblem.class).stream())
+            .distinct()
+            .toList();
     report(warnings);
     if (options.warningsAsErrors && !warnings.isEmpty()) {
       throw rejected();

@@ -7,6 +7,7 @@ import dev.skep.manifests.ReadOptions;
 import dev.skep.manifests.ReadResult;
 import dev.skep.manifests.input.ClientPaths;
 import dev.skep.manifests.input.ReferencedFiles;
+import dev.skep.manifests.interpolate.DotEnvFiles;
 import dev.skep.manifests.kinds.ApplySetReader;
 import dev.skep.manifests.support.FeatureCheck;
 import dev.skep.manifests.tree.Dialect;
@@ -69,6 +70,20 @@ public final class ParseOptions {
 
   /** Reads the files of a stack or an apply set, using the local environment and filesystem. */
   ReadResult read(Invocation invocation, ManifestFiles manifest, FeatureCheck features) {
+    manifest.useDialect(dialect());
+    ReadResult result = readFiles(invocation, manifest, features);
+    if (dialect().followsDockerCompose()) {
+      // An included project has its own .env file.
+      result.inputs().files().keySet().stream()
+          .filter(DotEnvFiles::isDotEnv)
+          .sorted()
+          .forEach(path -> manifest.reportDotEnv(invocation, path));
+    }
+    return result;
+  }
+
+  private ReadResult readFiles(
+      Invocation invocation, ManifestFiles manifest, FeatureCheck features) {
     if (!manifest.isApplySet(invocation)) {
       ManifestFiles.LoadedStack loaded = manifest.load(invocation, "");
       return ManifestReader.read(

@@ -68,6 +68,7 @@ public final class RenderCommand extends Subcommand implements Callable<Integer>
       throw CliException.usage(
           "no files specified: use -f FILE, or -f - to read from standard input");
     }
+    manifest.useDialect(parseOptions.dialect());
     ManifestFiles.LoadedStack loaded =
         manifest.load(invocation(), format == Format.DOCKER_API ? "" : PLACEHOLDER_STACK_NAME);
     ReadOptions options = parseOptions.toReadOptions(loaded, FeatureCheck.SKIPPED);

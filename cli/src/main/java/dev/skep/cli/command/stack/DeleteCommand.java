@@ -46,8 +46,7 @@ public final class DeleteCommand extends ClientCommand {
           "--dry-run applies only to a set of manifests; use 'stack services' to list the services"
               + " of a stack");
     }
-    List<String> names =
-        stacks.isEmpty() ? List.of(manifest.load(invocation(), "").stack()) : stacks;
+    List<String> names = stacks.isEmpty() ? List.of(manifest.stackName(invocation())) : stacks;
     return forEachArgument(names, stack -> StackCommands.remove(this, stack, false));
   }
 }

@@ -100,7 +100,7 @@ class RenderCommandTest {
         """
         name: shop
         services:
-          a: {image: x, env_file: a.env, command: 'echo $$HOME 5$$', labels: ['r=^/a$$']}
+          a: {image: x, env_file: [{path: a.env, format: raw}], command: 'echo $$HOME 5$$', labels: ['r=^/a$$']}
         configs: {c: {content: 'costs $$5'}}
         """);
     environment = Map.of("HOME", "/home/me", "x", "y");
@@ -137,9 +137,9 @@ class RenderCommandTest {
   }
 
   @Test
-  void prefersEnvironmentOverEnvFileAndIgnoresDotEnv() throws IOException {
+  void prefersEnvironmentOverEnvFileWhichReplacesDotEnv() throws IOException {
     write("a.yml", "services: {a: {image: 'x:$TAG', hostname: '${HOST:-none}'}}\n");
-    write(".env", "HOST=unasked\n");
+    write(".env", "HOST=default\n");
     write("my.env", "# tags\nexport TAG=\"1.0\" # quoted\nHOST='a'\n");
     environment = Map.of("TAG", "2");
     assertThat(render("-f", "a.yml", "--env-file", "my.env", "--format", "json")).isZero();
@@ -148,7 +148,7 @@ class RenderCommandTest {
     assertThat(service.at("hostname").text()).isEqualTo("a");
     assertThat(render("-f", "a.yml", "--format", "json")).isZero();
     assertThat(JsonReader.read(out()).at("services").at("a").at("hostname").text())
-        .isEqualTo("none");
+        .isEqualTo("default");
   }
 
   @Test

@@ -3,6 +3,7 @@ package dev.skep.server.leader.git;
 import dev.skep.api.Bytes;
 import dev.skep.api.model.GitCommit;
 import dev.skep.api.value.FileArchive;
+import dev.skep.manifests.input.IsDirectoryException;
 import dev.skep.manifests.input.ReferencedFiles;
 import dev.skep.manifests.input.UnixPath;
 import dev.skep.manifests.kinds.ManifestFilter;
@@ -170,7 +171,7 @@ public final class Checkout {
   Bytes read(String path, int maxBytes) throws IOException {
     Entry entry = find(path);
     if (entry.type() != FileMode.TYPE_FILE) {
-      throw new IOException("it is a directory");
+      throw new IsDirectoryException();
     }
     byte[] content = read(entry.id(), Math.max(maxBytes, GitAttributes.HEADER_BYTES));
     Optional<String> conversion = attributes.findConversion(entry.path(), content);

@@ -11,6 +11,7 @@ import dev.skep.manifests.input.Environment;
 import dev.skep.manifests.input.Inputs;
 import dev.skep.manifests.input.ReferencedFiles;
 import dev.skep.manifests.input.Source;
+import dev.skep.manifests.interpolate.DotEnvFiles;
 import dev.skep.manifests.kinds.ApplySetReader;
 import dev.skep.manifests.kinds.ManifestFile;
 import dev.skep.manifests.kinds.ManifestFilter;
@@ -33,7 +34,8 @@ import java.util.stream.Stream;
 
 /**
  * Reads the manifests of a source from a checkout, like {@code skep apply -R} in a fresh clone with
- * only the source's variables. Invalid content never causes an exception.
+ * only the source's variables and the repository's {@code .env} files. Invalid content never causes
+ * an exception.
  */
 public record SourceManifests(GitSourceSpec spec, Checkout checkout) {
   /** The imaginary directory that contains the clone. The parser needs absolute paths. */
@@ -66,11 +68,7 @@ public record SourceManifests(GitSourceSpec spec, Checkout checkout) {
                 + "'; check the source's path. Nothing was pruned");
       }
       ReadResult result =
-          ApplySetReader.read(
-              files,
-              Environment.of(spec.variables()),
-              new CommitFiles(checkout, root()),
-              options());
+          ApplySetReader.read(files, variables(), new CommitFiles(checkout, root()), options());
       if (!(result instanceof ReadResult.Accepted accepted)) {
         return rejected(result.problems());
       }
@@ -92,7 +90,7 @@ public record SourceManifests(GitSourceSpec spec, Checkout checkout) {
       if (files.isEmpty()) {
         return Optional.of(Set.of());
       }
-      return ApplySetReader.readNames(files, Environment.of(spec.variables()), options())
+      return ApplySetReader.readNames(files, variables(), options())
               instanceof ReadResult.Accepted accepted
           ? Optional.of(Set.copyOf(accepted.state().names()))
           : Optional.empty();
@@ -104,6 +102,11 @@ public record SourceManifests(GitSourceSpec spec, Checkout checkout) {
   /** Rewrites the paths in a message so that they are relative to the repository. */
   public static String relativize(String message) {
     return message.replaceAll(Pattern.quote(MOUNT_POINT) + "[^/\\s]*/?", "");
+  }
+
+  private Environment variables() {
+    return new DotEnvFiles(
+        Environment.of(spec.variables()), new CommitFiles(checkout, root()), _ -> {});
   }
 
   private ReadOptions options() {
@@ -279,7 +282,7 @@ public record SourceManifests(GitSourceSpec spec, Checkout checkout) {
   private List<ObjectName> objectsIn(String path) {
     try {
       ManifestFile file = new ManifestFile(path, text(path), root() + path, false);
-      return ApplySetReader.probe(file, Environment.of(spec.variables()), options())
+      return ApplySetReader.probe(file, variables(), options())
           .map(objects -> List.copyOf(objects.names()))
           .orElse(List.of());
     } catch (InvalidValueException e) {
