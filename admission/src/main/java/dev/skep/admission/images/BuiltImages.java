@@ -48,14 +48,21 @@ public record BuiltImages(Set<String> buildable, Map<String, String> built) {
             .map(stack ->
                 stack.withServices(
                     stack.services().stream()
-                        .map(spec ->
-                            applyTo(
-                                spec,
-                                state
-                                    .serviceByName(spec.name())
-                                    .flatMap(service -> state.spec(service.id()))))
+                        .map(spec -> applyTo(spec, builtBefore(state, spec.name())))
                         .toList()))
             .toList());
+  }
+
+  /**
+   * Returns the live spec that can have a service's last build. A new {@code pre_start} step shares
+   * the build section of its service, so it uses that service's build.
+   */
+  private Optional<ServiceSpec> builtBefore(ClusterState state, String name) {
+    String owner = name.replaceFirst("-pre-start-\\d+$", "");
+    return state
+        .serviceByName(name)
+        .or(() -> buildable.contains(owner) ? state.serviceByName(owner) : Optional.empty())
+        .flatMap(service -> state.spec(service.id()));
   }
 
   private ServiceSpec applyTo(ServiceSpec desired, Optional<ServiceSpec> current) {

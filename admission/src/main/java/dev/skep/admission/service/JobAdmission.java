@@ -27,13 +27,17 @@ public final class JobAdmission {
   }
 
   private static JobSpec specOf(ClusterState state, Service service) {
-    return state
-        .spec(service.id())
-        .map(ServiceSpec::job)
+    String name = service.meta().name();
+    Optional<ServiceSpec> spec = state.spec(service.id());
+    return spec.map(ServiceSpec::job)
         .orElseThrow(() ->
             Rejection.invalid(
-                "service %s is not a job with triggers; list the jobs with 'skep job ls'"
-                    .formatted(service.meta().name())));
+                "service %s is not a job with triggers; %s"
+                    .formatted(
+                        name,
+                        spec.filter(ServiceSpec::isJob).isPresent()
+                            ? "to run it again, use 'skep service update --force " + name + "'"
+                            : "list the jobs with 'skep job ls'")));
   }
 
   /** Queues a run. The job's concurrency policy applies, but its suspension does not. */

@@ -2,6 +2,7 @@ package dev.skep.admission.images;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.skep.api.intent.DesiredObjects;
 import dev.skep.api.intent.DesiredStack;
 import dev.skep.api.intent.Problem;
 import dev.skep.api.model.EngineOptions;
@@ -12,6 +13,7 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.LogEntry;
 import dev.skep.api.state.Samples;
 import dev.skep.api.state.Transaction;
+import dev.skep.api.value.PushedImage;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
@@ -117,6 +119,20 @@ class ImagePinningTest {
 
     assertThat(ImagePinning.imagesToResolve(state, List.of(stack), mode))
         .isEqualTo(expectedQuery.equals("-") ? Set.of() : Set.of(expectedQuery));
+  }
+
+  @Test
+  void newPreStartStepUsesTheLastBuildOfItsService() {
+    ServiceSpec live = spec(PushedImage.PREFIX + "web:amd64-" + "a".repeat(64), "-");
+    ServiceSpec step = spec(PushedImage.NOT_BUILT, "-").withName(live.name() + "-pre-start-1");
+    DesiredStack stack = new DesiredStack("s", "", List.of(step), List.of(), List.of(), List.of());
+
+    DesiredObjects built =
+        new BuiltImages(Set.of(live.name(), step.name()), Map.of())
+            .applyTo(state(live), DesiredObjects.of(stack));
+
+    assertThat(built.stacks().getFirst().services().getFirst().task().container().image())
+        .isEqualTo(live.task().container().image());
   }
 
   @Test

@@ -206,18 +206,21 @@ public record Task(
     return node != null && !state().isTerminal();
   }
 
-  /** Returns the Swarm task name, {@code service.slot.id}, which is also the container name. */
+  /**
+   * Returns the Swarm task name, {@code service.slot.id}, which is also the container name. For
+   * slot 0, the ID of the assigned node replaces the slot number.
+   */
   public String name(String serviceName) {
-    return shortName(serviceName) + "." + id();
+    boolean namedByNode = slotNode == null && slot == 0 && node != null;
+    return (namedByNode ? serviceName + "." + node : shortName(serviceName)) + "." + id();
   }
 
   /**
-   * Returns the task name without the ID, as {@code service ps} prints it. For slot 0, the node ID
-   * replaces the slot number.
+   * Returns {@code service.slot}, as events and {@code service ps} print it. It never changes. For
+   * a global service, the slot is the node ID.
    */
   public String shortName(String serviceName) {
-    @Nullable Id nodeSlot = slotNode == null && slot == 0 ? node : slotNode;
-    return serviceName + "." + (nodeSlot == null ? String.valueOf(slot) : nodeSlot.toString());
+    return serviceName + "." + (slotNode == null ? String.valueOf(slot) : slotNode.toString());
   }
 
   /**

@@ -7,6 +7,7 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 
 /**
  * Connects to one of the managers that a user has listed, and stays with it until it fails a health
@@ -24,14 +25,33 @@ final class ManagerListConnector implements Connector {
   private static final Duration HEALTH_CHECK_INTERVAL = Duration.ofSeconds(1);
 
   private final List<Connector> managers;
+  private final LastHostCache lastHost;
+  private final Consumer<String> warnings;
   private final InstantSource clock;
+
+  /** The index of the manager that last passed a health check, in this or an earlier command. */
+  private int remembered;
+
   private volatile Connector current;
   private Instant nextCheck = Instant.MIN;
 
-  ManagerListConnector(List<Connector> managers, InstantSource clock) {
+  /**
+   * Creates a connector.
+   *
+   * @param lastHost selects the manager to try first, and records each switch to a healthy one
+   * @param warnings receives a message if the first request has to use another manager
+   */
+  ManagerListConnector(
+      List<Connector> managers,
+      LastHostCache lastHost,
+      Consumer<String> warnings,
+      InstantSource clock) {
     this.managers = List.copyOf(managers);
     this.clock = clock;
-    this.current = managers.getFirst();
+    this.lastHost = lastHost;
+    this.warnings = warnings;
+    this.remembered = lastHost.load();
+    this.current = managers.get(remembered);
   }
 
   @Override
@@ -77,6 +97,7 @@ final class ManagerListConnector implements Connector {
       Connector manager = managers.get((start + i) % managers.size());
       try {
         checkHealth(manager);
+        remember((start + i) % managers.size());
         return manager;
       } catch (DaemonException e) {
         if (e.hasCode(ErrorResponse.UNAUTHENTICATED, ErrorResponse.RATE_LIMITED)) {
@@ -102,6 +123,20 @@ final class ManagerListConnector implements Connector {
           ErrorResponse.of(code, "no manager is reachable:\n  " + String.join("\n  ", reasons)));
     }
     return responding.getFirst();
+  }
+
+  private void remember(int index) {
+    if (index == remembered) {
+      return;
+    }
+    // Later, a warning would disturb the output of the command, which reports outages itself.
+    if (nextCheck.equals(Instant.MIN)) {
+      warnings.accept(
+          "warning: %s is not available; using %s from now on"
+              .formatted(current.describeTarget(), managers.get(index).describeTarget()));
+    }
+    remembered = index;
+    lastHost.save(index);
   }
 
   /**

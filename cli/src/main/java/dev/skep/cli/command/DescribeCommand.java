@@ -14,6 +14,7 @@ import dev.skep.cli.command.base.ClientCommand;
 import dev.skep.cli.command.base.OutputFormat;
 import dev.skep.cli.command.list.KindArgument;
 import dev.skep.cli.command.list.Listing;
+import dev.skep.cli.command.list.ObjectReference;
 import dev.skep.cli.text.DescribeFormatter;
 import dev.skep.cli.text.FailureFormatter;
 import java.util.ArrayList;
@@ -50,7 +51,8 @@ final class DescribeCommand extends ClientCommand {
       index = "0",
       paramLabel = "KIND",
       completionCandidates = KindArgument.Describable.class,
-      description = "Kind of object: ${COMPLETION-CANDIDATES}, or job")
+      description =
+          "Kind of object, optional for a stack, service, node or task: ${COMPLETION-CANDIDATES}")
   private String kind = "";
 
   @Parameters(
@@ -62,8 +64,14 @@ final class DescribeCommand extends ClientCommand {
 
   @Override
   public Integer call() {
+    KindArgument kinds = new KindArgument.Describable();
+    ObjectReference target =
+        name.isEmpty() && !KindArgument.isKind(kind)
+            ? ObjectReference.resolve(kind, kinds, this::get)
+            : new ObjectReference(kinds.parse(kind), name);
+    name = target.name();
     Listing<?> listing =
-        new KindArgument.Describable().parse(kind.equals("job") ? "service" : kind);
+        target.listing().equals(Listing.JOBS) ? Listing.SERVICES : target.listing();
     String singular = listing.kind();
     if (name.isEmpty() && !listing.isSingleton()) {
       throw CliException.usage("specify the name or ID of the " + singular);

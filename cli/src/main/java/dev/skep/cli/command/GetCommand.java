@@ -53,7 +53,7 @@ final class GetCommand extends ListCommand {
 
   @Override
   public Integer call() {
-    boolean yaml = format == Listing.Format.yaml;
+    boolean yaml = format() == Listing.Format.yaml;
     if (kind.equals("all")) {
       if (!yaml || !name.isEmpty()) {
         throw CliException.usage(
@@ -66,6 +66,7 @@ final class GetCommand extends ListCommand {
       throw CliException.usage("--set requires 'all'; run 'skep get all -o yaml --set NAME'");
     }
     Listing<?> listing = new KindArgument.Listable().parse(kind);
+    String query = listing.equals(Listing.VOLUMES) && !listsOnlyNames() ? "?size=true" : "";
     boolean single = !name.isEmpty() || listing.isSingleton();
     if (yaml && listing.manifestKind().isPresent()) {
       ManifestKind exported = listing.manifestKind().orElseThrow();
@@ -74,9 +75,10 @@ final class GetCommand extends ListCommand {
         (single ? List.of(name) : exporter.stacks(ExportScope.ALL)).forEach(this::warnAboutDrift);
       }
     } else if (!single) {
-      print(listing, read(listing.path()));
+      print(listing, read(listing.path() + query));
     } else {
-      printObject(listing, listing.equals(Listing.ROUTES) ? route() : read(listing.path(name)));
+      printObject(
+          listing, listing.hasObjectPath() ? read(listing.path(name) + query) : find(listing));
     }
     return ok();
   }
@@ -129,16 +131,16 @@ final class GetCommand extends ListCommand {
     }
   }
 
-  private Tree route() {
-    return read(Listing.ROUTES.path()).items().stream()
-        .filter(route -> route.at("name").text().equals(name))
+  private Tree find(Listing<?> listing) {
+    return read(listing.path()).items().stream()
+        .filter(item -> listing.nameOf(item).equals(name))
         .findFirst()
-        .orElseThrow(() -> CliException.failed("no such route: " + name));
+        .orElseThrow(() -> CliException.failed("no such " + listing.kind() + ": " + name));
   }
 
   /** Prints a single object: in full for JSON and YAML, otherwise as a table row. */
   private void printObject(Listing<?> listing, Tree detail) {
-    switch (format) {
+    switch (format()) {
       case json -> println(JsonWriter.pretty(detail));
       case yaml -> print(YamlWriter.write(detail));
       case table, wide, name -> print(listing, Tree.of(List.of(listing.summary(detail))));

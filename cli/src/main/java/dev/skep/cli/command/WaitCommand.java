@@ -10,12 +10,17 @@ import dev.skep.cli.command.base.Waiter;
 import dev.skep.cli.command.git.SyncCheck;
 import dev.skep.cli.command.list.KindArgument;
 import dev.skep.cli.command.list.Listing;
+import dev.skep.cli.command.list.ObjectReference;
 import dev.skep.cli.progress.WaitStatus;
 import dev.skep.cli.text.HealthFormatter;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Set;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -59,7 +64,8 @@ final class WaitCommand extends ClientCommand {
       index = "0",
       paramLabel = "KIND",
       completionCandidates = KindArgument.WithHealth.class,
-      description = "Kind of object: ${COMPLETION-CANDIDATES}")
+      description =
+          "Kind of object, optional for a stack, service or node: ${COMPLETION-CANDIDATES}")
   private String kind = "";
 
   @Parameters(
@@ -69,6 +75,8 @@ final class WaitCommand extends ClientCommand {
       description = "Names of the objects (default: all objects of the kind)")
   private List<String> names = new ArrayList<>();
 
+  private final Map<String, ObjectReference> resolved = new HashMap<>();
+
   private record Condition(String object, HealthView health) {
     String line() {
       return object + " is " + HealthFormatter.line(health);
@@ -77,13 +85,20 @@ final class WaitCommand extends ClientCommand {
 
   @Override
   public Integer call() {
-    Listing<?> listing = new KindArgument.WithHealth().parse(kind);
+    KindArgument kinds = new KindArgument.WithHealth();
     if (commit != null) {
-      return awaitCommit(listing, commit);
+      return awaitCommit(kinds.parse(kind), commit);
+    }
+    Supplier<List<Condition>> conditions;
+    if (KindArgument.isKind(kind)) {
+      Listing<?> listing = kinds.parse(kind);
+      conditions = () -> fetch(listing, names);
+    } else {
+      conditions = () -> fetchNamed(kinds);
     }
     timeout
         .waiter(invocation())
-        .await(Waiter.continuation("Reconciliation", "skep status"), _ -> check(fetch(listing)))
+        .await(Waiter.continuation("Reconciliation", "skep status"), _ -> check(conditions.get()))
         .forEach(condition -> println(condition.line()));
     return ok();
   }
@@ -129,13 +144,26 @@ final class WaitCommand extends ClientCommand {
     return message.toString();
   }
 
+  /** Treats all arguments as names. They are resolved during the wait, which survives outages. */
+  private List<Condition> fetchNamed(KindArgument kinds) {
+    return Stream.concat(Stream.of(kind), names.stream())
+        .map(word ->
+            resolved.computeIfAbsent(word, _ -> ObjectReference.resolve(word, kinds, this::read)))
+        .flatMap(object -> fetch(object.listing(), List.of(object.name())).stream())
+        .toList();
+  }
+
   /** Reads the leader's state, so that a change that was just committed is never missed. */
-  private List<Condition> fetch(Listing<?> listing) {
+  private Tree read(String path) {
+    return clusterClient().get(path + "?fresh=true");
+  }
+
+  private List<Condition> fetch(Listing<?> listing, List<String> selected) {
     List<Tree> objects =
-        names.isEmpty()
-            ? clusterClient().get(listing.path() + "?fresh=true").items()
-            : names.stream()
-                .map(name -> clusterClient().get(listing.path(name) + "?fresh=true"))
+        selected.isEmpty()
+            ? read(listing.path()).items()
+            : selected.stream()
+                .map(name -> read(listing.path(name)))
                 .map(listing::summary)
                 .toList();
     return objects.stream()

@@ -3,6 +3,7 @@ package dev.skep.cli.platform;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.AclEntry;
 import java.nio.file.attribute.AclEntryFlag;
 import java.nio.file.attribute.AclEntryPermission;
@@ -39,6 +40,20 @@ public final class PrivateFiles {
   /** Creates an empty file with a unique name. */
   public static Path createTempFile(Path parent, String prefix, String suffix) throws IOException {
     return create(parent, false, access -> Files.createTempFile(parent, prefix, suffix, access));
+  }
+
+  /** Creates or replaces a file atomically, and creates its missing parents. */
+  public static void replace(Path file, String content) throws IOException {
+    Path directory = file.resolveSibling("");
+    createDirectories(directory);
+    Path temporary = createTempFile(directory, ".", ".tmp");
+    try {
+      Files.writeString(temporary, content);
+      Files.move(
+          temporary, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+    } finally {
+      Files.deleteIfExists(temporary);
+    }
   }
 
   /** Creates a directory with a unique name in the system's temporary directory. */

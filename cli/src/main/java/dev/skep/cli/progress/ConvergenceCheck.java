@@ -120,7 +120,7 @@ public final class ConvergenceCheck implements WaitCheck<List<ProgressView>> {
       display.show(all, ProgressFormatter.converged(all));
     } else if (remaining.isPresent()
         && steps.stream().noneMatch(StabilityTracker.Status.InProgress.class::isInstance)) {
-      display.show(all, ProgressFormatter.verifying(remaining.get()));
+      display.showVerifying(all, remaining.get());
     } else {
       display.show(all, "");
     }

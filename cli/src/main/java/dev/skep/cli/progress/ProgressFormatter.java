@@ -4,6 +4,7 @@ import dev.skep.api.wire.rest.ProgressView;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Predicate;
 
 /** Formats progress with the same wording as Docker Swarm. */
 final class ProgressFormatter {
@@ -16,15 +17,17 @@ final class ProgressFormatter {
    *
    * @param title the prefix of the summary line, used when there are several services
    * @param indent the prefix of each slot line
+   * @param listed selects the slots that get a line
    */
-  static List<String> format(ProgressView service, String title, String indent) {
+  static List<String> format(
+      ProgressView service, String title, String indent, Predicate<ProgressView.Slot> listed) {
     List<String> lines = new ArrayList<>();
     if (!service.rollback().isEmpty()) {
       lines.add(title + "rollback: " + service.rollback());
     }
     lines.add(title + overall(service));
     if (service.waitingOn().isEmpty()) {
-      service.slots().forEach(slot -> lines.add(indent + slot(slot)));
+      service.slots().stream().filter(listed).forEach(slot -> lines.add(indent + slot(slot)));
     } else {
       lines.add(indent + service.waitingOn());
     }

@@ -37,7 +37,7 @@ public final class TerminalDisplay implements ProgressDisplay {
     boolean singleService = services.size() == 1;
     for (ProgressView service : services) {
       String title = singleService ? "" : service.service() + ": ";
-      lines.addAll(ProgressFormatter.format(service, title, singleService ? "" : "  "));
+      lines.addAll(ProgressFormatter.format(service, title, singleService ? "" : "  ", _ -> true));
     }
     if (!statusLine.isEmpty()) {
       lines.add(statusLine);

@@ -13,6 +13,16 @@ interface TemplateFields {
       new TemplateFields() {
         @Override
         public Tree field(Tree target, String name) {
+          if (target instanceof Mapping fields && !fields.names().contains(name)) {
+            // Docker capitalizes field names, so accept .Name and .ID for the API's name and id.
+            String apiName =
+                name.equals("ID")
+                    ? "id"
+                    : Character.toLowerCase(name.charAt(0)) + name.substring(1);
+            if (fields.names().contains(apiName)) {
+              return fields.at(apiName);
+            }
+          }
           if (target instanceof Mapping fields && !fields.allowsKey(name)) {
             throw new TemplateException(
                 "can't evaluate field %s; available fields: %s"

@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -24,13 +25,20 @@ class ManagerListConnectorTest {
     return new UnixSocketConnector(manager.socket(), Duration.ofMinutes(1));
   }
 
+  private Connector listConnector(List<Connector> managers, Path home) {
+    List<DaemonHost> hosts = DaemonHost.parseList("ssh://first,ssh://second");
+    Map<String, String> environment = Map.of("HOME", home.toString(), "TMPDIR", home.toString());
+    return new ManagerListConnector(
+        managers, new LastHostCache(hosts, environment), _ -> {}, () -> now);
+  }
+
   @Test
   void pollingOnOneConnectionLeavesAManagerThatLostTheLeader(@TempDir Path directory)
       throws IOException {
     try (ScriptedDaemon first = manager(directory, "first");
         ScriptedDaemon second = manager(directory, "second")) {
       List<Connector> managers = List.of(connectorFor(first), connectorFor(second));
-      Connector connector = new KeepAliveConnector(new ManagerListConnector(managers, () -> now));
+      Connector connector = new KeepAliveConnector(listConnector(managers, directory));
       RequestExecutor requests = new RequestExecutor(connector, () -> {});
       assertThat(requests.json("GET", "/name", null).text()).isEqualTo("first");
 
@@ -48,7 +56,7 @@ class ManagerListConnectorTest {
     try (ScriptedDaemon first = manager(directory, "first");
         ScriptedDaemon second = manager(directory, "second")) {
       List<Connector> managers = List.of(connectorFor(first), connectorFor(second));
-      Connector list = new ManagerListConnector(managers, () -> now);
+      Connector list = listConnector(managers, directory);
       Connector connector = new KeepAliveConnector(list);
       RequestExecutor requests = new RequestExecutor(connector, () -> {});
       assertThat(requests.json("GET", "/name", null).text()).isEqualTo("first");

@@ -170,6 +170,7 @@ class HelpTest {
           rollback service x  | unknown command 'rollback' for 'skep'; did you mean 'skep service rollback'?
           list nodes          | unknown command 'list' for 'skep'; did you mean 'skep node ls'?
           service delete web  | unknown command 'delete' for 'skep service'; did you mean 'rm'?
+          service lsit        | unknown command 'lsit' for 'skep service'; did you mean 'list'?
           service down web    | unknown command 'down' for 'skep service'
           stack describe shop | unknown command 'describe' for 'skep stack'; did you mean 'skep describe stack NAME'?
           cluster unlock      | unknown command 'unlock' for 'skep cluster'; did you mean 'skep swarm unlock'?

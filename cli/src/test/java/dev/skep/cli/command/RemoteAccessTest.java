@@ -55,6 +55,7 @@ class RemoteAccessTest {
   RemoteAccessTest(@TempDir Path home) throws IOException {
     this.home = home;
     environment.put("HOME", home.toString());
+    environment.put("TMPDIR", home.toString());
     environment.put("PATH", home + ":/usr/bin:/bin");
     first = manager("first");
     second = manager("second");
@@ -225,6 +226,38 @@ class RemoteAccessTest {
     second.close();
     assertThat(skep("service rm web").err())
         .contains("no manager is reachable", first.socket().toString(), second.socket().toString());
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void triesTheLastWorkingHostFirst(boolean homeIsWritable) throws IOException {
+    useBothManagers();
+    if (!homeIsWritable) {
+      Files.createFile(home.resolve(".cache")); // Permissions would not stop root.
+    }
+    first.json("GET /cluster", 503, "{\"code\":\"no-quorum\",\"message\":\"no quorum\"}");
+    assertThat(skep("service rm web").err())
+        .containsSubsequence(
+            "warning: ", first.socket() + " is not available", second.socket() + " from now on");
+    int requests = first.requests().size();
+
+    assertThat(skep("service rm web")).isEqualTo(new Result(0, "web\n", ""));
+    assertThat(first.requests()).hasSize(requests);
+
+    first.json("GET /cluster", 200, "{}");
+    second.close();
+    assertThat(skep("__complete service rm ")).isEqualTo(new Result(0, "on-first\n", ""));
+    assertThat(skep("service rm web")).isEqualTo(new Result(0, "web\n", ""));
+  }
+
+  @Test
+  void listsContextsForScripts() {
+    skep("context create prod -H https://a --token-stdin");
+    assertThat(skep("context ls -q").out()).isEqualTo("default\nprod\n");
+    assertThat(skep("context ls --format {{.Name}}={{.Current}}").out())
+        .isEqualTo("default=true\nprod=false\n");
+    assertThat(skep("context ls -o json").out())
+        .contains("\"tokenStored\": true", "\"https://a:2377\"");
   }
 
   @Test

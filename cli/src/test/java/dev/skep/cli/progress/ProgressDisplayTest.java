@@ -24,7 +24,7 @@ class ProgressDisplayTest {
       new TerminalDisplay(new PrintStream(output, false, StandardCharsets.UTF_8));
 
   private static List<String> lines(Map<String, Object> components) {
-    return ProgressFormatter.format(with(STARTING, components), "", "");
+    return ProgressFormatter.format(with(STARTING, components), "", "", _ -> true);
   }
 
   private String output() {
@@ -56,6 +56,39 @@ class ProgressDisplayTest {
   void showsMissingSlotAsEmpty() {
     assertThat(lines(Map.of("slots", List.of(new ProgressView.Slot("1/1", "", "")))))
         .endsWith("1/1:");
+  }
+
+  private static ProgressView inState(String name, String state, String detail) {
+    return service(name, ProgressView.STARTING, state, detail);
+  }
+
+  @Test
+  void pipeGetsOneLineForEachChange() {
+    PlainDisplay pipe = new PlainDisplay(new PrintStream(output, false, StandardCharsets.UTF_8));
+    ProgressView db = service("db", ProgressView.DONE, "running", "node-2");
+    pipe.show(List.of(inState("db", "", ""), inState("web", "", "")), "");
+    pipe.show(List.of(inState("db", "new", ""), inState("web", "pending", "no suitable node")), "");
+    for (String state :
+        List.of("pending", "assigned", "accepted", "preparing", "preparing", "ready")) {
+      pipe.show(List.of(db, inState("web", state, "")), "");
+    }
+    for (int seconds = 5; seconds > 0; seconds--) {
+      pipe.showVerifying(List.of(db, RUNNING), Duration.ofSeconds(seconds));
+    }
+
+    assertThat(output())
+        .isEqualTo(
+            """
+            db: overall progress: 0 out of 1 tasks
+            web: overall progress: 0 out of 1 tasks
+            web: 1/1: pending   no suitable node
+            db: overall progress: 1 out of 1 tasks
+            db: 1/1: running   node-2
+            web: 1/1: preparing
+            web: overall progress: 1 out of 1 tasks
+            web: 1/1: running   node-1
+            verify: Waiting 5 seconds to verify that tasks are stable...
+            """);
   }
 
   @Test

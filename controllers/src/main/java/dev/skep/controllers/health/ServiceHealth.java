@@ -235,7 +235,7 @@ final class ServiceHealth {
         .findFirst()
         .flatMap(task -> state.serviceRevision(task.revision()))
         .map(old ->
-            "tasks still run revision %d (%s); "
+            "tasks still run service revision %d (%s); "
                 .formatted(old.number(), old.spec().task().container().image().split("@", 2)[0]))
         .orElse("");
   }
@@ -265,7 +265,7 @@ final class ServiceHealth {
           progressing("RollingBack", update.message() + describeHealthCheck(), update.startedAt()));
     }
     String message =
-        waitReason.map(Reason::message).orElse("updating to revision " + service.number());
+        waitReason.map(Reason::message).orElse("updating to service revision " + service.number());
     return Optional.of(progressing("Updating", message + describeHealthCheck(), changedAt()));
   }
 

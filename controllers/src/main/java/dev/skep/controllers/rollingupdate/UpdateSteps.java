@@ -197,7 +197,9 @@ final class UpdateSteps {
     if (!next.isEmpty()) {
       changes.event(
           "UpdateProgressing",
-          Slot.describe(sorted(next.stream())) + ": updating to revision " + service.number());
+          Slot.describe(sorted(next.stream()))
+              + ": updating to service revision "
+              + service.number());
     }
     int remaining = outdated.size() - next.size();
     if (remaining == 0) {

@@ -245,7 +245,8 @@ class GlobalServiceControllerTest {
                 + FIRST_NODE
                 + " to start");
     assertThat(fixture.events().getFirst())
-        .startsWith("UpdateProgressing web: node " + FIRST_NODE + ": updating to revision 2");
+        .startsWith(
+            "UpdateProgressing web: node " + FIRST_NODE + ": updating to service revision 2");
   }
 
   @Test

@@ -4,7 +4,7 @@ import { get } from './api.js';
 import { ErrorMessage } from './actions.js';
 import { Age, Health, Image, Labels, labelTexts, Link, Ports, Swatch, usePolling } from './components.js';
 import { formatBytes, stripDigest } from './format.js';
-import { activeTasks, roleOf, severity, totalReservations } from './model.js';
+import { activeTasks, idleState, roleOf, severity, taskCount, totalReservations } from './model.js';
 import { html } from './preact.js';
 import { Table } from './table.js';
 import { CpuMeter, MemoryMeter, useUsage } from './usage.js';
@@ -18,7 +18,7 @@ export const HEALTH = {
   sortKey: ({ health }) => -severity(health),
   render: ({ health }) => html`<${Health} health=${health} />${severity(health) > 0 && html`<p class="detail">${health.message}</p>`}`,
 };
-const TASKS = { title: 'Tasks', sortKey: (row) => row.running, render: (row) => `${row.running}/${row.desired}` };
+const TASKS = { title: 'Tasks', sortKey: (row) => row.running, render: (row) => taskCount(row) };
 
 const numberColumn = (title, value, format = String) => ({ title, sortKey: value, render: (row) => format(value(row)) });
 
@@ -52,7 +52,7 @@ export function StacksView({ cluster, name }) {
   const byStack = Map.groupBy(serviceRows(cluster), (service) => service.stack);
   const rows = [...cluster.stacks.values()].map((stack) => {
     const services = byStack.get(stack.name) ?? [];
-    const sum = (field) => services.reduce((total, service) => total + service[field], 0);
+    const sum = (field) => services.filter((service) => !idleState(service)).reduce((total, service) => total + service[field], 0);
     return { ...stack, running: sum('running'), desired: sum('desired'), ports: services.flatMap((service) => service.ports) };
   });
   return html`<${ListPage} title="Stacks" name=${name} columns=${STACK_COLUMNS} rows=${rows} />`;

@@ -5,7 +5,7 @@ import { Timeline } from './events.js';
 import { manages } from './identity.js';
 import { JobRuns, RunButton } from './job.js';
 import { Logs, LogsOnRequest } from './logs.js';
-import { lastFailure } from './model.js';
+import { idleState, lastFailure } from './model.js';
 import { Age, Health, HealthNotice, Image, Link, NotFound, Ports, Properties } from './components.js';
 import { Configuration } from './configuration.js';
 import { EarlierFailures, Failure } from './failure.js';
@@ -33,7 +33,7 @@ export function ServiceView({ feed, cluster, name }) {
     <div class="title">
       <h1>${service.name}</h1>
       <${Health} health=${service.health} />
-      <p class="muted">${service.running}/${service.desired} running</p>
+      <p class="muted">${idleState(service) ?? `${service.running}/${service.desired} running`}</p>
       ${manages(feed.identity, service.stack) && html`<p class="buttons">
         ${service.mode === 'replicated' && html`<${ScaleButton} service=${service} />`}
         <${UpdateImageButton} service=${service} />

@@ -1,5 +1,5 @@
 import { html } from './preact.js';
-import { groupByStack, healthClass, severity } from './model.js';
+import { groupByStack, healthClass, severity, taskCount } from './model.js';
 import { memo } from './components.js';
 import { shortName } from './format.js';
 
@@ -40,7 +40,7 @@ const ServiceLink = memo(({ cluster, service, selected }) => {
       <i class="swatch"></i>
       <span class="name">${shortName(service.name, service.stack)}</span>
       ${service.update?.state === 'updating' && html`<span class="updating" role="img" aria-label="Updating">↻</span>`}
-      <span class=${`count ${healthClass(service.health)}`}>${service.running}/${service.desired}</span>
+      <span class=${`count ${healthClass(service.health)}`}>${taskCount(service)}</span>
     </a>
   </li>`;
 });

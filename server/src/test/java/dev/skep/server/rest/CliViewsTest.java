@@ -111,6 +111,101 @@ class CliViewsTest {
   }
 
   @Test
+  void findsObjectsWithoutTheirKind() throws IOException {
+    cli.write(
+        "shop.yml",
+        """
+        services:
+          web:
+            image: web:1
+            volumes: ['data:/data']
+            deploy: {update_config: {monitor: 1ms}}
+        volumes: {data: {}}
+        """);
+    cli.runOk("apply", "-f", "shop.yml", "-s", "shop", "--wait");
+    for (String object :
+        List.of("stack/shop", "service/shop_web", "node/node-1", "task/shop_web.1")) {
+      String[] parts = object.split("/", 2);
+      for (String reference : List.of(object, parts[1])) {
+        assertThat(cli.runOk("describe", reference, "-o", "json"))
+            .startsWith("{\n    \"kind\": \"" + parts[0] + "\"");
+      }
+    }
+    assertThat(cli.runOk("wait", "shop", "service/shop_web"))
+        .containsSubsequence("stack shop is ", "service shop_web is ");
+    assertThat(cli.skep("describe", "shop_wbe").err())
+        .isEqualTo(
+            "Error: no such stack, service, node or task: shop_wbe; did you mean 'shop_web'?\n");
+
+    cli.runOk("service", "create", "-d", "--name", "shop", "web:1");
+    assertThat(cli.skep("wait", "shop").err()).contains("use stack/shop or service/shop");
+
+    assertThat(cli.runOk("get", "volumes", "--format", "{{.Name}}")).isEqualTo("shop_data\n");
+    assertThat(cli.runOk("get", "volume", "shop_data", "-o", "name"))
+        .isEqualTo("volume/shop_data\n");
+    cli.runOk("token", "create", "--role", "viewer", "ci");
+    assertThat(cli.runOk("get", "token", "ci", "-o", "name")).isEqualTo("token/ci\n");
+    for (String kind : List.of("jobs", "registries", "decryption-keys")) {
+      assertThat(cli.runOk("get", kind, "-q")).isEmpty();
+    }
+  }
+
+  @Test
+  void missingObjectIsAnErrorExceptWhenRemovingAStack() {
+    for (String command :
+        List.of(
+            "stack ps",
+            "stack services",
+            "stack history",
+            "stack rollback",
+            "service ps",
+            "service rm",
+            "node ps",
+            "job history",
+            "backup history",
+            "get stack",
+            "get volume",
+            "get token",
+            "describe",
+            "wait",
+            "logs",
+            "secret rm",
+            "network rm",
+            "git rm")) {
+      assertThat(cli.skep((command + " missing").split(" ", -1)).code()).as(command).isEqualTo(1);
+    }
+    cli.runOk("stack", "rm", "missing");
+    cli.runOk("delete", "missing");
+  }
+
+  @Test
+  void printsVersionsForScripts() {
+    assertThat(cli.runOk("version", "--format", "{{.Client.Version}}"))
+        .isNotBlank()
+        .isEqualTo(cli.runOk("version", "--format", "{{.Server.Version}}"));
+    assertThat(cli.runOk("version", "-o", "json")).containsSubsequence("client", "server");
+  }
+
+  @Test
+  void completedJobKeepsItsTaskNameAndIsShownAsDone() {
+    cli.runOk(
+        "service",
+        "create",
+        "--name",
+        "once",
+        "--mode",
+        "replicated-job",
+        "--timeout",
+        "60s",
+        InMemoryManager.COMPLETING_IMAGE);
+    assertThat(cli.runOk("describe", "once"))
+        .contains("once.0")
+        .doesNotContainPattern("once\\.\\w{25}");
+    assertThat(cli.runOk("top", "--once")).containsPattern("once +done");
+    assertThat(cli.skep("job", "run", "once").err()).contains("'skep service update --force once'");
+  }
+
+  @Test
   void findsTasksByNameAndSuggestsSimilarNames() throws IOException {
     cli.write(
         "typo.yml", "services: {web: {image: 'web:1', deploy: {update_config: {monitor: 1ms}}}}\n");

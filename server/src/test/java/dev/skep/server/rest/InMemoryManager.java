@@ -97,6 +97,9 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
   /** An image whose containers fail immediately. */
   static final String BROKEN_IMAGE = "broken:1";
 
+  /** An image with which the tasks of any job complete at once. */
+  public static final String COMPLETING_IMAGE = "completes:1";
+
   public static final Id SELF = new Id(7, 1);
   public static final Id OTHER = new Id(7, 2);
 
@@ -522,9 +525,13 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
     }
   }
 
+  private static boolean completes(ServiceSpec job) {
+    return job.isTriggeredJob() || job.task().container().image().equals(COMPLETING_IMAGE);
+  }
+
   private Optional<Mutation> simulateAgent(Task task) {
     if (task.desired() == TaskState.COMPLETE
-        && store.state().spec(task.service()).filter(ServiceSpec::isTriggeredJob).isPresent()) {
+        && store.state().spec(task.service()).filter(InMemoryManager::completes).isPresent()) {
       return Optional.of(report(task, TaskState.COMPLETE, "finished", ""));
     } else if (task.desired().isAfter(TaskState.RUNNING)) {
       return Optional.of(report(task, TaskState.SHUTDOWN, "shutdown", ""));

@@ -120,7 +120,9 @@ final class ScheduledBackupCommands {
     @Parameters(paramLabel = "BACKUP", description = "Name of the backup")
     private String name = "";
 
-    @Option(names = "--wait", description = "Wait for the run, and exit with code 3 if it fails")
+    @Option(
+        names = {"-w", "--wait"},
+        description = "Wait for the run, and exit with code 3 if it fails")
     private boolean waits;
 
     @Option(

@@ -55,8 +55,8 @@ public final class CommandHints {
       stack | restore | skep stack rollback STACK
       stack service node | events watch | skep watch --since 1h NAME
       stack service node | wait | skep wait %s NAME
-      stack service node job backup | describe inspect status show | skep describe %s NAME
-      network secret config | describe show | skep describe %s NAME
+      stack job backup | describe inspect status show | skep describe %s NAME
+      service node network secret config | describe status show | skep describe %s NAME
       git | describe inspect status show | skep describe gitsource NAME
       volume | describe show | skep volume inspect --pretty VOLUME
       volume | backup | skep backup run BACKUP

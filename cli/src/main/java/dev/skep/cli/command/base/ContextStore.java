@@ -14,7 +14,6 @@ import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -222,18 +221,7 @@ public final class ContextStore {
   /** Replaces a file atomically. */
   private void write(String file, String content) {
     try {
-      PrivateFiles.createDirectories(directory());
-      Path temporary = PrivateFiles.createTempFile(directory(), ".", ".tmp");
-      try {
-        Files.writeString(temporary, content + "\n");
-        Files.move(
-            temporary,
-            path(file),
-            StandardCopyOption.ATOMIC_MOVE,
-            StandardCopyOption.REPLACE_EXISTING);
-      } finally {
-        Files.deleteIfExists(temporary);
-      }
+      PrivateFiles.replace(path(file), content + "\n");
     } catch (IOException e) {
       throw failure("write", path(file), e);
     }

@@ -77,7 +77,8 @@ public record Invocation(
    * @param options the values of the {@link ConnectionOptions} on the command line, by name
    */
   public DaemonClient daemon(Map<String, String> options) {
-    return new DaemonClient(ConnectionOptions.resolve(options, environment));
+    return new DaemonClient(
+        ConnectionOptions.resolve(options, environment).withWarnings(this::printNotice));
   }
 
   /**

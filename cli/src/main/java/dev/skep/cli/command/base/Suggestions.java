@@ -29,7 +29,7 @@ public final class Suggestions {
             () -> CommandHints.find(path.isEmpty() ? name : path.getLast(), word),
             () -> inCounterpart(root, path, word),
             () -> synonyms(word).filter(group.commands::containsKey).limit(1).toList(),
-            () -> SpellingSuggester.findClosest(word, group.commands.keySet()).stream().toList(),
+            () -> SpellingSuggester.findClosest(word, namesAndAliases(group)).stream().toList(),
             () -> nested(group, name, word),
             () ->
                 group.commands.keySet().stream()
@@ -75,6 +75,14 @@ public final class Suggestions {
       case "swarm" -> inGroup(root, "cluster", word);
       default -> List.of();
     };
+  }
+
+  private static List<String> namesAndAliases(CommandGroup group) {
+    Stream<String> aliases =
+        Stream.of("list", "remove")
+            .filter(
+                alias -> group.commands.containsKey(CommandResolver.expandAlias(List.of(), alias)));
+    return Stream.concat(group.commands.keySet().stream(), aliases).toList();
   }
 
   private static Stream<String> synonyms(String word) {

@@ -1,6 +1,8 @@
 package dev.skep.cli.command.context;
 
 import dev.skep.api.value.AccessToken;
+import dev.skep.api.wire.json.RecordMapper;
+import dev.skep.api.wire.json.Tree;
 import dev.skep.cli.client.DaemonHost;
 import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.CommandGroup;
@@ -8,7 +10,9 @@ import dev.skep.cli.command.base.ConnectionOptions;
 import dev.skep.cli.command.base.ContextStore;
 import dev.skep.cli.command.base.ContextStore.Context;
 import dev.skep.cli.command.base.Subcommand;
-import dev.skep.cli.text.TextTable;
+import dev.skep.cli.command.list.ListOutput;
+import dev.skep.cli.command.list.Listing;
+import dev.skep.cli.text.ContextRow;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -17,6 +21,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -114,32 +119,31 @@ public final class ContextCommands extends CommandGroup {
 
   @Command(name = "ls", aliases = "list", description = "List contexts (tokens are not shown)")
   static final class Ls extends ContextCommand {
-    @Option(
-        names = {"-q", "--quiet"},
-        description = "Only display names")
-    private boolean quiet;
+    @Mixin private ListOutput output = new ListOutput();
 
     @Override
     public Integer call() {
       ContextStore store = store();
-      if (quiet) {
-        store.names().forEach(this::println);
-        return ok();
-      }
       String current = store.current();
-      TextTable table = TextTable.of("NAME", "TOKEN", "HOSTS");
-      for (String name : store.names()) {
-        String label = name.equals(current) ? name + " *" : name;
-        try {
-          Context context = store.get(name);
-          table.addRow(label, context.token().isPresent() ? "stored" : "", context.urls());
-        } catch (CliException e) {
-          table.addRow(label, "", "error: " + e.getMessage());
-        }
+      List<Tree> rows =
+          store.names().stream()
+              .<Tree>map(name -> RecordMapper.write(row(store, name, name.equals(current))))
+              .toList();
+      print(output.render(Listing.CONTEXTS, Tree.of(rows), invocation().clock().instant()));
+      if (!output.listsOnlyNames()) {
+        warnIfOverridden();
       }
-      print(table.toString());
-      warnIfOverridden();
       return ok();
+    }
+
+    private static ContextRow row(ContextStore store, String name, boolean current) {
+      try {
+        Context context = store.get(name);
+        List<String> hosts = context.hosts().stream().map(DaemonHost::url).toList();
+        return new ContextRow(name, current, context.token().isPresent(), hosts, "");
+      } catch (CliException e) {
+        return new ContextRow(name, current, false, List.of(), String.valueOf(e.getMessage()));
+      }
     }
   }
 

@@ -198,10 +198,7 @@ public final class Completer {
   }
 
   private Stream<String> names(String kind) {
-    // Volumes have their own commands, and are not a kind that "get" and "describe" accept.
-    return kind.equals(Listing.VOLUMES.kind())
-        ? names(Listing.VOLUMES)
-        : Listing.findByName(kind).stream().flatMap(this::names);
+    return Listing.findByName(kind).stream().flatMap(this::names);
   }
 
   private Stream<String> names(Listing<?> listing) {

@@ -1,5 +1,6 @@
 package dev.skep.cli.command.list;
 
+import dev.skep.api.validation.engine.SpellingSuggester;
 import dev.skep.cli.command.base.CliException;
 import java.util.Iterator;
 import java.util.Optional;
@@ -27,15 +28,29 @@ public abstract class KindArgument implements Iterable<String> {
    */
   public Listing<?> parse(String name) {
     Optional<Listing<?>> found = Listing.findByName(name);
-    return found
-        .filter(this::accepts)
-        .orElseThrow(() ->
-            CliException.usage(
-                "%s kind '%s': use one of %s"
-                    .formatted(
-                        found.isEmpty() ? "unknown" : "unsupported",
-                        name,
-                        String.join(", ", this))));
+    if (found.isPresent() && accepts(found.get())) {
+      return found.get();
+    }
+    String hint =
+        switch (name) {
+          case "event", "events" -> "; did you mean 'skep watch --since 1h'?";
+          case "context", "contexts" -> "; did you mean 'skep context ls'?";
+          case "volume", "volumes" -> "; did you mean 'skep volume inspect --pretty VOLUME'?";
+          default ->
+              found.isPresent()
+                  ? "; did you mean 'skep get " + name + "'?"
+                  : SpellingSuggester.suggestion(
+                      name, Listing.all().filter(this::accepts).map(Listing::kind).toList());
+        };
+    throw CliException.usage(
+        "%s kind '%s': use one of %s%s"
+            .formatted(
+                found.isEmpty() ? "unknown" : "unsupported", name, String.join(", ", this), hint));
+  }
+
+  /** Returns whether a word is the singular or plural name of any kind. */
+  public static boolean isKind(String word) {
+    return Listing.findByName(word).isPresent();
   }
 
   /** All kinds. */
@@ -46,11 +61,11 @@ public abstract class KindArgument implements Iterable<String> {
     }
   }
 
-  /** The kinds whose objects can be fetched individually. */
+  /** The kinds that {@code skep describe} can show. */
   public static final class Describable extends KindArgument {
     @Override
     boolean accepts(Listing<?> listing) {
-      return !listing.equals(Listing.ROUTES);
+      return listing.hasObjectPath() && !listing.equals(Listing.VOLUMES);
     }
   }
 

@@ -3,40 +3,25 @@ package dev.skep.cli.command.list;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.api.wire.rest.ErrorResponse;
 import dev.skep.cli.client.DaemonException;
-import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ClientCommand;
-import dev.skep.cli.text.ListFields;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** Base class for commands that list objects. */
 public abstract class ListCommand extends ClientCommand {
-  @Option(
-      names = {"-o", "--output"},
-      paramLabel = "FORMAT",
-      description = "Output format: table, wide, json, yaml or name")
-  protected Listing.Format format = Listing.Format.table;
-
-  @Option(
-      names = {"-q", "--quiet"},
-      description = "Only display IDs")
-  private boolean quiet;
+  @Mixin private ListOutput output = new ListOutput();
 
   @Option(
       names = "--stale",
       description = "Read this manager's local state, even if it cannot reach the other managers")
   private boolean stale;
 
-  @Option(
-      names = "--format",
-      paramLabel = "TEMPLATE",
-      converter = FormatTemplate.Converter.class,
-      description = {
-        "Format output using a Go template, such as '{{.ID}}: {{.Name}}'. Prefix it with 'table '"
-            + " for columns, or use 'json' for one JSON object per line"
-      })
-  private FormatTemplate template = FormatTemplate.NONE;
+  /** Returns the value of {@code --output}. */
+  protected Listing.Format format() {
+    return output.format();
+  }
 
   /**
    * Appends the query parameter that requests up-to-date state to an API path, unless {@code
@@ -66,14 +51,12 @@ public abstract class ListCommand extends ClientCommand {
 
   /** Switches to the wide, untruncated table, like Docker's {@code --no-trunc}. */
   protected void disableTruncation() {
-    if (format == Listing.Format.table) {
-      format = Listing.Format.wide;
-    }
+    output.disableTruncation();
   }
 
   /** Returns whether the output consists only of names or IDs. */
   protected boolean listsOnlyNames() {
-    return !template.isSpecified() && (quiet || format == Listing.Format.name);
+    return output.listsOnlyNames();
   }
 
   /** Lists the objects at a path that match the filter. */
@@ -83,17 +66,6 @@ public abstract class ListCommand extends ClientCommand {
   }
 
   protected void print(Listing<?> listing, Tree items) {
-    if (template.isSpecified()) {
-      if (format != Listing.Format.table && format != Listing.Format.wide) {
-        throw CliException.usage("--format and -o " + format + " cannot be used together");
-      }
-      boolean noTrunc = format == Listing.Format.wide;
-      print(
-          template.renderList(
-              listing.fields(items, noTrunc, now()),
-              field -> ListFields.title(listing.kind(), field)));
-    } else {
-      print(quiet ? listing.renderIds(items) : listing.render(items, format, now()));
-    }
+    print(output.render(listing, items, now()));
   }
 }

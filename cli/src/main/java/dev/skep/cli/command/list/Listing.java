@@ -27,6 +27,7 @@ import dev.skep.api.wire.rest.TokenView;
 import dev.skep.api.wire.rest.VolumeView;
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.text.BackupFormatter;
+import dev.skep.cli.text.ContextRow;
 import dev.skep.cli.text.GitSourceFormatter;
 import dev.skep.cli.text.HistoryTable;
 import dev.skep.cli.text.IngressFormatter;
@@ -250,6 +251,14 @@ public record Listing<T extends Record>(
           ClusterView::name,
           ClusterView::id);
 
+  public static final Listing<ContextRow> CONTEXTS =
+      ofTable(
+          "context",
+          ContextRow.class,
+          (contexts, wide, now) -> ContextRow.table(contexts),
+          ContextRow::name,
+          ContextRow::name);
+
   private static Listing<PayloadView> payloads(String kind, List<String> columns) {
     return ofFields(
         kind,
@@ -309,7 +318,9 @@ public record Listing<T extends Record>(
   /** Returns the listings of all kinds that commands accept as an argument. */
   static Stream<Listing<?>> all() {
     return Stream.concat(
-        ManifestKind.all().map(Listing::of), Stream.of(SETS, SERVICES, TASKS, ROUTES));
+        ManifestKind.all().map(Listing::of),
+        Stream.of(
+            SETS, SERVICES, TASKS, ROUTES, JOBS, VOLUMES, TOKENS, REGISTRIES, DECRYPTION_KEYS));
   }
 
   /** Returns the manifest kind of the listed objects, or empty if they have no manifest. */
@@ -320,6 +331,11 @@ public record Listing<T extends Record>(
   /** Returns whether the view of each object has a {@code health} condition. */
   public boolean hasHealth() {
     return equals(SERVICES) || manifestKind().filter(ManifestKind::hasHealth).isPresent();
+  }
+
+  /** Returns whether the API serves single objects of this kind, and not only their list. */
+  public boolean hasObjectPath() {
+    return !List.of(ROUTES, TOKENS, REGISTRIES, DECRYPTION_KEYS).contains(this);
   }
 
   /** Returns the part of the response for one object that has the same form as a list item. */

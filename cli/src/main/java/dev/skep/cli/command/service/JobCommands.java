@@ -62,7 +62,9 @@ public final class JobCommands extends CommandGroup {
     @Parameters(paramLabel = "JOB", description = "Name of the job")
     private String name = "";
 
-    @Option(names = "--wait", description = "Wait for the run, and exit with code 3 if it fails")
+    @Option(
+        names = {"-w", "--wait"},
+        description = "Wait for the run, and exit with code 3 if it fails")
     private boolean waits;
 
     @Mixin private TimeoutOption timeout = new TimeoutOption(TimeoutOption.NONE);

@@ -56,13 +56,27 @@ record UsageSnapshot(List<Row> nodes, List<Row> services) {
         "");
   }
 
+  /** A job that needs no tasks is not shown as {@code 0/1}, which looks like a failure. */
+  private static String taskCount(ServiceView service) {
+    if (service.running() == 0 && service.mode().equals(ServiceView.TRIGGERED_JOB)) {
+      return "idle";
+    }
+    long total =
+        service.mode().equals("global-job")
+            ? service.desired() + service.completed()
+            : service.total();
+    return service.completed() > 0 && service.completed() >= total
+        ? "done"
+        : service.running() + "/" + service.desired();
+  }
+
   private static Row service(
       ServiceView service, List<TaskView> tasks, Map<String, UsageView.Task> usageByTask) {
     List<UsageView.Task> taskUsage =
         tasks.stream().flatMap(task -> Stream.ofNullable(usageByTask.get(task.id()))).toList();
     return new Row(
         service.name(),
-        service.running() + "/" + service.desired(),
+        taskCount(service),
         taskUsage.stream().mapToDouble(UsageView.Task::cpu).sum(),
         0,
         taskUsage.stream().mapToLong(UsageView.Task::memoryBytes).sum(),

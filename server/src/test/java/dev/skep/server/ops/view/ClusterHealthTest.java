@@ -446,7 +446,7 @@ class ClusterHealthTest {
 
     rollOut(nextRevision(spec, "web:2"));
 
-    assertThat(condition("web").message()).isEqualTo("updating to revision 2; " + message);
+    assertThat(condition("web").message()).isEqualTo("updating to service revision 2; " + message);
   }
 
   @Test
@@ -467,7 +467,8 @@ class ClusterHealthTest {
     assertThat(condition("migrate").message())
         .endsWith("see 'skep service logs --tail 50 migrate'");
     assertService("web", "Degraded DependencyFailed");
-    assertThat(condition("web").message()).startsWith("tasks still run revision 1 (web:1); ");
+    assertThat(condition("web").message())
+        .startsWith("tasks still run service revision 1 (web:1); ");
     assertThat(health().of(store.state().stackByName("shop").orElseThrow()).message())
         .startsWith("migrate (and 1 more): non-zero exit (1)");
     assertThat(HealthChanges.of(health(), changes, now))

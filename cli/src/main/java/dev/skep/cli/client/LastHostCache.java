@@ -1,0 +1,92 @@
+package dev.skep.cli.client;
+
+import dev.skep.cli.platform.PrivateFiles;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.InvalidPathException;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.nio.file.attribute.FileTime;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * Remembers across commands which host of a list worked last. The entry is a file in the user's
+ * cache directory or, if that is not writable, in the temporary directory. It only selects among
+ * the listed hosts, so a missing or damaged entry costs time and nothing else. No method fails.
+ */
+final class LastHostCache {
+  /** Maximum number of bytes read from an entry, far more than the length of a URL. */
+  private static final int MAX_BYTES = 4096;
+
+  private final List<String> urls;
+  private final List<Path> files = new ArrayList<>();
+
+  LastHostCache(List<DaemonHost> hosts, Map<String, String> environment) {
+    urls = hosts.stream().map(DaemonHost::url).toList();
+    // The temporary directory is shared, so the name also depends on the user.
+    String name =
+        "skep-host-"
+            + Integer.toHexString(List.of(System.getProperty("user.name"), urls).hashCode());
+    directory(environment.getOrDefault("XDG_CACHE_HOME", ""))
+        .or(() -> directory(environment.getOrDefault("HOME", "")).map(it -> it.resolve(".cache")))
+        .ifPresent(cache -> files.add(cache.resolve("skep", name)));
+    directory(environment.getOrDefault("TMPDIR", ""))
+        .or(() -> directory(System.getProperty("java.io.tmpdir")))
+        .ifPresent(temporary -> files.add(temporary.resolve(name)));
+  }
+
+  private static Optional<Path> directory(String value) {
+    try {
+      return Optional.of(Path.of(value)).filter(Path::isAbsolute);
+    } catch (InvalidPathException e) {
+      return Optional.empty();
+    }
+  }
+
+  /** Returns the index of the host that worked last, or 0 if none is known. */
+  int load() {
+    int index = 0;
+    FileTime newest = FileTime.fromMillis(Long.MIN_VALUE);
+    // A cache directory that has become read-only can hold an outdated entry.
+    for (Path file : files) {
+      try {
+        BasicFileAttributes entry =
+            Files.readAttributes(file, BasicFileAttributes.class, LinkOption.NOFOLLOW_LINKS);
+        if (entry.isRegularFile() && entry.lastModifiedTime().compareTo(newest) > 0) {
+          int found = urls.indexOf(read(file));
+          if (found >= 0) {
+            index = found;
+            newest = entry.lastModifiedTime();
+          }
+        }
+      } catch (IOException e) {
+        // There is no usable entry in this directory.
+      }
+    }
+    return index;
+  }
+
+  private static String read(Path file) throws IOException {
+    try (InputStream in = Files.newInputStream(file, LinkOption.NOFOLLOW_LINKS)) {
+      return new String(in.readNBytes(MAX_BYTES), StandardCharsets.UTF_8).strip();
+    }
+  }
+
+  /** Records the index of a working host. Concurrent commands always read a complete entry. */
+  void save(int index) {
+    for (Path file : files) {
+      try {
+        PrivateFiles.replace(file, urls.get(index) + "\n");
+        return;
+      } catch (IOException | UnsupportedOperationException e) {
+        // Try the next directory.
+      }
+    }
+  }
+}
