@@ -99,7 +99,7 @@ function RollbackPreview({ name, to, close }) {
   if (error) return html`<${ErrorMessage} error=${error} />`;
   return value && html`
     <${Diff} changes=${value} />
-    <${ActionButtons} label="Roll back" cli=${command('rollback', 'stack', name, '--to', to)} action=${(query) => rollBack(false, query)} close=${close} />
+    <${ActionButtons} label="Roll back" cli=${command('stack', 'rollback', name, '--to', to)} action=${(query) => rollBack(false, query)} close=${close} />
   `;
 }
 

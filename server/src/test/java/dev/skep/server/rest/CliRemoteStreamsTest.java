@@ -88,7 +88,8 @@ class CliRemoteStreamsTest {
             AUTHORITY.tls(InMemoryManager.OTHER, Role.WORKER),
             (_, loop) -> container.connect(loop));
     String hosts = "https://" + addressOf(first) + ",https://" + addressOf(second);
-    environment = Map.of("SKEP_HOST", hosts, "SKEP_TOKEN", token.text());
+    environment =
+        Map.of("SKEP_HOST", hosts, "SKEP_TOKEN", token.text(), "HOME", directory.toString());
   }
 
   @BeforeEach

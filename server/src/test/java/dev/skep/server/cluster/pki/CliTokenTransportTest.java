@@ -20,6 +20,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Tests where and how the CLI sends an access token. */
 class CliTokenTransportTest {
@@ -32,6 +33,8 @@ class CliTokenTransportTest {
       new AccessToken(CaPin.of(authority.credentials(NODE, Role.MANAGER).root()), "s".repeat(25));
   private final List<String> authorizations = new CopyOnWriteArrayList<>();
   private final AtomicInteger connections = new AtomicInteger();
+
+  @TempDir private Path home;
 
   @AfterEach
   void close() {
@@ -54,7 +57,8 @@ class CliTokenTransportTest {
   }
 
   private Map<String, String> environment(String... hosts) {
-    return Map.of("SKEP_HOST", String.join(",", hosts), "SKEP_TOKEN", token.text());
+    return Map.of(
+        "SKEP_HOST", String.join(",", hosts), "SKEP_TOKEN", token.text(), "HOME", home.toString());
   }
 
   @Test

@@ -50,7 +50,7 @@ public final class CorruptLogException extends RuntimeException {
                 ? "repair the disk, or run 'skep swarm init --force-new-cluster' to continue"
                     + " without the lost data"
                 : "restore the data directory from a backup. Otherwise, run 'skep swarm leave --force',"
-                    + " which stops this node's tasks and keeps its volumes, and then 'skep backup"
+                    + " which stops this node's tasks and keeps its volumes, and then 'skep cluster"
                     + " restore FILE', or without a backup 'skep swarm init' to create an empty cluster"));
   }
 }
