@@ -4938,7 +4938,7 @@ components:
     PortView:
       description: A published port.
       type: object
-      required: [protocol, target, published, mode, preserveClientIp]
+      required: [protocol, target, published, mode, preserveClientIp, hostIp]
       properties:
         protocol:
           type: string
@@ -4959,6 +4959,9 @@ components:
           type: boolean
           description: >-
             Whether each node forwards external clients only to its own tasks, which then see the client's address.
+        hostIp:
+          type: string
+          description: The loopback address on which the port is published, or an empty string for all addresses.
     TaskFailureView:
       description: >-
         The cause of a task's failure. Each field has at most 20 lines of 1,000 characters, and contains no terminal

@@ -1,5 +1,6 @@
 package dev.skep.net;
 
+import dev.skep.api.value.Ipv4;
 import dev.skep.api.wire.agent.NodeNetworks;
 import java.util.concurrent.CompletionStage;
 
@@ -9,6 +10,9 @@ import java.util.concurrent.CompletionStage;
  * cause.
  */
 public interface DataPlane extends AutoCloseable {
+  /** The address at which the host reaches the load balancer of the published ports. */
+  Ipv4 LOAD_BALANCER_ADDRESS = Ipv4.parse("169.254.117.2");
+
   /**
    * Brings the kernel in sync with the node's desired networks. If the returned stage fails, the
    * caller should retry.

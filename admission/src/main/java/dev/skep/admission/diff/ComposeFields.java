@@ -9,6 +9,7 @@ import dev.skep.api.model.Resource;
 import dev.skep.api.model.Route;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.validation.rules.ComposePaths;
+import dev.skep.api.value.HostIp;
 import dev.skep.api.wire.codec.ApiCodec;
 import dev.skep.api.wire.compose.ComposeRoutes;
 import dev.skep.api.wire.compose.ComposeValues;
@@ -189,7 +190,15 @@ final class ComposeFields {
     String protocol = ComposeValues.of("protocol", Objects.requireNonNull(port.get("protocol")));
     String mode = ComposeValues.of("mode", Objects.requireNonNull(port.get("mode")));
     put(
-        path + "[" + port.get("published") + ":" + port.get("target") + "/" + protocol + "]",
+        path
+            + "["
+            + HostIp.prefix(Objects.toString(port.get("hostIp"), ""))
+            + port.get("published")
+            + ":"
+            + port.get("target")
+            + "/"
+            + protocol
+            + "]",
         Boolean.TRUE.equals(port.get("preserveClientIp")) ? mode + ", preserve_client_ip" : mode);
   }
 

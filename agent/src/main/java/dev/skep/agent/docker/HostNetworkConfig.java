@@ -52,7 +52,9 @@ record HostNetworkConfig(String mode, List<PublishedPort> ports) {
     for (PublishedPort port : ports) {
       bindings.bind(
           new ExposedPort(port.target(), InternetProtocol.parse(port.protocol().wireName())),
-          port.published() == 0 ? Ports.Binding.empty() : Ports.Binding.bindPort(port.published()));
+          new Ports.Binding(
+              port.hostIp().isEmpty() ? null : port.hostIp(),
+              port.published() == 0 ? null : String.valueOf(port.published())));
     }
     return bindings;
   }

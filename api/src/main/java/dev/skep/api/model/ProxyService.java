@@ -2,6 +2,7 @@ package dev.skep.api.model;
 
 import dev.skep.api.model.ServiceSpec.PublishedPort;
 import dev.skep.api.model.ServiceSpec.UpdatePolicy;
+import dev.skep.api.value.HostIp;
 import dev.skep.api.value.Protocol;
 import java.time.Duration;
 import java.util.List;
@@ -92,7 +93,7 @@ public final class ProxyService {
 
   private static PublishedPort port(int target, int published) {
     return new PublishedPort(
-        Protocol.TCP, target, published, PublishedPort.PublishMode.INGRESS, true);
+        Protocol.TCP, target, published, PublishedPort.PublishMode.INGRESS, true, HostIp.ALL);
   }
 
   private static ContainerSpec container(String image) {

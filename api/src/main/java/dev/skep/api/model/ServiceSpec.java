@@ -6,6 +6,7 @@ import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import dev.skep.api.Withers;
 import dev.skep.api.model.ContainerSpec.FileReference;
 import dev.skep.api.model.TaskSpec.RestartPolicy;
+import dev.skep.api.value.HostIp;
 import dev.skep.api.value.Immutable;
 import dev.skep.api.value.Ipv4;
 import dev.skep.api.value.NameRules;
@@ -395,7 +396,8 @@ public record ServiceSpec(
           .sorted(
               Comparator.comparing(PublishedPort::protocol)
                   .thenComparingInt(PublishedPort::target)
-                  .thenComparingInt(PublishedPort::published))
+                  .thenComparingInt(PublishedPort::published)
+                  .thenComparing(PublishedPort::hostIp))
           .toList();
     }
 
@@ -485,10 +487,17 @@ public record ServiceSpec(
    *     the task's host
    * @param preserveClientIp whether each node forwards external clients of a routing mesh port only
    *     to its own tasks, which then see the client's address
+   * @param hostIp the loopback address on which nodes publish the port, in the canonical form of
+   *     {@link HostIp}, or an empty string for all addresses
    */
   @Withers
   public record PublishedPort(
-      Protocol protocol, int target, int published, PublishMode mode, boolean preserveClientIp)
+      Protocol protocol,
+      int target,
+      int published,
+      PublishMode mode,
+      boolean preserveClientIp,
+      String hostIp)
       implements ServiceSpecPublishedPortBuilder.With {
     /**
      * First port of the dynamic range, which is the same as in Swarm. Users can also publish ports
@@ -499,9 +508,22 @@ public record ServiceSpec(
     /** Last port of the dynamic range. */
     public static final int LAST_DYNAMIC_PORT = 32_767;
 
-    /** Creates a port that does not preserve the client's address in the routing mesh. */
+    /** Creates a port on all addresses that does not preserve the client's address. */
     public PublishedPort(Protocol protocol, int target, int published, PublishMode mode) {
-      this(protocol, target, published, mode, false);
+      this(protocol, target, published, mode, false, HostIp.ALL);
+    }
+
+    /** Returns a copy with only the settings that Swarm supports. */
+    public PublishedPort withoutOptions() {
+      return new PublishedPort(protocol, target, published, mode);
+    }
+
+    /** Returns whether both ports are the same mapping on two different loopback addresses. */
+    public boolean differsOnlyInLoopbackAddress(PublishedPort other) {
+      return !hostIp.isEmpty()
+          && !other.hostIp.isEmpty()
+          && !hostIp.equals(other.hostIp)
+          && withHostIp(other.hostIp).equals(other);
     }
 
     /**

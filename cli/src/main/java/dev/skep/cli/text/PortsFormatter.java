@@ -1,5 +1,6 @@
 package dev.skep.cli.text;
 
+import dev.skep.api.value.HostIp;
 import dev.skep.api.wire.rest.PortView;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -18,7 +19,10 @@ public final class PortsFormatter {
     List<PortView> sorted =
         ports.stream()
             .filter(port -> port.mode().equals("ingress"))
-            .sorted(Comparator.comparing(PortView::protocol).thenComparingInt(PortView::published))
+            .sorted(
+                Comparator.comparing(PortView::protocol)
+                    .thenComparing(PortView::hostIp)
+                    .thenComparingInt(PortView::published))
             .toList();
     List<String> ranges = new ArrayList<>();
     for (int start = 0; start < sorted.size(); ) {
@@ -39,12 +43,13 @@ public final class PortsFormatter {
 
   private static boolean isConsecutive(PortView port, PortView next) {
     return next.protocol().equals(port.protocol())
+        && next.hostIp().equals(port.hostIp())
         && next.published() == port.published() + 1
         && next.target() == port.target() + 1;
   }
 
   private static String range(PortView first, PortView last) {
-    return "*:"
+    return (first.hostIp().isEmpty() ? "*:" : HostIp.prefix(first.hostIp()))
         + numbers(first.published(), last.published())
         + "->"
         + numbers(first.target(), last.target())

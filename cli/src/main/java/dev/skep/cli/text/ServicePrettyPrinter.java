@@ -201,6 +201,7 @@ public final class ServicePrettyPrinter {
           out.add("  Protocol = " + port.protocol());
           out.add("  TargetPort = " + port.target());
           out.add("  PublishMode = " + port.mode());
+          out.addIf(!port.hostIp().isEmpty(), "  HostIP = " + port.hostIp());
           out.addIf(port.preserveClientIp(), "  PreserveClientIP = true");
         });
   }

@@ -125,6 +125,7 @@ final class NetworkCollector {
     ServiceSpec currentSpec = spec(service.revision());
     String taskName = task.name(currentSpec.name());
     String hostname = hostname(task, taskName, node, service, currentSpec);
+    List<String> checkedNames = interner.checkedNames(task.revision(), spec(task.revision()));
     for (int i = 0; i < names.size(); i++) {
       OverlayPlan overlay = Objects.requireNonNull(byName.get(names.get(i)));
       Backend backend =
@@ -134,7 +135,8 @@ final class NetworkCollector {
               hostname,
               task.addresses().get(i),
               stateOf(task, node),
-              containerId(task));
+              containerId(task),
+              checkedNames);
       overlay.add(overlay.service(service, currentSpec), task, node, interner.intern(backend));
     }
   }

@@ -4,15 +4,19 @@ import dev.skep.api.model.Network;
 import dev.skep.api.model.Route;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.ServiceSpec.PublishedPort;
 import dev.skep.api.model.ServiceSpec.PublishedPort.PublishMode;
 import dev.skep.api.model.Task;
+import dev.skep.api.value.HostIp;
 import dev.skep.api.value.Ipv4;
 import dev.skep.api.wire.agent.NodeNetworks;
 import dev.skep.api.wire.agent.NodeNetworks.Backend;
 import dev.skep.api.wire.agent.NodeNetworks.IngressPort;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /** Accumulates the tasks of one service on one network. */
@@ -74,13 +78,28 @@ final class ServicePlan {
         .toList();
   }
 
+  /** Returns one entry for each port number, with all of its addresses. */
   private List<IngressPort> ingressPorts() {
-    return spec.endpoint().resolvePorts(service.allocatedEndpoint().ports()).stream()
-        .filter(port -> port.mode() == PublishMode.INGRESS && port.published() != 0)
-        .map(port ->
+    Map<PublishedPort, List<String>> addresses = new LinkedHashMap<>();
+    for (PublishedPort port : spec.endpoint().resolvePorts(service.allocatedEndpoint().ports())) {
+      if (port.mode() == PublishMode.INGRESS && port.published() != 0) {
+        List<String> loopback =
+            addresses.computeIfAbsent(port.withHostIp(HostIp.ALL), _ -> new ArrayList<>());
+        if (!port.hostIp().isEmpty()) {
+          loopback.add(port.hostIp());
+        }
+      }
+    }
+    List<IngressPort> ports = new ArrayList<>();
+    addresses.forEach((port, loopback) ->
+        ports.add(
             new IngressPort(
-                port.protocol(), port.published(), port.target(), port.preserveClientIp()))
-        .toList();
+                port.protocol(),
+                port.published(),
+                port.target(),
+                port.preserveClientIp(),
+                loopback)));
+    return ports;
   }
 
   private List<Integer> routedPorts() {

@@ -268,7 +268,8 @@ final class DeployBody {
             .text("Protocol", port, "protocol")
             .number("TargetPort", port, "target")
             .number("PublishedPort", port, "published")
-            .text("PublishMode", port, "mode");
+            .text("PublishMode", port, "mode")
+            .text("HostIP", port, "host_ip");
     return (port.within("x-skep").isSet("preserve_client_ip")
             ? body.setFlag("PreserveClientIP", true)
             : body)

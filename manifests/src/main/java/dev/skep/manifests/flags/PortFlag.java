@@ -2,6 +2,7 @@ package dev.skep.manifests.flags;
 
 import dev.skep.api.model.ServiceSpec.PublishedPort;
 import dev.skep.api.model.ServiceSpec.PublishedPort.PublishMode;
+import dev.skep.api.value.HostIp;
 import dev.skep.api.value.Protocol;
 import dev.skep.manifests.values.InvalidValueException;
 import dev.skep.manifests.values.PortSpec;
@@ -30,8 +31,11 @@ final class PortFlag {
     for (List<ParsedPort> added : flags.added("publish", PortFlag::parse)) {
       for (ParsedPort parsed : added) {
         PublishedPort port = parsed.toPublishedPort();
-        // Adding a port again replaces its options.
-        ports.remove(port.withPreserveClientIp(!port.preserveClientIp()));
+        // Adding a port again replaces its options, unless it adds another loopback address.
+        ports.removeIf(other ->
+            !other.equals(port)
+                && other.withoutOptions().equals(port.withoutOptions())
+                && !other.differsOnlyInLoopbackAddress(port));
         ports.add(port);
       }
     }
@@ -44,17 +48,17 @@ final class PortFlag {
       return List.of(longForm(text));
     }
     PortSpec spec = PortSpec.parse(text);
-    if (!spec.address().isEmpty()) {
-      throw new InvalidValueException(
-          ("'%s': a service cannot publish a port on the single address %s; omit the address to"
-                  + " publish on all addresses of each node")
-              .formatted(text, spec.address()));
-    }
     Protocol protocol = Protocol.valueOf(spec.protocol().toUpperCase(Locale.ROOT));
     List<ParsedPort> ports = new ArrayList<>();
     for (PortSpec.Port port : spec.ports()) {
       ports.add(
-          new ParsedPort(protocol, target(port.target(), text), port.published(), null, false));
+          new ParsedPort(
+              protocol,
+              target(port.target(), text),
+              port.published(),
+              null,
+              false,
+              HostIp.canonical(spec.address())));
     }
     return ports;
   }
@@ -72,16 +76,23 @@ final class PortFlag {
    *
    * @param published the published port; 0 if unspecified
    * @param mode the publish mode; null if unspecified
+   * @param hostIp the host address; empty if unspecified
    */
   private record ParsedPort(
       Protocol protocol,
       int target,
       int published,
       @Nullable PublishMode mode,
-      boolean preserveClientIp) {
+      boolean preserveClientIp,
+      String hostIp) {
     PublishedPort toPublishedPort() {
       return new PublishedPort(
-          protocol, target, published, mode == null ? PublishMode.INGRESS : mode, preserveClientIp);
+          protocol,
+          target,
+          published,
+          mode == null ? PublishMode.INGRESS : mode,
+          preserveClientIp,
+          hostIp);
     }
 
     /** Returns whether {@code --publish-rm} removes a port. Unspecified fields match any value. */
@@ -89,6 +100,7 @@ final class PortFlag {
       return port.target() == target
           && port.protocol() == protocol
           && (published == 0 || port.published() == published)
+          && (hostIp.isEmpty() || port.hostIp().equals(hostIp))
           && (mode == null || port.mode() == mode);
     }
   }
@@ -100,6 +112,7 @@ final class PortFlag {
     int published = 0;
     PublishMode mode = null;
     boolean preserveClientIp = false;
+    String hostIp = HostIp.ALL;
     for (CsvFields.Field field : CsvFields.of(text)) {
       String value = field.value().toLowerCase(Locale.ROOT);
       switch (field.key()) {
@@ -109,6 +122,7 @@ final class PortFlag {
             protocol = FlagValues.parseEnum(Protocol.class, value, "invalid protocol value %s");
         case "mode" ->
             mode = FlagValues.parseEnum(PublishMode.class, value, "invalid publish mode value %s");
+        case "host-ip" -> hostIp = HostIp.canonical(value);
         case "preserve-client-ip" -> preserveClientIp = field.asBoolean();
         default -> throw new InvalidValueException("invalid field key " + field.key());
       }
@@ -116,6 +130,6 @@ final class PortFlag {
     if (target == 0) {
       throw new InvalidValueException("'" + text + "': missing mandatory field \"target\"");
     }
-    return new ParsedPort(protocol, target, published, mode, preserveClientIp);
+    return new ParsedPort(protocol, target, published, mode, preserveClientIp, hostIp);
   }
 }

@@ -1,5 +1,6 @@
 package dev.skep.manifests.merge;
 
+import dev.skep.api.value.HostIp;
 import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.Mapping.Entry;
 import dev.skep.api.wire.json.Scalar;
@@ -205,10 +206,12 @@ public record Merge(Dialect dialect) {
    */
   private Tree deduplicate(String key, Tree merged, boolean inBothFiles) {
     boolean cli = dialect.mergesLikeDockerCli();
+    if (key.equals("ports") && !cli) {
+      return inBothFiles ? deduplicatePorts(merged) : merged;
+    }
     Function<Mapping, String> identity =
         switch (key) {
-          case "ports" ->
-              cli ? port -> "%10s".formatted(port.text("published")) : Merge::portIdentity;
+          case "ports" -> port -> "%10s".formatted(port.text("published"));
           case "volumes" -> mount -> mount.text("target");
           case "secrets", "configs" -> file -> file.text("source");
           case "devices" -> cli ? null : Merge::deviceIdentity;
@@ -222,6 +225,27 @@ public record Merge(Dialect dialect) {
       items.put(item instanceof Mapping mapping ? identity.apply(mapping) : item.text(), item);
     }
     return new Sequence(merged.position(), List.copyOf(items.values()));
+  }
+
+  /**
+   * Keeps the last entry for each port and host address. An entry with an address and an entry
+   * without one replace each other, so a later file can limit a port to a loopback address.
+   */
+  private static Tree deduplicatePorts(Tree merged) {
+    Map<String, Map<String, Tree>> ports = new LinkedHashMap<>();
+    for (Tree item : merged.items()) {
+      Map<String, Tree> byAddress =
+          ports.computeIfAbsent(
+              item instanceof Mapping port ? portIdentity(port) : item.text(),
+              _ -> new LinkedHashMap<>());
+      String address = item.at("host_ip").text();
+      // An address that validation rejects is replaced too, so that a later file can correct it.
+      byAddress.keySet().removeIf(earlier -> address.isEmpty() || !HostIp.isLoopback(earlier));
+      byAddress.put(address, item);
+    }
+    return new Sequence(
+        merged.position(),
+        ports.values().stream().flatMap(byAddress -> byAddress.values().stream()).toList());
   }
 
   private static String deviceIdentity(Mapping device) {

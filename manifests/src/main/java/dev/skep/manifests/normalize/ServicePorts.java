@@ -1,5 +1,6 @@
 package dev.skep.manifests.normalize;
 
+import dev.skep.api.value.HostIp;
 import dev.skep.api.wire.json.JsonWriter;
 import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.Position;
@@ -15,6 +16,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Collectors;
 
 /** Normalizes published ports to long syntax. */
 final class ServicePorts {
@@ -39,13 +41,22 @@ final class ServicePorts {
       if (item instanceof Scalar scalar) {
         ports.addAll(fromShortForm(scalar));
       } else {
-        ports.add(item);
+        ports.add(item instanceof Mapping port ? withHostIp(port, port.at("host_ip")) : item);
       }
     }
     if (!dialect.decodesLikeDockerCli()) {
       // Overlapping ranges expand to identical entries, which are invalid in long syntax.
       Set<String> seen = new HashSet<>();
       ports.removeIf(port -> !seen.add(JsonWriter.compact(port)));
+      // A port on all addresses includes IPv6, so a second entry for [::] adds nothing.
+      Set<List<String>> onAllAddresses =
+          ports.stream()
+              .filter(port -> !port.at("host_ip").isPresent())
+              .map(ServicePorts::mapping)
+              .collect(Collectors.toSet());
+      ports.removeIf(port ->
+          port.at("host_ip").text().equals(HostIp.ALL_IPV6)
+              && onAllAddresses.contains(mapping(port)));
     }
     return new Sequence(tree.position(), ports);
   }
@@ -61,20 +72,45 @@ final class ServicePorts {
       if (published > MAX_PORTS) {
         throw new InvalidValueException("a stack can publish at most " + MAX_PORTS + " ports");
       }
-      if (!spec.address().isEmpty()) {
+      boolean ignoresAddress = !dialect.followsDockerCompose();
+      if (ignoresAddress && !HostIp.canonical(spec.address()).isEmpty()) {
         problems.warning(
             scalar.position(),
-            ("host address %s is ignored; the port is published on all addresses of each node, so"
-                    + " use a firewall on the nodes to restrict access")
+            ("host address %s is ignored, as in docker stack; the port is published on all addresses"
+                    + " of each node, so use 'skep apply' without --strict to keep a"
+                    + " port on a loopback address")
                 .formatted(spec.address()));
       }
+      Scalar address = Scalar.text(scalar.position(), ignoresAddress ? HostIp.ALL : spec.address());
       return spec.ports().stream()
           .map(port -> longForm(scalar.position(), port, spec.protocol()))
+          .map(port -> withHostIp(port, address))
           .toList();
     } catch (InvalidValueException e) {
       problems.error(scalar.position(), e.problem());
       return List.of();
     }
+  }
+
+  /**
+   * Sets the address in canonical form, so that merging compares addresses instead of spellings.
+   */
+  private static Mapping withHostIp(Mapping port, Tree address) {
+    if (!(address instanceof Scalar)) {
+      return port;
+    }
+    String canonical = HostIp.canonical(address.text());
+    return canonical.isEmpty()
+        ? port.without("host_ip")
+        : port.with("host_ip", Scalar.text(address.position(), canonical));
+  }
+
+  private static List<String> mapping(Tree port) {
+    String protocol = port.at("protocol").text();
+    return List.of(
+        port.at("published").text(),
+        port.at("target").text(),
+        protocol.isEmpty() ? "tcp" : protocol);
   }
 
   private static Mapping longForm(Position at, PortSpec.Port port, String protocol) {

@@ -44,7 +44,6 @@ public record KeyHandling(String path, Kind kind, String noOpValue, String reaso
           ignored(
               SERVICE + "ports.app_protocol",
               "load balancing works per connection, regardless of the application protocol"),
-          ignored(SERVICE + "ports.host_ip", "ports are published on all addresses of each node"),
           ignored(SERVICE + "volumes.consistency", "mounts are always consistent on Linux"),
           new KeyHandling(
               SERVICE + "volumes.bind.create_host_path",

@@ -1,19 +1,17 @@
 package dev.skep.manifests.values;
 
-import java.net.InetAddress;
+import dev.skep.api.value.HostIp;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
-import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 
 /**
  * A port mapping in short syntax: {@code [[address:]published:]target[/protocol]}. Both ports can
  * be ranges.
  *
- * @param address the host address to publish on, or an empty string for all addresses; the cluster
- *     cannot apply this setting
+ * @param address the host address to publish on, as written, or an empty string for all addresses
  * @param published the published ports; 0 means that a port is assigned automatically
  * @param targets the container ports: either one for each published port, or a single one for all
  *     of them
@@ -21,8 +19,6 @@ import java.util.stream.IntStream;
  */
 public record PortSpec(String address, PortRange published, PortRange targets, String protocol) {
   private static final Set<String> PROTOCOLS = Set.of("tcp", "udp", "sctp");
-  private static final Pattern NUMERIC =
-      Pattern.compile("(?:[0-9]{1,3}\\.){3}[0-9]{1,3}|[0-9a-fA-F:.]*:[0-9a-fA-F:.]*");
 
   /**
    * A single port mapping.
@@ -65,8 +61,8 @@ public record PortSpec(String address, PortRange published, PortRange targets, S
     String publishedPart = left.substring(colon + 1);
     if (!address.isEmpty() && !isAddress(address)) {
       throw new InvalidValueException(
-          ("'%s': '%s' is not a valid IP address; omit it, because ports are published on all"
-                  + " addresses of each node")
+          ("'%s': '%s' is not a valid IP address; write 127.0.0.1 to accept connections only"
+                  + " from the node itself, or remove the address")
               .formatted(text, address));
     }
     int slash = right.indexOf('/');
@@ -86,13 +82,7 @@ public record PortSpec(String address, PortRange published, PortRange targets, S
 
   /** Returns whether a string is an IP address, optionally enclosed in brackets. */
   public static boolean isAddress(String text) {
-    boolean bracketed = text.startsWith("[") && text.endsWith("]");
-    String address = bracketed ? text.substring(1, text.length() - 1) : text;
-    try {
-      return NUMERIC.matcher(address).matches() && InetAddress.ofLiteral(address) != null;
-    } catch (IllegalArgumentException e) {
-      return false;
-    }
+    return HostIp.parse(text).isPresent();
   }
 
   private static String protocol(String text, String spec) throws InvalidValueException {

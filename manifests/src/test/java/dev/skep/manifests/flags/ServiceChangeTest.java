@@ -424,7 +424,7 @@ class ServiceChangeTest {
   @ParameterizedTest
   @ValueSource(
       strings = {
-        "publish=127.0.0.1:80:80",
+        "publish=localhost:80:80",
         "publish=published=80",
         "publish=target=80,mode=mesh",
         "publish=0",

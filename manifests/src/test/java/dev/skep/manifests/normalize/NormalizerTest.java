@@ -164,12 +164,8 @@ class NormalizerTest {
   }
 
   @Test
-  void ignoresHostAddressOfPortWithWarning() {
-    service("ports: [\"127.0.0.1:80:80\"]");
-    assertThat(problems.hasErrors()).isFalse();
-    assertThat(problems.inSourceOrder(List.of("f.yml")))
-        .singleElement()
-        .asString()
-        .contains("127.0.0.1");
+  void keepsHostAddressOfPort() {
+    assertThat(service("ports: [\"127.0.0.1:80:80\"]")).containsPattern("host_ip: \"?127.0.0.1");
+    assertThat(problems.inSourceOrder(List.of("f.yml"))).isEmpty();
   }
 }

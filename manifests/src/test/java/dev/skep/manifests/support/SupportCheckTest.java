@@ -95,7 +95,7 @@ class SupportCheckTest {
         "attach: false | 4:5 'attach' of 'a' is ignored",
         "volumes: [\"/x:/d:rox\"] | 4:15 mount option 'rox' is ignored; did you mean 'ro'?",
         "volumes: [\"vv:/d:ro,z\"] | 4:15 mount option 'z' is ignored",
-        "ports: [{target: 80, mode: host, host_ip: 10.0.0.1}] | 4:38 'host_ip' of 'a' is ignored",
+        "ports: [{target: 80, mode: host, name: admin-port}] | 4:38 'name' of 'a' is ignored",
         "deploy: {placement: {constraints: [node.lables.a == b]}} | 4:40 unknown node attribute"
             + " 'node.lables.a'",
         "deploy: {placement: {constraints: [node.role == mnager]}} | 4:40 node.role must be",

@@ -13,6 +13,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -30,6 +31,9 @@ final class ClientIndex {
   /** The zones of each container. All addresses of one container map to the same list. */
   private final Map<Ipv4, List<Zone>> zonesByAddress = new HashMap<>();
 
+  /** The task that has each address. */
+  private final Map<Ipv4, Id> taskByAddress = new HashMap<>();
+
   /** The addresses of standalone containers that are also on one of the engine's own networks. */
   private final Set<Ipv4> onEngineNetwork = new HashSet<>();
 
@@ -44,6 +48,7 @@ final class ClientIndex {
         for (Backend task : service.tasks()) {
           if (!remote.contains(task.address())) {
             zonesByAddress.put(task.address(), attach(tasks, task.id(), zone));
+            taskByAddress.put(task.address(), task.id());
           }
         }
       }
@@ -82,6 +87,11 @@ final class ClientIndex {
   List<Zone> zonesOf(Ipv4 client) {
     List<Zone> attached = zonesByAddress.get(client);
     return attached != null ? attached : zonesAround(client);
+  }
+
+  /** Returns the task that has an address, or empty if the client is not a task on this node. */
+  Optional<Id> taskOf(Ipv4 client) {
+    return Optional.ofNullable(taskByAddress.get(client));
   }
 
   private List<Zone> zonesAround(Ipv4 address) {

@@ -74,14 +74,15 @@ public final class DnsRecords {
     DnsAnswer result =
         ReverseName.parse(question.name())
             .map(name -> resolveReverse(name, question.type(), visibleZones))
-            .orElseGet(() -> resolveForward(question, visibleZones));
+            .orElseGet(() -> resolveForward(question, visibleZones, clients().taskOf(client)));
     return result == DnsAnswer.NoRecords.FORWARD && !clients().mayForward(client)
         ? DnsAnswer.NoRecords.REFUSED
         : result;
   }
 
-  private static DnsAnswer resolveForward(Question question, List<Zone> visibleZones) {
-    Optional<List<Ipv4>> found = addresses(question.name(), visibleZones);
+  private static DnsAnswer resolveForward(
+      Question question, List<Zone> visibleZones, Optional<Id> client) {
+    Optional<List<Ipv4>> found = addresses(question.name(), visibleZones, client);
     if (found.isEmpty()) {
       return DnsAnswer.NoRecords.FORWARD;
     }
@@ -96,8 +97,9 @@ public final class DnsRecords {
    * Resolves a name to its addresses. Tries the full name in every zone first, then tries each dot
    * as the separator in {@code name.network}, because both parts can contain dots.
    */
-  private static Optional<List<Ipv4>> addresses(String name, List<Zone> visibleZones) {
-    Optional<List<Ipv4>> found = findFirstMatch(name, visibleZones);
+  private static Optional<List<Ipv4>> addresses(
+      String name, List<Zone> visibleZones, Optional<Id> client) {
+    Optional<List<Ipv4>> found = findFirstMatch(name, visibleZones, client);
     for (int dot = name.lastIndexOf('.');
         dot > 0 && found.isEmpty();
         dot = name.lastIndexOf('.', dot - 1)) {
@@ -105,15 +107,17 @@ public final class DnsRecords {
       found =
           findFirstMatch(
               name.substring(0, dot),
-              visibleZones.stream().filter(zone -> zone.network().equals(network)).toList());
+              visibleZones.stream().filter(zone -> zone.network().equals(network)).toList(),
+              client);
     }
     return found;
   }
 
-  private static Optional<List<Ipv4>> findFirstMatch(String name, List<Zone> zones) {
+  private static Optional<List<Ipv4>> findFirstMatch(
+      String name, List<Zone> zones, Optional<Id> client) {
     Optional<List<Ipv4>> known = Optional.empty();
     for (Zone zone : zones) {
-      Optional<List<Ipv4>> match = zone.addresses(name);
+      Optional<List<Ipv4>> match = zone.addresses(name, client);
       if (match.isPresent() && !match.get().isEmpty()) {
         return match;
       }

@@ -1,5 +1,6 @@
 package dev.skep.net.dns;
 
+import dev.skep.api.Id;
 import dev.skep.api.model.NodeNetworkStatus.Attachment;
 import dev.skep.api.value.Ipv4;
 import dev.skep.api.wire.agent.NodeNetworks.Backend;
@@ -20,6 +21,11 @@ import java.util.stream.Stream;
  * <p>A name can have several owners, for example when two stacks on the same network both have a
  * service called {@code db}. It then resolves to the addresses of all owners that have the highest
  * {@link Precedence}.
+ *
+ * <p>A task gets its own address for a name of its service if its health check connects to that
+ * name. Otherwise, the check would test other tasks, or fail until one of them is healthy. The
+ * command of a check may hide the name in a script or in the image, so a starting task also gets
+ * its own address if the name leads to no healthy task.
  */
 final class NameIndex {
   /** Prefix that resolves a service name to its healthy tasks, even if it has a virtual IP. */
@@ -46,6 +52,10 @@ final class NameIndex {
 
   private record Entry(Precedence precedence, List<Ipv4> addresses) {}
 
+  /** A name of a service, as queried by one of the service's tasks. */
+  private record OwnName(Id task, String name) {}
+
+  private final Map<OwnName, Ipv4> ownAddresses = new HashMap<>();
   private final Map<String, Entry> entries = new HashMap<>();
   private final Map<Ipv4, String> names = new HashMap<>();
 
@@ -58,7 +68,28 @@ final class NameIndex {
         service.tasks().forEach(this::addTask);
       }
       overlay.containers().forEach(container -> addContainer(container.attachment()));
+      overlay.services().forEach(this::addOwnNames);
     }
+  }
+
+  /** Requires all other names, because another service can have the same alias. */
+  private void addOwnNames(Service service) {
+    boolean serving = service.tasks().stream().anyMatch(task -> task.state() == State.SERVING);
+    for (String name : names(service).map(Question::canonicalize).toList()) {
+      boolean unserved =
+          !serving
+              && addresses(name).orElse(List.of()).stream()
+                  .allMatch(address -> address.equals(service.address()));
+      for (Backend task : service.tasks()) {
+        if (task.checkedNames().contains(name) || (unserved && task.state() == State.STARTING)) {
+          ownAddresses.put(new OwnName(task.id(), name), task.address());
+        }
+      }
+    }
+  }
+
+  private static Stream<String> names(Service service) {
+    return Stream.concat(Stream.of(service.name()), service.aliases().stream());
   }
 
   private void addService(Service service) {
@@ -69,7 +100,7 @@ final class NameIndex {
     if (virtualIp != null) {
       names.put(virtualIp, service.name());
     }
-    Stream.concat(Stream.of(service.name()), service.aliases().stream())
+    names(service)
         .forEach(name -> {
           List<Ipv4> addresses = virtualIp == null ? serving : List.of(virtualIp);
           addServiceName(name, Precedence.SERVICE, addresses);
@@ -133,8 +164,19 @@ final class NameIndex {
     }
   }
 
-  /** Returns the addresses for a canonical name, or an empty optional if it does not exist. */
-  Optional<List<Ipv4>> addresses(String name) {
+  /**
+   * Returns the addresses for a canonical name, or an empty optional if it does not exist.
+   *
+   * @param client the task that sent the query, or empty for a standalone container
+   */
+  Optional<List<Ipv4>> addresses(String name, Optional<Id> client) {
+    return client
+        .map(task -> ownAddresses.get(new OwnName(task, name)))
+        .map(List::of)
+        .or(() -> addresses(name));
+  }
+
+  private Optional<List<Ipv4>> addresses(String name) {
     return Optional.ofNullable(entries.get(name))
         .map(entry -> entry.addresses().stream().distinct().toList());
   }

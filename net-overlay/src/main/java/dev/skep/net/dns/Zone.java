@@ -1,5 +1,6 @@
 package dev.skep.net.dns;
 
+import dev.skep.api.Id;
 import dev.skep.api.value.Cidr;
 import dev.skep.api.value.Ipv4;
 import dev.skep.api.wire.agent.NodeNetworks.Overlay;
@@ -41,10 +42,11 @@ final class Zone {
    * Returns the IP addresses for a name. The list is empty if the name exists but none of its tasks
    * is currently available.
    *
+   * @param client the task that sent the query, or empty for a standalone container
    * @return the addresses, or an empty optional if the name does not exist
    */
-  Optional<List<Ipv4>> addresses(String name) {
-    return index().addresses(name);
+  Optional<List<Ipv4>> addresses(String name, Optional<Id> client) {
+    return index().addresses(name, client);
   }
 
   /**

@@ -91,6 +91,9 @@ record FilterRules(
     ChainBuilder chain =
         new ChainBuilder()
             .add("ct direction reply accept")
+            // Before version 28, the engine also translates the packets that other hosts send to a
+            // host-mode port on a loopback address.
+            .add("oifname %s ct original ip daddr 127.0.0.0/8 drop", ChainBuilder.SKEP_DEVICES)
             // With br_netfilter, frames that stay on one bridge also pass this hook.
             .add(
                 "iifname . oifname %s accept",

@@ -3,6 +3,7 @@ package dev.skep.net.overlay;
 import dev.skep.api.value.Ipv4;
 import dev.skep.api.value.Protocol;
 import dev.skep.api.wire.agent.NodeNetworks.IngressPort;
+import dev.skep.net.DataPlane;
 import dev.skep.net.netlink.InterfaceAddresses;
 import dev.skep.net.netlink.InterfaceAddresses.InterfaceAddress;
 import dev.skep.net.netlink.Link;
@@ -40,9 +41,9 @@ final class LoadBalancerPlan {
    * link-local (RFC 3927) so that they cannot conflict with user networks, and avoid the link-local
    * addresses that cloud providers use.
    */
-  static final Ipv4 HOST_ADDRESS = Ipv4.parse("169.254.117.1");
+  static final Ipv4 HOST_ADDRESS = DataPlane.LOAD_BALANCER_ADDRESS.plus(-1);
 
-  static final Ipv4 LOAD_BALANCER_ADDRESS = HOST_ADDRESS.plus(1);
+  static final Ipv4 LOAD_BALANCER_ADDRESS = DataPlane.LOAD_BALANCER_ADDRESS;
   static final int PREFIX_LENGTH = 30;
 
   /**

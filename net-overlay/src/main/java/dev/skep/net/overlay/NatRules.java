@@ -1,8 +1,11 @@
 package dev.skep.net.overlay;
 
 import dev.skep.api.value.Cidr;
+import dev.skep.api.value.HostIp;
 import dev.skep.api.value.Ipv4;
 import dev.skep.api.value.Protocol;
+import dev.skep.api.wire.agent.NodeNetworks.Backend;
+import dev.skep.api.wire.agent.NodeNetworks.IngressPort;
 import dev.skep.api.wire.agent.NodeNetworks.StandaloneContainer;
 import dev.skep.net.DeviceNames;
 import dev.skep.net.dns.DnsEndpoint;
@@ -15,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -31,6 +35,12 @@ record NatRules(
     List<Segment> segments, List<LocalPort> localPorts, List<Ipv4> nameServers, List<Link> links) {
   static final String TABLE = LoadBalancerRules.TABLE;
   private static final String PUBLISHED = "published";
+
+  /** The ports that are open only on loopback addresses, and their IPv4 addresses. */
+  private static final String LOOPBACK_PORTS = "loopback-ports";
+
+  private static final String LOOPBACK_ADDRESSES = "loopback-addresses";
+  private static final Cidr LOOPBACK = Cidr.parse("127.0.0.0/8");
 
   /** Chain priorities, chosen to run before the Docker Engine's chains at -100 and 100. */
   private static final int DNAT_PRIORITY = -101;
@@ -61,12 +71,15 @@ record NatRules(
             .toList();
     return Table.empty(TABLE)
         .with(PUBLISHED, NamedSet.set("type inet_proto . inet_service", published()))
+        // No rule uses this set. It changes when the connections to a port must be deleted.
+        .with(LOOPBACK_PORTS, NamedSet.set("type inet_proto . inet_service", loopbackPorts()))
+        .with(
+            LOOPBACK_ADDRESSES,
+            NamedSet.set("type ipv4_addr . inet_proto . inet_service", loopbackAddresses()))
         // No rule uses this set. It changes when connections to a local task must be deleted.
         .with("local-backends", NamedSet.set("type ipv4_addr", localBackends))
         .with("prerouting", prerouting())
-        .with(
-            "output",
-            new ChainBuilder().add(TO_LOAD_BALANCER).toChain("nat", "output", DNAT_PRIORITY))
+        .with("output", output())
         .with("postrouting", postrouting())
         .with(
             "egress",
@@ -75,11 +88,45 @@ record NatRules(
                 .toChain("nat", "postrouting", EGRESS_PRIORITY));
   }
 
+  /** Returns the ports that are open on all addresses. */
   private Set<String> published() {
+    return portKeys(port -> port.loopbackAddresses().isEmpty());
+  }
+
+  private Set<String> loopbackPorts() {
+    return portKeys(port -> !port.loopbackAddresses().isEmpty());
+  }
+
+  private Set<String> portKeys(Predicate<IngressPort> condition) {
     return segments.stream()
         .flatMap(Segment::ports)
+        .filter(condition)
         .map(LoadBalancerRules::portKey)
         .collect(Collectors.toSet());
+  }
+
+  private Set<String> loopbackAddresses() {
+    return segments.stream()
+        .flatMap(Segment::ports)
+        .flatMap(port ->
+            port.loopbackAddresses().stream()
+                .filter(address -> !address.equals(HostIp.IPV6_LOOPBACK))
+                .map(address -> address + " . " + LoadBalancerRules.portKey(port)))
+        .collect(Collectors.toSet());
+  }
+
+  /**
+   * Builds the rules for the host's own connections. Only this chain translates loopback ports. A
+   * rule in the prerouting chain would also match the packets that a neighbor sends to 127.0.0.1,
+   * because translation happens before the kernel drops them.
+   */
+  private static Chain output() {
+    return new ChainBuilder()
+        .add(TO_LOAD_BALANCER)
+        .add(
+            "ip daddr . meta l4proto . th dport @%s dnat to %s",
+            LOOPBACK_ADDRESSES, LoadBalancerPlan.LOAD_BALANCER_ADDRESS)
+        .toChain("nat", "output", DNAT_PRIORITY);
   }
 
   private Chain prerouting() {
@@ -160,13 +207,15 @@ record NatRules(
   /**
    * Returns the operation that deletes the connections that the previous rules have misdirected, if
    * there can be any. A UDP flow keeps its first destination for as long as its client keeps
-   * sending.
+   * sending. A port that is now limited to loopback addresses loses its other connections.
    *
    * @param hostAddresses the host's own addresses
    */
   Optional<KernelOperation> staleFlowRemoval(
       Optional<KernelTable> previous, Set<Ipv4> hostAddresses) {
     Set<String> published = published();
+    Set<String> loopbackPorts = loopbackPorts();
+    Set<String> loopbackAddresses = loopbackAddresses();
     Map<String, LocalPort> local =
         localPorts.stream()
             .collect(
@@ -177,14 +226,35 @@ record NatRules(
     boolean hasUdp =
         Stream.concat(
                 published.stream(),
-                previous.stream().flatMap(table -> table.elements(PUBLISHED).stream()))
+                previous.stream()
+                    .flatMap(table ->
+                        Stream.of(PUBLISHED, LOOPBACK_PORTS)
+                            .flatMap(set -> table.elements(set).stream())))
             .anyMatch(key -> key.startsWith(UDP + " "));
-    if (!hasUdp && local.isEmpty()) {
+    if (!hasUdp && local.isEmpty() && loopbackPorts.isEmpty()) {
       return Optional.empty();
     }
+    Set<Ipv4> tasks =
+        segments.stream()
+            .flatMap(segment -> segment.overlay().services().stream())
+            .flatMap(service -> service.tasks().stream())
+            .map(Backend::address)
+            .collect(Collectors.toSet());
     return Optional.of(
         new KernelOperation.FlushConntrack(flow -> {
           String key = flow.protocol() + " . " + flow.port();
+          boolean translated = !flow.backend().equals(flow.destination());
+          if (loopbackPorts.contains(key)) {
+            if (loopbackAddresses.contains(flow.destination() + " . " + key)) {
+              return flow.protocol() == UDP && !translated;
+            }
+            // The engine may publish the same port on another address.
+            return (flow.backend().equals(LoadBalancerPlan.LOAD_BALANCER_ADDRESS)
+                    || tasks.contains(flow.backend()))
+                && translated
+                && (LOOPBACK.contains(flow.destination())
+                    || hostAddresses.contains(flow.destination()));
+          }
           if (flow.backend().equals(LoadBalancerPlan.LOAD_BALANCER_ADDRESS)) {
             return flow.protocol() == UDP && !published.contains(key);
           }

@@ -1,6 +1,7 @@
 package dev.skep.net.ports;
 
 import dev.skep.api.model.Node;
+import dev.skep.api.value.HostIp;
 import dev.skep.api.value.Protocol;
 import dev.skep.api.wire.agent.NodeNetworks;
 import dev.skep.api.wire.agent.NodeNetworks.IngressPort;
@@ -12,8 +13,12 @@ import dev.skep.net.netlink.NetworkNamespace;
 import dev.skep.net.sockets.GracePeriod;
 import dev.skep.net.sockets.ListeningSockets;
 import java.io.IOException;
+import java.net.DatagramSocket;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.nio.channels.UnsupportedAddressTypeException;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -45,7 +50,7 @@ public final class PublishedPorts implements DataPlane {
   private final NetworkNamespace node;
   private final ListeningSockets sockets;
   private final DataPlane kernel;
-  private final Map<Node.Port, Relay> relays = new HashMap<>();
+  private final Map<ListenAddress, Relay> relays = new HashMap<>();
   private final Set<Node.Port> reservedPorts = new HashSet<>();
   private volatile List<Node.Port> conflictingPorts = List.of();
   private volatile Map<Integer, InetSocketAddress> proxyTargets = Map.of();
@@ -88,7 +93,7 @@ public final class PublishedPorts implements DataPlane {
       return kernel.reconcile(desired);
     }
     proxyTargets = ProxyProtocol.targets(desired);
-    Set<Node.Port> ports = ports(desired);
+    Set<ListenAddress> ports = ports(desired);
     relays
         .entrySet()
         .removeIf(port -> {
@@ -98,13 +103,15 @@ public final class PublishedPorts implements DataPlane {
           }
           return unpublished;
         });
-    Set<Node.Port> conflicts = new HashSet<>();
-    for (Node.Port port : ports) {
-      if (!relays.containsKey(port) && !tryBind(port)) {
-        conflicts.add(port);
-      }
-    }
+    List<ListenAddress> unbound = bind(ports);
     sockets.commit();
+    if (!unbound.isEmpty()) {
+      // If the addresses of a port have changed, only the commit has released its previous socket.
+      unbound = bind(unbound);
+      sockets.commit();
+    }
+    Set<Node.Port> conflicts =
+        unbound.stream().map(ListenAddress::port).collect(Collectors.toSet());
     reportConflicts(conflicts);
     return kernel.reconcile(conflicts.isEmpty() ? desired : withoutPorts(desired, conflicts));
   }
@@ -116,19 +123,17 @@ public final class PublishedPorts implements DataPlane {
   @Override
   public synchronized void restore(NodeNetworks networks) {
     proxyTargets = ProxyProtocol.targets(networks);
-    for (Node.Port port : ports(networks)) {
-      if (!closed && !relays.containsKey(port)) {
-        tryBind(port);
-      }
+    if (!closed) {
+      bind(ports(networks));
     }
     kernel.restore(networks);
   }
 
-  private static Set<Node.Port> ports(NodeNetworks networks) {
+  private static Set<ListenAddress> ports(NodeNetworks networks) {
     return networks.overlays().stream()
         .flatMap(overlay -> overlay.services().stream())
         .flatMap(service -> service.ports().stream())
-        .map(PublishedPorts::port)
+        .flatMap(ListenAddress::of)
         .collect(Collectors.toSet());
   }
 
@@ -136,11 +141,23 @@ public final class PublishedPorts implements DataPlane {
     return new Node.Port(port.protocol(), port.published());
   }
 
+  /** Binds the addresses that are not bound yet, and returns those that are unavailable. */
+  private List<ListenAddress> bind(Collection<ListenAddress> addresses) {
+    List<ListenAddress> unavailable = new ArrayList<>();
+    for (ListenAddress address : addresses) {
+      if (!relays.containsKey(address) && !tryBind(address)) {
+        unavailable.add(address);
+      }
+    }
+    return unavailable;
+  }
+
   /**
    * Binds a port and returns whether that succeeded. SCTP ports are not reserved, because Java
    * needs a native library on the host for SCTP sockets.
    */
-  private boolean tryBind(Node.Port port) {
+  private boolean tryBind(ListenAddress address) {
+    Node.Port port = address.port();
     if (reservedPorts.contains(port)) {
       return false;
     }
@@ -149,17 +166,29 @@ public final class PublishedPorts implements DataPlane {
     }
     try {
       relays.put(
-          port,
+          address,
           port.protocol() == Protocol.TCP
               ? TcpRelay.open(
                   node,
                   sockets,
-                  port.number(),
+                  address,
                   connectionPermits,
                   () -> Optional.ofNullable(proxyTargets.get(port.number())))
-              : UdpRelay.open(node, sockets, port.number(), connectionPermits));
+              : UdpRelay.open(node, sockets, address, connectionPermits));
       return true;
-    } catch (IOException e) {
+    } catch (IOException | UnsupportedAddressTypeException e) {
+      // Nothing can connect to ::1 on a host without IPv6, and the port's other addresses must
+      // work.
+      return address.hostIp().equals(HostIp.IPV6_LOOPBACK) && !hasIpv6Loopback();
+    }
+  }
+
+  private boolean hasIpv6Loopback() {
+    InetSocketAddress anyPort =
+        new InetSocketAddress(InetAddress.ofLiteral(HostIp.IPV6_LOOPBACK), 0);
+    try (DatagramSocket probe = node.call(() -> new DatagramSocket(anyPort))) {
+      return probe.isBound();
+    } catch (IOException | UnsupportedAddressTypeException e) {
       return false;
     }
   }

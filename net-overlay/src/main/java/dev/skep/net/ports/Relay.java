@@ -3,8 +3,6 @@ package dev.skep.net.ports;
 import dev.skep.net.dns.DnsEndpoint;
 import java.io.Closeable;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.time.Duration;
 import org.slf4j.LoggerFactory;
 
@@ -19,14 +17,6 @@ interface Relay extends AutoCloseable {
   /** Returns whether the node's DNS server uses the same port on its own address. */
   static boolean isShared(int port) {
     return port == DnsEndpoint.PORT;
-  }
-
-  /**
-   * Returns the IPv4 address to relay to, which the nftables rules redirect to the load balancer.
-   * If those rules are missing, traffic loops back to the relay, so relays ignore IPv4 clients.
-   */
-  static InetSocketAddress ipv4Target(int port) {
-    return new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), port);
   }
 
   /**

@@ -34,6 +34,7 @@ final class TcpRelay implements Relay {
 
   private final NetworkNamespace node;
   private final int port;
+  private final InetSocketAddress target;
   private final ServerSocketChannel listener;
   private final Thread listenerThread;
   private final Semaphore connectionPermits;
@@ -44,12 +45,13 @@ final class TcpRelay implements Relay {
 
   private TcpRelay(
       NetworkNamespace node,
-      int port,
+      ListenAddress address,
       ServerSocketChannel listener,
       Semaphore connectionPermits,
       Supplier<Optional<InetSocketAddress>> proxy) {
     this.proxy = proxy;
-    this.port = port;
+    this.port = address.port().number();
+    this.target = address.target();
     this.node = node;
     this.connectionPermits = connectionPermits;
     this.listener = listener;
@@ -57,7 +59,7 @@ final class TcpRelay implements Relay {
   }
 
   /**
-   * Binds a port on all addresses and starts relaying.
+   * Binds a port and starts relaying.
    *
    * @param connectionPermits limits the number of connections; new connections are closed when no
    *     permit is available
@@ -68,13 +70,13 @@ final class TcpRelay implements Relay {
   static TcpRelay open(
       NetworkNamespace node,
       ListeningSockets sockets,
-      int port,
+      ListenAddress address,
       Semaphore connectionPermits,
       Supplier<Optional<InetSocketAddress>> proxy)
       throws IOException {
     ServerSocketChannel listener =
-        node.call(() -> sockets.openTcp(new InetSocketAddress(port), Relay.isShared(port)));
-    TcpRelay relay = new TcpRelay(node, port, listener, connectionPermits, proxy);
+        node.call(() -> sockets.openTcp(address.local(), Relay.isShared(address.port().number())));
+    TcpRelay relay = new TcpRelay(node, address, listener, connectionPermits, proxy);
     relay.listenerThread.start();
     return relay;
   }
@@ -137,7 +139,7 @@ final class TcpRelay implements Relay {
     Socket backend = new Socket();
     try {
       backend.setTcpNoDelay(true);
-      backend.connect(direct.orElseGet(() -> Relay.ipv4Target(port)), CONNECT_TIMEOUT_MILLIS);
+      backend.connect(direct.orElse(target), CONNECT_TIMEOUT_MILLIS);
       if (direct.isPresent()) {
         backend.getOutputStream().write(ProxyProtocol.header(client));
       }

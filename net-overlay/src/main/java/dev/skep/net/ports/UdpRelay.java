@@ -41,6 +41,7 @@ final class UdpRelay implements Relay {
 
   private final NetworkNamespace node;
   private final int port;
+  private final InetSocketAddress target;
   private final DatagramChannel listener;
 
   /** Closing the selector stops reading, while the listener can still send responses. */
@@ -54,9 +55,13 @@ final class UdpRelay implements Relay {
   private final Map<SocketAddress, Long> waiting = new ConcurrentHashMap<>();
 
   private UdpRelay(
-      NetworkNamespace node, int port, DatagramChannel listener, Semaphore connectionPermits)
+      NetworkNamespace node,
+      ListenAddress address,
+      DatagramChannel listener,
+      Semaphore connectionPermits)
       throws IOException {
-    this.port = port;
+    this.port = address.port().number();
+    this.target = address.target();
     this.selector = Selector.open();
     listener.configureBlocking(false).register(selector, SelectionKey.OP_READ);
     this.node = node;
@@ -66,19 +71,22 @@ final class UdpRelay implements Relay {
   }
 
   /**
-   * Binds a port on all addresses and starts relaying.
+   * Binds a port and starts relaying.
    *
    * @param connectionPermits limits the number of clients; datagrams from new clients are dropped
    *     when no permits are available
    * @throws IOException if another process is using the port
    */
   static UdpRelay open(
-      NetworkNamespace node, ListeningSockets sockets, int port, Semaphore connectionPermits)
+      NetworkNamespace node,
+      ListeningSockets sockets,
+      ListenAddress address,
+      Semaphore connectionPermits)
       throws IOException {
     DatagramChannel listener =
-        node.call(() -> sockets.openUdp(new InetSocketAddress(port), Relay.isShared(port)));
+        node.call(() -> sockets.openUdp(address.local(), Relay.isShared(address.port().number())));
     try {
-      UdpRelay relay = new UdpRelay(node, port, listener, connectionPermits);
+      UdpRelay relay = new UdpRelay(node, address, listener, connectionPermits);
       relay.listenerThread.start();
       return relay;
     } catch (IOException e) {
@@ -139,7 +147,7 @@ final class UdpRelay implements Relay {
     DatagramSocket backend = new DatagramSocket();
     try {
       backend.setSoTimeout(IDLE_TIMEOUT_MILLIS);
-      backend.connect((SocketAddress) Relay.ipv4Target(port));
+      backend.connect(target);
       return backend;
     } catch (IOException e) {
       backend.close();

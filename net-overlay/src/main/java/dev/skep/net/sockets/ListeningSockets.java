@@ -4,6 +4,7 @@ import dev.skep.net.netlink.FileDescriptors;
 import dev.skep.net.netlink.FileDescriptors.Binding;
 import dev.skep.net.netlink.KernelException;
 import java.io.IOException;
+import java.net.Inet4Address;
 import java.net.InetSocketAddress;
 import java.net.StandardProtocolFamily;
 import java.net.StandardSocketOptions;
@@ -63,7 +64,7 @@ public final class ListeningSockets implements AutoCloseable {
   /**
    * Returns a TCP socket that listens in the calling thread's network namespace.
    *
-   * @param address an IPv4 address, or the wildcard address for both IPv4 and IPv6
+   * @param address an IPv4 or IPv6 address, or the wildcard address for both IPv4 and IPv6
    * @param shared whether a wildcard and a specific address can use the same port (SO_REUSEPORT)
    * @throws IOException if the address does not exist or is in use
    */
@@ -72,9 +73,9 @@ public final class ListeningSockets implements AutoCloseable {
     inherit();
     int expectedFd = FileDescriptors.lowestUnused();
     ServerSocketChannel channel =
-        address.getAddress().isAnyLocalAddress()
-            ? ServerSocketChannel.open()
-            : ServerSocketChannel.open(StandardProtocolFamily.INET);
+        isIpv4Only(address)
+            ? ServerSocketChannel.open(StandardProtocolFamily.INET)
+            : ServerSocketChannel.open();
     bind(channel, expectedFd, new Binding(true, address), shared);
     return channel;
   }
@@ -90,9 +91,9 @@ public final class ListeningSockets implements AutoCloseable {
     inherit();
     int expectedFd = FileDescriptors.lowestUnused();
     DatagramChannel channel =
-        address.getAddress().isAnyLocalAddress()
-            ? DatagramChannel.open()
-            : DatagramChannel.open(StandardProtocolFamily.INET);
+        isIpv4Only(address)
+            ? DatagramChannel.open(StandardProtocolFamily.INET)
+            : DatagramChannel.open();
     int fd = bind(channel, expectedFd, new Binding(false, address), shared);
     try {
       FileDescriptors.forceReceiveBuffer(fd, RECEIVE_BUFFER_BYTES);
@@ -100,6 +101,11 @@ public final class ListeningSockets implements AutoCloseable {
       LOG.debug("using the default receive buffer for {}: {}", address, e.getMessage());
     }
     return channel;
+  }
+
+  private static boolean isIpv4Only(InetSocketAddress address) {
+    return address.getAddress() instanceof Inet4Address
+        && !address.getAddress().isAnyLocalAddress();
   }
 
   /**

@@ -18,6 +18,7 @@ import dev.skep.api.wire.agent.NodeNetworks.Overlay;
 import io.netty.handler.codec.dns.DnsRecordType;
 import java.util.List;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -263,5 +264,58 @@ class DnsRecordsTest {
       case DnsAnswer.HostName found -> found.name();
       case DnsAnswer.NoRecords none -> none.name();
     };
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          starting task during an update  | 10.3.0.12 | api       | 10.3.0.12
+          healthy task                    | 10.3.0.11 | API       | 10.3.0.11
+          name with the network           | 10.3.0.12 | api.app   | 10.3.0.12
+          name that the check doesn't use | 10.3.0.12 | app_api   | 10.3.0.10
+          healthy peers                   | 10.3.0.12 | tasks.api | 10.3.0.11
+          another service's task          | 10.3.0.21 | api       | 10.3.0.10
+          no healthy task                 | 10.3.0.21 | first     | 10.3.0.21
+          no healthy task, other client   | 10.3.0.11 | first     | 10.3.0.20
+          alias of another service too    | 10.3.0.21 | shared    | 10.3.0.20 10.3.0.30
+          joining healthy peers           | 10.3.0.32 | member    | 10.3.0.30
+          no healthy task, dnsrr          | 10.3.0.41 | direct    | 10.3.0.41
+          """)
+  void taskResolvesItsOwnServiceToItselfOnlyForItsHealthCheck(
+      String description, String client, String name, String expected) {
+    List<String> checked = List.of("api");
+    DnsRecords records =
+        DnsRecords.EMPTY.update(
+            DnsFixtures.networks(
+                network(
+                    "app",
+                    "10.3.0.0/24",
+                    service(
+                        "app_api",
+                        List.of("Api"),
+                        "10.3.0.10",
+                        task("api.1", "10.3.0.11", SERVING).withCheckedNames(checked),
+                        task("api.2", "10.3.0.12", STARTING).withCheckedNames(checked)),
+                    service(
+                        "first",
+                        List.of("shared"),
+                        "10.3.0.20",
+                        task("f.1", "10.3.0.21", STARTING)),
+                    service(
+                        "member",
+                        List.of("shared"),
+                        "10.3.0.30",
+                        task("m.1", "10.3.0.31", SERVING),
+                        task("m.2", "10.3.0.32", STARTING)),
+                    service("direct", List.of(), null, task("d.1", "10.3.0.41", STARTING)))));
+
+    assertThat(
+            records.resolve(
+                new Question(Question.canonicalize(name), DnsRecordType.A), Ipv4.parse(client)))
+        .as(description)
+        .isEqualTo(
+            new DnsAnswer.Addresses(Stream.of(expected.split(" ")).map(Ipv4::parse).toList()));
   }
 }

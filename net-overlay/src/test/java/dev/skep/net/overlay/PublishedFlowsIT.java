@@ -8,6 +8,7 @@ import dev.skep.api.value.Ipv4;
 import dev.skep.api.wire.agent.NodeNetworks.IngressPort;
 import dev.skep.api.wire.agent.NodeNetworks.Overlay;
 import dev.skep.api.wire.agent.NodeNetworks.Service;
+import dev.skep.net.DataPlane.Drift;
 import dev.skep.net.DeviceNames;
 import dev.skep.net.netlink.NetworkNamespace;
 import dev.skep.testbed.process.Prerequisites;
@@ -121,5 +122,45 @@ class PublishedFlowsIT {
         ports(port -> new IngressPort(port.protocol(), port.published(), port.target(), true)));
 
     assertThat(Lan.request(container, nodes.one.address, 8081)).isEqualTo("ingress1");
+  }
+
+  @Test
+  void loopbackPortIsOpenOnlyToTheNodeItself() throws Exception {
+    NetworkNamespace outsider = nodes.outsider.namespace;
+    // Sends the outsider's packets for loopback addresses to the first node.
+    Lan.shell(
+        outsider,
+        "sysctl -qw net.ipv4.conf.all.route_localnet=1 && ip addr flush dev lo"
+            + " && ip route add 127.0.0.0/8 via %1$s && ip route add 169.254.0.0/16 via %1$s"
+                .formatted(nodes.one.address));
+    TwoNodes.startCounting(nodes.one.namespace, "ip daddr 127.0.0.2");
+    try (DatagramSocket earlier = outsider.call(() -> new DatagramSocket())) {
+      await().atMost(TwoNodes.TIMEOUT).pollDelay(Duration.ZERO).until(() -> isAnswered(earlier));
+
+      nodes.apply(
+          ports(port ->
+              new IngressPort(
+                  port.protocol(), port.published(), port.target(), false, List.of("127.0.0.2"))));
+
+      try (DatagramSocket local = nodes.two.namespace.call(() -> new DatagramSocket())) {
+        local.setSoTimeout((int) TwoNodes.TIMEOUT.toMillis());
+        local.send(new DatagramPacket(new byte[1], 1, InetAddress.ofLiteral("127.0.0.2"), 8081));
+        local.receive(new DatagramPacket(new byte[64], 64));
+      }
+      await().atMost(TwoNodes.TIMEOUT).pollDelay(Duration.ZERO).until(() -> !isAnswered(earlier));
+    }
+    assertThat(Lan.request(nodes.one.namespace, "127.0.0.2", 8081)).isEqualTo("ingress1");
+    assertThat(Lan.request(nodes.two.namespace, "127.0.0.2", 8081)).isEqualTo("ingress1");
+    assertThat(TwoNodes.reaches(nodes.one.namespace, "127.0.0.1", 8081)).isFalse();
+    assertThat(TwoNodes.reaches(nodes.one.namespace, nodes.one.address, 8081)).isFalse();
+    assertThat(TwoNodes.reaches(in("ingress2"), nodes.two.address, 8081)).isFalse();
+    for (Object address :
+        List.of("127.0.0.2", nodes.one.address, LoadBalancerPlan.LOAD_BALANCER_ADDRESS)) {
+      assertThat(TwoNodes.reaches(outsider, address, 8081)).as("%s", address).isFalse();
+    }
+    assertThat(TwoNodes.count(nodes.one.namespace)).as("packets for 127.0.0.2").isPositive();
+    assertThat(nodes.one.dataPlane.reconcile(nodes.networks(nodes.one)))
+        .succeedsWithin(TwoNodes.TIMEOUT)
+        .isEqualTo(new Drift(0, 0, 0));
   }
 }

@@ -18,6 +18,7 @@ import dev.skep.net.netlink.NetworkNamespace;
 import dev.skep.net.sockets.ListeningSockets;
 import java.io.IOException;
 import java.net.BindException;
+import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -64,8 +65,13 @@ class PublishedPortsIT {
   }
 
   private static NodeNetworks publishing(int... published) {
-    List<IngressPort> ingressPorts =
-        Arrays.stream(published).mapToObj(port -> new IngressPort(Protocol.TCP, port, 80)).toList();
+    return publishing(
+        Arrays.stream(published)
+            .mapToObj(port -> new IngressPort(Protocol.TCP, port, 80))
+            .toList());
+  }
+
+  private static NodeNetworks publishing(List<IngressPort> ingressPorts) {
     Id id = new Id(0, 1);
     Cidr range = Cidr.parse("10.0.0.0/24");
     Service service = new Service(id, "web", List.of(), null, ingressPorts, List.of());
@@ -149,6 +155,26 @@ class PublishedPortsIT {
     }
 
     var _ = ports.reconcile(publishing(free));
+
+    assertThat(ports.conflictingPorts()).isEmpty();
+  }
+
+  @Test
+  void movesAPortBetweenAllAddressesAndALoopbackAddress() throws IOException {
+    int port = freePort();
+    var _ = ports.reconcile(publishing(port));
+
+    var _ =
+        ports.reconcile(
+            publishing(
+                List.of(new IngressPort(Protocol.TCP, port, 80, false, List.of("127.0.0.2")))));
+
+    assertThat(ports.conflictingPorts()).isEmpty();
+    new ServerSocket(port, 1, InetAddress.ofLiteral("127.0.0.1")).close();
+    assertThatThrownBy(() -> new ServerSocket(port, 1, InetAddress.ofLiteral("127.0.0.2")))
+        .isInstanceOf(BindException.class);
+
+    var _ = ports.reconcile(publishing(port));
 
     assertThat(ports.conflictingPorts()).isEmpty();
   }

@@ -3,6 +3,9 @@ package dev.skep.net.ports;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.skep.api.model.Node;
+import dev.skep.api.value.HostIp;
+import dev.skep.api.value.Protocol;
 import dev.skep.net.netlink.Links;
 import dev.skep.net.netlink.NamespaceDirectory;
 import dev.skep.net.netlink.NetlinkSocket;
@@ -91,12 +94,17 @@ class RelayIT {
     });
   }
 
+  private static ListenAddress everywhere(Protocol protocol) {
+    return new ListenAddress(new Node.Port(protocol, PUBLISHED_PORT), HostIp.ALL);
+  }
+
   @Test
   void relaysIpv6ConnectionAndSupportsHalfClose() throws IOException {
     redirectToTask();
     try (ServerSocket task = node.call(() -> new ServerSocket(TASK_PORT));
         Relay relay =
-            TcpRelay.open(node, sockets, PUBLISHED_PORT, new Semaphore(2), Optional::empty);
+            TcpRelay.open(
+                node, sockets, everywhere(Protocol.TCP), new Semaphore(2), Optional::empty);
         Socket client = connect("::1")) {
       client.getOutputStream().write("question".getBytes(StandardCharsets.UTF_8));
       client.shutdownOutput();
@@ -116,7 +124,8 @@ class RelayIT {
     Optional<InetSocketAddress> target =
         Optional.of(new InetSocketAddress(address("127.0.0.1"), TASK_PORT));
     try (ServerSocket proxy = node.call(() -> new ServerSocket(TASK_PORT));
-        Relay _ = TcpRelay.open(node, sockets, PUBLISHED_PORT, new Semaphore(2), () -> target);
+        Relay _ =
+            TcpRelay.open(node, sockets, everywhere(Protocol.TCP), new Semaphore(2), () -> target);
         Socket client = connect("::1")) {
       client.getOutputStream().write("request".getBytes(StandardCharsets.UTF_8));
       client.shutdownOutput();
@@ -134,7 +143,7 @@ class RelayIT {
   void resetsConnectionWhenNoTaskIsListening() throws IOException {
     redirectToTask();
     try (Relay relay =
-        TcpRelay.open(node, sockets, PUBLISHED_PORT, new Semaphore(2), Optional::empty)) {
+        TcpRelay.open(node, sockets, everywhere(Protocol.TCP), new Semaphore(2), Optional::empty)) {
       assertThat(relay).isNotNull();
       // The reset may arrive before the connect call returns.
       assertThatThrownBy(
@@ -151,7 +160,8 @@ class RelayIT {
   @Test
   void doesNotRelayToItselfWithoutNftablesRules() throws IOException {
     try (Relay relay =
-            TcpRelay.open(node, sockets, PUBLISHED_PORT, new Semaphore(2), Optional::empty);
+            TcpRelay.open(
+                node, sockets, everywhere(Protocol.TCP), new Semaphore(2), Optional::empty);
         Socket client = connect("127.0.0.1")) {
       assertThat(relay).isNotNull();
       assertThat(client.getInputStream().read()).isEqualTo(-1);
@@ -162,7 +172,7 @@ class RelayIT {
   void relaysIpv6DatagramsInBothDirections() throws IOException {
     redirectToTask();
     try (DatagramSocket task = node.call(() -> new DatagramSocket(TASK_PORT));
-        Relay relay = UdpRelay.open(node, sockets, PUBLISHED_PORT, new Semaphore(2));
+        Relay relay = UdpRelay.open(node, sockets, everywhere(Protocol.UDP), new Semaphore(2));
         DatagramSocket client = node.call(() -> new DatagramSocket())) {
       assertThat(relay).isNotNull();
       client.setSoTimeout(TIMEOUT_MILLIS);

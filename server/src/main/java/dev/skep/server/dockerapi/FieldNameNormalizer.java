@@ -26,7 +26,7 @@ final class FieldNameNormalizer {
           DiscreteResourceSpec Dispatcher Driver DriverConfig DriverOpts ElectionTick EnableIPv4 \
           EnableIPv6 EncryptionConfig EndpointSpec Engine Env ExternalCAs FailureAction File \
           ForceNewCluster ForceRotate ForceUpdate GID Gateway GenericResources Global GlobalJob \
-          Groups Hard Healthcheck HeartbeatPeriod HeartbeatTick Hostname Hosts IPAM IPRange Image \
+          Groups Hard Healthcheck HeartbeatPeriod HeartbeatTick HostIP Hostname Hosts IPAM IPRange Image \
           Ingress Init Internal Interval Isolation JoinToken KeepOldSnapshots Kind Labels Limits \
           ListenAddr LogDriver LogEntriesForSlowFollowers MaxAttempts MaxConcurrent MaxFailureRatio \
           MaxReplicas MemoryBytes MemorySwappiness Mode Monitor Mounts Name NamedResourceSpec \

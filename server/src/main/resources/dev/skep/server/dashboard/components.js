@@ -140,8 +140,11 @@ export const labelTexts = (labels) =>
 
 export const Labels = ({ labels }) => html`<span class="labels">${labelTexts(labels).map((text) => html`<span>${text}</span>`)}</span>`;
 
+/** Returns the text that precedes a port's number, such as "127.0.0.1:", or an empty string for all addresses. */
+export const hostPrefix = ({ hostIp }) => (hostIp ? `${hostIp.includes(':') ? `[${hostIp}]` : hostIp}:` : '');
+
 export const Ports = ({ ports }) =>
-  ports.map((port) => html`<span class="port" title=${`Target port ${port.target}/${port.protocol}, ${port.mode} mode`}>:${port.published || '…'}</span>`);
+  ports.map((port) => html`<span class="port" title=${`Target port ${port.target}/${port.protocol}, ${port.mode} mode`}>${hostPrefix(port) || ':'}${port.published || '…'}</span>`);
 
 /** An image reference, which can wrap after each slash. */
 export const Image = ({ name }) =>

@@ -2,7 +2,7 @@
 
 import { get, path } from './api.js';
 import { ErrorMessage, shellQuote } from './actions.js';
-import { labelTexts, Link, Outline, Properties, useRequest } from './components.js';
+import { hostPrefix, labelTexts, Link, Outline, Properties, useRequest } from './components.js';
 import { formatBytes, formatNanos, pluralize } from './format.js';
 import { html } from './preact.js';
 
@@ -86,7 +86,7 @@ function networking(spec, ports, addresses) {
     const address = addresses.find((each) => each.networkId === Target || each.network === Target);
     return ['Network', html`<${Link} kind="network" name=${address?.network ?? Target} />${annotation(address?.address, ...Aliases.map((alias) => `alias ${alias}`))}`];
   };
-  const port = (each) => ['Port', html`<code>${each.published || '…'} → ${each.target}/${each.protocol}</code>${annotation(each.mode, each.preserveClientIp && 'preserves client IP')}`];
+  const port = (each) => ['Port', html`<code>${hostPrefix(each)}${each.published || '…'} → ${each.target}/${each.protocol}</code>${annotation(each.mode, each.preserveClientIp && 'preserves client IP')}`];
   return [...(spec.TaskTemplate.Networks ?? []).map(network), ...ports.map(port), ['Endpoint mode', spec.EndpointSpec.Mode]];
 }
 

@@ -17,6 +17,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.MethodOrderer.OrderAnnotation;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -313,6 +314,131 @@ public class NetworksIT {
     skep(first, "service", "rm", "web").orThrow();
     cluster()
         .await("the network to be unused", () -> skep(first, "network", "rm", "yard").succeeded());
+  }
+
+  private static boolean fetches(Host host, String authority) {
+    return onHost(host, "wget", "-q", "-T", "2", "-O", "-", "http://" + authority + "/")
+        .stdout()
+        .startsWith("web:1");
+  }
+
+  @Test
+  @Order(7)
+  @Tag("soak")
+  @Tag("scenario")
+  void loopbackPortsStayClosedToOtherHosts() throws IOException {
+    Host node = cluster().host(1);
+    Host other = cluster().host(2);
+    Path file =
+        Files.writeString(
+            files.resolve("private.yml"),
+            """
+            services:
+              db:
+                image: %s
+                ports:
+                  - 127.0.0.1:5432:80
+                  - "[::1]:5433:80"
+                  - {host_ip: 127.0.0.9, published: 5434, target: 80, mode: host}
+                  - {host_ip: "::1", published: 5434, target: 80, mode: host}
+                  - {host_ip: 127.0.0.9, published: 5435, target: 80}
+                  - 5436:80
+                stop_grace_period: 1s
+                deploy:
+                  placement: {constraints: [node.hostname == node-1]}
+                  update_config: {monitor: 1s}
+            """
+                .formatted(cluster().image("skep/web:1")));
+    skep(node, "apply", "-f", file.toString(), "--stack", "private", "--wait").orThrow();
+    Path api = RealCluster.socket(node);
+    node.docker(api, "service", "scale", "-d", "private_db=1").orThrow();
+    node.docker(api, "service", "update", "-d", "--publish-add", "5437:80", "private_db").orThrow();
+    node.docker(api, "service", "rollback", "-d", "private_db").orThrow();
+    node.docker(api, "service", "update", "-d", "--publish-add", "5438:80", "private_db").orThrow();
+    cluster().await("the last update", () -> fetches(other, node.address() + ":5438"));
+
+    for (String open : List.of("127.0.0.1:5432", "[::1]:5433", "127.0.0.9:5434", "[::1]:5434")) {
+      cluster().await(open, () -> fetches(node, open));
+    }
+    cluster().await("a node without a task", () -> fetches(other, "127.0.0.1:5432"));
+    assertThat(skep(node, "service", "ps", "private_db").stdout())
+        .contains("127.0.0.9:5434->80/tcp");
+    assertThat(fetches(node, "[::1]:5432")).isFalse();
+    assertThat(fetches(node, "127.0.0.1:5433")).isFalse();
+    for (int port = 5432; port <= 5435; port++) {
+      assertThat(fetches(other, node.address() + ":" + port)).as("port %s", port).isFalse();
+    }
+
+    // A namespace with its own routes acts as a neighbor that sends 127.0.0.9 to the node.
+    String neighbor =
+        """
+        ip link add neighbor type veth peer name eth9 && ip addr add 192.0.2.1/24 dev neighbor
+        ip link set neighbor up
+        unshare --net sh -c '
+          nsenter --net=/proc/$PPID/ns/net ip link set eth9 netns $$
+          ip addr add 192.0.2.2/24 dev eth9 && ip link set eth9 up
+          echo 1 > /proc/sys/net/ipv4/conf/all/route_localnet
+          ip route add 127.0.0.0/8 via 192.0.2.1
+          ip route get 127.0.0.9 | grep -q "via 192.0.2.1" || exit
+          for target in 127.0.0.9/5434 127.0.0.9/5435 192.0.2.1/5436; do
+            timeout 5 bash -c "</dev/tcp/$target" && echo $target
+          done'
+        ip link del neighbor || true
+        """;
+    assertThat(node.exec("sh", "-c", neighbor).orThrow().text()).isEqualTo("192.0.2.1/5436");
+    skep(node, "delete", "stack", "private").orThrow();
+  }
+
+  private static ExecResult applySelfCheckingService(String greeting, int port) throws IOException {
+    Path file =
+        Files.writeString(
+            files.resolve("self.yml"),
+            """
+            services:
+              api:
+                image: %1$s
+                environment: {GREETING: %2$s, PORT: "%3$d"}
+                networks: {default: {aliases: [backend]}}
+                stop_grace_period: 1s
+                healthcheck:
+                  test: wget -q -O /dev/null http://api/ && wget -q -O /dev/null http://backend/
+                  interval: 1s
+                  retries: 8
+                deploy:
+                  replicas: 2
+                  update_config: {monitor: 1s, order: start-first}
+              script:
+                image: %1$s
+                stop_grace_period: 1s
+                depends_on: {api: {condition: service_healthy}}
+                healthcheck: {test: "wget -q -O /dev/null http://$$(echo script)/", interval: 1s}
+                deploy: {update_config: {monitor: 1s}}
+            """
+                .formatted(cluster().image("skep/web:1"), greeting, port));
+    return skep(cluster().host(1), "apply", "-f", file.toString(), "--stack", "self", "--wait");
+  }
+
+  @Test
+  @Order(7)
+  @Tag("soak")
+  @Tag("scenario")
+  void healthCheckThatCallsItsOwnServiceTestsItsOwnTask() throws IOException {
+    applySelfCheckingService("one", 80).orThrow();
+    applySelfCheckingService("two", 80).orThrow();
+
+    // The new task does not listen on the checked port, but the healthy tasks do.
+    assertThat(applySelfCheckingService("three", 81).succeeded()).isFalse();
+
+    Host host =
+        hosts()
+            .filter(each -> !containers(each, "self_script").isEmpty())
+            .findFirst()
+            .orElseThrow();
+    String client = containers(host, "self_script").getFirst();
+    for (int i = 0; i < 4; i++) {
+      assertThat(responds(host, client, "api")).isTrue();
+    }
+    skep(cluster().host(1), "delete", "stack", "self").orThrow();
   }
 
   @Test

@@ -10,6 +10,7 @@ import dev.skep.server.rest.CliFixture.CliResult;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -152,5 +153,84 @@ class CliNetworksTest {
             .toString();
     assertThat(cli.skep("config", "-f", file).out()).contains("preserve_client_ip: true");
     assertThat(cli.skep("diff", "-f", file).out()).contains("ingress, preserve_client_ip");
+  }
+
+  private String writeService(String name, String settings) throws IOException {
+    return Files.writeString(
+            directory.resolve(name), "services:\n  db:\n    image: db:1\n    " + settings + "\n")
+        .toString();
+  }
+
+  @Test
+  void loopbackPortsAreAppliedShownAndExported() throws IOException {
+    String base = writeService("base.yml", "ports: ['5432:5432', '0.0.0.0:81:81', '[::]:81:81']");
+    String override =
+        writeService(
+            "override.yml",
+            "ports: ['127.0.0.1:5432:5432', {target: 5432, published: 5432, host_ip: '0:0::1'},"
+                + " '127.0.0.2:7000-7001:70-71/udp']");
+
+    assertThat(cli.skep("diff", "-f", base, "-f", override, "--stack", "s").out())
+        .contains("127.0.0.1:5432:5432/tcp", "[::1]:5432:5432/tcp");
+    cli.runOk("apply", "-f", base, "-f", override, "--stack", "s");
+    String listed =
+        "*:81->81/tcp, 127.0.0.1:5432->5432/tcp, [::1]:5432->5432/tcp,"
+            + " 127.0.0.2:7000-7001->70-71/udp";
+    assertThat(cli.skep("service", "ls").out()).contains(listed);
+
+    Path exported =
+        Files.writeString(
+            directory.resolve("exported.yml"), cli.skep("get", "stack", "s", "-o", "yaml").out());
+    assertThat(cli.skep("diff", "-f", exported.toString()).code()).isZero();
+
+    cli.runOk("service", "update", "-d", "--publish-add", "127.0.0.1:81:81", "s_db");
+    assertThat(cli.skep("service", "ls").out()).contains("127.0.0.1:81->81").doesNotContain("*:");
+    cli.runOk("service", "update", "-d", "--publish-rm", "[::1]:5432:5432", "s_db");
+    assertThat(cli.skep("service", "ls").out()).contains("127.0.0.1:5432").doesNotContain("::1");
+    cli.runOk("service", "rollback", "-d", "s_db");
+    assertThat(cli.skep("service", "ls").out()).contains("[::1]:5432").doesNotContain("*:");
+    assertThat(error("service", "create", "-d", "-p", "10.0.0.1:90:90", "app:1"))
+        .contains("only on '10.0.0.1'");
+  }
+
+  @Test
+  void hostAddressesThatCannotBeHonoredAreRejectedWithTheirLine() throws IOException {
+    String host = "ports: [{target: 80, mode: host, host_ip: 127.0.0.1}]";
+    Map<String, String> errors =
+        Map.of(
+            "ports: ['192.168.1.5:80:80']",
+            "only on '192.168.1.5'",
+            "ports: [{target: 80, host_ip: localhost}]",
+            "write 127.0.0.1",
+            "ports: ['[::]:80:80']",
+            "only on IPv6 addresses",
+            "ports: ['[::1]:80:80/sctp']",
+            "SCTP",
+            "ports: ['127.0.0.1:80:80', '80:80']",
+            "already published",
+            "ports: ['127.0.0.1:80:80', '127.0.0.2:80:81']",
+            "already published",
+            "ports: [{target: 80, host_ip: '::1', x-skep: {preserve_client_ip: true}}]",
+            "only to external clients",
+            host + "\n    network_mode: host",
+            "configure the program",
+            host + "\n    network_mode: bridge",
+            "without an overlay network");
+    for (Map.Entry<String, String> expected : errors.entrySet()) {
+      CliResult result =
+          cli.skep("apply", "--stack", "s", "-f", writeService("bad.yml", expected.getKey()));
+      assertThat(result.code()).as("%s", result).isNotZero();
+      assertThat(result.err()).contains("bad.yml:4:", expected.getValue());
+    }
+    assertThat(state().services()).isEmpty();
+  }
+
+  @Test
+  void stackDeployIgnoresTheAddressWithAWarningAsSwarmDoes() throws IOException {
+    String file = writeService("swarm.yml", "ports: ['127.0.0.1:80:80']");
+
+    assertThat(cli.skep("stack", "deploy", "-c", file, "s").err())
+        .contains("host address 127.0.0.1 is ignored");
+    assertThat(cli.skep("service", "ls").out()).contains("*:80->80/tcp");
   }
 }

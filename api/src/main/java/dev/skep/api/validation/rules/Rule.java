@@ -55,6 +55,23 @@ public enum Rule {
   CLIENT_IP_IN_HOST_MODE(
       "'preserve_client_ip' applies only to routing mesh ports; remove it, because a port with mode"
           + " host already receives the client's address"),
+  HOST_IP_NOT_LOOPBACK(
+      "cannot publish a port only on '%s', because each node has different addresses; write"
+          + " 127.0.0.1 to accept connections only from the node itself, or remove the address to"
+          + " accept them on all addresses"),
+  HOST_IP_ALL_IPV6(
+      "cannot publish a port only on IPv6 addresses; write [::1] to accept connections only from"
+          + " the node itself, or remove the address to accept them over both IPv4 and IPv6"),
+  CLIENT_IP_ON_LOOPBACK(
+      "'preserve_client_ip' applies only to external clients, which cannot reach a port on %s;"
+          + " remove the option"),
+  SCTP_ON_IPV6_LOOPBACK("cannot publish an SCTP port on ::1; write 127.0.0.1 instead"),
+  LOOPBACK_ON_HOST_NETWORK(
+      "cannot limit a port to %1$s on network host, where the program chooses its addresses; remove"
+          + " the port and configure the program to listen on %1$s, or use an overlay network"),
+  LOOPBACK_WITHOUT_OVERLAY(
+      "cannot limit a port with mode host to %s without an overlay network, because other hosts can"
+          + " reach the engine's bridge network; remove mode host, or use an overlay network"),
   EXCLUSIVE_NETWORK(
       "network %1$s cannot be combined with network %2$s; remove one of them from the service"),
   PORT_WITHOUT_NETWORK(

@@ -9,10 +9,15 @@ import dev.skep.api.model.ServiceSpec.PublishedPort.PublishMode;
 import dev.skep.api.model.ServiceSpec.UpdatePolicy;
 import dev.skep.api.model.TaskSpec;
 import dev.skep.api.model.TaskSpec.Amount;
+import dev.skep.api.model.TaskSpec.NetworkAttachment;
+import dev.skep.api.value.HostIp;
 import dev.skep.api.value.NameRules;
+import dev.skep.api.value.Protocol;
 import java.math.BigDecimal;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 
 /** Validates a service spec on its own, without regard to other cluster objects. */
 public final class ServiceRules {
@@ -130,6 +135,7 @@ public final class ServiceRules {
 
   private void checkPorts(Endpoint endpoint) {
     Violations.DuplicateDetector published = violations.new DuplicateDetector();
+    Map<PublishedPort, PublishedPort> firstByNumber = new HashMap<>();
     for (int i = 0; i < endpoint.ports().size(); i++) {
       PublishedPort port = endpoint.ports().get(i);
       violations.require(
@@ -140,13 +146,40 @@ public final class ServiceRules {
           port.mode() == PublishMode.INGRESS || !port.preserveClientIp(),
           "endpoint.ports[" + i + "].preserveClientIp",
           Rule.CLIENT_IP_IN_HOST_MODE);
+      if (!port.hostIp().isEmpty()) {
+        checkHostIp(port, "endpoint.ports[" + i + "].hostIp");
+      }
       if (port.published() != 0) {
-        // The target port is irrelevant when checking for duplicate published ports.
+        // A number has one target, but it can be published on several loopback addresses.
+        PublishedPort number = new PublishedPort(port.protocol(), 0, port.published(), port.mode());
+        PublishedPort first = firstByNumber.computeIfAbsent(number, _ -> port);
         published.add(
-            new PublishedPort(port.protocol(), 0, port.published(), port.mode()),
+            port.differsOnlyInLoopbackAddress(first) ? port : number,
             "endpoint.ports[" + i + "].published",
             Rule.DUPLICATE_PORT,
             PortClaims.format(port));
+      }
+    }
+  }
+
+  /** Rejects an address unless every node can guarantee that the port is open only there. */
+  private void checkHostIp(PublishedPort port, String path) {
+    String address = port.hostIp();
+    if (address.equals(HostIp.ALL_IPV6)) {
+      violations.add(path, Rule.HOST_IP_ALL_IPV6);
+    } else if (!HostIp.isLoopback(address)) {
+      violations.add(path, Rule.HOST_IP_NOT_LOOPBACK, address);
+    } else if (port.preserveClientIp()) {
+      violations.add(path, Rule.CLIENT_IP_ON_LOOPBACK, address);
+    } else if (port.protocol() == Protocol.SCTP && address.equals(HostIp.IPV6_LOOPBACK)) {
+      violations.add(path, Rule.SCTP_ON_IPV6_LOOPBACK);
+    } else if (port.mode() == PublishMode.HOST) {
+      List<String> networks =
+          spec.task().networks().stream().map(NetworkAttachment::network).toList();
+      if (networks.contains(Network.HOST)) {
+        violations.add(path, Rule.LOOPBACK_ON_HOST_NETWORK, address);
+      } else if (networks.contains(Network.BRIDGE) || spec.addressedNetworks().isEmpty()) {
+        violations.add(path, Rule.LOOPBACK_WITHOUT_OVERLAY, address);
       }
     }
   }

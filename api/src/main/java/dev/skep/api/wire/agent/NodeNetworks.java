@@ -217,9 +217,24 @@ public record NodeNetworks(
    * A routing mesh port, which every node listens on, and the task port that it forwards to.
    *
    * @param preserveClientIp whether external clients reach only local tasks, without source NAT
+   * @param loopbackAddresses the only addresses on which the port is open, or an empty list if it
+   *     is open on all addresses
    */
   public record IngressPort(
-      Protocol protocol, int published, int target, boolean preserveClientIp) {
+      Protocol protocol,
+      int published,
+      int target,
+      boolean preserveClientIp,
+      List<String> loopbackAddresses) {
+    public IngressPort {
+      loopbackAddresses = List.copyOf(loopbackAddresses);
+    }
+
+    /** Creates a port that is open on all addresses. */
+    public IngressPort(Protocol protocol, int published, int target, boolean preserveClientIp) {
+      this(protocol, published, target, preserveClientIp, List.of());
+    }
+
     /** Creates a port whose clients are balanced across the tasks on all nodes. */
     public IngressPort(Protocol protocol, int published, int target) {
       this(protocol, published, target, false);
@@ -235,11 +250,29 @@ public record NodeNetworks(
    * @param address the task's address on the network
    * @param state the backend state, which determines whether the task receives new connections
    * @param container the container's short ID, or empty if the node has not reported one yet
+   * @param checkedNames the names of its own service that the task's health check connects to, in
+   *     lowercase. For this task, they resolve to its own address.
    */
   @Withers
   public record Backend(
-      Id id, String name, String hostname, Ipv4 address, Backend.State state, String container)
+      Id id,
+      String name,
+      String hostname,
+      Ipv4 address,
+      Backend.State state,
+      String container,
+      List<String> checkedNames)
       implements NetworkStateLine, NodeNetworksBackendBuilder.With {
+    public Backend {
+      checkedNames = List.copyOf(checkedNames);
+    }
+
+    /** Creates a task whose health check does not connect to its own service. */
+    public Backend(
+        Id id, String name, String hostname, Ipv4 address, Backend.State state, String container) {
+      this(id, name, hostname, address, state, container, List.of());
+    }
+
     /** Returns whether the load balancers keep the connections to this task. */
     public boolean hasConnections() {
       return state == Backend.State.SERVING || state == Backend.State.DRAINING;

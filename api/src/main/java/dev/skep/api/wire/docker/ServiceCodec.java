@@ -9,15 +9,14 @@ import dev.skep.api.model.ServiceSpec.Mode;
 import dev.skep.api.model.ServiceSpec.PublishedPort;
 import dev.skep.api.model.ServiceSpec.UpdatePolicy;
 import dev.skep.api.model.TaskSpec;
+import dev.skep.api.value.HostIp;
 import dev.skep.api.value.Protocol;
 import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.RecordMapper;
 import dev.skep.api.wire.json.Tree;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.stream.Stream;
 
 /** Maps a service spec to and from Swarm's {@code ServiceSpec} JSON object. */
@@ -90,19 +89,7 @@ public final class ServiceCodec {
     }
     ContainerSpec updated = read.task().container().withLocalBuild(task.container().localBuild());
     return read.withTask(read.task().withContainer(updated))
-        .withPorts(withCurrentOptions(read.endpoint().ports(), current.endpoint().ports()));
-  }
-
-  /** Restores the option that Swarm clients drop from the ports that they did not change. */
-  private static List<PublishedPort> withCurrentOptions(
-      List<PublishedPort> ports, List<PublishedPort> current) {
-    Set<PublishedPort> known = new HashSet<>(current);
-    return ports.stream()
-        .map(port ->
-            known.contains(port.withPreserveClientIp(true))
-                ? port.withPreserveClientIp(true)
-                : port)
-        .toList();
+        .withPorts(PortOptions.restore(read.endpoint().ports(), current.endpoint().ports()));
   }
 
   /**
@@ -211,6 +198,7 @@ public final class ServiceCodec {
         (int) codec.always().number("TargetPort", value.target(), 0, MAX_PORT),
         (int) codec.number("PublishedPort", value.published(), 0, MAX_PORT),
         codec.always().enumValue("PublishMode", value.mode()),
-        codec.bool("PreserveClientIP", value.preserveClientIp()));
+        codec.bool("PreserveClientIP", value.preserveClientIp()),
+        HostIp.canonical(codec.text("HostIP", value.hostIp())));
   }
 }

@@ -100,7 +100,8 @@ public final class ServiceResponse {
         port.target(),
         port.published(),
         PublishMode.valueOf(port.mode().toUpperCase(Locale.ROOT)),
-        port.preserveClientIp());
+        port.preserveClientIp(),
+        port.hostIp());
   }
 
   private static VirtualAddress address(FieldCodec out, VirtualAddress value) {

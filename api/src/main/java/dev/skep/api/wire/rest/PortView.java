@@ -10,11 +10,18 @@ package dev.skep.api.wire.rest;
  *     task's node
  * @param preserveClientIp whether each node forwards external clients only to its own tasks, which
  *     then see the client's address
+ * @param hostIp the loopback address on which the port is published, or an empty string for all
+ *     addresses
  */
 public record PortView(
-    String protocol, int target, int published, String mode, boolean preserveClientIp) {
-  /** Creates a port that does not preserve the client's address in the routing mesh. */
+    String protocol,
+    int target,
+    int published,
+    String mode,
+    boolean preserveClientIp,
+    String hostIp) {
+  /** Creates a port on all addresses that does not preserve the client's address. */
   public PortView(String protocol, int target, int published, String mode) {
-    this(protocol, target, published, mode, false);
+    this(protocol, target, published, mode, false, "");
   }
 }

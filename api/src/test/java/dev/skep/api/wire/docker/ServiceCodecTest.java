@@ -21,6 +21,7 @@ import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -268,5 +269,33 @@ class ServiceCodecTest {
     assertThat(
             ServiceCodec.read(roundTripJson(current), current, InvalidFieldListener.THROW).backup())
         .isEqualTo(current.backup());
+  }
+
+  @Test
+  void updateFromSwarmClientNeverWidensALoopbackPort() {
+    String spec = "{\"EndpointSpec\":{\"Ports\":[%s]}}";
+    String fixed = "{\"TargetPort\":80,\"PublishedPort\":8080%s}";
+    String dynamic = "{\"TargetPort\":81%s}";
+    String ipv4 = ",\"HostIP\":\"127.0.0.1\"";
+    String ipv6 = ",\"HostIP\":\"::1\"";
+    String all = String.join(",", fixed, dynamic, fixed, dynamic);
+    ServiceSpec current = read(spec.formatted(all.formatted(ipv4, "", ipv6, ipv4)));
+    String bare = fixed.formatted("");
+    Function<String, List<String>> update =
+        ports ->
+            ServiceCodec.read(json(spec.formatted(ports)), current, InvalidFieldListener.THROW)
+                .endpoint()
+                .ports()
+                .stream()
+                .map(port -> port.hostIp() + " " + port.target())
+                .toList();
+
+    assertThat(update.apply(all.formatted("", "", "", "")))
+        .containsExactly("127.0.0.1 80", " 81", "::1 80", "127.0.0.1 81");
+    assertThat(update.apply(bare)).as("merged entries").containsExactly("127.0.0.1 80", "::1 80");
+    assertThat(update.apply(bare.replace(":80,", ":90,")))
+        .as("another target")
+        .containsExactly("127.0.0.1 90", "::1 90");
+    assertThat(update.apply(bare.replace("8080", "9090"))).as("a new port").containsExactly(" 80");
   }
 }

@@ -205,7 +205,8 @@ public final class ServiceViews {
                 port.target(),
                 port.published(),
                 NodeViews.apiName(port.mode()),
-                port.preserveClientIp()))
+                port.preserveClientIp(),
+                port.hostIp()))
         .toList();
   }
 }

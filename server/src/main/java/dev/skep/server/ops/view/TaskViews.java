@@ -5,8 +5,11 @@ import dev.skep.api.model.Reason;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.ServiceSpec.PublishedPort;
+import dev.skep.api.model.ServiceSpec.PublishedPort.PublishMode;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.value.HostIp;
 import dev.skep.api.value.Kind;
 import dev.skep.api.wire.rest.PortView;
 import dev.skep.api.wire.rest.ReasonView;
@@ -17,6 +20,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -72,7 +76,7 @@ public final class TaskViews {
         status.error(),
         waitReason == null ? "" : waitReason.message(),
         waitReason,
-        ports(status),
+        ports(task),
         container == null ? "" : container.id().toString(),
         container == null ? 0 : container.exitCode(),
         isUpToDate(task),
@@ -99,10 +103,29 @@ public final class TaskViews {
     return state.serviceRevision(revision).map(ServiceRevision::spec);
   }
 
-  private static List<PortView> ports(Task.Status status) {
-    return status.ports().stream()
-        .map(port ->
-            new PortView(port.protocol().wireName(), port.target(), port.published(), "host"))
+  /** Returns the ports that the node reported, once for each address that the task's spec gives. */
+  private List<PortView> ports(Task task) {
+    List<PublishedPort> declared =
+        spec(task.revision()).map(spec -> spec.endpoint().ports()).orElse(List.of());
+    return task.status().ports().stream()
+        .flatMap(port -> {
+          PublishedPort fixed =
+              new PublishedPort(port.protocol(), port.target(), port.published(), PublishMode.HOST);
+          List<String> addresses = addresses(declared, fixed);
+          if (addresses.isEmpty()) {
+            addresses = addresses(declared, fixed.withPublished(0)).stream().limit(1).toList();
+          }
+          return (addresses.isEmpty() ? Stream.of(HostIp.ALL) : addresses.stream())
+              .map(fixed::withHostIp);
+        })
+        .collect(Collectors.collectingAndThen(Collectors.toList(), ServiceViews::ports));
+  }
+
+  private static List<String> addresses(List<PublishedPort> declared, PublishedPort wanted) {
+    return declared.stream()
+        .filter(port -> port.withoutOptions().equals(wanted))
+        .map(PublishedPort::hostIp)
+        .sorted()
         .toList();
   }
 }

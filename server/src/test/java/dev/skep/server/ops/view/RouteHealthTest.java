@@ -184,7 +184,7 @@ class RouteHealthTest {
   @Test
   void routeFailsIfAnotherServicePublishesAPortOfTheProxy() {
     PublishedPort port =
-        new PublishedPort(Protocol.TCP, 443, 443, PublishedPort.PublishMode.INGRESS, false);
+        new PublishedPort(Protocol.TCP, 443, 443, PublishedPort.PublishMode.INGRESS);
     create(Samples.spec("traefik", 1, port));
     createWeb(1, HTTPS);
 
