@@ -46,11 +46,14 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Callable;
 import java.util.function.Supplier;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.ParseResult;
 
 /** The root command, which dispatches the arguments to a subcommand and returns its exit code. */
 @Command(
@@ -129,11 +132,9 @@ public final class RootCommand extends CommandGroup {
     headings.put(name, currentHeading);
   }
 
-  /** Returns the heading under which the help lists a command. */
-  String heading(CommandSpec command) {
-    return command.parent().parent() == null
-        ? headings.getOrDefault(command.name(), "")
-        : "Commands";
+  /** Returns the heading under which the help of a group lists one of its commands. */
+  String heading(CommandSpec group, String command) {
+    return group.parent() == null ? headings.getOrDefault(command, "") : "Commands";
   }
 
   @Override
@@ -154,12 +155,13 @@ public final class RootCommand extends CommandGroup {
       return ErrorHandler.report(unknownCommand, invocation);
     }
     CommandLine skep =
-        root.commandLine(ordered)
+        root.commandLineFor(ordered)
             .setOut(new PrintWriter(invocation.out(), true, invocation.out().charset()))
             .setErr(new PrintWriter(invocation.err(), true, invocation.err().charset()))
             .setCaseInsensitiveEnumValuesAllowed(true)
             // Treat an argument that starts with @ literally, not as the name of an argument file.
             .setExpandAtFiles(false)
+            .setExecutionStrategy(RootCommand::execute)
             .setParameterExceptionHandler(
                 (error, args) -> ErrorHandler.reportUsageError(error, invocation))
             .setExecutionExceptionHandler(
@@ -182,15 +184,28 @@ public final class RootCommand extends CommandGroup {
     }
   }
 
+  /** Runs the last command. picocli cannot tell that a group requires a subcommand. */
+  private static int execute(ParseResult parsed) {
+    Integer helpExitCode = CommandLine.executeHelpRequest(parsed);
+    if (helpExitCode != null) {
+      return helpExitCode;
+    }
+    CommandLine last = parsed.asCommandLineList().getLast();
+    if (!(last.getCommand() instanceof Callable)) {
+      throw new ParameterException(last, "missing command");
+    }
+    return new CommandLine.RunLast().execute(parsed);
+  }
+
   /**
    * Returns the leading words that name a command, for example {@code service create}. If a word is
    * not a subcommand of the preceding group, the result ends with that word.
    */
   List<String> commandPath(List<String> words) {
-    CommandLine command = commandLine(words.toArray(String[]::new));
+    CommandLine command = commandLineFor(words.toArray(String[]::new));
     int length = 0;
     while (command != null
-        && !command.getSubcommands().isEmpty()
+        && command.getCommand() instanceof CommandGroup
         && length < words.size()
         && !words.get(length).startsWith("-")) {
       command = command.getSubcommands().get(words.get(length++));
@@ -214,7 +229,7 @@ public final class RootCommand extends CommandGroup {
     }
     RootCommand probe = new RootCommand(invocation);
     List<String> path = probe.commandPath(words);
-    CommandLine command = probe.commandLine(path.toArray(String[]::new));
+    CommandLine command = probe.commandLineFor(path.toArray(String[]::new));
     for (String name : path) {
       command = command.getSubcommands().getOrDefault(name, command);
     }
@@ -245,7 +260,7 @@ public final class RootCommand extends CommandGroup {
     List<String> typed = new ArrayList<>(words.subList(0, Math.max(0, words.size() - 1)));
     removeConnectionOptions(typed);
     String[] path = typed.stream().dropWhile("help"::equals).toArray(String[]::new);
-    Completer.complete(commandLine(path), invocation, words).forEach(invocation.out()::println);
+    Completer.complete(commandLineFor(path), invocation, words).forEach(invocation.out()::println);
     invocation.out().flush();
     return ok();
   }

@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -54,10 +55,13 @@ class CliReferenceTest {
   private static String generate(RootCommand root) {
     List<CommandSpec> commands = HelpPage.subcommands(root.commandLine().getCommandSpec());
     StringBuilder page = new StringBuilder(INTRODUCTION);
-    for (String heading : commands.stream().map(root::heading).distinct().toList()) {
+    Function<CommandSpec, String> headingOf =
+        command -> root.heading(command.parent(), command.name());
+    for (String heading : commands.stream().map(headingOf).distinct().toList()) {
       page.append(
           commandTable(
-              heading, commands.stream().filter(command -> root.heading(command).equals(heading))));
+              heading,
+              commands.stream().filter(command -> headingOf.apply(command).equals(heading))));
     }
     commands.stream().flatMap(HelpTest::tree).forEach(command -> page.append(section(command)));
     return page.toString();
@@ -117,7 +121,7 @@ class CliReferenceTest {
                 .formatted(
                     command.qualifiedName(),
                     command.qualifiedName("-"),
-                    escape(HelpPage.summary(command)))));
+                    escape(HelpPage.summary(HelpPage.description(command))))));
   }
 
   private static String table(String heading, Stream<String> rows) {

@@ -27,7 +27,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine.Model.CommandSpec;
 
 /** Tests help pages, suggestions for mistyped commands, and completion candidates. */
-class HelpTest {
+public class HelpTest {
   /** Matches the arguments of the skep command in a line of shell code. */
   private static final Pattern SKEP_CALL = Pattern.compile("^[^#]*?\\bskep ([^<>|)]*)");
 
@@ -48,12 +48,12 @@ class HelpTest {
         _ -> () -> {});
   }
 
-  static RootCommand root() {
+  public static RootCommand root() {
     return new RootCommand(invocation(Path.of("/"), System.out, System.err));
   }
 
   /** Returns a command and all commands below it, depth first. */
-  static Stream<CommandSpec> tree(CommandSpec command) {
+  public static Stream<CommandSpec> tree(CommandSpec command) {
     return Stream.concat(
         Stream.of(command), HelpPage.subcommands(command).stream().flatMap(HelpTest::tree));
   }
@@ -147,7 +147,10 @@ class HelpTest {
     assertThat(calls).isNotEmpty().allMatch(call -> (" " + call).startsWith(words));
     for (String call : calls) {
       String[] arguments = CommandLine.split(call).toArray(String[]::new);
-      root().commandLine(arguments).setCaseInsensitiveEnumValuesAllowed(true).parseArgs(arguments);
+      root()
+          .commandLineFor(arguments)
+          .setCaseInsensitiveEnumValuesAllowed(true)
+          .parseArgs(arguments);
     }
   }
 

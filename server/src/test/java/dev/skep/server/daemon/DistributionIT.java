@@ -199,6 +199,16 @@ class DistributionIT {
   }
 
   @Test
+  void cliReadsAnnotationsWithoutProxyClasses() throws Exception {
+    for (String line : List.of("--version", "--help", "node ls --help", "context ls")) {
+      assertThat(Files.readAllLines(cliClassLog(unpacked, line.split(" "))))
+          .as(line)
+          .anyMatch(loaded -> loaded.contains("CommandSpecReader source: shared objects file"))
+          .noneMatch(loaded -> loaded.contains("__dynamic_proxy__"));
+    }
+  }
+
+  @Test
   void cliLoadsSchemaLibraryOnlyForSkepDocuments() throws Exception {
     Path compose = Files.writeString(files.resolve("stack.yml"), "services: {web: {image: web}}");
     String document = unpacked.resolve("examples/cluster/nodes.yml").toString();

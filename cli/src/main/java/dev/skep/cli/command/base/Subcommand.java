@@ -1,12 +1,13 @@
 package dev.skep.cli.command.base;
 
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParentCommand;
 
 /** Base class for subcommands, which obtain the {@link Invocation} from their parent command. */
 public abstract class Subcommand {
-  @ParentCommand private CommandGroup group;
+  private @Nullable CommandGroup group;
 
   @Option(
       names = {"-h", "--help"},
@@ -16,16 +17,18 @@ public abstract class Subcommand {
   private boolean help;
 
   public Invocation invocation() {
-    return group.invocation();
+    return Objects.requireNonNull(group).invocation();
+  }
+
+  void setGroup(CommandGroup group) {
+    this.group = group;
   }
 
   /**
    * Builds the picocli command line. A command overrides this to add options or parser settings.
-   *
-   * @param arguments the arguments that follow the command's name
    */
-  public CommandLine commandLine(String... arguments) {
-    return new CommandLine(this);
+  public CommandLine commandLine() {
+    return new CommandLine(CommandSpecReader.read(this));
   }
 
   public void print(String text) {

@@ -26,7 +26,7 @@ public final class TimeoutOption {
    * @param defaultValue a duration such as {@code 5m}, or {@link #NONE}
    */
   public TimeoutOption(String defaultValue) {
-    limit = new Converter().convert(defaultValue);
+    limit = new Limit(defaultValue);
   }
 
   /** Returns the command's only waiter. The timeout starts at the first call. */
@@ -37,7 +37,14 @@ public final class TimeoutOption {
     return waiter;
   }
 
-  record Limit(String text, Optional<Duration> duration) {
+  record Limit(String text) {
+    /** Parses the value on demand, because the help instantiates commands only to list them. */
+    Optional<Duration> duration() {
+      return text.equals(NONE)
+          ? Optional.empty()
+          : Optional.of(new DurationConverter().convert(text));
+    }
+
     /** Returns the value as the help shows it. */
     @Override
     public String toString() {
@@ -48,11 +55,11 @@ public final class TimeoutOption {
   static final class Converter implements ITypeConverter<Limit> {
     @Override
     public Limit convert(String text) {
-      return new Limit(
-          text,
-          text.equals(NONE)
-              ? Optional.empty()
-              : Optional.of(new DurationConverter().convert(text)));
+      if (!text.equals(NONE)) {
+        // Reject an invalid value before the command changes anything.
+        new DurationConverter().convert(text);
+      }
+      return new Limit(text);
     }
   }
 }

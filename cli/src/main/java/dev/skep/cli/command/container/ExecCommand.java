@@ -79,8 +79,8 @@ public final class ExecCommand extends ClientCommand {
   private List<String> arguments = new ArrayList<>();
 
   @Override
-  public CommandLine commandLine(String... words) {
-    return new CommandLine(this).setStopAtPositional(true);
+  public CommandLine commandLine() {
+    return super.commandLine().setStopAtPositional(true);
   }
 
   @Override

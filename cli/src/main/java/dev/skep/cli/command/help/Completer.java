@@ -4,6 +4,7 @@ import dev.skep.api.wire.rest.TaskView;
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.client.DaemonException;
 import dev.skep.cli.command.base.CliException;
+import dev.skep.cli.command.base.CommandGroup;
 import dev.skep.cli.command.base.ConnectionOptions;
 import dev.skep.cli.command.base.ContextStore;
 import dev.skep.cli.command.base.Invocation;
@@ -136,10 +137,10 @@ public final class Completer {
               Arrays.stream(option.names())
                   .map(name -> name + "\t" + String.join(" ", option.description())));
     }
-    if (commandsOnly || !command.subcommands().isEmpty()) {
+    if (commandsOnly || command.userObject() instanceof CommandGroup) {
       return positionals.isEmpty()
-          ? HelpPage.subcommands(command).stream()
-              .map(sub -> sub.name() + "\t" + HelpPage.summary(sub))
+          ? CommandGroup.summaries(command).stream()
+              .map(sub -> sub.name() + "\t" + HelpPage.summary(sub.description()))
           : Stream.of();
     }
     return command.positionalParameters().stream()

@@ -1,9 +1,11 @@
 package dev.skep.cli.command.help;
 
+import dev.skep.cli.command.base.CommandGroup;
+import dev.skep.cli.command.base.CommandSummary;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Function;
+import java.util.function.BiFunction;
 import java.util.stream.Collectors;
 import picocli.CommandLine;
 import picocli.CommandLine.Help;
@@ -25,9 +27,9 @@ public final class HelpPage {
   /**
    * Installs this help layout on a command and all of its subcommands.
    *
-   * @param headings returns the heading under which a subcommand is listed
+   * @param headings returns the heading under which a group lists the named subcommand
    */
-  public static void install(CommandLine root, Function<CommandSpec, String> headings) {
+  public static void install(CommandLine root, BiFunction<CommandSpec, String, String> headings) {
     root.setUsageHelpWidth(WIDTH)
         .setUsageHelpLongOptionsMaxWidth(OPTION_WIDTH)
         .setHelpSectionKeys(List.of(SECTION))
@@ -45,7 +47,7 @@ public final class HelpPage {
       String label = parameter.paramLabel() + (repeats ? "..." : "");
       line.append(' ').append(parameter.required() ? label : "[" + label + "]");
     }
-    if (!command.subcommands().isEmpty()) {
+    if (command.userObject() instanceof CommandGroup) {
       line.append(' ').append(command.usageMessage().synopsisSubcommandLabel());
     }
     return line.toString();
@@ -60,8 +62,9 @@ public final class HelpPage {
    * Returns a command's description without its trailing parenthetical remark, for use in command
    * lists.
    */
-  public static String summary(CommandSpec command) {
-    return description(command).replaceFirst(" \\(.*\\)$", "");
+  public static String summary(String description) {
+    int remark = description.endsWith(")") ? description.indexOf(" (") : -1;
+    return remark < 0 ? description : description.substring(0, remark);
   }
 
   /** Returns the examples for a command as commented shell commands. */
@@ -77,18 +80,19 @@ public final class HelpPage {
         .toList();
   }
 
-  private static String render(Help help, Function<CommandSpec, String> headings) {
+  private static String render(Help help, BiFunction<CommandSpec, String, String> headings) {
     CommandSpec command = help.commandSpec();
     StringBuilder page = new StringBuilder("Usage: " + synopsis(command) + "\n\n");
     page.append(help.description());
     appendSection(page, "Aliases", String.join(", ", command.aliases()).indent(2));
     Map<String, StringBuilder> groups = new LinkedHashMap<>();
-    List<CommandSpec> subcommands = subcommands(command);
+    List<CommandSummary> subcommands = CommandGroup.summaries(command);
     int nameWidth = subcommands.stream().mapToInt(sub -> sub.name().length()).max().orElse(1);
-    for (CommandSpec sub : subcommands) {
+    for (CommandSummary sub : subcommands) {
+      String padding = " ".repeat(nameWidth - sub.name().length());
       groups
-          .computeIfAbsent(headings.apply(sub), _ -> new StringBuilder())
-          .append(("  %-" + nameWidth + "s  %s\n").formatted(sub.name(), summary(sub)));
+          .computeIfAbsent(headings.apply(command, sub.name()), _ -> new StringBuilder())
+          .append("  " + sub.name() + padding + "  " + summary(sub.description()) + "\n");
     }
     groups.forEach((heading, lines) -> appendSection(page, heading, lines.toString()));
     appendSection(page, "Arguments", help.parameterList());

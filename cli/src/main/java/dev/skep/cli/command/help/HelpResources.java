@@ -29,8 +29,10 @@ final class HelpResources {
 
   /** Returns the content of a resource in this package. */
   static String read(String name) {
-    try (InputStream in = Objects.requireNonNull(HelpResources.class.getResourceAsStream(name))) {
-      return new String(in.readAllBytes(), StandardCharsets.UTF_8);
+    // Class.getResourceAsStream would first search every module of the JDK.
+    String path = HelpResources.class.getPackageName().replace('.', '/') + "/" + name;
+    try (InputStream in = HelpResources.class.getModule().getResourceAsStream(path)) {
+      return new String(Objects.requireNonNull(in, path).readAllBytes(), StandardCharsets.UTF_8);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

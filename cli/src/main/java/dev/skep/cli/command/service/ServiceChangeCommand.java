@@ -29,8 +29,8 @@ abstract class ServiceChangeCommand extends ClientCommand {
   }
 
   @Override
-  public CommandLine commandLine(String... words) {
-    CommandLine line = new CommandLine(this);
+  public CommandLine commandLine() {
+    CommandLine line = super.commandLine();
     flags.addTo(line.getCommandSpec());
     // As in Docker, the last value of a repeated boolean flag wins.
     return line.setOverwrittenOptionsAllowed(true);

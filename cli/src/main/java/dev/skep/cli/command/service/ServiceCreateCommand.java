@@ -38,8 +38,8 @@ final class ServiceCreateCommand extends ServiceChangeCommand {
   }
 
   @Override
-  public CommandLine commandLine(String... words) {
-    return super.commandLine(words).setStopAtPositional(true);
+  public CommandLine commandLine() {
+    return super.commandLine().setStopAtPositional(true);
   }
 
   @Override
