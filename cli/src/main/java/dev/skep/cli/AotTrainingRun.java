@@ -16,7 +16,7 @@ import java.util.Map;
  * command that needs to start quickly.
  *
  * <p>A line such as {@code POST /path BODY} is sent to the daemon as a raw HTTP request, simulating
- * the Docker CLI.
+ * the Docker CLI. A line such as {@code ! nod ls} is a command that must fail.
  */
 public final class AotTrainingRun {
   private AotTrainingRun() {}
@@ -29,12 +29,17 @@ public final class AotTrainingRun {
         new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
     for (String line = lines.readLine(); line != null; line = lines.readLine()) {
       int code =
-          line.matches("[A-Z]+ /.*")
-              ? send(invocation, line.split(" ", 3))
-              : RootCommand.run(invocation, line.split(" "));
+          line.matches("[A-Z]+ /.*") ? send(invocation, line.split(" ", 3)) : run(invocation, line);
       highestExitCode = Math.max(highestExitCode, code);
     }
     System.exit(highestExitCode);
+  }
+
+  private static int run(Invocation invocation, String line) {
+    if (line.startsWith("! ")) {
+      return run(invocation, line.substring(2)) == 0 ? 1 : 0;
+    }
+    return RootCommand.run(invocation, line.split(" "));
   }
 
   private static int send(Invocation invocation, String[] fields) throws IOException {

@@ -21,7 +21,21 @@ public final class Skep {
   public static void main(String[] arguments) {
     // Some libraries use SLF4J, which would print a warning because the CLI has no logging backend.
     System.setProperty("slf4j.internal.verbosity", "ERROR");
-    System.exit(RootCommand.run(invocation(), arguments));
+    int exitCode = RootCommand.run(invocation(), arguments);
+    // Returning is faster than System.exit, which searches every JAR for a logging backend.
+    if (exitCode != 0 || hasOtherUserThreads()) {
+      System.exit(exitCode);
+    }
+  }
+
+  /** Returns whether a thread would keep the process alive after the main thread has returned. */
+  private static boolean hasOtherUserThreads() {
+    for (Thread thread : Thread.getAllStackTraces().keySet()) {
+      if (!thread.isDaemon() && !thread.equals(Thread.currentThread())) {
+        return true;
+      }
+    }
+    return false;
   }
 
   /** Returns the streams, environment and clock of the current process for use by commands. */

@@ -4,7 +4,6 @@ import dev.skep.api.wire.rest.HostView;
 import dev.skep.api.wire.rest.NodeView;
 import dev.skep.cli.text.TextTable.Column;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 
 /** Formats nodes for {@code node ls}. */
@@ -48,10 +47,12 @@ public final class NodeTable {
 
   /** Sorts nodes by hostname. */
   public static List<NodeView> sorted(List<NodeView> nodes) {
+    // The lambdas of Comparator.comparing are serializable, so the class cache cannot hold them.
     return nodes.stream()
-        .sorted(
-            Comparator.comparing(NodeView::hostname, NaturalOrder.ORDER)
-                .thenComparing(NodeView::id))
+        .sorted((left, right) -> {
+          int order = NaturalOrder.ORDER.compare(left.hostname(), right.hostname());
+          return order != 0 ? order : left.id().compareTo(right.id());
+        })
         .toList();
   }
 

@@ -60,6 +60,10 @@ public final class JsonReader {
   }
 
   private static Tree value(JsonParser parser, @Nullable JsonToken token) {
+    // With "case null", the JVM would generate classes for the switch at every start of the CLI.
+    if (token == null) {
+      throw syntaxError(parser.currentLocation());
+    }
     return switch (token) {
       case START_OBJECT -> {
         Map<String, Tree> fields = new LinkedHashMap<>();
@@ -79,7 +83,7 @@ public final class JsonReader {
       case VALUE_NUMBER_INT, VALUE_NUMBER_FLOAT -> Tree.number(parser.getString());
       case VALUE_TRUE, VALUE_FALSE -> Tree.of(token == JsonToken.VALUE_TRUE);
       case VALUE_NULL -> Scalar.NULL_VALUE;
-      case null, default -> throw syntaxError(parser.currentLocation());
+      default -> throw syntaxError(parser.currentLocation());
     };
   }
 
