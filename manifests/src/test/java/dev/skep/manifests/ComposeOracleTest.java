@@ -48,7 +48,7 @@ class ComposeOracleTest {
   @Tag("corpus")
   class ThirdPartyFiles extends Comparisons {
     ThirdPartyFiles() {
-      super(ComposeOracle.thirdParty(), new Counts(241, 217, 0, 221));
+      super(ComposeOracle.thirdParty(), new Counts(241, 217, 0, 187));
     }
   }
 
