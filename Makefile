@@ -97,7 +97,7 @@ coverage: ## Run `make test` with JaCoCo, print each module's coverage, and writ
 	  "$$report"; done
 
 lint-workflows: ## Check the GitHub workflows (needs actionlint)
-	actionlint .github/workflows/*.yml
+	actionlint .github/workflows/*.yml examples/*/.github/workflows/*.yml
 
 simulate: ## Run the simulations (SEEDS=200 FROM=0; TEST=NAME selects one; SEEDS=1 prints traces)
 	@$(UNIT_TESTS) -q --fail-at-end -pl store-atomix,simulation -am '-Dtest=$(or $(TEST),*SimulationTest)' \

@@ -3865,6 +3865,12 @@ components:
           additionalProperties:
             type: string
           description: The references of the images that the client built and pushed, by the service's name in the cluster.
+        ttlSeconds:
+          type: integer
+          format: int64
+          description: >-
+            For a stack, the time after which it is removed together with the volumes that it created, at most 365 days.
+            If it is 0, an expiring stack is renewed for its previous time, and any other stack is permanent.
     ApplyRequestFile:
       description: A manifest file.
       type: object
@@ -4058,6 +4064,10 @@ components:
           type: string
           format: date-time
           description: The commit time of the first apply.
+        expiresAt:
+          type: string
+          format: date-time
+          description: The time at which the stack is removed together with the volumes that it created. Absent if the stack is permanent.
     StackViewDetail:
       description: A stack together with its manifest.
       type: object

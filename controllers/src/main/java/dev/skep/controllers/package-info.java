@@ -41,9 +41,10 @@
  * only remove members that no longer exist. Admission also queues manual runs and suspends
  * schedules in a job's history. The backup task records holds, results and restores through
  * admission, and {@code BackupController} fails those that exceed a deadline. Admission records the
- * final outcome of a stack revision when it adds the next one. Any controller can record events.
- * The writer {@code Eviction} means the controllers that use that class, and {@code gc} means the
- * controllers in that package.
+ * final outcome of a stack revision when it adds the next one. It also renews the lifetime of a
+ * stack, and creates the volume cleanup of an expiring stack that a user removes. Any controller
+ * can record events. The writer {@code Eviction} means the controllers that use that class, and
+ * {@code gc} means the controllers in that package.
  *
  * <table>
  * <caption>Writers of system-managed state</caption>
@@ -101,7 +102,13 @@
  * <tr><td>Network.status</td><td>unallocated</td><td>AllocateNetwork</td><td>AllocationController</td></tr>
  * <tr><td>Network.status</td><td>node set changed</td><td>AllocateLoadBalancers</td><td>AllocationController</td></tr>
  * <tr><td>Network.waitingOn</td><td>always</td><td>SetWaitReason</td><td>AllocationController</td></tr>
- * <tr><td>Stack</td><td>always</td><td>Put</td><td>StackRevisionController</td></tr>
+ * <tr><td>Stack</td><td>a revision has an outcome</td><td>Put</td><td>StackRevisionController</td></tr>
+ * <tr><td>Stack</td><td>expired</td><td>Put</td><td>StackExpiryController</td></tr>
+ * <tr><td>Stack.expiry</td><td>the deadline was not observed</td><td>Put</td><td>StackExpiryController</td></tr>
+ * <tr><td>Service</td><td>its stack expired</td><td>Put</td><td>StackExpiryController</td></tr>
+ * <tr><td>VolumeCleanup</td><td>its stack expired</td><td>Put</td><td>StackExpiryController</td></tr>
+ * <tr><td>VolumeCleanup.kept</td><td>always</td><td>Put</td><td>gc</td></tr>
+ * <tr><td>VolumeCleanup</td><td>garbage-collected</td><td>Delete</td><td>gc</td></tr>
  * <tr><td>GitSource</td><td>an applied commit has an outcome</td><td>Put</td><td>GitSyncController</td></tr>
  * <tr><td>Certificate</td><td>garbage-collected</td><td>Delete</td><td>CertificateGcController</td></tr>
  * <tr><td>Task</td><td>garbage-collected</td><td>Delete</td><td>gc</td></tr>

@@ -10,6 +10,7 @@ import dev.skep.api.model.UpdateStatus.ImagePull;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.FeatureLevel;
 import dev.skep.api.state.OneTimeWork;
+import dev.skep.api.state.OwnedVolumes;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.api.value.TaskState;
 import dev.skep.api.wire.agent.AssignedTask;
@@ -176,7 +177,7 @@ final class DispatcherSession {
               task.slot(),
               node,
               desired(task),
-              spec.task(),
+              OwnedVolumes.labeled(state, spec),
               spec.endpoint().ports().stream()
                   .filter(port -> port.mode() == PublishMode.HOST)
                   .toList(),

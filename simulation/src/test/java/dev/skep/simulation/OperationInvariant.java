@@ -91,6 +91,14 @@ final class OperationInvariant implements Invariant {
           expected.put(service(updated.meta().name()), of(spec));
         }
       }
+      // StackExpiryInvariant checks when a controller may remove a stack.
+      if (change instanceof Change.Updated(Stack before, Stack after)
+          && before.expiry() != null
+          && after.isRemoving()
+          && !isFromOperator(commit)) {
+        expected.remove(stack(after.meta().name()));
+        expected.keySet().removeIf(key -> key.startsWith(service(after.meta().name() + "_")));
+      }
       relevant |= isRelevant(change);
     }
     if (relevant && !of(commit.after()).equals(expected)) {

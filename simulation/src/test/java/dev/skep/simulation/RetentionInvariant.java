@@ -24,12 +24,17 @@ final class RetentionInvariant implements Invariant {
     for (Change change : commit.committed().changes()) {
       switch (change) {
         case Change.Updated(Stack before, Stack after)
-            when after.isRemoving() && !before.isRemoving() ->
+            when after.isRemoving() && !before.isRemoving() && !isExpiry(commit, before) ->
             checkRetained(commit, before);
         case Change.Deleted(RemovedStack copy) -> checkDeletion(commit, copy);
         default -> {}
       }
     }
+  }
+
+  /** A stack that expires leaves no copy. */
+  private static boolean isExpiry(Commit commit, Stack stack) {
+    return stack.expiry() != null && commit.planned().isPresent();
   }
 
   private static void checkRetained(Commit commit, Stack stack) {

@@ -3,6 +3,7 @@ package dev.skep.simulation;
 import dev.skep.api.Id;
 import dev.skep.api.model.ContainerSpec.Mount;
 import dev.skep.api.model.Task;
+import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.wire.agent.AssignedTask;
@@ -163,7 +164,7 @@ final class SimEngine {
               volumeOf(task).flatMap(this::volume).filter(it -> it.incomplete).isPresent();
           if (!fails && !incomplete) {
             containers.putIfAbsent(task.id(), new Container(task));
-            volumeOf(task).ifPresent(this::createVolume);
+            mountOf(task).ifPresent(mount -> createVolume(mount, task.service()));
           }
           String error = incomplete ? "the volume is an incomplete copy" : "";
           done.accept(fails ? "No such image: " + task.spec().container().image() : error);
@@ -202,9 +203,24 @@ final class SimEngine {
     }
   }
 
+  private void createVolume(Mount mount, Id service) {
+    if (!hasVolume(mount.source())) {
+      Map<String, String> labels =
+          Volume.ownerIn(mount.volumeLabels()).isPresent() ? mount.volumeLabels() : Map.of();
+      create(mount.source(), "", labels, service);
+    }
+  }
+
   /** Creates a volume that is incomplete, unless the copy ID is empty. */
   SimVolume createCopy(String name, String copy) {
+    return create(name, copy, Map.of(), null);
+  }
+
+  private SimVolume create(
+      String name, String copy, Map<String, String> labels, @Nullable Id creator) {
     SimVolume volume = new SimVolume(name, copy, world.eventQueue().millis());
+    volume.labels = labels;
+    volume.creator = creator;
     volumes.put(name, volume);
     updateInventory();
     return volume;
@@ -251,11 +267,15 @@ final class SimEngine {
     Map<String, VolumeStamp> stamps = new HashMap<>();
     volumes.forEach((name, volume) ->
         Optional.ofNullable(volume.stamp).ifPresent(stamp -> stamps.put(name, stamp)));
+    Map<String, Id> owners = new HashMap<>();
+    volumes.forEach((name, volume) ->
+        Volume.ownerIn(volume.labels).ifPresent(owner -> owners.put(name, owner)));
     inventory =
         VolumeInventory.of(
                 volumes.values().stream().filter(it -> !it.incomplete).map(it -> it.name).toList(),
                 Set.of())
-            .withStamps(stamps);
+            .withStamps(stamps)
+            .withOwners(owners);
     volumeListener.run();
   }
 
@@ -297,8 +317,11 @@ final class SimEngine {
   }
 
   private static Optional<String> volumeOf(AssignedTask task) {
-    return VolumeInvariant.mountOf(task.spec().container().mounts(), task.slot())
-        .map(Mount::source);
+    return mountOf(task).map(Mount::source);
+  }
+
+  private static Optional<Mount> mountOf(AssignedTask task) {
+    return VolumeInvariant.mountOf(task.spec().container().mounts(), task.slot());
   }
 
   boolean hasVolume(String name) {

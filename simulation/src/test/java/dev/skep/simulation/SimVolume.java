@@ -23,6 +23,12 @@ final class SimVolume {
 
   boolean incomplete;
 
+  /** The owner label, which the engine sets only when it creates the volume. */
+  Map<String, String> labels = Map.of();
+
+  /** The service whose container created the volume or its original, or null if there is none. */
+  @Nullable Id creator;
+
   /** Whether a user created the volume after deleting one, and no restore has filled it since. */
   boolean recreated;
 
@@ -76,6 +82,6 @@ final class SimVolume {
 
   /** Returns what the engine's API shows. */
   StoredVolume inspect() {
-    return new StoredVolume(name, Map.of(), Map.of(), true, copy, incomplete, "");
+    return new StoredVolume(name, labels, Map.of(), true, copy, incomplete, "");
   }
 }

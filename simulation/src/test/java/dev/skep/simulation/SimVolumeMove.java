@@ -114,7 +114,10 @@ final class SimVolumeMove extends SimLeaderActivity {
     call(
         () -> {
           SimVolume.Content content = original().content;
+          SimVolume original = original();
           SimVolume copy = createCopy(move.target(), name, step.copy());
+          copy.labels = original.labels;
+          copy.creator = original.creator;
           respond();
           perform(
               step,

@@ -28,6 +28,7 @@ import dev.skep.api.model.ServiceSpec.UpdatePolicy.FailureAction;
 import dev.skep.api.model.Stack;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.Token;
+import dev.skep.api.model.VolumeCleanup;
 import dev.skep.api.state.CapacityLimits;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
@@ -187,6 +188,7 @@ public final class AccessReview {
   public static void checkObject(Access access, Resource resource) {
     switch (resource) {
       case Stack _, RemovedStack _ -> checkStack(access, resource.meta().name());
+      case VolumeCleanup cleanup -> checkStack(access, cleanup.stack());
       case Service _, Network _, Payload _ ->
           checkLabels(access, resource.kind(), resource.meta().name(), resource.meta().labels());
       case ServiceRevision revision ->
@@ -305,7 +307,9 @@ public final class AccessReview {
   }
 
   private void checkNew(Resource resource) {
-    if (resource instanceof Stack || resource instanceof RemovedStack) {
+    if (resource instanceof Stack
+        || resource instanceof RemovedStack
+        || resource instanceof VolumeCleanup) {
       return;
     }
     // With an arbitrary name, a deployer could supply the object that another stack refers to.

@@ -1,6 +1,9 @@
 package dev.skep.admission.applyset;
 
+import dev.skep.admission.decision.Rejection;
 import dev.skep.api.intent.ObjectName;
+import dev.skep.api.model.StackExpiry;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -18,13 +21,16 @@ import java.util.Set;
  *     other set instead of being rejected, and released instead of being pruned.
  * @param retry whether to resume paused updates, and to run failed jobs and services again, even if
  *     their specs are unchanged
+ * @param ttl the time after which the stack expires, or empty to keep its lifetime. The constructor
+ *     rejects a value that is out of range or is combined with an apply set.
  */
 public record ApplyOptions(
     Optional<String> set,
     boolean prune,
     List<String> files,
     Set<ObjectName> transferred,
-    boolean retry) {
+    boolean retry,
+    Optional<Duration> ttl) {
   /** Maximum number of file names to record. Additional names are dropped. */
   private static final int MAX_FILES = 20;
 
@@ -41,6 +47,28 @@ public record ApplyOptions(
             .map(name -> name.substring(0, Math.min(MAX_FILE_NAME_LENGTH, name.length())))
             .toList();
     transferred = Set.copyOf(transferred);
+    if (ttl.isPresent() && set.isPresent()) {
+      throw Rejection.invalid("only a single stack can have a time to live, and not an apply set");
+    }
+    if (ttl.filter(it -> it.toSeconds() < 1 || it.compareTo(StackExpiry.MAX_TTL) > 0).isPresent()) {
+      throw Rejection.invalid(
+          "the time to live must be between 1s and %dd".formatted(StackExpiry.MAX_TTL.toDays()));
+    }
+  }
+
+  /** Creates options that keep the lifetime of each stack. */
+  public ApplyOptions(
+      Optional<String> set,
+      boolean prune,
+      List<String> files,
+      Set<ObjectName> transferred,
+      boolean retry) {
+    this(set, prune, files, transferred, retry, Optional.empty());
+  }
+
+  /** Returns a copy with the given time to live. */
+  public ApplyOptions withTtl(Duration newTtl) {
+    return new ApplyOptions(set, prune, files, transferred, retry, Optional.of(newTtl));
   }
 
   /** Creates options that move no object between apply sets, and retry nothing. */

@@ -13,6 +13,7 @@ import dev.skep.admission.network.IpCapacityCheck;
 import dev.skep.admission.payload.BackupPasswords;
 import dev.skep.admission.payload.StagedPayloads;
 import dev.skep.admission.service.PortTransfers;
+import dev.skep.admission.stack.ExpiryRules;
 import dev.skep.admission.stack.StackAdmission;
 import dev.skep.admission.stack.StackTransition;
 import dev.skep.api.intent.DesiredBackup;
@@ -84,9 +85,10 @@ public final class ApplySetAdmission {
         options.set().map(name -> new ApplySetAdmission(state, tx, name, options.transferred()));
     set.ifPresent(admission -> admission.applyObjects(desired, staged));
     for (DesiredStack stack : desired.stacks()) {
+      ExpiryRules.checkApply(state, tx, stack.name(), options.ttl(), set.isPresent());
       new StackTransition(
               state, tx, stack, options.prunesStacks(), options.retry(), options.files())
-          .apply(staged);
+          .apply(staged, options.ttl());
       set.ifPresent(admission -> admission.claimStack(stack.name()));
     }
     set.filter(_ -> options.prune()).ifPresent(ApplySetAdmission::prune);

@@ -6,6 +6,7 @@ import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.admission.node.ManagerAdmission;
 import dev.skep.admission.node.NewNode;
 import dev.skep.admission.node.NodeAdmission;
+import dev.skep.admission.stack.ExpiryRules;
 import dev.skep.admission.volume.BackupAdmission;
 import dev.skep.admission.volume.MoveAdmission;
 import dev.skep.api.Id;
@@ -59,6 +60,7 @@ public final class RestoreAdmission {
    *   <li>The workers keep their tasks until they reconnect or the timeout expires.
    *   <li>The previous node of the new manager's host is removed, and passes on its labels.
    *   <li>Volume moves, backup runs and volume restores are canceled.
+   *   <li>Expiring stacks start their lifetime again, and no existing volume is deleted with them.
    * </ul>
    *
    * @param reconnectTimeout how long the workers are awaited
@@ -77,6 +79,8 @@ public final class RestoreAdmission {
     restore.recordRestore(backup, skipped);
     restore.cancelVolumeMoves();
     restore.cancelBackups();
+    restore.apply(
+        (state, step) -> ExpiryRules.afterRestore(state, new TransactionBuilder(step, OPERATION)));
     restore.awaitWorkers(now.plus(reconnectTimeout), manager);
     restore.apply((state, step) -> ManagerAdmission.demoteOthers(state, step, manager.id()));
     restore.apply((state, step) -> NodeAdmission.admit(state, step, manager));

@@ -18,6 +18,7 @@ import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.Mode;
+import dev.skep.api.model.Stack;
 import dev.skep.api.model.TaskSpec.NetworkAttachment;
 import dev.skep.api.model.UpdateStatus;
 import dev.skep.api.state.AbandonedVolumes;
@@ -27,6 +28,7 @@ import dev.skep.api.state.PreviousSpec;
 import dev.skep.api.validation.rules.ServiceRules;
 import dev.skep.api.value.ImageName;
 import dev.skep.api.value.Kind;
+import java.time.temporal.ChronoUnit;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -52,6 +54,7 @@ public final class ServiceAdmission {
     }
     // Do not report the fields, because the user has just specified them.
     ServiceWriter.create(tx, spec, List.of());
+    warnIfStackExpires(state, tx, spec);
     PortTransfers.checkAndReorder(state, tx);
     IpCapacityCheck.check(state, tx);
     Resource created = tx.written(Kind.SERVICE, spec.name()).orElseThrow();
@@ -81,6 +84,7 @@ public final class ServiceAdmission {
     AutoscaleAdmission.checkBounds(desired);
     TransactionBuilder tx = new TransactionBuilder(request, "service update");
     ServiceSpec spec = references(state, tx).resolve(desired);
+    warnIfStackExpires(state, tx, spec);
     if (spec.equals(current)) {
       return resumeIfPaused(state, tx, service, spec);
     }
@@ -97,6 +101,20 @@ public final class ServiceAdmission {
     PortTransfers.checkAndReorder(state, tx);
     IpCapacityCheck.check(state, tx);
     return tx.event(service, "ServiceUpdated", FieldChange.describeAll(fields)).build();
+  }
+
+  /** The Docker CLI deploys a stack one service at a time, and cannot show that it expires. */
+  private static void warnIfStackExpires(
+      ClusterState state, TransactionBuilder tx, ServiceSpec spec) {
+    String stack = Stack.nameIn(spec.labels());
+    state
+        .stackByName(stack)
+        .filter(found -> !found.isRemoving())
+        .map(Stack::expiry)
+        .map(expiry ->
+            "stack %s expires at %s, together with this service and its volumes; only 'skep apply' renews it"
+                .formatted(stack, expiry.expiresAt().truncatedTo(ChronoUnit.SECONDS)))
+        .ifPresent(message -> tx.warn(new AdmissionWarning(message, false)));
   }
 
   /** Rejects a change of the service mode. */

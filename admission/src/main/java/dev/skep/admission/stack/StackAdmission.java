@@ -75,7 +75,8 @@ public final class StackAdmission {
    * Removes the stack's services and marks the stack for removal. Its networks, secrets and configs
    * are deleted after the last service. A stack that was deployed through the Docker API has no
    * stack object, so one is created to drive the same cleanup. A copy is retained, from which
-   * {@link #rollback} can restore the stack.
+   * {@link #rollback} can restore the stack. The volumes that an expiring stack created are
+   * deleted.
    */
   public static AdmittedRequest remove(ClusterState state, Request request, String name) {
     if (!exists(state, name)) {
@@ -102,7 +103,7 @@ public final class StackAdmission {
     return tx.build();
   }
 
-  private static boolean exists(ClusterState state, String name) {
+  static boolean exists(ClusterState state, String name) {
     return state.stackByName(name).filter(stack -> !stack.isRemoving()).isPresent()
         || state.activeStackNames().contains(name);
   }
@@ -186,6 +187,7 @@ public final class StackAdmission {
   private static void markRemoving(
       ClusterState state, TransactionBuilder tx, String name, List<Service> services) {
     Optional<Stack> existing = state.stackByName(name);
+    ExpiryRules.end(state, tx, name);
     services.forEach(service -> tx.remove(service, service.markRemoving()));
     Stack stack =
         existing.orElseGet(

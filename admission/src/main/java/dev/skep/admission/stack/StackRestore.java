@@ -1,5 +1,6 @@
 package dev.skep.admission.stack;
 
+import dev.skep.admission.decision.AdmissionWarning;
 import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.admission.payload.StagedPayloads;
 import dev.skep.api.Bytes;
@@ -35,6 +36,13 @@ record StackRestore(ClusterState state, TransactionBuilder tx, RemovedStack copy
                 .toList(),
             payloads(copy.secrets()),
             payloads(copy.configs()));
+    if (copy.ttl() != null && ExpiryRules.current(state, desired.name()).isEmpty()) {
+      tx.warn(
+          new AdmissionWarning(
+              "stack %s expires again, and the volumes that were deleted with it are not restored"
+                  .formatted(desired.name()),
+              false));
+    }
     new StackTransition(state, tx, desired, true, false, List.of())
         .restore(new StagedPayloads(versions(copy.secrets()), versions(copy.configs())), copy);
   }

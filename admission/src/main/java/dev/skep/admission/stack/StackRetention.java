@@ -14,6 +14,7 @@ import dev.skep.api.model.Resource;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Stack;
+import dev.skep.api.model.StackExpiry;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.store.Store;
@@ -113,7 +114,8 @@ final class StackRetention {
         contents(owned(state, Kind.SECRET, name), pruned, specs),
         contents(owned(state, Kind.CONFIG, name), pruned, specs),
         tx.request().requester(),
-        0);
+        0,
+        stack.map(Stack::expiry).map(StackExpiry::ttl).orElse(null));
   }
 
   static Stream<Resource> owned(ClusterState state, Kind kind, String stack) {

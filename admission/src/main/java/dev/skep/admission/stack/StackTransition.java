@@ -11,14 +11,17 @@ import dev.skep.api.intent.DesiredStack;
 import dev.skep.api.model.RemovedStack;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Stack;
+import dev.skep.api.model.StackExpiry;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.NameRules;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 
@@ -66,9 +69,13 @@ public final class StackTransition {
     this.stack = new StackWriter(state, tx, desired);
   }
 
-  /** Adds all required changes to the transaction. */
-  public void apply(StagedPayloads staged) {
-    applyWithCause(staged, StackWriter.Cause.APPLIED);
+  /**
+   * Adds all required changes to the transaction.
+   *
+   * @param ttl the stack's time to live, or empty to keep its lifetime
+   */
+  public void apply(StagedPayloads staged, Optional<Duration> ttl) {
+    applyWithCause(staged, StackWriter.Cause.APPLIED, ttl);
     // The name now belongs to a new stack.
     StackRetention.findRestorable(state, desired.name())
         .ifPresent(copy -> StackRetention.discard(tx, copy));
@@ -76,7 +83,7 @@ public final class StackTransition {
 
   /** Adds the changes that restore an earlier revision to the transaction. */
   void rollBackTo(Stack.Revision earlier, StagedPayloads staged) {
-    applyWithCause(staged, StackWriter.Cause.rolledBackTo(earlier));
+    applyWithCause(staged, StackWriter.Cause.rolledBackTo(earlier), Optional.empty());
   }
 
   /** Adds the changes that restore a removed stack to the transaction. */
@@ -93,7 +100,7 @@ public final class StackTransition {
           });
       tx.event(copy.asStack(), cause.eventReason(), "restored after its removal");
     } else {
-      applyWithCause(staged, cause);
+      applyWithCause(staged, cause, Optional.ofNullable(copy.ttl()));
     }
     StackRetention.discard(tx, copy);
   }
@@ -113,7 +120,9 @@ public final class StackTransition {
     return services.revisions();
   }
 
-  private void applyWithCause(StagedPayloads staged, StackWriter.Cause cause) {
+  private void applyWithCause(
+      StagedPayloads staged, StackWriter.Cause cause, Optional<Duration> ttl) {
+    Optional<StackExpiry> expiry = ExpiryRules.renew(state, tx, desired, ttl);
     Map<String, Id> revisions = applyObjects(staged);
     // Handle removed objects last, so that they are reported after created and updated ones.
     List<Stack.PrunedResource> pruned = new ArrayList<>();
@@ -129,6 +138,7 @@ public final class StackTransition {
             revisions, networks.parts(), secrets.parts(), configs.parts()),
         pruned,
         files,
+        expiry,
         cause);
   }
 

@@ -8,6 +8,7 @@ import dev.skep.api.model.Resource;
 import dev.skep.api.model.RolloutOutcome;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.Stack;
+import dev.skep.api.model.StackExpiry;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.store.Store;
 import dev.skep.api.value.Kind;
@@ -97,9 +98,14 @@ final class StackWriter {
    * @param parts the objects that the stack now consists of
    * @param pruned the objects that were removed from the stack
    * @param files the names of the applied files
+   * @param expiry the renewed lifetime, or empty for a permanent stack
    */
   void write(
-      StackContents parts, List<Stack.PrunedResource> pruned, List<String> files, Cause cause) {
+      StackContents parts,
+      List<Stack.PrunedResource> pruned,
+      List<String> files,
+      Optional<StackExpiry> expiry,
+      Cause cause) {
     Stack.Revision next = next(parts, files, cause);
     Stack stack =
         new Stack(
@@ -109,7 +115,8 @@ final class StackWriter {
             desired.manifest(),
             history(next),
             null,
-            pruned(next, pruned));
+            pruned(next, pruned),
+            expiry.orElse(null));
     if (existing.isEmpty()) {
       tx.create(stack);
     } else if (isUnchanged(stack)) {
@@ -118,7 +125,10 @@ final class StackWriter {
       tx.update(existing.get(), stack);
     }
     if (tx.size() > sizeBefore) {
-      tx.event(stack, cause.eventReason(), cause.prefix() + summary());
+      tx.event(
+          stack,
+          cause.eventReason(),
+          cause.prefix() + summary() + expiry.map(it -> "; expires in " + it.ttlText()).orElse(""));
     }
   }
 

@@ -4,6 +4,8 @@ import static dev.skep.agent.docker.EngineModel.orEmpty;
 
 import dev.skep.agent.docker.VolumeListing.Entry;
 import dev.skep.agent.runtime.RuntimeFailure;
+import dev.skep.api.Id;
+import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.validation.engine.VolumeOptions;
@@ -50,12 +52,15 @@ final class LocalVolumes {
     Set<String> copies = new HashSet<>();
     Map<String, VolumeStamp> stamps = new HashMap<>();
     Map<String, String> digests = new HashMap<>();
+    Map<String, Id> owners = new HashMap<>();
     for (Entry volume : listing.named()) {
       if (unfinished.contains(volume.name())) {
         continue;
       }
       (volume.isLocal() ? local : nonLocal).add(volume.name());
       StampFile.read(volume).ifPresent(stamp -> stamps.put(volume.name(), stamp));
+      Volume.ownerIn(EngineModel.orEmpty(volume.labels()))
+          .ifPresent(owner -> owners.put(volume.name(), owner));
       VolumeOptions.digest(EngineModel.orEmpty(volume.options()))
           .ifPresent(digest -> digests.put(volume.name(), digest));
       if (!volume.copy().isEmpty()
@@ -66,7 +71,10 @@ final class LocalVolumes {
     }
     incomplete = unfinished;
     flushed = copies;
-    return VolumeInventory.of(local, nonLocal).withStamps(stamps).withOptionDigests(digests);
+    return VolumeInventory.of(local, nonLocal)
+        .withStamps(stamps)
+        .withOptionDigests(digests)
+        .withOwners(owners);
   }
 
   /** Returns an inventory that lists one volume if it is local and complete. */

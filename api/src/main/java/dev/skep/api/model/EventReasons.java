@@ -26,6 +26,7 @@ public final class EventReasons {
           "DiskPressure",
           "DriftDetected",
           "EventsLost",
+          "ExpiryPostponed",
           "FetchFailed",
           "ImagePullFailed",
           "ImagePullTimedOut",
@@ -54,6 +55,7 @@ public final class EventReasons {
           "UpdateRolledBack",
           "VerificationFailed",
           "VerificationSkipped",
+          "VolumeCleanupFailed",
           "VolumeMoveFailed",
           "VolumeRestoreFailed",
           "WaitingForVolume");

@@ -10,6 +10,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The last state of a removed stack, from which a rollback can restore it. The copy is
@@ -28,6 +29,7 @@ import java.util.stream.Stream;
  * @param configs the configs that the stack owned
  * @param removedBy the caller that removed the stack
  * @param sizeBytes the approximate size, including the content of secrets and configs
+ * @param ttl the stack's time to live, or null if it was permanent
  */
 @Withers
 public record RemovedStack(
@@ -40,7 +42,8 @@ public record RemovedStack(
     List<Content> secrets,
     List<Content> configs,
     String removedBy,
-    long sizeBytes)
+    long sizeBytes,
+    @Nullable Duration ttl)
     implements Resource, RemovedStackBuilder.With {
   /** How long a removed stack can be restored. */
   public static final Duration RETENTION = Duration.ofDays(7);

@@ -36,7 +36,8 @@ import java.util.Set;
   @Type(value = Ingress.class, name = "ingress"),
   @Type(value = RouteCertificate.class, name = "certificate"),
   @Type(value = AcmeAccount.class, name = "acme-account"),
-  @Type(value = ScheduledBackup.class, name = "backup")
+  @Type(value = ScheduledBackup.class, name = "backup"),
+  @Type(value = VolumeCleanup.class, name = "volume-cleanup")
 })
 public sealed interface Resource
     permits Cluster,
@@ -59,7 +60,8 @@ public sealed interface Resource
         Ingress,
         RouteCertificate,
         AcmeAccount,
-        ScheduledBackup {
+        ScheduledBackup,
+        VolumeCleanup {
   /** The resource kinds for which {@link #contents} can be non-empty. */
   Set<Kind> KINDS_WITH_CONTENTS =
       Set.of(Kind.SECRET, Kind.CONFIG, Kind.SERVICE, Kind.CLUSTER, Kind.REMOVED_STACK);
@@ -97,6 +99,7 @@ public sealed interface Resource
       case RouteCertificate ignored -> Kind.CERTIFICATE;
       case AcmeAccount ignored -> Kind.ACME_ACCOUNT;
       case ScheduledBackup ignored -> Kind.BACKUP;
+      case VolumeCleanup ignored -> Kind.VOLUME_CLEANUP;
     };
   }
 
@@ -138,6 +141,7 @@ public sealed interface Resource
       case RouteCertificate certificate -> certificate.withMeta(newMeta);
       case AcmeAccount account -> account.withMeta(newMeta);
       case ScheduledBackup backup -> backup.withMeta(newMeta);
+      case VolumeCleanup cleanup -> cleanup.withMeta(newMeta);
     };
   }
 }

@@ -27,6 +27,7 @@ import org.jspecify.annotations.Nullable;
  *     secrets, and configs can be deleted afterward. Applying the stack again cancels the removal.
  * @param pruned the resources that are no longer in the files; each is deleted once it is unused,
  *     and may already have been deleted
+ * @param expiry the stack's lifetime, or null if the stack is permanent
  */
 @Withers
 public record Stack(
@@ -34,7 +35,8 @@ public record Stack(
     String manifest,
     List<Revision> revisions,
     @Nullable Instant removingSince,
-    List<PrunedResource> pruned)
+    List<PrunedResource> pruned,
+    @Nullable StackExpiry expiry)
     implements Resource, StackBuilder.With {
   /** The label that Docker's tools use to identify a stack's resources. */
   public static final String NAMESPACE_LABEL = "com.docker.stack.namespace";
@@ -58,9 +60,9 @@ public record Stack(
     return labels.getOrDefault(NAMESPACE_LABEL, "");
   }
 
-  /** Creates a stack that is not being removed and has no pruned resources. */
+  /** Creates a permanent stack that is not being removed and has no pruned resources. */
   public static Stack of(Metadata meta, String manifest, List<Revision> revisions) {
-    return new Stack(meta, manifest, revisions, null, List.of());
+    return new Stack(meta, manifest, revisions, null, List.of(), null);
   }
 
   /**

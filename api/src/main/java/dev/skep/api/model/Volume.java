@@ -6,6 +6,8 @@ import dev.skep.api.value.Immutable;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -60,6 +62,12 @@ public record Volume(
   /** The volume label that opts a mount out of pinning if its value is {@code false}. */
   public static final String PIN_LABEL = "dev.skep.pin";
 
+  /**
+   * The volume label that holds the {@link StackExpiry#owner} of the expiring stack that created
+   * the volume. The engine sets labels only when it creates a volume, and never changes them.
+   */
+  public static final String OWNER_LABEL = "dev.skep.volume-owner";
+
   /** The name prefix of the containers through which a move reads and writes a volume. */
   public static final String HELPER_PREFIX = "skep-volume-helper-";
 
@@ -101,6 +109,11 @@ public record Volume(
    */
   public static boolean isAnonymous(String name) {
     return ANONYMOUS.matcher(name).matches();
+  }
+
+  /** Returns the value of the {@link #OWNER_LABEL} among a volume's labels, if it is valid. */
+  public static Optional<Id> ownerIn(Map<String, String> labels) {
+    return Optional.ofNullable(labels.get(OWNER_LABEL)).flatMap(Id::tryParse);
   }
 
   /** Creates a volume that is not bound to a node. */

@@ -1,5 +1,6 @@
 package dev.skep.api.model;
 
+import dev.skep.api.Id;
 import dev.skep.api.value.Immutable;
 import java.util.Collection;
 import java.util.HashMap;
@@ -16,6 +17,8 @@ import java.util.Set;
  * @param stamps the stamps of the local volumes that have one, by name
  * @param optionDigests the digests of the driver options of the local volumes that have any, by
  *     name. The options themselves can be large or confidential.
+ * @param owners the {@linkplain Volume#OWNER_LABEL owners} of the local volumes that have one, by
+ *     name
  * @param truncated whether names were omitted because a list exceeded {@link #MAX_NAMES}
  */
 public record VolumeInventory(
@@ -23,19 +26,21 @@ public record VolumeInventory(
     List<String> nonLocal,
     Map<String, VolumeStamp> stamps,
     Map<String, String> optionDigests,
+    Map<String, Id> owners,
     boolean truncated) {
   /** Maximum number of names in each list, because every change is written to the Raft log. */
   public static final int MAX_NAMES = 1_000;
 
   /** The inventory of a node that has no named volumes. */
   public static final VolumeInventory EMPTY =
-      new VolumeInventory(List.of(), List.of(), Map.of(), Map.of(), false);
+      new VolumeInventory(List.of(), List.of(), Map.of(), Map.of(), Map.of(), false);
 
   public VolumeInventory {
     local = Immutable.list(local);
     nonLocal = Immutable.list(nonLocal);
     stamps = Immutable.map(stamps);
     optionDigests = Immutable.map(optionDigests);
+    owners = Immutable.map(owners);
   }
 
   /** Creates an inventory from names in any order, and truncates it if it is too large. */
@@ -45,17 +50,23 @@ public record VolumeInventory(
         nonLocal.stream().sorted().limit(MAX_NAMES).toList(),
         Map.of(),
         Map.of(),
+        Map.of(),
         local.size() > MAX_NAMES || nonLocal.size() > MAX_NAMES);
   }
 
   /** Returns a copy with those of the given stamps whose volumes are listed. */
   public VolumeInventory withStamps(Map<String, VolumeStamp> all) {
-    return new VolumeInventory(local, nonLocal, listed(all), optionDigests, truncated);
+    return new VolumeInventory(local, nonLocal, listed(all), optionDigests, owners, truncated);
   }
 
   /** Returns a copy with those of the given option digests whose volumes are listed. */
   public VolumeInventory withOptionDigests(Map<String, String> all) {
-    return new VolumeInventory(local, nonLocal, stamps, listed(all), truncated);
+    return new VolumeInventory(local, nonLocal, stamps, listed(all), owners, truncated);
+  }
+
+  /** Returns a copy with those of the given owners whose volumes are listed. */
+  public VolumeInventory withOwners(Map<String, Id> all) {
+    return new VolumeInventory(local, nonLocal, stamps, optionDigests, listed(all), truncated);
   }
 
   private <T> Map<String, T> listed(Map<String, T> all) {

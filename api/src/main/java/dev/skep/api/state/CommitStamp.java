@@ -16,11 +16,13 @@ import dev.skep.api.model.ServiceEndpoint;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.SpecChange;
 import dev.skep.api.model.Stack;
+import dev.skep.api.model.StackExpiry;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.UpdateStatus;
 import dev.skep.api.model.Verification;
 import dev.skep.api.value.RegistryLogin;
 import dev.skep.api.value.TaskState;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -62,6 +64,10 @@ record CommitStamp(
           network.withStatus(existing.map(Network.class::cast).map(Network::status).orElse(null));
       case Service service -> service(service, existing.map(Service.class::cast));
       case Stack stack when stack.isRemoving() -> stack.withRemovingSince(time);
+      case Stack stack
+          when stack.expiry() instanceof StackExpiry(Id owner, Duration ttl, Instant renewedAt)
+              && renewedAt.equals(Instant.EPOCH) ->
+          stack.withExpiry(new StackExpiry(owner, ttl, time));
       case GitSource source ->
           source.withSyncs(
               source.syncs().stream()

@@ -26,7 +26,8 @@ public enum Kind {
   INGRESS,
   CERTIFICATE,
   ACME_ACCOUNT,
-  BACKUP;
+  BACKUP,
+  VOLUME_CLEANUP;
 
   /** Returns the lowercase name shown to users, for example {@code service}. */
   public String displayName() {
@@ -43,7 +44,8 @@ public enum Kind {
    * other kinds are internal records.
    */
   public static Stream<Kind> withEvents() {
-    Set<Kind> internal = Set.of(SERVICE_REVISION, REMOVED_STACK, BLOB, ACME_ACCOUNT);
+    Set<Kind> internal =
+        Set.of(SERVICE_REVISION, REMOVED_STACK, BLOB, ACME_ACCOUNT, VOLUME_CLEANUP);
     return Stream.of(values()).filter(kind -> !internal.contains(kind));
   }
 }

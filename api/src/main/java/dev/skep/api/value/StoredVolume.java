@@ -22,11 +22,13 @@ public record StoredVolume(
     boolean incomplete,
     String mountpoint) {
   /**
-   * Returns whether the volume has been neither replaced by a copy nor marked as complete since an
-   * earlier observation. The files are not compared.
+   * Returns whether the volume has been neither replaced by a copy or by a volume with other
+   * labels, nor marked as complete since an earlier observation. The files are not compared.
    */
   public boolean isUnchangedSince(StoredVolume earlier) {
-    return copy.equals(earlier.copy) && incomplete == earlier.incomplete;
+    return copy.equals(earlier.copy)
+        && labels.equals(earlier.labels)
+        && incomplete == earlier.incomplete;
   }
 
   /** Returns whether the engine holds the files, as opposed to a server, device or host path. */

@@ -23,7 +23,9 @@ import dev.skep.api.wire.rest.TaskFailureView;
 import dev.skep.api.wire.rest.TaskView;
 import dev.skep.api.wire.rest.WatchEntry;
 import dev.skep.manifests.yaml.YamlWriter;
+import java.time.Duration;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -196,6 +198,13 @@ public final class DescribeFormatter {
     out.add("Revision:\t" + stack.revision());
     out.add("Applied:\t" + HumanDuration.since(stack.appliedAt(), now));
     out.add("Created:\t" + HumanDuration.since(stack.createdAt(), now));
+    if (stack.expiresAt() != null) {
+      out.add(
+          "Expires:\t%s (%s), with the volumes that it created"
+              .formatted(
+                  stack.expiresAt().truncatedTo(ChronoUnit.SECONDS),
+                  HumanDuration.format(Duration.between(now, stack.expiresAt()))));
+    }
   }
 
   private void policy(PolicyView policy) {

@@ -12,6 +12,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 
 /**
  * Provides the fields that {@code --format} templates can use in lists: the table columns under
@@ -79,6 +80,7 @@ public final class ListFields {
         .put("Services", Tree.of(String.valueOf(stack.services())))
         .put("Health", Tree.of(stack.health().state()))
         .put("Reason", Tree.of(stack.health().reason()))
+        .put("ExpiresAt", Tree.of(Objects.toString(stack.expiresAt(), "")))
         .build();
   }
 

@@ -4,6 +4,7 @@ import dev.skep.api.wire.rest.StackView;
 import dev.skep.cli.text.TextTable.Column;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 
@@ -23,9 +24,20 @@ public final class StackTable {
 
   private StackTable() {}
 
-  /** Builds the table, sorted by name. */
-  public static TextTable of(List<StackView> stacks, boolean wide) {
-    List<Column<StackView>> columns = wide ? COLUMNS : COLUMNS.subList(0, DEFAULT_COLUMN_COUNT);
+  /** Builds the table, sorted by name. It has a column for the expiry only if a stack expires. */
+  public static TextTable of(List<StackView> stacks, boolean wide, Instant now) {
+    List<Column<StackView>> columns =
+        new ArrayList<>(wide ? COLUMNS : COLUMNS.subList(0, DEFAULT_COLUMN_COUNT));
+    if (stacks.stream().anyMatch(stack -> stack.expiresAt() != null)) {
+      columns.add(
+          DEFAULT_COLUMN_COUNT,
+          new Column<>(
+              "EXPIRES IN",
+              stack ->
+                  stack.expiresAt() == null
+                      ? "-"
+                      : HumanDuration.format(Duration.between(now, stack.expiresAt()))));
+    }
     return TextTable.of(
         HealthFormatter.withMessages(columns, stacks, StackView::health, wide), sorted(stacks));
   }

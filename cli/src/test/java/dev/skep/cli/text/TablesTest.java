@@ -329,13 +329,15 @@ class TablesTest {
   @Test
   void listsStacksWithServiceCount() {
     HealthView health = HealthView.degraded("CrashLoop", "web: exit\n1", NOW);
-    assertThat(StackTable.of(List.of(new StackView("i", "wstack", 2, health, 1, NOW, NOW)), false))
+    assertThat(
+            StackTable.of(
+                List.of(new StackView("i", "wstack", 2, health, 1, NOW, NOW, null)), false, NOW))
         .hasToString(
             """
             NAME      SERVICES   HEALTH                 MESSAGE
             wstack    2          Degraded (CrashLoop)   web: exit 1
             """);
-    assertThat(StackTable.of(List.of(), false)).hasToString("NAME      SERVICES   HEALTH\n");
+    assertThat(StackTable.of(List.of(), false, NOW)).hasToString("NAME      SERVICES   HEALTH\n");
   }
 
   @Test

@@ -2,6 +2,7 @@ package dev.skep.controllers.runtime;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Service;
+import dev.skep.api.model.Stack;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.Mutation;
@@ -35,13 +36,14 @@ final class PlanBatch {
 
   private final Set<String> boundVolumes = new HashSet<>();
 
-  /** IDs of the services that this batch replaces, for example to roll them back. */
-  private final Set<Id> replacedServices = new HashSet<>();
+  /** IDs of the services and stacks that this batch replaces, for example to roll them back. */
+  private final Set<Id> replacedObjects = new HashSet<>();
 
   /**
-   * IDs of the services that a plan in this batch creates tasks for or requires to be unchanged.
+   * IDs of the services and stacks that a plan in this batch creates tasks for or requires to be
+   * unchanged.
    */
-  private final Set<Id> requiredServices = new HashSet<>();
+  private final Set<Id> requiredObjects = new HashSet<>();
 
   private boolean deletesTaskDependency;
   private int bytes;
@@ -85,8 +87,8 @@ final class PlanBatch {
    *   <li>It binds a volume that another plan in the batch also binds.
    *   <li>It stores a volume that an earlier plan can change as a side effect, for example by
    *       reporting that its node no longer has it. The stored value would undo that change.
-   *   <li>One plan replaces a service that another creates tasks for or requires to be unchanged.
-   *       The store checks all preconditions before it applies the first mutation.
+   *   <li>One plan replaces a service or stack that another creates tasks for or requires to be
+   *       unchanged. The store checks all preconditions before it applies the first mutation.
    * </ul>
    *
    * @return whether the plan was added
@@ -115,14 +117,14 @@ final class PlanBatch {
     if (volumes.stream().anyMatch(boundVolumes::contains)) {
       return false;
     }
-    List<Id> replaced = planMutations.stream().flatMap(PlanBatch::replacedService).toList();
-    List<Id> required = requiredServices(planPreconditions, planMutations);
-    if (replaced.stream().anyMatch(requiredServices::contains)
-        || required.stream().anyMatch(replacedServices::contains)) {
+    List<Id> replaced = planMutations.stream().flatMap(PlanBatch::replacedObject).toList();
+    List<Id> required = requiredObjects(planPreconditions, planMutations);
+    if (replaced.stream().anyMatch(requiredObjects::contains)
+        || required.stream().anyMatch(replacedObjects::contains)) {
       return false;
     }
-    replacedServices.addAll(replaced);
-    requiredServices.addAll(required);
+    replacedObjects.addAll(replaced);
+    requiredObjects.addAll(required);
     boundVolumes.addAll(volumes);
     planMutations.forEach(this::trackNode);
     deletesTaskDependency |= deletes;
@@ -180,17 +182,20 @@ final class PlanBatch {
     return tasks;
   }
 
-  private static Stream<Id> replacedService(Mutation mutation) {
-    return mutation instanceof Mutation.Put(Service service)
-        ? Stream.of(service.id())
-        : Stream.empty();
+  private static Stream<Id> replacedObject(Mutation mutation) {
+    return switch (mutation) {
+      case Mutation.Put(Service service) -> Stream.of(service.id());
+      case Mutation.Put(Stack stack) -> Stream.of(stack.id());
+      default -> Stream.empty();
+    };
   }
 
-  private static List<Id> requiredServices(
+  private static List<Id> requiredObjects(
       List<Precondition> preconditions, List<Mutation> mutations) {
     return Stream.concat(
             preconditions.stream()
-                .filter(precondition -> precondition.kind() == Kind.SERVICE)
+                .filter(precondition ->
+                    precondition.kind() == Kind.SERVICE || precondition.kind() == Kind.STACK)
                 .map(Precondition::id),
             mutations.stream()
                 .flatMap(mutation ->

@@ -12,6 +12,7 @@ import dev.skep.controllers.gc.RemovedStackGcController;
 import dev.skep.controllers.gc.ServiceGcController;
 import dev.skep.controllers.gc.StackGcController;
 import dev.skep.controllers.gc.TaskGcController;
+import dev.skep.controllers.gc.VolumeCleanupGcController;
 import dev.skep.controllers.gitsync.GitSyncController;
 import dev.skep.controllers.ingress.ProxyController;
 import dev.skep.controllers.network.AllocationController;
@@ -23,6 +24,7 @@ import dev.skep.controllers.service.GlobalServiceController;
 import dev.skep.controllers.service.JobController;
 import dev.skep.controllers.service.ReplicatedServiceController;
 import dev.skep.controllers.service.TriggeredJobController;
+import dev.skep.controllers.stack.StackExpiryController;
 import dev.skep.controllers.stack.StackRevisionController;
 import dev.skep.controllers.task.ConstraintEnforcementController;
 import dev.skep.controllers.task.RebalanceController;
@@ -55,6 +57,7 @@ public final class StandardControllers {
         new RollingUpdateController(),
         new RollbackController(),
         new StackRevisionController(),
+        new StackExpiryController(),
         new GitSyncController(),
         new ProxyController(),
         new AllocationController(),
@@ -70,6 +73,7 @@ public final class StandardControllers {
         new ServiceGcController(),
         new StackGcController(),
         new RemovedStackGcController(),
+        new VolumeCleanupGcController(),
         new ApplySetGcController(),
         new PruneController(),
         new PayloadVersionGcController(),

@@ -58,7 +58,8 @@ class PruneControllerTest {
             List.of(),
             List.of(),
             Stack.RevisionStatus.INITIAL);
-    return new Stack(Metadata.of(SHOP, "shop", Map.of()), "", List.of(revision), null, pruned);
+    return new Stack(
+        Metadata.of(SHOP, "shop", Map.of()), "", List.of(revision), null, pruned, null);
   }
 
   private static Network network(Map<String, String> labels) {

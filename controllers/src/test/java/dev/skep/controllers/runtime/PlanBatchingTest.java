@@ -6,10 +6,12 @@ import dev.skep.api.Id;
 import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Service;
+import dev.skep.api.model.Stack;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
+import dev.skep.api.state.Transaction.Precondition;
 import dev.skep.api.value.Kind;
 import dev.skep.controllers.Plan;
 import dev.skep.controllers.runtime.ScriptedStore.Response;
@@ -182,6 +184,19 @@ class PlanBatchingTest {
       assertThat(batch.add(work, List.of(), List.of(new Mutation.Put(Samples.task("db", 1)))))
           .isTrue();
     }
+  }
+
+  /** Otherwise the outcome of a revision would undo the expiry of its stack. */
+  @Test
+  void doesNotBatchTwoPlansThatReplaceSameStack() {
+    Stack stack = Stack.of(Metadata.of(Samples.id("pr"), "pr", Map.of()), "", List.of());
+    List<Precondition> unchanged = List.of(Precondition.unchanged(stack));
+    PlanBatch batch = new PlanBatch(9, 1 << 20);
+    WorkItem<?, ?> work = new WorkItem<>(FakeController.emittingOneEventPerKey("a"), "a");
+
+    assertThat(batch.add(work, unchanged, List.of(new Mutation.Put(stack.markRemoving()))))
+        .isTrue();
+    assertThat(batch.add(work, unchanged, List.of(new Mutation.Put(stack)))).isFalse();
   }
 
   @Test

@@ -18,6 +18,7 @@ import dev.skep.server.leader.image.ImageReplicationTask;
 import dev.skep.server.leader.image.ImageTransferTask;
 import dev.skep.server.leader.runtime.LeaderTaskRunner;
 import dev.skep.server.leader.volume.NodeVolumes;
+import dev.skep.server.leader.volume.VolumeCleanupTask;
 import dev.skep.server.leader.volume.VolumeMoveTask;
 import dev.skep.server.leader.webhook.NotificationTask;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
@@ -66,6 +67,7 @@ public record StandardLeaderTasks(
                 new ImageReplicationTask(images),
                 transfers,
                 notifications,
+                new VolumeCleanupTask(volumes),
                 new VolumeMoveTask(volumes)),
             metrics);
     return new BackgroundTasks() {

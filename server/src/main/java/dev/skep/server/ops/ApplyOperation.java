@@ -37,6 +37,7 @@ import dev.skep.server.cluster.store.AdmissionFunction;
 import dev.skep.server.cluster.store.RequestLogins;
 import dev.skep.server.ops.encryption.SecretDecryptor;
 import dev.skep.server.ops.images.ImageLookup;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -77,6 +78,9 @@ record ApplyOperation(
             isSet ? Optional.of(change.set()) : Optional.empty(),
             isSet ? files.prune() : !files.noPrune(),
             files.files().stream().map(ApplyRequest.File::name).toList());
+    if (files.ttlSeconds() != 0) {
+      options = options.withTtl(Duration.ofSeconds(files.ttlSeconds()));
+    }
     BuiltImages builds = new BuiltImages(accepted.builders().keySet(), files.builtImages());
     return new ApplyOperation(
             change, images, logins, options, mode(files.resolveImage()), builds, files.dryRun())

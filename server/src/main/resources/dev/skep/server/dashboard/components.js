@@ -32,6 +32,10 @@ export function useNow() {
 export const Age = ({ time }) =>
   html`<time datetime=${time} title=${new Date(time).toLocaleString()}>${formatAge(time, useNow())}</time>`;
 
+/** Shows the time that remains until a deadline. */
+export const Remaining = ({ time }) =>
+  html`<time datetime=${time} title=${new Date(time).toLocaleString()}>${formatAge(new Date(useNow()).toISOString(), Date.parse(time))}</time>`;
+
 /** Delay before the first retry of a request. It doubles with each retry, up to the maximum. */
 const INITIAL_RETRY_DELAY_MS = 1000;
 const MAX_RETRY_DELAY_MS = 60_000;

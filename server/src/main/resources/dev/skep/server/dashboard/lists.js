@@ -2,7 +2,7 @@
 
 import { get } from './api.js';
 import { ErrorMessage } from './actions.js';
-import { Age, Health, Image, Labels, labelTexts, Link, Ports, Swatch, usePolling } from './components.js';
+import { Age, Health, Image, Labels, labelTexts, Link, Ports, Remaining, Swatch, usePolling } from './components.js';
 import { formatBytes, stripDigest } from './format.js';
 import { activeTasks, idleState, roleOf, severity, taskCount, totalReservations } from './model.js';
 import { html } from './preact.js';
@@ -48,6 +48,12 @@ const STACK_COLUMNS = [
   ageColumn('Applied', 'appliedAt'),
 ];
 
+const EXPIRES = {
+  title: 'Expires',
+  sortKey: (stack) => (stack.expiresAt ? Date.parse(stack.expiresAt) : Number.MAX_SAFE_INTEGER),
+  render: (stack) => stack.expiresAt && html`in <${Remaining} time=${stack.expiresAt} />`,
+};
+
 export function StacksView({ cluster, name }) {
   const byStack = Map.groupBy(serviceRows(cluster), (service) => service.stack);
   const rows = [...cluster.stacks.values()].map((stack) => {
@@ -55,7 +61,7 @@ export function StacksView({ cluster, name }) {
     const sum = (field) => services.filter((service) => !idleState(service)).reduce((total, service) => total + service[field], 0);
     return { ...stack, running: sum('running'), desired: sum('desired'), ports: services.flatMap((service) => service.ports) };
   });
-  return html`<${ListPage} title="Stacks" name=${name} columns=${STACK_COLUMNS} rows=${rows} />`;
+  return html`<${ListPage} title="Stacks" name=${name} columns=${rows.some((stack) => stack.expiresAt) ? [...STACK_COLUMNS, EXPIRES] : STACK_COLUMNS} rows=${rows} />`;
 }
 
 const SERVICE_COLUMNS = [

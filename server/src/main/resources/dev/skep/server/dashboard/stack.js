@@ -5,7 +5,7 @@ import { Timeline } from './events.js';
 import { manages } from './identity.js';
 import { LogsOnRequest } from './logs.js';
 import { hue, severity, statusClass, tasksOf } from './model.js';
-import { Age, Health, HealthNotice, NotFound, Outcome, Ports, usePolling, useRequest } from './components.js';
+import { Age, Health, HealthNotice, NotFound, Outcome, Ports, Remaining, usePolling, useRequest } from './components.js';
 import { html } from './preact.js';
 import { RouteLinks } from './routes.js';
 import { shortName } from './format.js';
@@ -21,6 +21,7 @@ export function StackView({ feed, cluster, name }) {
       <h1>${name}</h1>
       <${Health} health=${stack.health} />
       <p class="muted">Revision ${stack.revision}, applied <${Age} time=${stack.appliedAt} /> ago</p>
+      ${stack.expiresAt && html`<p class="muted">Expires in <${Remaining} time=${stack.expiresAt} />, with the volumes that it created</p>`}
       ${editable && html`<p class="buttons"><a class="button" href=${`#/apply/${encodeURIComponent(name)}`}>Edit</a></p>`}
     </div>
     <${HealthNotice} health=${stack.health} />

@@ -180,7 +180,8 @@ final class SkepdProcess implements AutoCloseable {
             List.of(),
             "",
             List.of(),
-            Map.of()),
+            Map.of(),
+            0),
         ChangeReport.class);
   }
 

@@ -269,7 +269,8 @@ final class DashboardFixture implements AutoCloseable {
                 List.of(),
                 "",
                 List.of(),
-                Map.of()));
+                Map.of(),
+                0));
   }
 
   /**

@@ -109,7 +109,8 @@ class NativeApiTest {
             List.of(),
             "",
             List.of(),
-            Map.of()),
+            Map.of(),
+            0),
         ChangeReport.class);
   }
 
@@ -194,7 +195,8 @@ class NativeApiTest {
                     List.of(),
                     "",
                     List.of(),
-                    Map.of())));
+                    Map.of(),
+                    0)));
     assertThat(error.hasCode(ErrorResponse.INVALID_MANIFEST)).isTrue();
     assertThat(error.error().problems())
         .anySatisfy(problem -> {

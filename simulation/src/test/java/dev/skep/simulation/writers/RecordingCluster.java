@@ -86,6 +86,11 @@ final class RecordingCluster {
     now = now.plus(time);
   }
 
+  /** Simulates a leader that has just begun to observe the cluster. */
+  void restartObservation() {
+    observations = observations.withSince(now);
+  }
+
   /** Records that a node has a session whose lease lasts for the given duration. */
   void observeNode(Node node, Duration lease) {
     observations =

@@ -10,9 +10,11 @@ import dev.skep.api.model.Secret;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.Stack;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.UpdateStatus;
 import dev.skep.api.model.Volume;
+import dev.skep.api.model.VolumeCleanup;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.value.Kind;
@@ -25,6 +27,7 @@ import dev.skep.simulation.writers.WriterTable.WriteCase;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Collectors;
 
@@ -54,6 +57,17 @@ final class WriteCases {
       case Mutation.Put(ServiceRevision revision)
           when ProxyService.isProxy(revision.spec().name()) ->
           writeCase("ServiceRevision", "the proxy", mutation);
+      case Mutation.Put(Service service) when service.isRemoving() ->
+          writeCase("Service", "its stack expired", mutation);
+      case Mutation.Put(Stack stack) when stack.isRemoving() ->
+          writeCase("Stack", "expired", mutation);
+      case Mutation.Put(Stack stack)
+          when !Objects.equals(stack.expiry(), state.stack(stack.id()).orElseThrow().expiry()) ->
+          writeCase("Stack.expiry", "the deadline was not observed", mutation);
+      case Mutation.Put(Stack _) -> writeCase("Stack", "a revision has an outcome", mutation);
+      case Mutation.Put(VolumeCleanup cleanup) when cleanup.kept().isEmpty() ->
+          writeCase("VolumeCleanup", "its stack expired", mutation);
+      case Mutation.Put(VolumeCleanup _) -> writeCase("VolumeCleanup.kept", ALWAYS, mutation);
       case Mutation.Put(Service service) when service.jobHistory() != null ->
           writeCase("Service.jobHistory", ALWAYS, mutation);
       case Mutation.Put(Service ignored) -> writeCase("Service", UPDATE_FAILED, mutation);

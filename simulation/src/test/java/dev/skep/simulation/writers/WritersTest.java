@@ -179,6 +179,8 @@ class WritersTest {
           "RemovedStack.configs",
           "RemovedStack.removedBy",
           "RemovedStack.sizeBytes",
+          "RemovedStack.ttl",
+          "VolumeCleanup.stack",
           "Blob.content");
 
   /** Immutable fields that identify a task and its purpose. */
@@ -303,6 +305,7 @@ class WritersTest {
     addAndRemoveRoute(cluster);
     runTriggeredJob(cluster);
     rebalanceOntoNewNode(cluster);
+    expireStack(cluster);
     cluster.request((state, request) -> StackAdmission.remove(state, request, SHOP));
     cluster.commit(
         List.of(
@@ -501,6 +504,38 @@ class WritersTest {
         RebalanceAdmission.start(request, List.of(ObjectLookup.service(state, "wide"))));
     cluster.settle();
     cluster.request((state, request) -> ServiceAdmission.remove(state, request, "wide"));
+    cluster.settle();
+  }
+
+  /** Lets a stack expire after a postponement, while another service uses its volume. */
+  private static void expireStack(RecordingCluster cluster) {
+    Duration ttl = Duration.ofMinutes(1);
+    ServiceSpec spec = Samples.spec("pr_web", 0).withLabels(Map.of(Stack.NAMESPACE_LABEL, "pr"));
+    DesiredStack desired =
+        new DesiredStack("pr", "", List.of(spec), List.of(), List.of(), List.of());
+    cluster.request((state, request) ->
+        ApplySetAdmission.apply(
+            state,
+            request,
+            DesiredObjects.of(desired),
+            StagedPayloads.none(),
+            ApplyOptions.defaults().withTtl(ttl)));
+    cluster.request((state, request) ->
+        ServiceAdmission.create(
+            state, request, SpecModifier.volume("pr_data").apply(Samples.spec("guest", 0))));
+    Id owner = cluster.state().stackByName("pr").map(Stack::expiry).orElseThrow().owner();
+    Node holder = Samples.node("n4");
+    VolumeInventory volumes =
+        VolumeInventory.of(List.of("pr_data"), List.of()).withOwners(Map.of("pr_data", owner));
+    cluster.commit(
+        List.of(
+            new Mutation.Put(holder.withDescription(holder.description().withVolumes(volumes)))));
+    cluster.advanceTime(ttl.multipliedBy(3));
+    cluster.restartObservation();
+    cluster.settle();
+    cluster.advanceTime(ttl);
+    cluster.settle();
+    cluster.request((state, request) -> ServiceAdmission.remove(state, request, "guest"));
     cluster.settle();
   }
 

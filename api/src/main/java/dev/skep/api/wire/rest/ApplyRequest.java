@@ -32,6 +32,8 @@ import java.util.Map;
  * @param logins registry credentials; each service stores the credentials for its image's registry
  * @param builtImages the references of the images that the client built and pushed, by the
  *     service's name in the cluster
+ * @param ttlSeconds for a stack, the time after which it is removed together with the volumes that
+ *     it created; 0 to keep the stack's lifetime, which is unlimited for a new stack
  */
 public record ApplyRequest(
     List<File> files,
@@ -47,7 +49,8 @@ public record ApplyRequest(
     List<String> profiles,
     String resolveImage,
     List<RegistryView.Login> logins,
-    Map<String, String> builtImages) {
+    Map<String, String> builtImages,
+    long ttlSeconds) {
   public ApplyRequest {
     files = Immutable.list(files);
     directory = Immutable.string(directory);

@@ -16,6 +16,8 @@ import org.jspecify.annotations.Nullable;
  * @param revision the stack's revision number, which starts at 1 and increases with each apply
  * @param appliedAt the commit time of the last apply
  * @param createdAt the commit time of the first apply
+ * @param expiresAt the time at which the stack is removed together with the volumes that it
+ *     created, or null if it is permanent
  */
 public record StackView(
     String id,
@@ -24,7 +26,8 @@ public record StackView(
     HealthView health,
     long revision,
     Instant appliedAt,
-    Instant createdAt) {
+    Instant createdAt,
+    @Nullable Instant expiresAt) {
   /**
    * A stack together with its manifest.
    *

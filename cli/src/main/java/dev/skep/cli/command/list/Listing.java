@@ -105,7 +105,7 @@ public record Listing<T extends Record>(
           "stack",
           StackView.class,
           StackTable::sorted,
-          (stacks, wide, now) -> StackTable.of(stacks, wide),
+          (stacks, wide, now) -> StackTable.of(stacks, wide, now),
           (stack, noTrunc, now) -> ListFields.of(stack),
           StackView::name,
           StackView::name);

@@ -1,5 +1,6 @@
 package dev.skep.cli.command.manifest;
 
+import dev.skep.api.model.StackExpiry;
 import dev.skep.api.wire.json.JsonWriter;
 import dev.skep.api.wire.json.RecordMapper;
 import dev.skep.api.wire.json.Scalar;
@@ -10,15 +11,19 @@ import dev.skep.api.wire.rest.RouteView;
 import dev.skep.cli.client.DaemonException;
 import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ClientCommand;
+import dev.skep.cli.command.base.DurationConverter;
 import dev.skep.cli.command.base.ExitCode;
 import dev.skep.cli.command.base.ImageOptions;
 import dev.skep.cli.text.RouteFormatter;
+import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.TypeConversionException;
 
 /** Implements {@code skep apply}, which updates a stack or an apply set to match its files. */
 @Command(
@@ -61,6 +66,15 @@ public final class ApplyCommand extends ClientCommand {
   private boolean force;
 
   @Option(
+      names = "--ttl",
+      paramLabel = "DURATION",
+      converter = TtlConverter.class,
+      description =
+          "Remove the stack and the volumes that it created if it is not applied again within this"
+              + " time, such as 8h or 3d")
+  private Duration ttl = Duration.ZERO;
+
+  @Option(
       names = {"-w", "--wait"},
       description = "Wait until all services are running and stable")
   private boolean wait;
@@ -70,6 +84,20 @@ public final class ApplyCommand extends ClientCommand {
       paramLabel = "FORMAT",
       description = "Output format: text, or json to report the changes and the outcome")
   private Format format = Format.text;
+
+  /** Converts the value of {@code --ttl}. */
+  static final class TtlConverter implements ITypeConverter<Duration> {
+    @Override
+    public Duration convert(String text) {
+      Duration ttl = DurationConverter.convertWithDays(text);
+      if (ttl.toSeconds() < 1 || ttl.compareTo(StackExpiry.MAX_TTL) > 0) {
+        throw new TypeConversionException(
+            "invalid duration '%s': it must be between 1s and %dd"
+                .formatted(text, StackExpiry.MAX_TTL.toDays()));
+      }
+      return ttl;
+    }
+  }
 
   /** Output formats. */
   enum Format {
@@ -89,17 +117,29 @@ public final class ApplyCommand extends ClientCommand {
               + " only with --prune");
     }
     manifest.useDialect(parseOptions.dialect());
+    if (isApplySet && !ttl.isZero()) {
+      throw CliException.usage(
+          "--ttl applies only to the Compose files of a single stack; an apply set cannot expire");
+    }
     ContextCheck.check(this, manifest);
     if (format == Format.json) {
       return applyWithJson(isApplySet ? prune : !noPrune);
     }
     ManifestUpload upload =
-        new ManifestUpload(invocation(), manifest, parseOptions, images).build(daemon(), build);
+        new ManifestUpload(invocation(), manifest, parseOptions, images)
+            .withTtl(ttl)
+            .build(daemon(), build);
     ChangeReport changes =
         RecordMapper.read(
             upload.send(daemon(), dryRun, isApplySet ? prune : !noPrune, force),
             ChangeReport.class);
     print(ChangeFormatter.format(changes, dryRun));
+    if (!ttl.isZero()) {
+      println(
+          "Stack %s %s in %s, together with the volumes that it creates"
+              .formatted(
+                  changes.stack(), dryRun ? "would expire" : "expires", StackExpiry.format(ttl)));
+    }
     if (wait && !dryRun) {
       waitOptions.awaitStacks(this, upload.stacks(), changes);
     }
@@ -124,7 +164,9 @@ public final class ApplyCommand extends ClientCommand {
     Tree report;
     try {
       upload =
-          new ManifestUpload(invocation(), manifest, parseOptions, images).build(daemon(), build);
+          new ManifestUpload(invocation(), manifest, parseOptions, images)
+              .withTtl(ttl)
+              .build(daemon(), build);
       report = upload.send(daemon(), dryRun, pruned, force);
     } catch (CliException | DaemonException e) {
       if (!(e instanceof DaemonException failure

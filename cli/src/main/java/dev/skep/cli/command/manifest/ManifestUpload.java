@@ -25,6 +25,7 @@ import dev.skep.manifests.input.Inputs;
 import dev.skep.manifests.interpolate.DotEnvFiles;
 import dev.skep.manifests.kinds.ApplySetReader;
 import dev.skep.manifests.support.FeatureCheck;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
@@ -45,6 +46,7 @@ public final class ManifestUpload {
   private final ReadResult readResult;
   private final DesiredObjects state;
   private Optional<ServiceBuilds> builds = Optional.empty();
+  private Duration ttl = Duration.ZERO;
 
   public ManifestUpload(
       Invocation invocation, ManifestFiles manifest, ParseOptions options, ImageOptions images) {
@@ -114,6 +116,12 @@ public final class ManifestUpload {
         invocation.printNotice("note: images are not rebuilt without --build");
       }
     }
+    return this;
+  }
+
+  /** Sets the stack's time to live. Zero keeps its lifetime. */
+  ManifestUpload withTtl(Duration newTtl) {
+    ttl = newTtl;
     return this;
   }
 
@@ -219,7 +227,8 @@ public final class ManifestUpload {
             ? new DockerCredentialStore(invocation.environment())
                 .forImages(images(), invocation.err())
             : List.of(),
-        builds.map(ServiceBuilds::references).orElse(Map.of()));
+        builds.map(ServiceBuilds::references).orElse(Map.of()),
+        ttl.toSeconds());
   }
 
   private Stream<String> images() {

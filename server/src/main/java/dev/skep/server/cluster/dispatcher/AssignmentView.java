@@ -17,6 +17,7 @@ import dev.skep.api.model.Volume;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.OneTimeWork;
+import dev.skep.api.state.OwnedVolumes;
 import dev.skep.api.state.RetainedImages;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.api.value.ImageName;
@@ -79,7 +80,7 @@ final class AssignmentView {
               task.slot(),
               node,
               desiredState(task),
-              revision.spec().task(),
+              OwnedVolumes.labeled(state, revision.spec()),
               hostPorts,
               addresses(state, task, revision.spec()),
               loginReferences(state, task.service(), revision.spec().task()),

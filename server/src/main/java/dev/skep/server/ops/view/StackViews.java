@@ -155,7 +155,8 @@ public final class StackViews {
         health.of(stack),
         last == null ? 0 : last.number(),
         applied,
-        stack.meta().createdAt());
+        stack.meta().createdAt(),
+        stack.expiry() == null ? null : stack.expiry().expiresAt());
   }
 
   /**

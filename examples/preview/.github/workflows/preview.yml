@@ -1,0 +1,37 @@
+# Deploys each pull request as a stack that expires, and removes the stack when the pull request is closed.
+name: preview
+on:
+  pull_request:
+    types: [opened, synchronize, reopened, closed]
+
+permissions:
+  contents: read
+
+# The runs of one pull request must not overlap, or a deployment could follow the removal.
+concurrency: preview-${{ github.event.pull_request.number }}
+
+jobs:
+  preview:
+    # Pull requests from forks do not receive the token.
+    if: github.event.pull_request.head.repo.full_name == github.repository
+    # The runner needs skep and Docker, and must reach port 2377 of a manager.
+    runs-on: self-hosted
+    env:
+      STACK: pr-${{ github.event.pull_request.number }}
+      PREVIEW_HOST: pr-${{ github.event.pull_request.number }}.${{ vars.PREVIEW_DOMAIN }}
+      SKEP_HOST: ${{ vars.SKEP_HOST }}
+    steps:
+      - if: github.event.action != 'closed'
+        uses: actions/checkout@v5
+      - name: Deploy the preview
+        if: github.event.action != 'closed'
+        env:
+          SKEP_TOKEN: ${{ secrets.SKEP_PREVIEW_TOKEN }}
+        run: |
+          skep apply -f compose.yml --stack "$STACK" --ttl 3d --build --wait
+          echo "Preview: https://$PREVIEW_HOST" | tee -a "$GITHUB_STEP_SUMMARY"
+      - name: Remove the preview
+        if: github.event.action == 'closed'
+        env:
+          SKEP_TOKEN: ${{ secrets.SKEP_PREVIEW_TOKEN }}
+        run: skep stack rm "$STACK"
