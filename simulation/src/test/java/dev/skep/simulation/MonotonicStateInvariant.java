@@ -27,7 +27,7 @@ final class MonotonicStateInvariant implements Invariant {
           TraceFormatter.describe(before) + " became " + TraceFormatter.describe(after));
     }
     // A completed job task is retained after its node is removed.
-    boolean outlivesNode = after.node() == null && after.isCompletion();
+    boolean outlivesNode = after.node() == null && after.hasCompleted();
     if (before.node() != null && !before.node().equals(after.node()) && !outlivesNode) {
       throw new InvariantViolation(
           "a task stays on its node",

@@ -1,5 +1,7 @@
 package dev.skep.admission.node;
 
+import dev.skep.api.model.TaskSpec.RestartPolicy;
+import dev.skep.api.model.Task;
 import dev.skep.admission.decision.AdmittedRequest;
 import dev.skep.admission.decision.ObjectLookup;
 import dev.skep.admission.decision.Rejection;
@@ -232,8 +234,8 @@ public final class NodeAdmission {
    * Removes a node and deletes its tasks, so that no references to the node remain. This frees
    * their slots, and replacement tasks are scheduled on other nodes.
    *
-   * <p>Two kinds of tasks are kept: completed tasks of a replicated job, which count toward its
-   * completions, and singleton tasks whose lease has not expired, because they may still be running
+   * <p>Two kinds of tasks are kept: completed tasks of a replicated job or of a service that is
+   * not restarted, which must not run again, and singleton tasks whose lease has not expired, because they may still be running
    * on the node.
    *
    * @param force whether to remove the node even if it is not down; a manager is never removed
@@ -257,7 +259,7 @@ public final class NodeAdmission {
     TransactionBuilder tx = new TransactionBuilder(request, "node rm");
     state
         .tasksOnNode(node.id())
-        .filter(task -> !task.isCompletion() || task.slotNode() != null)
+        .filter(task -> !completesSlot(state, task))
         .filter(task -> !SingletonFence.mayHoldLease(state, task))
         .map(task -> task.id())
         .sorted()
@@ -265,5 +267,15 @@ public final class NodeAdmission {
     DataLossWarnings.ofNodeRemoval(state, node).forEach(tx::warn);
     tx.delete(node);
     return tx.event(node, "NodeRemoved", "removed" + (force ? " with --force" : "")).build();
+  }
+
+  private static boolean completesSlot(ClusterState state, Task task) {
+    return task.slotNode() == null
+        && task.hasCompleted()
+        && (task.isCompletion()
+            || state
+                .spec(task.service())
+                .filter(spec -> spec.restart().condition() != RestartPolicy.Condition.ANY)
+                .isPresent());
   }
 }

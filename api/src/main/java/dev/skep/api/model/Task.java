@@ -181,6 +181,11 @@ public record Task(
         || (desired == TaskState.COMPLETE && state() != TaskState.COMPLETE);
   }
 
+  /** Returns whether the task of a job or service exited with code 0 and is no longer desired. */
+  public boolean hasCompleted() {
+    return state() == TaskState.COMPLETE && !shouldRun();
+  }
+
   /** Returns whether the task completed successfully and counts toward its job's completions. */
   public boolean isCompletion() {
     return desired == TaskState.COMPLETE && state() == TaskState.COMPLETE;

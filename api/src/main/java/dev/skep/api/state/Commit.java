@@ -177,14 +177,14 @@ final class Commit {
   }
 
   /**
-   * Detaches completed job tasks from a node that is being deleted, so that they still count as
+   * Detaches completed tasks from a node that is being deleted, so that they still count as
    * completions.
    */
   private void detachCompletions(Node node) {
     List<Task> completions =
         draft
             .tasksOnNode(node.id())
-            .filter(Task::isCompletion)
+            .filter(Task::hasCompleted)
             .sorted(Comparator.comparing(Task::id))
             .toList();
     completions.forEach(task -> draft.replace(task, task.withNode(null)));

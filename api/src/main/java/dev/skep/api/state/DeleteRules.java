@@ -43,7 +43,7 @@ record DeleteRules(StateDraft draft) {
   }
 
   private boolean hasUnfinishedTasks(Id node) {
-    return draft.tasksOnNode(node).anyMatch(task -> !task.isCompletion() && !mayOutliveNode(task));
+    return draft.tasksOnNode(node).anyMatch(task -> !task.hasCompleted() && !mayOutliveNode(task));
   }
 
   /**

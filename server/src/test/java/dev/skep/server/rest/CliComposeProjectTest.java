@@ -154,10 +154,11 @@ class CliComposeProjectTest {
 
     cli.manager().failNode(InMemoryManager.OTHER);
     Polling.until(() -> tasks("shop_app").size() == 2);
+    cli.runOk("node", "rm", "node-2");
     cli.manager().skipTime(Duration.ofMinutes(1));
 
     cli.runOk("apply", "-f", "compose.yml", "--wait");
-    assertThat(tasks("shop_migrate")).singleElement().matches(Task::isCompletion);
+    assertThat(tasks("shop_migrate")).singleElement().matches(Task::hasCompleted);
   }
 
   @Test
