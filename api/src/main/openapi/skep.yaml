@@ -1493,6 +1493,26 @@ paths:
             application/json:
               schema: { $ref: "#/components/schemas/PayloadView" }
         default: { $ref: "#/components/responses/Error" }
+    patch:
+      tags: [secrets]
+      operationId: updateSecret
+      summary: Update a secret
+      description: Stores new content, and starts a rolling update of the caller's services that use another version.
+      parameters:
+        - $ref: "#/components/parameters/SecretRef"
+        - $ref: "#/components/parameters/Force"
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: { $ref: "#/components/schemas/PayloadViewUpdateRequest" }
+      responses:
+        "200":
+          description: The changes to the secret and its services.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/ChangeReport" }
+        default: { $ref: "#/components/responses/Error" }
     delete:
       tags: [secrets]
       operationId: removeSecret
@@ -1552,6 +1572,26 @@ paths:
           content:
             application/json:
               schema: { $ref: "#/components/schemas/PayloadViewConfig" }
+        default: { $ref: "#/components/responses/Error" }
+    patch:
+      tags: [configs]
+      operationId: updateConfig
+      summary: Update a config
+      description: Stores new content, and starts a rolling update of the caller's services that use another version.
+      parameters:
+        - $ref: "#/components/parameters/ConfigRef"
+        - $ref: "#/components/parameters/Force"
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: { $ref: "#/components/schemas/PayloadViewUpdateRequest" }
+      responses:
+        "200":
+          description: The changes to the config and its services.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/ChangeReport" }
         default: { $ref: "#/components/responses/Error" }
     delete:
       tags: [configs]
@@ -3845,6 +3885,10 @@ components:
           description: >-
             For a stack, whether to follow Swarm where Swarm and Docker Compose give the files different meanings, as
             `skep stack deploy` does.
+        envFiles:
+          type: array
+          items: { type: string }
+          description: The names of the files that provided variables, for the stack history.
         profiles:
           type: array
           items:
@@ -4014,6 +4058,10 @@ components:
           items:
             $ref: "#/components/schemas/ChangeReportFieldChange"
           description: The changed fields, by path.
+        removals:
+          type: array
+          items: { type: string }
+          description: The routes, ports and volumes that a service loses, such as `route shop.example.com`.
     ChangeReportFieldChange:
       description: >-
         A change to one field. The content of a secret or config is represented only by a prefix of its keyed digest.
@@ -6258,6 +6306,14 @@ components:
           type: integer
           format: int32
           description: The number of retained versions, including the current one.
+        services:
+          type: array
+          items: { type: string }
+          description: The names of the services that use the object, sorted.
+        outdatedServices:
+          type: array
+          items: { type: string }
+          description: The names of the services whose spec or running tasks have an earlier version, sorted.
         templateDriver:
           type: string
           description: The template language of the content, or empty if the content is not a template.
@@ -6291,6 +6347,17 @@ components:
         content:
           type: string
           description: The content, encoded in base64 (RFC 4648).
+    PayloadViewUpdateRequest:
+      description: A request to replace the content of a secret or config.
+      type: object
+      required: [content]
+      properties:
+        content:
+          type: string
+          description: The content, encoded in base64 (RFC 4648).
+        dryRun:
+          type: boolean
+          description: Whether to report the changes without applying them.
     PayloadViewConfig:
       description: A config together with its content.
       type: object

@@ -12,6 +12,7 @@ import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.admission.network.IpCapacityCheck;
 import dev.skep.admission.payload.BackupPasswords;
 import dev.skep.admission.payload.StagedPayloads;
+import dev.skep.admission.service.PayloadRollout;
 import dev.skep.admission.service.PortTransfers;
 import dev.skep.admission.stack.ExpiryRules;
 import dev.skep.admission.stack.StackAdmission;
@@ -92,6 +93,7 @@ public final class ApplySetAdmission {
       set.ifPresent(admission -> admission.claimStack(stack.name()));
     }
     set.filter(_ -> options.prune()).ifPresent(ApplySetAdmission::prune);
+    PayloadRollout.afterApply(state, tx);
     AbandonedVolumes.ofRenames(state, tx.servicesAfter(state))
         .forEach(message -> tx.warn(new AdmissionWarning(message, true)));
     SourceRules.check(state, tx);

@@ -14,11 +14,24 @@ import java.util.stream.Collectors;
  * @param action the action applied to the object
  * @param rolls whether the change replaces tasks; only true for an updated service
  * @param fields the changed fields; empty if they are not reported
+ * @param removals the routes, ports and volumes that a service loses, in plain words
  */
 public record ObjectChange(
-    Kind kind, String name, Action action, boolean rolls, List<FieldChange> fields) {
+    Kind kind,
+    String name,
+    Action action,
+    boolean rolls,
+    List<FieldChange> fields,
+    List<String> removals) {
   public ObjectChange {
     fields = List.copyOf(fields);
+    removals = List.copyOf(removals);
+  }
+
+  /** Creates a change that removes no route, port or volume. */
+  public ObjectChange(
+      Kind kind, String name, Action action, boolean rolls, List<FieldChange> fields) {
+    this(kind, name, action, rolls, fields, List.of());
   }
 
   /** The action that a request applies to an object. */

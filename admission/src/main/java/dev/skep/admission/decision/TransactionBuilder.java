@@ -3,6 +3,7 @@ package dev.skep.admission.decision;
 import dev.skep.admission.diff.FieldChange;
 import dev.skep.admission.diff.FieldDiff;
 import dev.skep.api.Id;
+import dev.skep.api.model.ContainerSpec.FileReference;
 import dev.skep.api.model.Event;
 import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Reason;
@@ -26,6 +27,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /** Collects the preconditions, mutations and reported changes of a request during admission. */
@@ -75,7 +77,12 @@ public final class TransactionBuilder {
    */
   public ServiceRevision createRevision(ClusterState state, Service service, ServiceSpec spec) {
     ServiceRevision current = state.serviceRevision(service.revision()).orElseThrow();
-    boolean keepsAuthor = spec.withForceUpdateOf(current.spec()).hasSameTaskConfig(current.spec());
+    // A user who rotates a secret has not reviewed the services that use it.
+    UnaryOperator<FileReference> anyContent = file -> file.withDigest("");
+    boolean keepsAuthor =
+        spec.withForceUpdateOf(current.spec())
+            .mapFiles(anyContent)
+            .hasSameTaskConfig(current.spec().mapFiles(anyContent));
     ServiceRevision next =
         ServiceRevision.of(
                 newId(Kind.SERVICE_REVISION, spec.name()), service.id(), service.number() + 1, spec)
@@ -176,6 +183,14 @@ public final class TransactionBuilder {
   /** Reports a change without adding a mutation. */
   public void reportChange(Resource resource, ObjectChange.Action action) {
     reportChange(resource, action, false, List.of());
+  }
+
+  /** Adds the routes, ports and volumes that a service loses to the change reported last. */
+  public void reportRemovals(List<String> removals) {
+    ObjectChange last = changes.removeLast();
+    changes.add(
+        new ObjectChange(
+            last.kind(), last.name(), last.action(), last.rolls(), last.fields(), removals));
   }
 
   private void reportChange(

@@ -1,7 +1,5 @@
 package dev.skep.admission.node;
 
-import dev.skep.api.model.TaskSpec.RestartPolicy;
-import dev.skep.api.model.Task;
 import dev.skep.admission.decision.AdmittedRequest;
 import dev.skep.admission.decision.ObjectLookup;
 import dev.skep.admission.decision.Rejection;
@@ -13,6 +11,8 @@ import dev.skep.api.Id;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.Task;
+import dev.skep.api.model.TaskSpec.RestartPolicy;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.FeatureLevel;
 import dev.skep.api.state.Mutation;
@@ -234,9 +234,9 @@ public final class NodeAdmission {
    * Removes a node and deletes its tasks, so that no references to the node remain. This frees
    * their slots, and replacement tasks are scheduled on other nodes.
    *
-   * <p>Two kinds of tasks are kept: completed tasks of a replicated job or of a service that is
-   * not restarted, which must not run again, and singleton tasks whose lease has not expired, because they may still be running
-   * on the node.
+   * <p>Two kinds of tasks are kept: completed tasks of a replicated job or of a service that is not
+   * restarted, which must not run again, and singleton tasks whose lease has not expired, because
+   * they may still be running on the node.
    *
    * @param force whether to remove the node even if it is not down; a manager is never removed
    */

@@ -80,8 +80,8 @@ public final class PayloadAdmission {
       throw new RejectedException(
           new Rejection.AlreadyExists(
               kind + " " + desired.name() + " already exists",
-              "To change its content, define it in a manifest with 'kind: %s' or in its stack's file, and run 'skep apply'."
-                  .formatted(reasonPrefix(desired.kind()))));
+              "To change its content, run 'skep %s update %s FILE'."
+                  .formatted(kind, desired.name())));
     }
   }
 

@@ -9,6 +9,7 @@ import dev.skep.admission.decision.Request;
 import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.admission.diff.FieldChange;
 import dev.skep.admission.diff.FieldDiff;
+import dev.skep.admission.diff.Removals;
 import dev.skep.admission.network.IpCapacityCheck;
 import dev.skep.admission.network.StackNetworks;
 import dev.skep.admission.payload.StackPayloads;
@@ -250,6 +251,7 @@ public final class ServiceAdmission {
             .withUpdate(status),
         replacesTasks && !previous.isTriggeredJob(),
         FieldDiff.changed(state, service, previous, null));
+    tx.reportRemovals(Removals.ofUpdate(current, previous));
     if (!previous.hasSameTaskConfigExceptConstraints(current)) {
       ForcedUpdates.restartDependents(state, tx, service);
     }

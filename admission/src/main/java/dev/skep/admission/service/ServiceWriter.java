@@ -3,6 +3,7 @@ package dev.skep.admission.service;
 import dev.skep.admission.decision.AdmissionWarning;
 import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.admission.diff.FieldChange;
+import dev.skep.admission.diff.Removals;
 import dev.skep.api.Id;
 import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Service;
@@ -85,6 +86,7 @@ public final class ServiceWriter {
             : revised,
         replacesTasks && !spec.isTriggeredJob(),
         fields);
+    tx.reportRemovals(Removals.ofUpdate(current, spec));
     return next;
   }
 

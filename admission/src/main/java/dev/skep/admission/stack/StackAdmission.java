@@ -7,6 +7,7 @@ import dev.skep.admission.decision.ObjectLookup;
 import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.decision.Request;
 import dev.skep.admission.decision.TransactionBuilder;
+import dev.skep.admission.diff.Removals;
 import dev.skep.admission.network.IpCapacityCheck;
 import dev.skep.admission.payload.BackupPasswords;
 import dev.skep.admission.service.PortTransfers;
@@ -188,7 +189,10 @@ public final class StackAdmission {
       ClusterState state, TransactionBuilder tx, String name, List<Service> services) {
     Optional<Stack> existing = state.stackByName(name);
     ExpiryRules.end(state, tx, name);
-    services.forEach(service -> tx.remove(service, service.markRemoving()));
+    for (Service service : services) {
+      tx.remove(service, service.markRemoving());
+      tx.reportRemovals(Removals.ofService(state.spec(service.id()).orElseThrow()));
+    }
     Stack stack =
         existing.orElseGet(
             () -> Stack.of(tx.newMetadata(Kind.STACK, name, Map.of()), "", List.of()));

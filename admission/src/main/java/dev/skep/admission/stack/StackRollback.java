@@ -10,6 +10,7 @@ import dev.skep.api.intent.DesiredNetwork;
 import dev.skep.api.intent.DesiredPayload;
 import dev.skep.api.intent.DesiredStack;
 import dev.skep.api.model.GitSource;
+import dev.skep.api.model.Payload;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Stack;
@@ -57,6 +58,7 @@ record StackRollback(
     new StackTransition(state, tx, desired, true, true, target.files())
         .rollBackTo(target, contents);
     warnAboutJobs();
+    warnAboutSharedSecrets();
     if (!tx.changesNothing()) {
       state.gitSourceOf(stack).ifPresent(this::warnAboutSource);
     }
@@ -73,6 +75,21 @@ record StackRollback(
             "job %s runs again as revision %d defines it; the effects of later runs are not undone"
                 .formatted(next.spec().name(), target.number()))
         .forEach(message -> tx.warn(new AdmissionWarning(message, false)));
+  }
+
+  /** A shared secret keeps its current version, but the services return to their earlier one. */
+  private void warnAboutSharedSecrets() {
+    for (ServiceRevision next : tx.written(ServiceRevision.class).toList()) {
+      next.spec().secrets().stream()
+          .filter(file ->
+              tx.find(state, Kind.SECRET, file.name()).orElse(null) instanceof Payload secret
+                  && !secret.versions().getLast().digest().equals(file.digest()))
+          .map(file ->
+              "service %s gets an earlier version of secret %s; to give it the current one, run 'skep secret update' again"
+                  .formatted(next.spec().name(), file.name()))
+          .distinct()
+          .forEach(message -> tx.warn(new AdmissionWarning(message, false)));
+    }
   }
 
   /** Self-healing would undo the rollback within seconds, unless the latest commit has failed. */

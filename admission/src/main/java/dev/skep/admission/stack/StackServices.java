@@ -6,6 +6,7 @@ import dev.skep.admission.decision.ObjectChange;
 import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.admission.diff.FieldChange;
 import dev.skep.admission.diff.FieldDiff;
+import dev.skep.admission.diff.Removals;
 import dev.skep.admission.service.ForcedUpdates;
 import dev.skep.admission.service.ServiceAdmission;
 import dev.skep.admission.service.ServiceWriter;
@@ -82,7 +83,7 @@ final class StackServices {
             .filter(service -> !names.contains(service.meta().name()))
             .toList();
     desired.forEach(spec -> attributeTo(Kind.SERVICE, spec.name(), () -> check(spec)));
-    obsolete.forEach(prune ? service -> tx.remove(service, service.markRemoving()) : this::keep);
+    obsolete.forEach(prune ? this::remove : this::keep);
     desired.forEach(this::apply);
   }
 
@@ -103,6 +104,11 @@ final class StackServices {
         .filter(last -> ServiceWriter.isAutoscaledCountChange(last.spec(), live))
         .map(ServiceRevision::id)
         .orElse(service.revision());
+  }
+
+  private void remove(Service service) {
+    tx.remove(service, service.markRemoving());
+    tx.reportRemovals(Removals.ofService(state.spec(service.id()).orElseThrow()));
   }
 
   private void keep(Service service) {

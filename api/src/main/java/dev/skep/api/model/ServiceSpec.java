@@ -220,6 +220,22 @@ public record ServiceSpec(
         : Stream.concat(mounted.stream(), routes.stream().flatMap(Route::secrets)).toList();
   }
 
+  /** Returns the references to secrets and configs, including those of the routes. */
+  public Stream<FileReference> files() {
+    return Stream.concat(secrets().stream(), task.container().configs().stream());
+  }
+
+  /** Returns a copy in which each reference to a secret or config is replaced. */
+  public ServiceSpec mapFiles(UnaryOperator<FileReference> mapper) {
+    ContainerSpec container = task.container();
+    return withTask(
+            task.withContainer(
+                container
+                    .withSecrets(container.secrets().stream().map(mapper).toList())
+                    .withConfigs(container.configs().stream().map(mapper).toList())))
+        .mapRouteSecrets(mapper);
+  }
+
   /** Returns a copy in which each reference of a route to a secret is replaced. */
   public ServiceSpec mapRouteSecrets(UnaryOperator<FileReference> mapper) {
     return withRoutes(routes.stream().map(route -> route.mapSecrets(mapper)).toList());

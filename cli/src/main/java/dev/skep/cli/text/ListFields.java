@@ -107,6 +107,8 @@ public final class ListFields {
         .put("ID", Tree.of(payload.id()))
         .put("Name", Tree.of(payload.name()))
         .put("Driver", Tree.of(""))
+        .put("Services", Tree.of(String.join(", ", payload.services())))
+        .put("OutdatedServices", Tree.of(String.join(", ", payload.outdatedServices())))
         .put(
             "CreatedAt",
             Tree.of(DockerFormat.capitalize(HumanDuration.since(payload.createdAt(), now))))

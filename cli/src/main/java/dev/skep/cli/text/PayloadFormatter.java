@@ -39,6 +39,11 @@ public final class PayloadFormatter {
     String space = secret ? "        " : "            \t";
     out.add("Created at:" + space + NodePrettyPrinter.TIME.format(object.createdAt()));
     out.add("Updated at:" + space + NodePrettyPrinter.TIME.format(object.updatedAt()));
+    out.addIf(
+        !object.outdatedServices().isEmpty(),
+        "Outdated services:"
+            + (secret ? " " : "\t")
+            + String.join(", ", object.outdatedServices()));
     if (detail.at("content").isPresent()) {
       out.add("Data:");
       byte[] content = Base64.getDecoder().decode(detail.at("content").text());

@@ -49,6 +49,16 @@ public record Inputs(Map<String, String> variables, Map<String, Bytes> files)
     return name -> lookup(dotEnvKey(directory, name));
   }
 
+  /** Returns the absolute paths of the {@code .env} files that provided variables, in order. */
+  public List<String> dotEnvFiles() {
+    return variables.keySet().stream()
+        .filter(key -> key.startsWith("/"))
+        .map(key -> UnixPath.parent(key) + "/.env")
+        .distinct()
+        .sorted()
+        .toList();
+  }
+
   static String dotEnvKey(String directory, String name) {
     return directory + "/" + name;
   }

@@ -12,6 +12,7 @@ import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.api.wire.rest.PayloadView;
 import dev.skep.server.ops.view.ObjectViews;
+import dev.skep.server.ops.view.PayloadUsers;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
@@ -31,7 +32,9 @@ final class PayloadHandlers {
         DockerRoute.read(
             "/secrets/{ref}",
             (state, request) ->
-                PayloadResponse.of(ObjectViews.of(ObjectLookup.secret(state, request.ref())))),
+                PayloadResponse.of(
+                    ObjectViews.of(
+                        ObjectLookup.secret(state, request.ref()), PayloadUsers.none()))),
         DockerRoute.read(
             "/configs/{ref}",
             (state, request) -> config(request, ObjectLookup.config(state, request.ref()))),
@@ -57,14 +60,14 @@ final class PayloadHandlers {
                   .filter(it -> filters.matchesLabels("label", it.meta().labels()))
                   .map(it ->
                       it instanceof Secret secret
-                          ? PayloadResponse.of(ObjectViews.of(secret))
+                          ? PayloadResponse.of(ObjectViews.of(secret, PayloadUsers.none()))
                           : config(request, (Config) it))
                   .toList());
         });
   }
 
   private static Mapping config(DockerRequest request, Config config) {
-    return PayloadResponse.of(request.reader().view(config));
+    return PayloadResponse.of(request.reader().view(config, PayloadUsers.none()));
   }
 
   private static Mapping readSpec(DockerRequest request, Kind kind) {

@@ -3,6 +3,7 @@ package dev.skep.server.ops;
 import dev.skep.admission.access.AccessReview;
 import dev.skep.admission.applyset.ApplyOptions;
 import dev.skep.admission.applyset.ApplySetAdmission;
+import dev.skep.admission.decision.AdmittedRequest;
 import dev.skep.admission.decision.ObjectChange;
 import dev.skep.admission.decision.RejectedException;
 import dev.skep.admission.decision.Rejection;
@@ -12,6 +13,7 @@ import dev.skep.admission.images.ImagePinning;
 import dev.skep.admission.images.ResolveImageMode;
 import dev.skep.admission.payload.StagedPayloads;
 import dev.skep.admission.registry.StagedLogins;
+import dev.skep.admission.stack.FileListWarnings;
 import dev.skep.api.Bytes;
 import dev.skep.api.Id;
 import dev.skep.api.intent.DesiredObjects;
@@ -35,6 +37,7 @@ import dev.skep.manifests.tree.Dialect;
 import dev.skep.server.cluster.policy.PolicyProblems;
 import dev.skep.server.cluster.store.AdmissionFunction;
 import dev.skep.server.cluster.store.RequestLogins;
+import dev.skep.server.leader.git.SourceManifests;
 import dev.skep.server.ops.encryption.SecretDecryptor;
 import dev.skep.server.ops.images.ImageLookup;
 import java.time.Duration;
@@ -53,6 +56,8 @@ import java.util.stream.Stream;
  * A single apply operation: parses the manifests, stages new secret and config content, runs
  * admission and commits the result. The server parses the manifests again because it never trusts
  * the client's validation.
+ *
+ * @param comparesFiles whether to warn if a stack was last applied from other files
  */
 record ApplyOperation(
     ChangeRequest change,
@@ -61,6 +66,7 @@ record ApplyOperation(
     ApplyOptions options,
     ResolveImageMode mode,
     BuiltImages builds,
+    boolean comparesFiles,
     boolean dryRun) {
   /** Applies the manifest files of the request's stack or apply set. */
   static CompletionStage<ChangeReport> execute(
@@ -77,19 +83,29 @@ record ApplyOperation(
         new ApplyOptions(
             isSet ? Optional.of(change.set()) : Optional.empty(),
             isSet ? files.prune() : !files.noPrune(),
-            files.files().stream().map(ApplyRequest.File::name).toList());
+            Stream.concat(
+                    files.files().stream().map(ApplyRequest.File::name), files.envFiles().stream())
+                .toList());
     if (files.ttlSeconds() != 0) {
       options = options.withTtl(Duration.ofSeconds(files.ttlSeconds()));
     }
     BuiltImages builds = new BuiltImages(accepted.builders().keySet(), files.builtImages());
     return new ApplyOperation(
-            change, images, logins, options, mode(files.resolveImage()), builds, files.dryRun())
+            change,
+            images,
+            logins,
+            options,
+            mode(files.resolveImage()),
+            builds,
+            !files.strict() && !files.stackDeploy(),
+            files.dryRun())
         .apply(accepted, _ -> UnaryOperator.identity());
   }
 
   /**
    * Creates an operation with the settings of a Git source.
    *
+   * @param inputs what the manifests have read
    * @param transferred the objects that move to or from another source
    * @param retry whether to retry the rollouts that have stopped
    */
@@ -97,10 +113,15 @@ record ApplyOperation(
       ChangeRequest change,
       ImageLookup images,
       GitSourceSpec spec,
+      Inputs inputs,
       Set<ObjectName> transferred,
       boolean retry,
       boolean dryRun) {
-    List<String> files = List.of(spec.path().isEmpty() ? "." : spec.path());
+    List<String> files =
+        Stream.concat(
+                Stream.of(spec.path().isEmpty() ? "." : spec.path()),
+                inputs.dotEnvFiles().stream().map(SourceManifests::relativize))
+            .toList();
     ApplyOptions options =
         new ApplyOptions(Optional.of(spec.set()), spec.prune(), files, transferred, retry);
     return new ApplyOperation(
@@ -110,6 +131,7 @@ record ApplyOperation(
         options,
         mode(spec.resolveImage()),
         BuiltImages.NONE,
+        false,
         dryRun);
   }
 
@@ -144,6 +166,7 @@ record ApplyOperation(
       ReadResult.Accepted accepted,
       Function<List<Problem>, UnaryOperator<AdmissionFunction>> bookkeeping) {
     ClusterState state = change.cluster().store().state();
+    RouteSecretCheck.checkDeployedRoutes(change, accepted.state());
     return images
         .find(
             change.principal().name(),
@@ -240,16 +263,23 @@ record ApplyOperation(
                     (state, request) ->
                         staged.applyTo(
                             state,
-                            ApplySetAdmission.apply(
+                            admit(
                                 state,
                                 request,
                                 pinning.applyTo(state, builds.applyTo(state, accepted.state())),
-                                contents.apply(state),
-                                options)),
+                                contents.apply(state))),
                     warnings))
         .thenCompose(Function.identity())
         .exceptionallyCompose(failure ->
             CompletableFuture.failedStage(withPositions(located, accepted, warnings, failure)));
+  }
+
+  private AdmittedRequest admit(
+      ClusterState state, Request request, DesiredObjects desired, StagedPayloads contents) {
+    AdmittedRequest admitted = ApplySetAdmission.apply(state, request, desired, contents, options);
+    return comparesFiles
+        ? FileListWarnings.addTo(state, admitted, options.set().isPresent())
+        : admitted;
   }
 
   /**

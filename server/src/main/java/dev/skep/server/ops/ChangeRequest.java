@@ -292,7 +292,8 @@ record ChangeRequest(
         object.map(meta -> meta.id().toString()).orElse(""),
         object.map(meta -> meta.labels().get(Stack.NAMESPACE_LABEL)).orElse(""),
         change.rolls(),
-        change.fields().stream().map(this::toView).toList());
+        change.fields().stream().map(this::toView).toList(),
+        change.removals());
   }
 
   private ChangeReport.FieldChange toView(FieldChange change) {

@@ -25,6 +25,7 @@ import dev.skep.server.ops.logs.LogSelector;
 import dev.skep.server.ops.logs.LogSession;
 import dev.skep.server.ops.logs.LogSink;
 import dev.skep.server.ops.view.ObjectViews;
+import dev.skep.server.ops.view.PayloadUsers;
 import dev.skep.server.ops.view.Redaction;
 import dev.skep.server.ops.view.StackViews;
 import dev.skep.server.ops.watch.EventSink;
@@ -84,10 +85,10 @@ public final class ClusterReader {
   }
 
   /** Returns the view of a config, including its content if the principal manages its stack. */
-  public PayloadView.Config view(Config config) {
+  public PayloadView.Config view(Config config, PayloadUsers users) {
     return redaction.reveals(config.meta().labels())
-        ? ObjectViews.of(config, cluster)
-        : new PayloadView.Config(ObjectViews.of(config), "", null);
+        ? ObjectViews.of(config, users, cluster)
+        : new PayloadView.Config(ObjectViews.of(config, users), "", null);
   }
 
   /** Returns the view of a stack, including its manifest if the principal manages it. */

@@ -161,7 +161,13 @@ public final class ManifestSynchronizer implements SourceSynchronizer {
         };
     Futures.await(
         ApplyOperation.ofSource(
-                change, images, source.spec(), transferred, sync.attempt().isRequested(), false)
+                change,
+                images,
+                source.spec(),
+                accepted.inputs(),
+                transferred,
+                sync.attempt().isRequested(),
+                false)
             .apply(accepted, bookkeeping)
             // This thread is interrupted when the term ends, which must not lose the record.
             .thenRunAsync(() -> audit(change, sync.commit())));
@@ -259,7 +265,8 @@ public final class ManifestSynchronizer implements SourceSynchronizer {
       ReadResult.Accepted accepted = ApplyOperation.prepare(change, parsed.manifests());
       return new DriftReport(state, source)
           .of(
-              ApplyOperation.ofSource(change, images, source.spec(), Set.of(), false, true)
+              ApplyOperation.ofSource(
+                      change, images, source.spec(), accepted.inputs(), Set.of(), false, true)
                   .compare(state, accepted));
     } catch (OperationException | RejectedException e) {
       String problem =

@@ -102,7 +102,8 @@ record PayloadStaging(ClusterAccess cluster, Principal principal) {
     return stage;
   }
 
-  private CompletionStage<PayloadVersion> version(Kind kind, String name, Bytes content) {
+  /** Returns the version that has the content, and stages the content if there is none. */
+  CompletionStage<PayloadVersion> version(Kind kind, String name, Bytes content) {
     return findExistingVersion(cluster.store().state(), kind, name, digest(kind, name, content))
         .map(CompletableFuture::completedStage)
         .orElseGet(() -> stage(kind, name, content));

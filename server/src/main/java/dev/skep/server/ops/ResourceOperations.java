@@ -6,9 +6,12 @@ import dev.skep.admission.network.NetworkAdmission;
 import dev.skep.admission.payload.NewPayload;
 import dev.skep.admission.payload.PayloadAdmission;
 import dev.skep.admission.registry.RegistryAdmission;
+import dev.skep.admission.service.PayloadUpdate;
 import dev.skep.api.Bytes;
 import dev.skep.api.Id;
 import dev.skep.api.intent.DesiredNetwork;
+import dev.skep.api.intent.DesiredPayload;
+import dev.skep.api.model.Access;
 import dev.skep.api.model.Payload;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.PayloadVersion;
@@ -62,6 +65,57 @@ public final class ResourceOperations {
         .commitOrPreview(true, create.apply(unstaged), List.of())
         .thenCompose(_ -> staging.stage(kind, body.name(), content))
         .thenCompose(version -> change.commit(create.apply(version)));
+  }
+
+  /**
+   * Replaces the content of a secret or config, and updates the services that use it. Admission
+   * runs before the content is staged, so a rejected request stores nothing.
+   *
+   * @param force whether to confirm a change that would otherwise be rejected as harmful
+   */
+  public CompletionStage<ChangeReport> updatePayload(
+      Kind kind, String ref, PayloadView.UpdateRequest body, boolean force) {
+    ChangeRequest change = authorizer.changeStacks().withForce(force);
+    return change
+        .cluster()
+        .store()
+        .latest()
+        .thenCompose(latest -> {
+          Payload found = ObjectLookup.named(latest, kind, Payload.class, ref);
+          change.requireManaged(found);
+          return updatePayload(change, found, body);
+        });
+  }
+
+  private static CompletionStage<ChangeReport> updatePayload(
+      ChangeRequest change, Payload found, PayloadView.UpdateRequest body) {
+    Kind kind = found.kind();
+    String name = found.meta().name();
+    Access access = change.principal().access();
+    Bytes content = PayloadStaging.decode(name, body.content());
+    if (kind == Kind.SECRET) {
+      RouteSecretCheck.checkDeployedRoutes(
+          change, List.of(new DesiredPayload(name, Map.of(), false, content)), access::manages);
+    }
+    Function<PayloadVersion, AdmissionFunction> update =
+        version ->
+            (state, request) ->
+                PayloadUpdate.apply(
+                    state,
+                    request,
+                    access,
+                    ObjectLookup.named(state, kind, Payload.class, found.id().toString()),
+                    version);
+    PayloadStaging staging = new PayloadStaging(change);
+    PayloadVersion unstaged =
+        new PayloadVersion(staging.digest(kind, name, content), new Id(0, 0), content.length());
+    CompletionStage<ChangeReport> preview =
+        change.commitOrPreview(true, update.apply(unstaged), List.of());
+    return body.dryRun()
+        ? preview
+        : preview
+            .thenCompose(_ -> staging.version(kind, name, content))
+            .thenCompose(version -> change.commit(update.apply(version)));
   }
 
   /**

@@ -1,12 +1,20 @@
 package dev.skep.server.ops;
 
+import dev.skep.admission.decision.ObjectLookup;
+import dev.skep.admission.decision.RejectedException;
+import dev.skep.admission.decision.Rejection;
 import dev.skep.api.intent.DesiredObjects;
 import dev.skep.api.intent.DesiredPayload;
+import dev.skep.api.intent.DesiredStack;
 import dev.skep.api.intent.Problem;
 import dev.skep.api.model.ContainerSpec.FileReference;
 import dev.skep.api.model.Route;
 import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.Stack;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.value.Kind;
 import dev.skep.api.value.PasswordFile;
+import dev.skep.api.value.PayloadVersion;
 import dev.skep.api.wire.json.Position;
 import dev.skep.manifests.ReadResult;
 import dev.skep.server.leader.certificate.UserCertificateCheck;
@@ -15,7 +23,11 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -42,6 +54,77 @@ final class RouteSecretCheck {
    */
   static void check(ReadResult.Accepted manifests, Set<String> skipped) {
     new RouteSecretCheck(manifests).checkAll(skipped);
+  }
+
+  /** Checks the standalone secrets of manifests against the routes of the other stacks. */
+  static void checkDeployedRoutes(ChangeRequest change, DesiredObjects objects) {
+    Set<String> applied =
+        objects.stacks().stream().map(DesiredStack::name).collect(Collectors.toSet());
+    checkDeployedRoutes(change, objects.secrets(), stack -> !applied.contains(stack));
+  }
+
+  /**
+   * Checks new content of secrets against the deployed routes that would get it.
+   *
+   * @param stacks selects the stacks whose services are updated
+   * @throws RejectedException if a route cannot use the content
+   */
+  static void checkDeployedRoutes(
+      ChangeRequest change, List<DesiredPayload> updates, Predicate<String> stacks) {
+    Map<String, DesiredPayload> updated = new HashMap<>();
+    updates.stream().filter(it -> !it.external()).forEach(it -> updated.put(it.name(), it));
+    if (updated.isEmpty()) {
+      return;
+    }
+    ClusterState state = change.cluster().store().state();
+    PayloadStaging staging = new PayloadStaging(change);
+    Predicate<FileReference> changes =
+        file ->
+            Optional.ofNullable(updated.get(file.name()))
+                .map(next -> staging.digest(Kind.SECRET, file.name(), next.content()))
+                .filter(digest -> !digest.equals(file.digest()))
+                .isPresent();
+    Function<FileReference, DesiredPayload> content =
+        file ->
+            Optional.ofNullable(updated.get(file.name()))
+                .orElseGet(() -> stored(change, state, file));
+    state
+        .activeServices()
+        .filter(service -> stacks.test(Stack.nameIn(service.meta().labels())))
+        .flatMap(service -> state.spec(service.id()).orElseThrow().routes().stream())
+        .forEach(route -> checkDeployed(route, changes, content));
+  }
+
+  private static void checkDeployed(
+      Route route,
+      Predicate<FileReference> changes,
+      Function<FileReference, DesiredPayload> content) {
+    FileReference users = route.basicAuth();
+    FileReference chain = route.tlsCertificate();
+    FileReference key = route.tlsKey();
+    String hint = "";
+    try {
+      if (users != null && changes.test(users)) {
+        PasswordFile.parse(content.apply(users).content());
+      }
+      if (chain != null && key != null && (changes.test(chain) || changes.test(key))) {
+        hint = "; to replace a certificate and its key together, apply both in one command";
+        UserCertificateCheck.check(content.apply(chain), content.apply(key), route.host());
+      }
+    } catch (IllegalArgumentException e) {
+      throw Rejection.invalid(
+          "route %s cannot use the new content: %s%s"
+              .formatted(route.name(), e.getMessage(), hint));
+    }
+  }
+
+  private static DesiredPayload stored(
+      ChangeRequest change, ClusterState state, FileReference file) {
+    PayloadVersion version =
+        ObjectLookup.secret(state, String.valueOf(file.object()))
+            .version(file.digest())
+            .orElseThrow();
+    return new DesiredPayload(file.name(), Map.of(), false, change.cluster().decrypt(version));
   }
 
   private void checkAll(Set<String> skipped) {

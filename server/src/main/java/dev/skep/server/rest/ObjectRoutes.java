@@ -1,16 +1,16 @@
 package dev.skep.server.rest;
 
 import static io.vertx.core.http.HttpMethod.DELETE;
+import static io.vertx.core.http.HttpMethod.PATCH;
 import static io.vertx.core.http.HttpMethod.POST;
 
 import dev.skep.admission.decision.ObjectLookup;
 import dev.skep.api.intent.DesiredNetwork;
 import dev.skep.api.model.Cluster;
-import dev.skep.api.model.Config;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.Notification;
+import dev.skep.api.model.Payload;
 import dev.skep.api.model.Policy;
-import dev.skep.api.model.Secret;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.Kind;
 import dev.skep.api.wire.rest.NetworkView;
@@ -18,6 +18,7 @@ import dev.skep.api.wire.rest.PayloadView;
 import dev.skep.api.wire.rest.RegistryView;
 import dev.skep.server.ops.ClusterReader;
 import dev.skep.server.ops.view.ObjectViews;
+import dev.skep.server.ops.view.PayloadUsers;
 import dev.skep.server.rest.ApiRoute.Command;
 import dev.skep.server.rest.ApiRoute.Read;
 import java.util.List;
@@ -46,18 +47,18 @@ final class ObjectRoutes {
             (state, context) -> ObjectViews.of(state, ObjectLookup.network(state, context.ref()))),
         new Command(POST, "/networks", ObjectRoutes::createNetwork),
         remove("/networks/{ref}", Kind.NETWORK),
-        new Read(
-            "/secrets",
-            (state, context) -> ObjectViews.all(state, Kind.SECRET, Secret.class, ObjectViews::of)),
+        new Read("/secrets", (state, context) -> payloads(state, Kind.SECRET)),
         new Read(
             "/secrets/{ref}",
-            (state, context) -> ObjectViews.of(ObjectLookup.secret(state, context.ref()))),
-        new Read(
-            "/configs",
-            (state, context) -> ObjectViews.all(state, Kind.CONFIG, Config.class, ObjectViews::of)),
+            (state, context) ->
+                ObjectViews.of(ObjectLookup.secret(state, context.ref()), PayloadUsers.in(state))),
+        new Read("/configs", (state, context) -> payloads(state, Kind.CONFIG)),
         new Read(
             "/configs/{ref}",
-            (state, context) -> context.reader().view(ObjectLookup.config(state, context.ref()))),
+            (state, context) ->
+                context
+                    .reader()
+                    .view(ObjectLookup.config(state, context.ref()), PayloadUsers.in(state))),
         new Read("/policies", ObjectRoutes::policies),
         new Read(
             "/policies/{ref}",
@@ -93,6 +94,8 @@ final class ObjectRoutes {
             context -> context.ops().resources().logOut(context.ref())),
         create("/secrets", Kind.SECRET),
         create("/configs", Kind.CONFIG),
+        update("/secrets/{ref}", Kind.SECRET),
+        update("/configs/{ref}", Kind.CONFIG),
         remove("/secrets/{ref}", Kind.SECRET),
         remove("/configs/{ref}", Kind.CONFIG));
   }
@@ -107,6 +110,27 @@ final class ObjectRoutes {
                 .ops()
                 .resources()
                 .createPayload(kind, context.body(PayloadView.CreateRequest.class)));
+  }
+
+  private static ApiRoute update(String path, Kind kind) {
+    return new Command(
+        PATCH,
+        path,
+        MAX_PAYLOAD_BYTES,
+        context ->
+            context
+                .ops()
+                .resources()
+                .updatePayload(
+                    kind,
+                    context.ref(),
+                    context.body(PayloadView.UpdateRequest.class),
+                    context.force()));
+  }
+
+  private static Object payloads(ClusterState state, Kind kind) {
+    PayloadUsers users = PayloadUsers.in(state);
+    return ObjectViews.all(state, kind, Payload.class, payload -> ObjectViews.of(payload, users));
   }
 
   private static ApiRoute remove(String path, Kind kind) {

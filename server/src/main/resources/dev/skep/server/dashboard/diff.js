@@ -10,8 +10,9 @@ export function Diff({ changes }) {
     ${changed.length === 0 && html`<p class="muted">No changes.</p>`}
     <ul class="diff" aria-label="Changes">
       ${changed.map(
-        ({ action, kind, name, replacesTasks, fields }) => html`<li class=${action}>
+        ({ action, kind, name, replacesTasks, fields, removals = [] }) => html`<li class=${action}>
           <h3><span class="sign">${SIGNS[action]}</span> ${kind} ${name} <small>${action}${action === 'updated' && (replacesTasks ? ' (replaces tasks)' : ' in place')}</small></h3>
+          ${removals.map((removal) => html`<p class="warning">Removes ${removal}</p>`)}
           ${action === 'updated' &&
           html`<table>
             <thead class="sr-only"><tr><th>Field</th><th>Before</th><th>After</th></tr></thead>

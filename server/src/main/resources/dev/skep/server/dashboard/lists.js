@@ -170,6 +170,16 @@ const PAYLOAD_COLUMNS = [
   NAME,
   STACK,
   numberColumn('Size', (payload) => payload.sizeBytes, formatBytes),
+  {
+    title: 'Used by',
+    text: (payload) => payload.services.join(' ') || 'unused',
+    render: (payload) =>
+      payload.services.length === 0
+        ? html`<span class="muted">unused</span>`
+        : payload.services.map(
+            (name, i) => html`${i > 0 && ', '}<${Link} kind="service" name=${name} />${payload.outdatedServices.includes(name) && html` <span class="chip error">old version</span>`}`,
+          ),
+  },
   numberColumn('Versions', (payload) => payload.versions),
   LABELS,
   ageColumn('Created', 'createdAt'),

@@ -556,4 +556,26 @@ class DeployerLimitsTest {
 
     cluster.require(Access.deployer(List.of("files")), "POST /skep/v1/stacks/files", body);
   }
+
+  @Test
+  void secretUpdateIsLimitedToTheDeployersStacks() {
+    String body = "{\"content\":\"YQ==\",\"dryRun\":%s}";
+    assertDenied(
+        SHOP_DEPLOYER,
+        "PATCH /skep/v1/secrets/billing_key",
+        body.formatted(false),
+        "stack billing");
+
+    cluster.apply(
+        "reports", compose("secrets: [billing_key]", "secrets: {billing_key: {external: true}}"));
+    Response response =
+        cluster.send(
+            Access.deployer(List.of("billing")),
+            "PATCH /skep/v1/secrets/billing_key",
+            body.formatted(true));
+
+    assertThat(response.status()).as("%s", response).isEqualTo(200);
+    assertThat(response.body())
+        .contains("billing_web", "service reports_web keeps an earlier version of secret");
+  }
 }

@@ -178,6 +178,7 @@ final class SkepdProcess implements AutoCloseable {
             false,
             false,
             List.of(),
+            List.of(),
             "",
             List.of(),
             Map.of(),

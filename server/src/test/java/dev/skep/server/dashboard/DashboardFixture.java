@@ -267,6 +267,7 @@ final class DashboardFixture implements AutoCloseable {
                 false,
                 false,
                 List.of(),
+                List.of(),
                 "",
                 List.of(),
                 Map.of(),

@@ -277,6 +277,7 @@ class CliGitTest {
     String commit = repository.write("shop/.env", "TAG=2\n").push("Change the tag");
     assertThat(waitFor("prod", commit).code()).isZero();
     assertThat(cli.runOk("service", "ls")).contains("web:2");
+    assertThat(cli.runOk("stack", "history", "shop")).contains("shop/.env");
 
     repository.write("shop/.env", "TAG=3\nPASSWORD='hunter2\n").push("Break it");
     assertThat(cli.skep("git", "sync", "prod").err())
@@ -742,5 +743,22 @@ class CliGitTest {
         .contains("empty volume shop_dta", "is lost", "'skep git sync --force prod'");
     assertThat(service("shop_db").number()).isEqualTo(revision);
     cli.runOk("git", "sync", "--force", "prod");
+  }
+
+  @Test
+  void secretUpdateThatSelfHealingWouldUndoRequiresForce() throws IOException {
+    repository.write("shop/key", "old");
+    repository
+        .write(
+            "shop/stack.yml",
+            STACK.formatted("web:1") + "    secrets: [key]\nsecrets: {key: {file: key}}\n")
+        .push("Add a secret");
+    follow("prod", "--self-heal");
+    cli.write("key", "new");
+
+    CliResult result = cli.skep("secret", "update", "shop_key", "key");
+
+    assertThat(result.code()).isEqualTo(1);
+    assertThat(result.err()).contains("managed by Git source prod", "--force");
   }
 }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.model.ContainerSpec.FileReference;
 import dev.skep.api.model.Service;
+import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.Kind;
 import dev.skep.server.rest.CliFixture.CliResult;
@@ -112,7 +113,7 @@ class CliPayloadsTest {
     cli.runOk("secret", "create", "key", "key.txt");
     assertThat(error("secret", "create", "key", "key.txt"))
         .isEqualTo(
-            "Error: secret key already exists\nTo change its content, define it in a manifest with 'kind: Secret' or in its stack's file, and run 'skep apply'.\n");
+            "Error: secret key already exists\nTo change its content, run 'skep secret update key FILE'.\n");
     assertThat(error("secret", "create", "a b", "key.txt"))
         .contains("invalid name, only 64 [a-zA-Z0-9-_.] characters allowed");
     assertThat(error("secret", "create", "e", "empty"))
@@ -140,5 +141,112 @@ class CliPayloadsTest {
     cli.runOk("apply", "-f", "s.yml", "-s", "shop");
     assertThat(error("config", "rm", "shop_motd"))
         .contains("is in use by the following service: shop_web");
+  }
+
+  private ServiceSpec spec(String service) {
+    return state().spec(state().serviceByName(service).orElseThrow().id()).orElseThrow();
+  }
+
+  private String outdated(String kind) {
+    return cli.runOk(kind, "ls", "--format={{.OutdatedServices}}").strip();
+  }
+
+  @Test
+  void updateRollsServicesButRepeatsNoJobThatNothingAwaits() throws IOException {
+    cli.runOk("secret", "create", "key", "key.txt");
+    cli.write(
+        "s.yml",
+        """
+        name: shop
+        services:
+          db: {image: db, secrets: [key]}
+          web: {image: web, depends_on: {db: {condition: service_started, restart: true}}}
+          other: {image: other}
+          seed: {image: seed, secrets: [key], deploy: {mode: replicated-job}}
+        jobs: {report: {image: report, secrets: [key], triggers: {manual: true}}}
+        secrets: {key: {external: true}}
+        """);
+    cli.runOk("apply", "-f", "s.yml");
+    cli.write("key.txt", "swordfish");
+    assertThat(cli.runOk("secret", "update", "--dry-run", "key", "key.txt"))
+        .contains("~ service shop_db (tasks will be replaced)", "Secret key: ");
+    assertThat(outdated("secret")).isEmpty();
+
+    CliResult result = cli.skep("secret", "update", "-d", "key", "key.txt");
+
+    assertThat(result.out())
+        .contains("Updating secret key", "shop_db", "shop_web", "shop_report")
+        .doesNotContain("shop_other", "shop_seed");
+    assertThat(result.err()).contains("shop_seed keeps an earlier version of secret key");
+    Polling.until(() -> outdated("secret").equals("shop_seed"));
+    assertThat(cli.runOk("secret", "ls")).contains("OUTDATED SERVICES", "shop_seed");
+    assertThat(cli.skep("diff", "-f", "s.yml").out())
+        .contains("shop_seed")
+        .doesNotContain("shop_db");
+    assertThat(state().events().map(Object::toString)).noneMatch(it -> it.contains("swordfish"));
+  }
+
+  @Test
+  void rolledBackServiceIsListedUntilTheUpdateIsRepeated() throws IOException {
+    cli.runOk("config", "create", "conf", "key.txt");
+    cli.runOk("service", "create", "-d", "--name=web", "--config=conf", "web:1");
+    cli.write("key.txt", "new");
+    cli.runOk("config", "update", "-d", "conf", "key.txt");
+    ServiceSpec updated = spec("web");
+
+    cli.runOk("service", "rollback", "-d", "web");
+    assertThat(outdated("config")).isEqualTo("web");
+
+    assertThat(cli.runOk("config", "update", "-d", "conf", "key.txt"))
+        .contains("Unchanged config conf", "Updating service web");
+    assertThat(spec("web")).isEqualTo(updated);
+  }
+
+  @Test
+  void appliedSecretRollsOtherStacksAndTheWaitCoversThem() throws IOException {
+    cli.write(
+        "secret.yml",
+        "apiVersion: skep.dev/v1\nkind: Secret\nmetadata: {name: key}\nspec: {file: key.txt}\n");
+    cli.write(
+        "s.yml",
+        "name: shop\nservices: {db: {image: db, secrets: [key]}}\nsecrets: {key: {external: true}}");
+    cli.runOk("apply", "-f", "secret.yml");
+    cli.runOk("apply", "-f", "s.yml");
+    cli.revision();
+    cli.manager().breakImage("db");
+    cli.write("key.txt", "swordfish");
+
+    CliResult result = cli.skep("apply", "-f", "secret.yml", "--wait", "--timeout=0s");
+
+    assertThat(result.out()).contains("Updating service shop_db");
+    assertThat(result.code()).as(result.err()).isEqualTo(3);
+    cli.runOk("diff", "-f", "s.yml");
+    assertThat(cli.skep("stack", "rollback", "shop", "--to=1").err())
+        .contains("shop_db gets an earlier version of secret key");
+  }
+
+  @Test
+  void updateWarnsAboutTheOwnerAndRejectsContentThatARouteCannotUse() throws IOException {
+    cli.write("users", "alice:$2y$05$" + "a".repeat(53));
+    cli.write(
+        "s.yml",
+        """
+        name: shop
+        services:
+          web: {image: web, x-skep: {routes: [{host: shop.test, port: 80, basic_auth: users}]}}
+        secrets: {users: {file: users}}
+        """);
+    cli.runOk("apply", "-f", "s.yml");
+    ServiceSpec before = spec("shop_web");
+
+    assertThat(error("secret", "update", "-d", "shop_users", "key.txt"))
+        .contains("route shop.test cannot use the new content")
+        .doesNotContain("hunter2");
+    assertThat(error("secret", "update", "missing", "key.txt")).contains("not found");
+
+    cli.write("users", "bob:$2y$05$" + "b".repeat(53));
+    assertThat(cli.skep("secret", "update", "-d", "shop_users", "users").err())
+        .contains("belongs to stack shop, whose next apply restores");
+    assertThat(spec("shop_web")).isNotEqualTo(before).matches(before::hasSameTaskConfig);
   }
 }

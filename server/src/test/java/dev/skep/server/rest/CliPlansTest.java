@@ -235,4 +235,48 @@ class CliPlansTest {
     assertThat(cli.runOk("stack", "rm", "--purge", "shop")).isEqualTo("Purging stack shop\n");
     assertThat(cli.runOk("stack", "ls", "--removed", "-q")).isEmpty();
   }
+
+  @Test
+  void forgottenFileProducesAWarningAndThePlanNamesWhatIsRemoved() throws IOException {
+    cli.write("compose.yml", "name: app\nservices: {web: {image: web, ports: ['81:81']}}\n");
+    cli.write(
+        "prod.yml",
+        """
+        services:
+          web: {ports: ["8080:80"], volumes: ["data:/data"], x-skep: {routes: ["app.test:80"]}}
+          admin: {image: admin, x-skep: {routes: ["admin.test:80"]}}
+        volumes: {data: {}}
+        """);
+    cli.runOk("apply", "-f", "compose.yml", "-f", "prod.yml");
+
+    CliResult plan = cli.skep("diff", "-f", "compose.yml");
+
+    assertThat(plan.err())
+        .contains("stack app was last applied from compose.yml, prod.yml", "without prod.yml");
+    assertThat(plan.out())
+        .contains(
+            "    removes route app.test\n",
+            "    removes published port 8080/tcp\n",
+            "    removes the mount of volume app_data at /data (the volume keeps its data)\n",
+            "- service app_admin\n    removes route admin.test\n")
+        .doesNotContain("port 81/");
+    assertThat(cli.runOk("apply", "--force", "-f", "compose.yml"))
+        .contains("removes route app.test");
+  }
+
+  @Test
+  void fileListIncludesEnvFilesButNotTheSpellingOfPaths() throws IOException {
+    cli.write("compose.yml", "name: app\nservices: {web: {image: 'web:${TAG:-0}'}}\n");
+    cli.write("prod.env", "TAG=1\n");
+    cli.write("more.yml", "services: {web: {tty: true}}\n");
+    cli.runOk("apply", "-f", "compose.yml", "--env-file", "prod.env");
+    cli.write("prod.env", "TAG=2\n");
+    String absolute = directory.resolve("compose.yml").toString();
+
+    assertThat(cli.skep("diff", "-f", absolute, "--env-file", "./prod.env").err()).isEmpty();
+    assertThat(cli.skep("diff", "-f", "compose.yml").err()).contains("without prod.env");
+    assertThat(cli.skep("diff", "-f", "compose.yml", "more.yml", "--env-file", "prod.env").err())
+        .contains("now from compose.yml, more.yml, prod.env;");
+    assertThat(cli.skep("stack", "deploy", "-c", "compose.yml", "app").err()).isEmpty();
+  }
 }

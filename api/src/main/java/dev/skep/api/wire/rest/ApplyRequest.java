@@ -25,6 +25,7 @@ import java.util.Map;
  * @param strict for a stack, whether to parse the files exactly as the docker CLI does
  * @param stackDeploy for a stack, whether to follow Swarm where Swarm and Docker Compose give the
  *     files different meanings, as {@code skep stack deploy} does
+ * @param envFiles the names of the files that provided variables, for the stack history
  * @param profiles the profiles to enable in addition to services without a profile; {@code *}
  *     enables all profiles
  * @param resolveImage when to resolve image tags to digests: {@code always} (the default if empty),
@@ -46,6 +47,7 @@ public record ApplyRequest(
     boolean noPrune,
     boolean strict,
     boolean stackDeploy,
+    List<String> envFiles,
     List<String> profiles,
     String resolveImage,
     List<RegistryView.Login> logins,
@@ -57,6 +59,7 @@ public record ApplyRequest(
     stack = Immutable.string(stack);
     environment = WireDefaults.map(environment);
     referenced = Immutable.list(referenced);
+    envFiles = Immutable.list(envFiles);
     profiles = Immutable.list(profiles);
     resolveImage = Immutable.string(resolveImage);
     logins = Immutable.list(logins);

@@ -43,6 +43,8 @@ public record ChangeReport(
    * @param replacesTasks whether the service's tasks are replaced; if false, the service is updated
    *     in place
    * @param fields the changed fields, by path
+   * @param removals the routes, ports and volumes that a service loses, such as {@code route
+   *     shop.example.com}
    */
   public record ObjectChange(
       String action,
@@ -51,9 +53,11 @@ public record ChangeReport(
       String id,
       String stack,
       boolean replacesTasks,
-      List<FieldChange> fields) {
+      List<FieldChange> fields,
+      List<String> removals) {
     public ObjectChange {
       fields = Immutable.list(fields);
+      removals = Immutable.list(removals);
     }
   }
 

@@ -3,6 +3,7 @@ package dev.skep.api.wire.rest;
 import dev.skep.api.value.Immutable;
 import dev.skep.api.wire.json.Tree;
 import java.time.Instant;
+import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -19,6 +20,9 @@ import org.jspecify.annotations.Nullable;
  *     same digest
  * @param sizeBytes the size of the current content, in bytes
  * @param versions the number of retained versions, including the current one
+ * @param services the names of the services that use the object, sorted
+ * @param outdatedServices the names of the services whose spec or running tasks have an earlier
+ *     version, sorted
  * @param templateDriver the template language of the content, or empty if the content is not a
  *     template
  * @param version the revision at which the spec was last written
@@ -34,12 +38,34 @@ public record PayloadView(
     String digest,
     long sizeBytes,
     int versions,
+    List<String> services,
+    List<String> outdatedServices,
     String templateDriver,
     long version,
     Instant createdAt,
     Instant updatedAt) {
   public PayloadView {
     labels = WireDefaults.map(labels);
+    services = Immutable.list(services);
+    outdatedServices = Immutable.list(outdatedServices);
+  }
+
+  /**
+   * A request to replace the content of a secret or config.
+   *
+   * @param content the content, encoded in base64 (RFC 4648)
+   * @param dryRun whether to report the changes without applying them
+   */
+  public record UpdateRequest(String content, boolean dryRun) {
+    public UpdateRequest {
+      content = Immutable.string(content);
+    }
+
+    /** Returns a string representation that omits the content, which may be secret. */
+    @Override
+    public String toString() {
+      return "UpdateRequest[]";
+    }
   }
 
   /**

@@ -10,12 +10,18 @@ import dev.skep.api.wire.rest.ChangeReport;
 import dev.skep.api.wire.rest.PayloadView;
 import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ClientCommand;
+import dev.skep.cli.command.base.ForceOption;
+import dev.skep.cli.command.base.Invocation;
 import dev.skep.cli.command.base.KeyValues;
 import dev.skep.cli.command.base.Subcommand;
 import dev.skep.cli.command.list.Filters;
 import dev.skep.cli.command.list.InspectCommand;
 import dev.skep.cli.command.list.ListCommand;
 import dev.skep.cli.command.list.Listing;
+import dev.skep.cli.command.manifest.ChangeFormatter;
+import dev.skep.cli.command.manifest.ProblemFormatter;
+import dev.skep.cli.command.manifest.WaitOptions;
+import dev.skep.cli.command.service.ConvergeOptions;
 import dev.skep.cli.text.PayloadFormatter;
 import java.io.IOException;
 import java.io.InputStream;
@@ -26,6 +32,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -36,6 +43,8 @@ import picocli.CommandLine.Parameters;
 final class PayloadCommands {
   /** A variable that picocli replaces with "secret" or "config" in help text. */
   private static final String KIND = "${PARENT-COMMAND-NAME}";
+
+  private static final String STDIN = "-";
 
   private final Kind kind;
   private final Listing<PayloadView> listing;
@@ -52,6 +61,7 @@ final class PayloadCommands {
 
   void addTo(Map<String, Supplier<Subcommand>> commands) {
     commands.put("create", Create::new);
+    commands.put("update", Update::new);
     commands.put("ls", Ls::new);
     commands.put("inspect", Inspect::new);
     commands.put("rm", Rm::new);
@@ -59,7 +69,6 @@ final class PayloadCommands {
 
   @Command(name = "create", description = "Create a " + KIND + " from a file or standard input")
   final class Create extends ClientCommand {
-    private static final String STDIN = "-";
 
     @Option(
         names = {"-l", "--label"},
@@ -101,7 +110,7 @@ final class PayloadCommands {
       if (file.isEmpty()) {
         throw CliException.usage("specify a file with the content, or - for standard input");
       }
-      String content = Base64.getEncoder().encodeToString(content());
+      String content = Base64.getEncoder().encodeToString(content(invocation(), file));
       ChangeReport report =
           daemon()
               .post(
@@ -112,26 +121,64 @@ final class PayloadCommands {
       println(report.changes().getFirst().id());
       return ok();
     }
+  }
 
-    private byte[] content() {
-      String source = file.equals(STDIN) ? "STDIN" : file;
-      int limit = DesiredPayload.sizeLimit(kind);
-      try (InputStream in =
-          file.equals(STDIN)
-              ? invocation().in()
-              : Files.newInputStream(invocation().directory().resolve(file))) {
-        byte[] content = in.readNBytes(limit);
-        if (content.length == 0) {
-          throw CliException.failed("error reading from " + source + ": data is empty");
-        }
-        if (content.length >= limit) {
-          throw CliException.failed(
-              kind.displayName() + " data must be larger than 0 and less than " + limit + " bytes");
-        }
-        return content;
-      } catch (IOException e) {
-        throw CliException.failed("error reading from " + source + ": " + e.getMessage());
+  private byte[] content(Invocation invocation, String file) {
+    String source = file.equals(STDIN) ? "STDIN" : file;
+    int limit = DesiredPayload.sizeLimit(kind);
+    try (InputStream in =
+        file.equals(STDIN)
+            ? invocation.in()
+            : Files.newInputStream(invocation.directory().resolve(file))) {
+      byte[] content = in.readNBytes(limit);
+      if (content.length == 0) {
+        throw CliException.failed("error reading from " + source + ": data is empty");
       }
+      if (content.length >= limit) {
+        throw CliException.failed(
+            kind.displayName() + " data must be larger than 0 and less than " + limit + " bytes");
+      }
+      return content;
+    } catch (IOException e) {
+      throw CliException.failed("error reading from " + source + ": " + e.getMessage());
+    }
+  }
+
+  @Command(
+      name = "update",
+      description = "Replace the content of a " + KIND + ", and update the services that use it")
+  final class Update extends ClientCommand {
+    @Option(names = "--dry-run", description = "Show what would change without applying it")
+    private boolean dryRun;
+
+    @Mixin private ForceOption force = new ForceOption();
+    @Mixin private ConvergeOptions converge = new ConvergeOptions();
+
+    @Parameters(index = "0", paramLabel = "NAME", description = "Name or ID")
+    private String name = "";
+
+    @Parameters(
+        index = "1",
+        paramLabel = "FILE",
+        description = "File to read the content from, or - for standard input")
+    private String file = "";
+
+    @Override
+    public Integer call() {
+      String content = Base64.getEncoder().encodeToString(content(invocation(), file));
+      ChangeReport report =
+          RecordMapper.read(
+              daemon()
+                  .patch(
+                      force.addTo(listing.path(name)),
+                      new PayloadView.UpdateRequest(content, dryRun)),
+              ChangeReport.class);
+      ProblemFormatter.printWarnings(report, invocation().err());
+      print(ChangeFormatter.format(report, dryRun));
+      return dryRun
+          ? ok()
+          : converge.awaitConvergence(
+              this, WaitOptions.CommittedChange.updatesOutside(List.of(), report));
     }
   }
 

@@ -43,6 +43,7 @@ import dev.skep.cli.text.TextTable;
 import dev.skep.cli.text.VolumeTable;
 import dev.skep.manifests.yaml.YamlWriter;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
@@ -259,14 +260,28 @@ public record Listing<T extends Record>(
           ContextRow::name,
           ContextRow::name);
 
+  /** The table has Docker's columns, and one more while a service uses an earlier version. */
   private static Listing<PayloadView> payloads(String kind, List<String> columns) {
-    return ofFields(
+    TableBuilder<PayloadView> table =
+        (items, wide, now) -> {
+          List<String> shown = new ArrayList<>(columns);
+          if (wide) {
+            shown.add("Services");
+          }
+          if (wide || items.stream().anyMatch(item -> !item.outdatedServices().isEmpty())) {
+            shown.add("OutdatedServices");
+          }
+          return ListFields.table(
+              kind, shown, items.stream().map(item -> ListFields.of(item, now)).toList());
+        };
+    return new Listing<>(
         kind,
         PayloadView.class,
+        UnaryOperator.identity(),
+        table,
         (payload, noTrunc, now) -> ListFields.of(payload, now),
         PayloadView::name,
-        PayloadView::id,
-        columns);
+        PayloadView::id);
   }
 
   /** Creates a listing whose template fields are those of the API. Rows keep the daemon's order. */

@@ -13,7 +13,13 @@ public final class ChangeFormatter {
   public static String format(ChangeReport report, boolean dryRun) {
     return dryRun
         ? DiffFormatter.format(report)
-        : report.changes().stream().map(change -> format(change) + "\n").collect(joining());
+        : report.changes().stream()
+            .map(change -> format(change) + "\n" + removals(change))
+            .collect(joining());
+  }
+
+  private static String removals(ObjectChange change) {
+    return change.action().equals("updated") ? DiffFormatter.removals(change) : "";
   }
 
   public static String format(ObjectChange change) {

@@ -5,6 +5,7 @@ import dev.skep.api.value.Strings;
 import dev.skep.api.wire.rest.ChangeReport;
 import dev.skep.api.wire.rest.ChangeReport.FieldChange;
 import dev.skep.api.wire.rest.ChangeReport.ObjectChange;
+import dev.skep.cli.text.DockerFormat;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
@@ -38,6 +39,7 @@ final class DiffFormatter {
             .append(' ')
             .append(ControlCharacters.escape(heading(change)))
             .append('\n');
+        out.append(removals(change));
         change
             .fields()
             .forEach(field ->
@@ -50,6 +52,13 @@ final class DiffFormatter {
       out.append(TaskPreviewFormatter.format(plan.tasks()));
     }
     return out.toString();
+  }
+
+  /** Returns one line for each route, port or volume that a service loses. */
+  static String removals(ObjectChange change) {
+    return change.removals().stream()
+        .map(removal -> FIELD_INDENT + "removes " + ControlCharacters.escape(removal) + "\n")
+        .collect(Collectors.joining());
   }
 
   /** Returns the summary and the diff as Markdown, short enough for a pull request comment. */
@@ -137,9 +146,11 @@ final class DiffFormatter {
     if (!plan.set().isEmpty()) {
       return "Apply set " + plan.set();
     }
-    // Only the plan of a node update has neither a stack nor an apply set.
+    // The update of a node, secret or config has neither a stack nor an apply set.
     return plan.stack().isEmpty()
-        ? "Node " + plan.changes().getFirst().name()
+        ? DockerFormat.capitalize(plan.changes().getFirst().kind())
+            + " "
+            + plan.changes().getFirst().name()
         : "Stack " + plan.stack();
   }
 

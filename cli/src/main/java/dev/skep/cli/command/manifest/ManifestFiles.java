@@ -35,6 +35,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
@@ -314,8 +315,16 @@ public final class ManifestFiles {
     }
   }
 
+  /** Returns the names of the files that have provided variables so far. */
+  List<String> variableFiles(Invocation invocation) {
+    return Stream.concat(envFiles(invocation).stream(), dotEnvFiles.stream().sorted())
+        .map(name -> name.replace(invocation.directory().getFileSystem().getSeparator(), "/"))
+        .distinct()
+        .toList();
+  }
+
   /** Returns the env files that replace {@code .env}. */
-  List<String> envFiles(Invocation invocation) {
+  private List<String> envFiles(Invocation invocation) {
     String listed = invocation.environment().getOrDefault("COMPOSE_ENV_FILES", "");
     return envFiles.isEmpty() && followsDockerCompose && !listed.isEmpty()
         ? List.of(listed.split(","))

@@ -221,6 +221,7 @@ public final class ManifestUpload {
         !prune,
         options.strict,
         options.stackDeploy,
+        manifest.variableFiles(invocation),
         options.profiles,
         images.resolveMode(),
         images.sendsRegistryAuth()

@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import picocli.CommandLine.Mixin;
 
 /** Options and logic for waiting until services have converged or a node is drained. */
@@ -50,6 +51,15 @@ public final class WaitOptions {
    * @param scaling whether the change only set the replica count
    */
   public record CommittedChange(String service, String name, long commit, boolean scaling) {
+    /** Returns the updates of services that belong to none of the given stacks. */
+    public static List<CommittedChange> updatesOutside(List<String> stacks, ChangeReport report) {
+      return report.changes().stream()
+          .filter(change -> change.kind().equals(SERVICE) && change.action().equals("updated"))
+          .filter(change -> !stacks.contains(change.stack()))
+          .map(change -> new CommittedChange(change.id(), change.name(), report.revision(), false))
+          .toList();
+    }
+
     /** Creates an instance from the report of a request that changed a single service. */
     public static CommittedChange of(String name, ChangeReport report) {
       return report.changes().stream()
@@ -101,15 +111,24 @@ public final class WaitOptions {
    * @param report the changes that were applied to the stacks
    */
   public void awaitStacks(ClientCommand command, List<String> stacks, ChangeReport report) {
+    // A changed secret or config also updates the services of other stacks.
+    List<CommittedChange> others = CommittedChange.updatesOutside(stacks, report);
     if (stacks.isEmpty()) {
+      if (!others.isEmpty()) {
+        awaitServices(command, others);
+      }
       return;
     }
     DaemonClient daemon = command.clusterClient();
     await(
         command,
-        stacks.stream()
-            .<Supplier<List<ProgressView>>>map(
-                stack -> () -> fetchStackProgress(daemon, stack, report))
+        Stream.concat(
+                stacks.stream()
+                    .<Supplier<List<ProgressView>>>map(
+                        stack -> () -> fetchStackProgress(daemon, stack, report)),
+                others.stream()
+                    .<Supplier<List<ProgressView>>>map(
+                        change -> () -> List.of(fetchProgress(daemon, change))))
             .toList(),
         stacks.size() == 1
             ? continuation(

@@ -11,7 +11,7 @@ import picocli.CommandLine.Option;
  * Options that control how a service command waits for convergence. As in Docker, it waits by
  * default.
  */
-final class ConvergeOptions {
+public final class ConvergeOptions {
   @Option(
       names = {"-d", "--detach"},
       arity = "0..1",
@@ -33,7 +33,7 @@ final class ConvergeOptions {
   /**
    * Waits for the changes to converge unless {@code --detach} is set, and returns the exit code.
    */
-  int awaitConvergence(ClientCommand command, List<WaitOptions.CommittedChange> changes) {
+  public int awaitConvergence(ClientCommand command, List<WaitOptions.CommittedChange> changes) {
     if (!detach && !changes.isEmpty()) {
       waitOptions.withQuiet(quiet).awaitServices(command, changes);
     }

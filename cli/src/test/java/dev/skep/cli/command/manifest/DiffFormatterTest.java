@@ -15,7 +15,8 @@ class DiffFormatterTest {
 
   private static ObjectChange change(
       String action, String name, boolean replacesTasks, FieldChange... fields) {
-    return new ObjectChange(action, "service", name, "id", "shop", replacesTasks, List.of(fields));
+    return new ObjectChange(
+        action, "service", name, "id", "shop", replacesTasks, List.of(fields), List.of());
   }
 
   @Test

@@ -13,6 +13,7 @@ import dev.skep.api.wire.rest.DecryptionKeyView;
 import dev.skep.api.wire.rest.GitSourceView;
 import dev.skep.controllers.health.ClusterHealth;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
 
@@ -89,7 +90,8 @@ public final class GitSourceViews {
                         change.id(),
                         change.stack(),
                         change.replacesTasks(),
-                        change.fields().stream().map(GitSourceViews::hide).toList()))
+                        change.fields().stream().map(GitSourceViews::hide).toList(),
+                        List.of()))
             .toList(),
         plan.warnings(),
         plan.tasks());

@@ -137,7 +137,7 @@ public final class ObjectViews {
     return new NetworkView.Pool(subnet.range().toString(), subnet.gateway().toString(), range);
   }
 
-  public static PayloadView of(Payload payload) {
+  public static PayloadView of(Payload payload, PayloadUsers users) {
     PayloadVersion current = payload.versions().getLast();
     return new PayloadView(
         payload.id().toString(),
@@ -148,6 +148,8 @@ public final class ObjectViews {
         current.digest(),
         current.sizeBytes(),
         payload.versions().size(),
+        users.all(payload),
+        users.outdated(payload),
         payload.templateDriver(),
         payload.meta().version(),
         payload.meta().createdAt(),
@@ -155,7 +157,7 @@ public final class ObjectViews {
   }
 
   /** Returns the view of a config, including its content. */
-  public static PayloadView.Config of(Config config, ClusterAccess cluster) {
+  public static PayloadView.Config of(Config config, PayloadUsers users, ClusterAccess cluster) {
     byte[] content = cluster.decrypt(config.versions().getLast()).toArray();
     String base64 = Base64.getEncoder().encodeToString(content);
     // Invalid UTF-8 is decoded to U+FFFD, which is not a plain character.
@@ -166,7 +168,7 @@ public final class ObjectViews {
     } else {
       spec.put("base64", Tree.of(base64));
     }
-    return new PayloadView.Config(of(config), base64, Tree.of(spec));
+    return new PayloadView.Config(of(config, users), base64, Tree.of(spec));
   }
 
   private static boolean isPlain(int character) {
