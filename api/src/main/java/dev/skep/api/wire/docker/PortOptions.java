@@ -1,6 +1,7 @@
 package dev.skep.api.wire.docker;
 
 import dev.skep.api.model.ServiceSpec.PublishedPort;
+import dev.skep.api.model.ServiceSpec.PublishedPort.PublishMode;
 import dev.skep.api.value.Protocol;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -19,9 +20,15 @@ final class PortOptions {
   private PortOptions() {}
 
   /** Identifies a port by its published number, or by its target if the number is allocated. */
-  private record Key(Protocol protocol, int published, int target) {
+  private record Key(Protocol protocol, int published, int target, PublishMode mode) {
     static Key of(PublishedPort port) {
-      return new Key(port.protocol(), port.published(), port.published() == 0 ? port.target() : 0);
+      return new Key(port.protocol(), port.published(), port.published() == 0 ? port.target() : 0, port.mode());
+    }
+
+    /** Returns the key of the current port that a requested one replaces, preferably in its mode. */
+    static Key replacedBy(PublishedPort port, Set<Key> current) {
+      PublishMode other = port.mode() == PublishMode.HOST ? PublishMode.INGRESS : PublishMode.HOST;
+      return of(current.contains(of(port)) ? port : port.withMode(other));
     }
   }
 
@@ -35,10 +42,11 @@ final class PortOptions {
     for (PublishedPort port : current) {
       addresses.computeIfAbsent(Key.of(port), _ -> new ArrayDeque<>()).add(port.hostIp());
     }
+    Set<Key> keys = Set.copyOf(addresses.keySet());
     List<PublishedPort> restored = new ArrayList<>();
     Map<Key, String> lastAddress = new HashMap<>();
     for (PublishedPort port : requested) {
-      Key key = Key.of(port);
+      Key key = Key.replacedBy(port, keys);
       Queue<String> unused = addresses.getOrDefault(key, new ArrayDeque<>());
       if (port.hostIp().isEmpty()) {
         String address = unused.isEmpty() ? lastAddress.getOrDefault(key, "") : unused.remove();
@@ -54,8 +62,9 @@ final class PortOptions {
     }
     // The Docker CLI merges the entries of a port that has several addresses, which look identical.
     for (PublishedPort port : List.copyOf(restored)) {
-      Queue<String> unused = addresses.remove(Key.of(port));
-      if (unused != null && lastAddress.containsKey(Key.of(port))) {
+      Key key = Key.replacedBy(port, keys);
+      Queue<String> unused = addresses.remove(key);
+      if (unused != null && lastAddress.containsKey(key)) {
         unused.stream()
             .map(port::withHostIp)
             .filter(other -> other.differsOnlyInLoopbackAddress(port) && !restored.contains(other))

@@ -298,4 +298,19 @@ class ServiceCodecTest {
         .containsExactly("127.0.0.1 90", "::1 90");
     assertThat(update.apply(bare.replace("8080", "9090"))).as("a new port").containsExactly(" 80");
   }
+
+  @Test
+  void loopbackAddressStaysWithItsModeWhenASwarmClientReordersOrRemovesPorts() {
+    String spec = "{\"EndpointSpec\":{\"Ports\":[%s]}}";
+    String mesh = "{\"TargetPort\":80}";
+    String host = "{\"TargetPort\":80,\"PublishMode\":\"host\"%s}";
+    String loopback = host.formatted(",\"HostIP\":\"127.0.0.1\"");
+    ServiceSpec current = read(spec.formatted(mesh + "," + loopback));
+
+    for (String others : List.of("", "," + mesh)) {
+      Mapping sent = json(spec.formatted(host.formatted("") + others));
+      assertThat(ServiceCodec.read(sent, current, InvalidFieldListener.THROW).endpoint())
+          .isEqualTo(read(spec.formatted(loopback + others)).endpoint());
+    }
+  }
 }
