@@ -18,16 +18,22 @@ import java.util.Optional;
 /**
  * Remembers across commands which host of a list worked last. The entry is a file in the user's
  * cache directory or, if that is not writable, in the temporary directory. It only selects among
- * the listed hosts, so a missing or damaged entry costs time and nothing else. No method fails.
+ * the listed hosts that grant the same permissions as the first, so a missing or damaged entry
+ * costs time and nothing else. No method fails.
  */
 final class LastHostCache {
   /** Maximum number of bytes read from an entry, far more than the length of a URL. */
   private static final int MAX_BYTES = 4096;
 
+  private final List<DaemonHost> hosts;
   private final List<String> urls;
   private final List<Path> files = new ArrayList<>();
 
+  /** The entry in the temporary directory, which another user may have created. */
+  private final Optional<Path> sharedFile;
+
   LastHostCache(List<DaemonHost> hosts, Map<String, String> environment) {
+    this.hosts = List.copyOf(hosts);
     urls = hosts.stream().map(DaemonHost::url).toList();
     // The temporary directory is shared, so the name also depends on the user.
     String name =
@@ -36,9 +42,11 @@ final class LastHostCache {
     directory(environment.getOrDefault("XDG_CACHE_HOME", ""))
         .or(() -> directory(environment.getOrDefault("HOME", "")).map(it -> it.resolve(".cache")))
         .ifPresent(cache -> files.add(cache.resolve("skep", name)));
-    directory(environment.getOrDefault("TMPDIR", ""))
-        .or(() -> directory(System.getProperty("java.io.tmpdir")))
-        .ifPresent(temporary -> files.add(temporary.resolve(name)));
+    sharedFile =
+        directory(environment.getOrDefault("TMPDIR", ""))
+            .or(() -> directory(System.getProperty("java.io.tmpdir")))
+            .map(temporary -> temporary.resolve(name));
+    sharedFile.ifPresent(files::add);
   }
 
   private static Optional<Path> directory(String value) {
@@ -47,6 +55,15 @@ final class LastHostCache {
     } catch (InvalidPathException e) {
       return Optional.empty();
     }
+  }
+
+  /**
+   * Returns whether a host grants the same permissions as the first. Only {@code https} hosts use
+   * the token, and on the others the user is an administrator.
+   */
+  boolean hasSamePermissions(int index) {
+    return (hosts.get(index) instanceof DaemonHost.Https)
+        == (hosts.getFirst() instanceof DaemonHost.Https);
   }
 
   /** Returns the index of the host that worked last, or 0 if none is known. */
@@ -58,9 +75,11 @@ final class LastHostCache {
       try {
         BasicFileAttributes entry =
             Files.readAttributes(file, BasicFileAttributes.class, LinkOption.NOFOLLOW_LINKS);
-        if (entry.isRegularFile() && entry.lastModifiedTime().compareTo(newest) > 0) {
+        if (entry.isRegularFile()
+            && entry.lastModifiedTime().compareTo(newest) > 0
+            && isTrusted(file)) {
           int found = urls.indexOf(read(file));
-          if (found >= 0) {
+          if (found >= 0 && hasSamePermissions(found)) {
             index = found;
             newest = entry.lastModifiedTime();
           }
@@ -70,6 +89,11 @@ final class LastHostCache {
       }
     }
     return index;
+  }
+
+  private boolean isTrusted(Path file) throws IOException {
+    return !sharedFile.equals(Optional.of(file))
+        || PrivateFiles.isOwned(file, file.resolveSibling(""));
   }
 
   private static String read(Path file) throws IOException {

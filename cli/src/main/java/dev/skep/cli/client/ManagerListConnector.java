@@ -39,7 +39,8 @@ final class ManagerListConnector implements Connector {
    * Creates a connector.
    *
    * @param lastHost selects the manager to try first, and records each switch to a healthy one
-   * @param warnings receives a message if the first request has to use another manager
+   * @param warnings receives a message if the first request has to use another manager, or if any
+   *     request switches to a manager that grants other permissions
    */
   ManagerListConnector(
       List<Connector> managers,
@@ -76,28 +77,37 @@ final class ManagerListConnector implements Connector {
 
   private synchronized Connector select(boolean force) {
     if (force || isHealthCheckDue()) {
-      current = findManager();
+      Connector selected = findManager();
+      if (!selected.equals(current) && !lastHost.hasSamePermissions(managers.indexOf(selected))) {
+        warnings.accept(
+            ("warning: %s is not available; using %s for this command. Only https hosts use the"
+                    + " token, and on other hosts you act as an administrator.")
+                .formatted(current.describeTarget(), selected.describeTarget()));
+      }
+      current = selected;
       nextCheck = clock.instant().plus(HEALTH_CHECK_INTERVAL);
     }
     return current;
   }
 
   /**
-   * Returns the first healthy manager, starting with the current one. If there is none, it returns
-   * the first manager that responded, which can still serve stale reads and report its own errors.
-   * A host that is not a manager is returned only if that is true of all hosts.
+   * Returns the first healthy manager, trying the current one and then the others in order. If
+   * there is none, it returns the first manager that responded, which can still serve stale reads
+   * and report its own errors. A host that is not a manager is returned only if that is true of all
+   * hosts.
    */
   private Connector findManager() {
     List<Connector> responding = new ArrayList<>();
     List<String> reasons = new ArrayList<>();
     boolean allForeign = true;
     int nonManagers = 0;
-    int start = managers.indexOf(current);
-    for (int i = 0; i < managers.size(); i++) {
-      Connector manager = managers.get((start + i) % managers.size());
+    List<Connector> candidates = new ArrayList<>(managers);
+    candidates.remove(current);
+    candidates.addFirst(current);
+    for (Connector manager : candidates) {
       try {
         checkHealth(manager);
-        remember((start + i) % managers.size());
+        remember(managers.indexOf(manager));
         return manager;
       } catch (DaemonException e) {
         if (e.hasCode(ErrorResponse.UNAUTHENTICATED, ErrorResponse.RATE_LIMITED)) {
@@ -126,7 +136,7 @@ final class ManagerListConnector implements Connector {
   }
 
   private void remember(int index) {
-    if (index == remembered) {
+    if (index == remembered || !lastHost.hasSamePermissions(index)) {
       return;
     }
     // Later, a warning would disturb the output of the command, which reports outages itself.

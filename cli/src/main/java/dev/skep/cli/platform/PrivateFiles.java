@@ -2,6 +2,7 @@ package dev.skep.cli.platform;
 
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.AclEntry;
@@ -87,6 +88,21 @@ public final class PrivateFiles {
           .forEach(entry -> trusted.add(entry.principal()));
     }
     return grants(file).allMatch(entry -> trusted.contains(entry.principal()));
+  }
+
+  /**
+   * Returns whether the current user owns a file. It compares the owner with that of a new file,
+   * because a user in a container often has no name.
+   *
+   * @param directory a directory in which the user can create a file
+   */
+  public static boolean isOwned(Path file, Path directory) throws IOException {
+    Path probe = Files.createTempFile(directory, ".", ".tmp");
+    try {
+      return Files.getOwner(file, LinkOption.NOFOLLOW_LINKS).equals(Files.getOwner(probe));
+    } finally {
+      Files.deleteIfExists(probe);
+    }
   }
 
   /** Returns whether the file system of a path has POSIX permissions. */

@@ -2,6 +2,7 @@ package dev.skep.cli.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.skep.cli.platform.PrivateFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -13,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class LastHostCacheTest {
-  private static final String HOSTS = "https://a,https://b,ssh://c";
+  private static final String HOSTS = "https://a,https://b,https://c";
 
   @TempDir private Path home;
   @TempDir private Path temporary;
@@ -34,7 +35,7 @@ class LastHostCacheTest {
   void remembersAHostForEachList() {
     cache(HOSTS).save(2);
     assertThat(cache(HOSTS).load()).isEqualTo(2);
-    assertThat(cache("https://x,ssh://c").load()).isZero();
+    assertThat(cache("https://x,https://c").load()).isZero();
   }
 
   @Test
@@ -42,6 +43,26 @@ class LastHostCacheTest {
     cache(HOSTS).save(1);
     Files.writeString(entry(), "https://other:2377\n");
     assertThat(cache(HOSTS).load()).isZero();
+  }
+
+  @Test
+  void neverSelectsAHostThatIgnoresTheToken() throws IOException {
+    String mixed = "https://a,https://b,ssh://c";
+    cache(mixed).save(1);
+    Files.writeString(entry(), "ssh://c\n");
+    assertThat(cache(mixed).load()).isZero();
+  }
+
+  @Test
+  void recognizesTheFilesOfOtherUsers() throws IOException {
+    Path own = Files.createFile(home.resolve("own"));
+    assertThat(PrivateFiles.isOwned(own, temporary)).isTrue();
+
+    Path foreign = temporary.getRoot();
+    if (Files.getOwner(own).getName().equals("root")) {
+      foreign = Files.setAttribute(own, "unix:uid", 65_534);
+    }
+    assertThat(PrivateFiles.isOwned(foreign, temporary)).isFalse();
   }
 
   @Test

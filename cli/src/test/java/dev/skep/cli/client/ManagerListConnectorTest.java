@@ -7,8 +7,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -30,6 +32,41 @@ class ManagerListConnectorTest {
     Map<String, String> environment = Map.of("HOME", home.toString(), "TMPDIR", home.toString());
     return new ManagerListConnector(
         managers, new LastHostCache(hosts, environment), _ -> {}, () -> now);
+  }
+
+  @Test
+  void usesAnAdministratorHostLastAndWarnsEveryTime(@TempDir Path directory) throws IOException {
+    try (ScriptedDaemon first = manager(directory, "first");
+        ScriptedDaemon second = manager(directory, "second");
+        ScriptedDaemon admin = manager(directory, "admin")) {
+      LastHostCache cache =
+          new LastHostCache(
+              DaemonHost.parseList("https://first,https://second,ssh://admin"),
+              Map.of("HOME", directory.toString(), "TMPDIR", directory.toString()));
+      List<Connector> managers =
+          List.of(connectorFor(first), connectorFor(second), connectorFor(admin));
+      List<String> warnings = new ArrayList<>();
+      Supplier<String> command =
+          () -> {
+            warnings.clear();
+            Connector list = new ManagerListConnector(managers, cache, warnings::add, () -> now);
+            return new RequestExecutor(list, () -> {}).json("GET", "/name", null).text();
+          };
+      String noQuorum = "{\"code\":\"no-quorum\",\"message\":\"no quorum\"}";
+      cache.save(1);
+      second.json("GET /cluster", 503, noQuorum);
+      assertThat(command.get()).isEqualTo("first");
+
+      first.json("GET /cluster", 503, noQuorum);
+      for (int i = 0; i < 2; i++) {
+        assertThat(command.get()).isEqualTo("admin");
+        assertThat(warnings).singleElement().asString().contains("you act as an administrator");
+      }
+
+      first.json("GET /cluster", 200, "{}");
+      assertThat(command.get()).isEqualTo("first");
+      assertThat(warnings).isEmpty();
+    }
   }
 
   @Test

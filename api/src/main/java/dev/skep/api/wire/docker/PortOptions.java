@@ -22,10 +22,16 @@ final class PortOptions {
   /** Identifies a port by its published number, or by its target if the number is allocated. */
   private record Key(Protocol protocol, int published, int target, PublishMode mode) {
     static Key of(PublishedPort port) {
-      return new Key(port.protocol(), port.published(), port.published() == 0 ? port.target() : 0, port.mode());
+      return new Key(
+          port.protocol(),
+          port.published(),
+          port.published() == 0 ? port.target() : 0,
+          port.mode());
     }
 
-    /** Returns the key of the current port that a requested one replaces, preferably in its mode. */
+    /**
+     * Returns the key of the current port that a requested one replaces, preferably in its mode.
+     */
     static Key replacedBy(PublishedPort port, Set<Key> current) {
       PublishMode other = port.mode() == PublishMode.HOST ? PublishMode.INGRESS : PublishMode.HOST;
       return of(current.contains(of(port)) ? port : port.withMode(other));
