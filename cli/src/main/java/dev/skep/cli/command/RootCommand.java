@@ -184,7 +184,7 @@ public final class RootCommand extends CommandGroup {
     }
   }
 
-  /** Runs the last command. picocli cannot tell that a group requires a subcommand. */
+  /** Runs the last command. picocli does not detect a missing subcommand that was not built. */
   private static int execute(ParseResult parsed) {
     Integer helpExitCode = CommandLine.executeHelpRequest(parsed);
     if (helpExitCode != null) {
