@@ -11,6 +11,7 @@ import dev.skep.manifests.composespec.ComposeLoader;
 import dev.skep.manifests.composespec.JobSection;
 import dev.skep.manifests.composespec.PreStartJobs;
 import dev.skep.manifests.composespec.Profiles;
+import dev.skep.manifests.composespec.ServiceAliases;
 import dev.skep.manifests.composespec.StackName;
 import dev.skep.manifests.convert.StackConverter;
 import dev.skep.manifests.docker.Namespace;
@@ -172,7 +173,12 @@ public final class ManifestReader {
     Mapping withJobs = PreStartJobs.expand(JobSection.expand(declared.get(), problems), problems);
     Mapping file =
         dialect.followsDockerCompose()
-            ? ProjectMounts.expand(withJobs, options.stack(), options.directory(), files, problems)
+            ? ProjectMounts.expand(
+                ServiceAliases.expand(withJobs, options.stack(), problems),
+                options.stack(),
+                options.directory(),
+                files,
+                problems)
             : withJobs;
     if (dialect.followsDockerCompose()) {
       ProjectMounts.warnAboutClientPaths(file, recorder.inputs().variables(), problems);

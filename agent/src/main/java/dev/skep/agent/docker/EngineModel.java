@@ -113,6 +113,20 @@ final class EngineModel {
     @JsonProperty("NetworkingConfig")
     private final Map<String, ?> networkingConfig = Map.of("EndpointsConfig", endpoints);
 
+    /**
+     * Returns the entrypoint to send. A single empty string removes the image's entrypoint. It is
+     * sent as an empty list, because the engine would otherwise also remove the image's command.
+     */
+    @JsonProperty("Entrypoint")
+    @JsonInclude(Include.NON_NULL)
+    @Nullable List<String> entrypointToSend() {
+      String[] entrypoint = getEntrypoint();
+      if (entrypoint == null || entrypoint.length == 0) {
+        return null;
+      }
+      return entrypoint.length == 1 && entrypoint[0].isEmpty() ? List.of() : List.of(entrypoint);
+    }
+
     CreateContainer(String image) {
       super(
           _ -> {

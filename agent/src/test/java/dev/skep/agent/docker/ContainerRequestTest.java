@@ -136,6 +136,16 @@ class ContainerRequestTest {
   }
 
   @Test
+  void sendsEmptyEntrypointSoThatTheImageKeepsOnlyItsCommand() throws Exception {
+    Tree body =
+        EngineJson.written(
+            request(Tasks.task(1, container -> container.command(List.of("")))).command(0));
+
+    assertThat(body.fields()).containsKey("Entrypoint");
+    assertThat(body.at("Entrypoint").items()).isEmpty();
+  }
+
+  @Test
   void omitsUnsetFieldsSoThatImageDefaultsApply() throws Exception {
     Tree body =
         EngineJson.written(

@@ -662,7 +662,7 @@ class RootCommandTest {
 
   @Test
   void doesNotApplyWhenWarningsAreErrors() throws IOException {
-    Files.writeString(tempDir.resolve("f.yml"), "services: {a: {image: x, container_name: b}}\n");
+    Files.writeString(tempDir.resolve("f.yml"), "services: {a: {image: x, attach: false}}\n");
     daemon.json(
         "POST /stacks/s",
         200,

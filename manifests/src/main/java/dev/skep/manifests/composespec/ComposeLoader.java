@@ -4,6 +4,7 @@ import dev.skep.api.validation.engine.SpellingSuggester;
 import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.Position;
 import dev.skep.api.wire.json.Scalar;
+import dev.skep.api.wire.json.Tree;
 import dev.skep.manifests.input.Environment;
 import dev.skep.manifests.input.FileContext;
 import dev.skep.manifests.input.InputFile;
@@ -32,6 +33,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 
 /**
  * Parses, interpolates, validates, normalizes and merges the files of a stack in either dialect,
@@ -43,6 +45,9 @@ public final class ComposeLoader {
    * limits the cost of processing a stack.
    */
   static final int MAX_FILES = 100;
+
+  /** The values with which a setting of a network or volume has no effect. */
+  private static final Set<String> DEFAULT_SETTINGS = Set.of("false", "local", "bridge", "overlay");
 
   private final InlineFiles files;
   private final Dialect dialect;
@@ -103,9 +108,54 @@ public final class ComposeLoader {
     Mapping merged = resolved.getFirst();
     for (int i = 1; i < resolved.size(); i++) {
       Mapping earlier = validated.get(i).overrides().removeOverridden(merged);
+      if (dialect.followsDockerCompose()) {
+        warnAboutDroppedSettings("volumes", earlier, resolved.get(i));
+        warnAboutDroppedSettings("networks", earlier, resolved.get(i));
+      }
       merged = new Merge(dialect).files(earlier, resolved.get(i));
     }
     return Optional.of(merged);
+  }
+
+  /**
+   * Warns if a later file defines a volume or network again without some of its settings. As in
+   * {@code docker stack}, the later definition replaces the earlier one.
+   */
+  private void warnAboutDroppedSettings(String section, Mapping earlier, Mapping later) {
+    later
+        .mappingOrEmpty(section)
+        .entries()
+        .forEach((name, entry) -> {
+          Set<String> dropped = droppedSettings(name, earlier.at(section).at(name), entry.value());
+          if (!dropped.isEmpty()) {
+            problems.warning(
+                entry.key(),
+                ("this definition of '%s' drops '%s' of an earlier file, which docker compose would"
+                        + " keep, so %s; repeat the settings, or mark the definition with !override")
+                    .formatted(
+                        name,
+                        String.join("', '", dropped),
+                        section.equals("volumes")
+                            ? "services might not find their data"
+                            : "the network might connect or isolate services differently"));
+          }
+        });
+  }
+
+  private static Set<String> droppedSettings(String name, Tree earlier, Tree later) {
+    Set<String> dropped = new TreeSet<>(earlier.fields().keySet());
+    dropped.removeIf(key ->
+        key.equals("labels")
+            || !key.equals("name") && DEFAULT_SETTINGS.contains(earlier.at(key).text()));
+    if (!later.at("external").text().equals("true")) {
+      dropped.removeAll(later.fields().keySet());
+      return dropped;
+    }
+    // An external resource has only a name, which defaults to its key.
+    boolean dropsName =
+        later.at("name").text().equals(name) && !earlier.at("name").text().equals(name);
+    dropped.retainAll(dropsName ? Set.of("name") : Set.of());
+    return dropped;
   }
 
   private Optional<Document> parse(InputFile file) {

@@ -35,10 +35,12 @@ public record PreStartJobs(Mapping file, Problems problems) {
               Stream.of(
                   KEY,
                   "command",
+                  "container_name",
                   "entrypoint",
                   "healthcheck",
                   "hostname",
                   "labels",
+                  "links",
                   "ports",
                   "restart",
                   "x-skep"),

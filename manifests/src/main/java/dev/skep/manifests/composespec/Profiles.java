@@ -10,6 +10,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -36,15 +37,37 @@ public final class Profiles {
   }
 
   /**
-   * Returns the file with only the enabled services.
+   * Returns the file without the disabled services, and without the networks and volumes that only
+   * they use.
    *
    * @param file the merged file in long syntax
    * @param active the active profiles; {@code *} activates all profiles
    */
   public static Mapping apply(Mapping file, Set<String> active, Problems problems) {
-    return file.at("services") instanceof Mapping services
-        ? file.with("services", new Profiles(services, active, problems).apply())
-        : file;
+    if (!(file.at("services") instanceof Mapping services)) {
+      return file;
+    }
+    Mapping enabled = new Profiles(services, active, problems).apply();
+    Mapping result = file.with("services", enabled);
+    for (String section : List.of("networks", "volumes")) {
+      Set<String> unused = usedBy(services, section);
+      unused.removeAll(usedBy(enabled, section));
+      if (!unused.isEmpty() && file.at(section) instanceof Mapping declared) {
+        result = result.with(section, declared.withoutMatching((name, _) -> unused.contains(name)));
+      }
+    }
+    return result;
+  }
+
+  /** Returns the networks or the volumes that the services list, except for the default network. */
+  private static Set<String> usedBy(Mapping services, String section) {
+    Set<String> used = new HashSet<>();
+    for (Tree service : services.fields().values()) {
+      used.addAll(service.at(section).fields().keySet());
+      service.at(section).items().forEach(mount -> used.add(mount.at("source").text()));
+    }
+    used.remove("default");
+    return used;
   }
 
   private Mapping apply() {

@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * Converts a service's engine options, which are Docker Engine container settings that Swarm
@@ -74,7 +75,7 @@ record EngineConverter(Fields service) {
     }
   }
 
-  private static DeviceRequest request(Fields request, List<String> defaultCapabilities) {
+  private static DeviceRequest request(Fields request, List<String> impliedCapabilities) {
     List<String> ids = request.texts("device_ids");
     List<String> capabilities = request.texts("capabilities");
     String count = request.text("count");
@@ -82,7 +83,7 @@ record EngineConverter(Fields service) {
       request.reject(
           "count", "'count' and 'device_ids' are mutually exclusive; remove one of them");
     }
-    if (capabilities.isEmpty() && defaultCapabilities.isEmpty()) {
+    if (capabilities.isEmpty() && impliedCapabilities.isEmpty()) {
       request
           .problems()
           .error(
@@ -99,7 +100,7 @@ record EngineConverter(Fields service) {
         request.text("driver"),
         number,
         ids,
-        capabilities.isEmpty() ? defaultCapabilities : capabilities,
+        Stream.concat(capabilities.stream(), impliedCapabilities.stream()).distinct().toList(),
         request.pairs("options"));
   }
 

@@ -105,12 +105,15 @@ final class NetworkBodies {
 
   private Mapping body(String name, Fields network) {
     String driver = network.text("driver");
+    // In Docker Compose, a bridge network connects the services that list it, as an overlay does.
+    boolean isDefault =
+        driver.isEmpty() || dialect.followsDockerCompose() && driver.equals("bridge");
     Position at = network.position();
     Map<String, String> options = network.pairs("driver_opts");
     return BodyBuilder.at(at)
         .setText("Name", name)
         .setStringMap("Labels", namespace.withNamespaceLabel(network.pairs("labels")))
-        .setText("Driver", driver.isEmpty() ? DEFAULT_DRIVER : driver)
+        .setText("Driver", isDefault ? DEFAULT_DRIVER : driver)
         .set("Options", options.isEmpty() ? Scalar.ofNull(at) : Tree.ofSortedStringMap(options))
         .set("IPAM", ipamConfig(network.within("ipam")))
         .setFlag("Internal", network.isSet("internal"))

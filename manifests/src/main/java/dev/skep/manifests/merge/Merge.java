@@ -112,14 +112,22 @@ public record Merge(Dialect dialect) {
     };
   }
 
-  private static Tree deepMerge(String key, Tree earlier, Tree later) {
+  private Tree deepMerge(String key, Tree earlier, Tree later) {
     if (REPLACED_LISTS.contains(key) && earlier instanceof Sequence && later instanceof Sequence) {
-      return later.items().isEmpty() ? earlier : later;
+      if (dialect.followsDockerCompose() && key.equals("aliases")) {
+        Map<String, Tree> aliases = new LinkedHashMap<>();
+        Stream.concat(earlier.items().stream(), later.items().stream())
+            .forEach(alias -> aliases.putIfAbsent(alias.text(), alias));
+        return new Sequence(earlier.position(), List.copyOf(aliases.values()));
+      }
+      // In Docker Compose, an empty command selects the image's default.
+      boolean canBeEmpty = dialect.followsDockerCompose() && key.equals("command");
+      return later.items().isEmpty() && !canBeEmpty ? earlier : later;
     }
     // Listing a network without settings does not clear the aliases from an earlier file.
     return later.isNull() && earlier instanceof Mapping
         ? earlier
-        : mergeValues(earlier, later, Merge::deepMerge);
+        : mergeValues(earlier, later, this::deepMerge);
   }
 
   private static Tree cliValue(String key, Tree earlier, Tree later) {

@@ -6,6 +6,7 @@ import dev.skep.api.wire.json.Mapping.Entry;
 import dev.skep.api.wire.json.Position;
 import dev.skep.api.wire.json.Scalar;
 import dev.skep.manifests.input.FileContext;
+import dev.skep.manifests.tree.Dialect;
 import dev.skep.manifests.tree.Problems;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -28,11 +29,12 @@ final class ComposeSpecNormalizer {
   private final Problems problems;
   private final ComposeSpecServiceNormalizer services;
 
-  ComposeSpecNormalizer(FileContext context, InlineFiles inline, Problems problems) {
+  ComposeSpecNormalizer(
+      FileContext context, InlineFiles inline, Dialect dialect, Problems problems) {
     this.context = context;
     this.inline = inline;
     this.problems = problems;
-    services = new ComposeSpecServiceNormalizer(context, problems);
+    services = new ComposeSpecServiceNormalizer(context, dialect, problems);
   }
 
   /** Rewrites a validated file to version 3 syntax. */

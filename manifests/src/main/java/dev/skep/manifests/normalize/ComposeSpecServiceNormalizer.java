@@ -9,6 +9,7 @@ import dev.skep.api.wire.json.Scalar.Type;
 import dev.skep.api.wire.json.Sequence;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.manifests.input.FileContext;
+import dev.skep.manifests.tree.Dialect;
 import dev.skep.manifests.tree.Problems;
 import dev.skep.manifests.values.ByteSize;
 import dev.skep.manifests.values.FileMode;
@@ -30,9 +31,11 @@ final class ComposeSpecServiceNormalizer {
       Pattern.compile("[^=]+=(?:\"[^\"]*\"|'[^']*')", Pattern.DOTALL);
 
   private final ServiceFiles files;
+  private final Dialect dialect;
   private final Problems problems;
 
-  ComposeSpecServiceNormalizer(FileContext context, Problems problems) {
+  ComposeSpecServiceNormalizer(FileContext context, Dialect dialect, Problems problems) {
+    this.dialect = dialect;
     files = new ServiceFiles(context, problems);
     this.problems = problems;
   }
@@ -49,6 +52,10 @@ final class ComposeSpecServiceNormalizer {
     warnAboutQuotes(service, "environment");
     warnAboutQuotes(service, "labels");
     warnAboutQuotes(service.at("deploy"), "labels");
+    if (dialect.followsDockerCompose()) {
+      new ShortSyntaxWarnings(problems).check(service);
+      service = service.mapValue("entrypoint", ComposeSpecServiceNormalizer::entrypoint);
+    }
     service = service.mapValue("depends_on", ComposeSpecServiceNormalizer::dependencies);
     service = service.mapValue("annotations", KeyValuePairs::withEmptyValues);
     service = service.mapValue("storage_opt", KeyValuePairs::withEmptyValues);
@@ -107,6 +114,18 @@ final class ComposeSpecServiceNormalizer {
           "'" + from + "' conflicts with '" + key + "' under 'deploy'; remove one of them");
     }
     return into;
+  }
+
+  /**
+   * Converts an empty entrypoint, which removes the image's entrypoint, to the form that survives
+   * in the Docker API: a list with one empty string.
+   */
+  private static Tree entrypoint(Tree tree) {
+    boolean empty =
+        tree instanceof Sequence list
+            ? list.items().isEmpty()
+            : !tree.isNull() && tree.text().isBlank();
+    return empty ? Sequence.ofStrings(tree.position(), List.of("")) : tree;
   }
 
   private static Tree dependencies(Tree tree) {
@@ -210,7 +229,11 @@ final class ComposeSpecServiceNormalizer {
         problems.warning(
             text.position(),
             "mount option '%s' is ignored%s"
-                .formatted(option, SpellingSuggester.suggestion(option, MOUNT_OPTIONS)));
+                .formatted(
+                    option,
+                    option.equalsIgnoreCase("z")
+                        ? ", so a node that enforces SELinux might deny access to the mount"
+                        : SpellingSuggester.suggestion(option, MOUNT_OPTIONS)));
       }
     }
   }

@@ -34,7 +34,7 @@ public final class Normalizer {
     this.context = context;
     this.dialect = dialect;
     this.problems = problems;
-    composeSpec = new ComposeSpecNormalizer(context, inline, problems);
+    composeSpec = new ComposeSpecNormalizer(context, inline, dialect, problems);
     services = new ServiceNormalizer(context, dialect, problems);
   }
 

@@ -20,7 +20,9 @@ final class IgnoredKeys {
               Map.entry("build", "stacks run only prebuilt images; build and push the image first"),
               Map.entry("cgroup_parent", NOT_FOR_STACKS),
               Map.entry("cgroupns_mode", NOT_FOR_STACKS),
-              Map.entry("container_name", "each task's container gets a unique generated name"),
+              Map.entry(
+                  "container_name",
+                  "each container gets a generated name, and this name does not resolve"),
               Map.entry(
                   "depends_on",
                   "stack services start in any order; make them wait for their dependencies, or"
@@ -31,7 +33,8 @@ final class IgnoredKeys {
               Map.entry(
                   "external_links", "services on the same network can reach each other by name"),
               Map.entry("ipc", NOT_FOR_STACKS),
-              Map.entry("links", "services on the same network can reach each other by name"),
+              Map.entry(
+                  "links", "services reach each other by name, but not by the alias of a link"),
               Map.entry("mac_address", NOT_FOR_STACKS),
               Map.entry(
                   "network_mode",
@@ -47,13 +50,23 @@ final class IgnoredKeys {
 
   /** Warns about each key of a service that has no effect. */
   static void warn(String name, Mapping service, Problems problems) {
-    REASONS.forEach((key, reason) ->
-        service
-            .entry(key)
-            .ifPresent(entry ->
-                problems.warning(
-                    entry.key(), "'" + key + "' of service '" + name + "' is ignored: " + reason)));
+    REASONS.keySet().forEach(key -> warn(name, service, key, problems));
     warnAboutRestart(service, Dialect.DOCKER_STACK, problems);
+  }
+
+  /** Warns about the keys that become aliases only if skep follows Docker Compose. */
+  static void warnAboutAliases(String name, Mapping service, Problems problems) {
+    warn(name, service, "container_name", problems);
+    warn(name, service, "links", problems);
+  }
+
+  private static void warn(String name, Mapping service, String key, Problems problems) {
+    service
+        .entry(key)
+        .ifPresent(entry ->
+            problems.warning(
+                entry.key(),
+                "'%s' of service '%s' is ignored: %s".formatted(key, name, REASONS.get(key))));
   }
 
   /** Warns if the service's {@code restart} key has no effect. */

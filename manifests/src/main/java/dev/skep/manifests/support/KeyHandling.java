@@ -32,13 +32,12 @@ public record KeyHandling(String path, Kind kind, String noOpValue, String reaso
   private static final List<KeyHandling> ALL =
       List.of(
           ignored(SERVICE + "attach", "it applies only to the terminal output of docker compose"),
-          ignored(SERVICE + "container_name", "each task's container gets a unique generated name"),
           ignored(SERVICE + "develop", "it applies only to docker compose watch"),
           ignored(SERVICE + "expose", "services can reach each other's ports without it"),
           ignored(
               SERVICE + "external_links",
-              "services on the same network can reach each other by name"),
-          ignored(SERVICE + "links", "services on the same network can reach each other by name"),
+              "connections to the alias of a link fail; use the container's own name, and attach"
+                  + " it to one of the service's networks"),
           ignored(SERVICE + "mac_address", "the tasks of a service cannot share a MAC address"),
           ignored(SERVICE + "ports.name", "port names are informational only"),
           ignored(
@@ -49,17 +48,20 @@ public record KeyHandling(String path, Kind kind, String noOpValue, String reaso
               SERVICE + "volumes.bind.create_host_path",
               Kind.IGNORED,
               "false",
-              "the directory must already exist on each node; use a volume to have it created"
+              "a task cannot start on a node that lacks the directory; use a volume to have it created"
                   + " automatically"),
           ignored(
               SERVICE + "volumes.bind.selinux",
-              "set the SELinux label of the directory on each node"),
+              "a node that enforces SELinux might deny access; label the directory on each node"),
           ignored(
               SERVICE + "volumes.volume.labels",
               "set the labels in the top-level 'volumes' section"),
           ignored(
-              SERVICE + "networks.*.ipv6_address", "tasks get their addresses from the network"),
-          ignored(SERVICE + "networks.*.link_local_ips", "multiple tasks cannot share an address"),
+              SERVICE + "networks.*.ipv6_address",
+              "cluster networks support only IPv4, so connections to this address fail"),
+          ignored(
+              SERVICE + "networks.*.link_local_ips",
+              "tasks cannot share an address, so connections to it fail"),
           ignored(SERVICE + "networks.*.mac_address", "multiple tasks cannot share an address"),
           ignored(
               SERVICE + "networks.*.interface_name", "the Docker Engine assigns interface names"),

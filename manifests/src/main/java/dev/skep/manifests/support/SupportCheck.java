@@ -74,6 +74,9 @@ public final class SupportCheck {
           Mapping service = (Mapping) entry.value();
           if (dialect.appliesAllKeys()) {
             IgnoredKeys.warnAboutRestart(service, dialect, problems);
+            if (!dialect.followsDockerCompose()) {
+              IgnoredKeys.warnAboutAliases(name, service, problems);
+            }
             SyntaxChecks.check(service, problems);
             checkRules(stack.name(), converted, routes, name, entry);
           } else {

@@ -25,7 +25,7 @@ class PreStartJobsTest {
           entrypoint: [serve]
           user: app
           working_dir: /app
-          container_name: web
+          attach: false
           environment: {A: service, B: service}
           labels: {route: web}
           ports: ["80:80"]
@@ -98,7 +98,7 @@ class PreStartJobsTest {
     assertThat(TestManifests.warnings(TestManifests.read(SHOP)))
         .singleElement()
         .asString()
-        .contains("'container_name' of 'web'");
+        .contains("'attach' of 'web'");
   }
 
   @Test

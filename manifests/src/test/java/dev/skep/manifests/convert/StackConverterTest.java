@@ -193,7 +193,7 @@ class StackConverterTest {
   @CsvSource({
     "always, ANY, 0",
     "unless-stopped, ANY, 0",
-    "'no', ANY, 0",
+    "'no', NONE, 0",
     "on-failure, ON_FAILURE, 0",
     "on-failure:3, ON_FAILURE, 3"
   })

@@ -49,7 +49,7 @@ class NetworkSupportTest {
       textBlock =
           """
           net          | ''      | driver: macvlan | 10 | driver macvlan is not supported
-          net          | ''      | driver: bridge  | 10 | driver bridge is not supported
+          net          | ''      | driver: ipvlan  | 10 | driver ipvlan is not supported
           host, net    | ''      | ''              | 4  | network host cannot be combined with network
           bridge, none | ''      | ''              | 4  | network none cannot be combined with network bridge
           host         | 8080:80 | ''              | 5  | cannot use the routing mesh

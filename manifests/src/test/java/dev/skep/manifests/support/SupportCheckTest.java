@@ -88,8 +88,8 @@ class SupportCheckTest {
       delimiter = '|',
       quoteCharacter = '`',
       value = {
-        "container_name: q | 4:5 'container_name'",
-        "links: [b] | 4:5 'links'",
+        "mac_address: 02:00:00:00:00:01 | 4:5 'mac_address'",
+        "external_links: [b] | 4:5 'external_links'",
         "depends_on: {b: {condition: service_completed_successfully}} | 4:33 'b' restarts after it"
             + " completes",
         "attach: false | 4:5 'attach' of 'a' is ignored",

@@ -2,8 +2,11 @@ package dev.skep.manifests.validate;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.skep.api.wire.json.Tree;
 import dev.skep.manifests.support.KeyHandling;
 import dev.skep.manifests.support.KeyHandling.Kind;
+import dev.skep.manifests.tree.Problems;
+import dev.skep.manifests.yaml.YamlReader;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,6 +19,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -24,6 +28,8 @@ import org.junit.jupiter.api.Test;
  */
 class KeyTableTest {
   private static final Path TABLE = Path.of("..", "docs", "reference", "compose.md");
+  private static final Path COMPARED_PROJECTS =
+      Path.of("../server/src/test/data/compose-projects/keys");
   private static final Pattern CODE = Pattern.compile("`([^`]+)`");
   private static final Pattern ROW =
       Pattern.compile("\\| (`.*?`) \\| (supported|supported later|ignored|rejected) \\|.*");
@@ -118,6 +124,39 @@ class KeyTableTest {
     // The network_mode key is supported for the engine's built-in modes.
     expected.put("services.*.network_mode", "supported");
     assertThat(documented).isEqualTo(expected);
+  }
+
+  /** Docker Compose ignores extensions, and rejects {@code cgroupns_mode} of stack files. */
+  @Test
+  void comparisonWithDockerComposeHasEveryAcceptedServiceKey() throws IOException {
+    List<Tree> files = new ArrayList<>();
+    try (Stream<Path> projects = Files.list(COMPARED_PROJECTS)) {
+      for (Path project : projects.toList()) {
+        String text = Files.readString(project.resolve("compose.yml"));
+        files.add(new YamlReader(new Problems()).read(project.toString(), text).orElseThrow());
+      }
+    }
+    Map<String, String> documented = documented();
+
+    assertThat(KeyPaths.all().keySet())
+        .filteredOn(path -> path.startsWith("services.") && !path.contains("x-skep"))
+        .filteredOn(path -> !documented.getOrDefault(path, "rejected").equals("rejected"))
+        .filteredOn(path -> !path.equals("services.*.cgroupns_mode"))
+        .hasSizeGreaterThan(100)
+        .filteredOn(path -> files.stream().noneMatch(file -> has(file, List.of(path.split("\\.")))))
+        .as("keys without a case in %s", COMPARED_PROJECTS)
+        .isEmpty();
+  }
+
+  private static boolean has(Tree tree, List<String> path) {
+    if (path.isEmpty()) {
+      return true;
+    }
+    List<String> rest = path.subList(1, path.size());
+    return tree.items().stream().anyMatch(item -> has(item, path))
+        || tree.fields().entrySet().stream()
+            .filter(field -> List.of("*", field.getKey()).contains(path.getFirst()))
+            .anyMatch(field -> has(field.getValue(), rest));
   }
 
   @Test

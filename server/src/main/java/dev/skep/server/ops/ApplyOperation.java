@@ -248,7 +248,12 @@ record ApplyOperation(
       ImagePinning pinning,
       Function<List<Problem>, UnaryOperator<AdmissionFunction>> bookkeeping) {
     List<Problem> warnings =
-        Stream.concat(accepted.problems().stream(), pinning.warnings().stream()).toList();
+        Stream.of(
+                accepted.problems(),
+                pinning.warnings(),
+                MissingVolumeWarnings.of(change.cluster().store().state(), accepted.state()))
+            .flatMap(List::stream)
+            .toList();
     ChangeRequest located =
         change
             .withLocator(violation -> accepted.positionOf(violation.service(), violation.path()))

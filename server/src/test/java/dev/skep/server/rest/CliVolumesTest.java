@@ -141,6 +141,22 @@ class CliVolumesTest {
   }
 
   @Test
+  void applyWarnsOnlyAboutExternalVolumesThatNoNodeHas() throws IOException {
+    cli.write(
+        "stack.yml",
+        """
+        name: shop
+        volumes: {data: {external: true}, dtaa: {external: true}, fresh: }
+        services: {web: {image: "web:1", volumes: ["data:/a", "dtaa:/b", "fresh:/c"]}}
+        """);
+    Polling.until(() -> state().nodes().allMatch(node -> node.description().volumes() != null));
+
+    assertThat(exitsWith(0, "apply", "-f", "stack.yml"))
+        .containsOnlyOnce("no node reports the external volume")
+        .contains("volume dtaa, so tasks start with an empty one");
+  }
+
+  @Test
   void moveWarnsAboutARunningJob() throws IOException {
     cli.write(
         "stack.yml",

@@ -265,12 +265,25 @@ public final class Prerequisites {
     return fromCondaForge("weed", "seaweedfs", "4.18");
   }
 
+  /**
+   * Returns the executable of Docker Compose from conda-forge. The search path is ignored, because
+   * tests record the behavior of this version.
+   */
+  public static Path dockerCompose() {
+    return installFromCondaForge("docker-compose", "docker-compose", "5.5.1");
+  }
+
   private static Path fromCondaForge(String program, String packageName, String version) {
+    return Command.find(program)
+        .orElseGet(() -> installFromCondaForge(program, packageName, version));
+  }
+
+  private static Path installFromCondaForge(String program, String packageName, String version) {
     Path prefix = Path.of("/var/cache/skep/" + packageName + "-" + version);
-    Path executable = Command.find(program).orElse(prefix.resolve("bin/" + program));
+    Path executable = prefix.resolve("bin/" + program);
     if (!Files.isExecutable(executable)) {
       if (Command.find("micromamba").isEmpty()) {
-        throw new TestBedException("this test requires " + program + " or micromamba on the PATH");
+        throw new TestBedException("this test requires micromamba to install " + program);
       }
       Command.of(
               "micromamba",

@@ -123,9 +123,9 @@ class ValidateCommandTest {
 
   @Test
   void failsOnWarningsOnlyIfTreatedAsErrors() throws IOException {
-    write("f.yml", "services: {a: {image: x, container_name: b}}\n");
+    write("f.yml", "services: {a: {image: x, attach: false}}\n");
     assertThat(validate("-f", "f.yml")).isZero();
-    assertThat(out()).contains("f.yml:1:26: warning: 'container_name' of 'a' is ignored");
+    assertThat(out()).contains("f.yml:1:26: warning: 'attach' of 'a' is ignored");
     assertThat(validate("-f", "f.yml", "--warnings-as-errors")).isEqualTo(1);
     assertThat(out()).endsWith("f.yml: 0 errors, 1 warning\n");
   }

@@ -1,0 +1,3 @@
+services:
+  site:
+    ports: ["8002:80"]

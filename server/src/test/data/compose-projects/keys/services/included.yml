@@ -1,0 +1,3 @@
+services:
+  included:
+    image: ${IMAGES}/pause:1

@@ -1,0 +1,126 @@
+package dev.skep.server.e2e;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.skep.api.wire.json.Tree;
+import dev.skep.server.InProcessCli;
+import dev.skep.testbed.Engines;
+import dev.skep.testbed.Host;
+import dev.skep.testbed.process.Command;
+import dev.skep.testbed.process.ExecResult;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Deploys each application to three hosts from a client outside the cluster, unchanged or after the
+ * one edit that the error shows. The applications' health checks test their variables, files, and
+ * connections.
+ */
+@Tag("soak")
+@Tag("scenario")
+@Tag("compose")
+class ComposeApplicationsIT {
+  @RegisterExtension
+  static final RealClusterExtension CLUSTER = RealClusterExtension.of(3, Engines.MIXED_29);
+
+  /** The only warning that an application deserves. */
+  private static final String EXPOSE_WARNING = "'expose' of 'metrics' is ignored";
+
+  private static RealCluster cluster;
+  private static String token;
+
+  @BeforeAll
+  static void createToken() throws IOException {
+    cluster = CLUSTER.get();
+    cluster.setMissedHeartbeats(RealCluster.LENIENT_MISSED_HEARTBEATS);
+    token =
+        RealCluster.skep(cluster.host(1), "token", "create", "laptop", "--role", "admin")
+            .orThrow()
+            .text();
+  }
+
+  @Test
+  void allRunFromARemoteContext(@TempDir Path directory) throws IOException {
+    List<ComposeProject> projects = new ArrayList<>();
+    for (String name : ComposeProject.applications()) {
+      Path parent = Files.createDirectory(directory.resolve(name));
+      ComposeProject project = ComposeProject.copy("applications/" + name, parent, cluster);
+      deploy(project);
+      projects.add(project);
+    }
+
+    assertThat(projects).hasSize(10).allSatisfy(ComposeApplicationsIT::assertRunning);
+    for (Host host : cluster.bed().hosts()) {
+      // The test hosts can read the client's files, which real nodes cannot.
+      assertThat(host.docker("ps", "--no-trunc", "--format={{.ID}} {{.Mounts}}").orThrow().text())
+          .isNotEmpty()
+          .doesNotContain(directory.toString());
+    }
+  }
+
+  private static void deploy(ComposeProject project) throws IOException {
+    InProcessCli laptop = connect(project);
+    if (!project.edits().isEmpty()) {
+      ExecResult rejected = laptop.run(project.apply());
+      assertThat(rejected.exitCode()).isOne();
+      assertThat(rejected.stderr()).containsOnlyOnce("error: ");
+      project.edits().stream()
+          .flatMap(edit -> edit.added().lines())
+          .map(line -> line.strip().replaceFirst("^volumes:$", "volumes"))
+          .forEach(line -> assertThat(rejected.stderr()).contains("'" + line + "'"));
+      project.edit();
+    }
+
+    ExecResult applied = laptop.run(project.apply()).orThrow();
+
+    assertThat(applied.stderr().lines().filter(line -> line.contains("warning: ")))
+        .allMatch(line -> line.contains(EXPOSE_WARNING));
+  }
+
+  private static void assertRunning(ComposeProject project) {
+    new InProcessCli(project.directory(), project.variables())
+        .run(project.apply("--wait"))
+        .orThrow();
+    for (Host host : cluster.bed().hosts()) {
+      project.services().values().stream()
+          .flatMap(service -> service.at("ports").items().stream())
+          .filter(port -> port.at("protocol").text().equals("tcp"))
+          .forEach(port -> assertPublished(host, port));
+    }
+  }
+
+  private static InProcessCli connect(ComposeProject project) {
+    InProcessCli laptop = new InProcessCli(project.directory(), project.variables());
+    laptop
+        .run(
+            new ByteArrayInputStream(token.getBytes(StandardCharsets.UTF_8)),
+            "context",
+            "create",
+            "production",
+            "--host=https://" + cluster.host(1).address(),
+            "--token-stdin")
+        .orThrow();
+    laptop.run("context", "use", "production").orThrow();
+    return laptop;
+  }
+
+  /** Checks that a port responds on a host, and to remote clients only if it has no address. */
+  private static void assertPublished(Host host, Tree port) {
+    String path = ":" + port.at("published").text() + "/healthz";
+    cluster.await(
+        host + path, () -> host.exec(ContainerObserver.wget("127.0.0.1" + path)).succeeded());
+    assertThat(Command.of(ContainerObserver.wget(host.address() + path)).run().succeeded())
+        .as("%s%s responds to remote clients", host, path)
+        .isEqualTo(!port.at("host_ip").isPresent());
+  }
+}
