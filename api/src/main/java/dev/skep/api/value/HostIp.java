@@ -13,7 +13,7 @@ public final class HostIp {
   /** The canonical form of the IPv6 loopback address. */
   public static final String IPV6_LOOPBACK = "::1";
 
-  /** The canonical form of the address that stands for all IPv6 addresses. */
+  /** The canonical form of the IPv6 wildcard address. */
   public static final String ALL_IPV6 = "::";
 
   /** Excludes the abbreviations that Java accepts and Docker does not, such as {@code 127.1}. */
