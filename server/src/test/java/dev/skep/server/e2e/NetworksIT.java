@@ -317,7 +317,7 @@ public class NetworksIT {
   }
 
   private static boolean fetches(Host host, String authority) {
-    return onHost(host, "wget", "-q", "-T", "2", "-O", "-", "http://" + authority + "/")
+    return onHost(host, "wget", "-q", "-O", "-", "http://" + authority + "/")
         .stdout()
         .startsWith("web:1");
   }
