@@ -21,7 +21,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -73,26 +72,29 @@ public final class PayloadRollout {
   }
 
   private void apply(Predicate<Service> mayUpdate) {
-    Set<String> covered =
-        tx.changes().stream()
-            .filter(change -> change.kind() == Kind.SERVICE)
-            .map(ObjectChange::name)
-            .collect(Collectors.toSet());
+    Map<String, ObjectChange.Action> covered = new HashMap<>();
+    tx.changes().stream()
+        .filter(change -> change.kind() == Kind.SERVICE)
+        .forEach(change -> covered.put(change.name(), change.action()));
     // A dependency restarts only the dependents in its own stack.
     Map<String, List<ServiceSpec>> stacks = new TreeMap<>();
     for (Service service :
         state.activeServices().sorted(Comparator.comparing(it -> it.meta().name())).toList()) {
       ServiceSpec spec = state.spec(service.id()).orElseThrow();
-      if (covered.contains(spec.name())) {
+      if (covered.containsKey(spec.name())) {
+        if (covered.get(spec.name()) == ObjectChange.Action.KEPT) {
+          warnIfOutdated(spec, "it is no longer in the files", "");
+        }
         continue;
       }
+      String stack = Stack.nameIn(spec.labels());
       if (!mayUpdate.test(service)) {
-        warnIfOutdated(spec, "it is outside the stacks of this request");
+        warnIfOutdated(spec, "it is outside the stacks of this request", stack);
       } else if (wouldRepeatWork(service, spec)) {
-        warnIfOutdated(spec, "an update would run it again");
+        warnIfOutdated(spec, "an update would run it again", stack);
       } else {
         stacks
-            .computeIfAbsent(Stack.nameIn(spec.labels()), _ -> new ArrayList<>())
+            .computeIfAbsent(stack, _ -> new ArrayList<>())
             .add(findOutdated(spec).isPresent() ? spec.mapFiles(this::current) : spec);
       }
     }
@@ -139,8 +141,12 @@ public final class PayloadRollout {
         .flatMap(this::payloadOf);
   }
 
-  private void warnIfOutdated(ServiceSpec spec, String reason) {
-    String stack = Stack.nameIn(spec.labels());
+  /**
+   * Warns if a service keeps an earlier version.
+   *
+   * @param stack the stack whose files define the service, or empty if none does
+   */
+  private void warnIfOutdated(ServiceSpec spec, String reason, String stack) {
     findOutdated(spec)
         .map(payload ->
             "service %s keeps an earlier version of %s %s, because %s; to update it, %s"

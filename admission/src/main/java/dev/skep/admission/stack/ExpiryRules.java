@@ -100,7 +100,7 @@ public final class ExpiryRules {
 
   private static void requirePrivateVolumes(String stack, ServiceSpec spec) {
     for (Mount mount : spec.task().container().mounts()) {
-      Optional<String> sharing = OwnedVolumes.findSharing(stack, mount);
+      Optional<String> sharing = OwnedVolumes.findSharing(spec, mount);
       if (sharing.isPresent()) {
         RejectedException.attributeTo(
             Kind.SERVICE,

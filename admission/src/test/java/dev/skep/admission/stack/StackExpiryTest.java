@@ -162,6 +162,22 @@ class StackExpiryTest {
         .contains("is external");
   }
 
+  /**
+   * A permanent stack could otherwise mount such a volume unnoticed, and lose it to the cleanup.
+   */
+  @Test
+  void volumeWhoseNameOnlyItsNodeKnowsIsNeverOwned() {
+    Mount perNode = DATA.withSource(VOLUME + "-{{.Node.Hostname}}");
+    assertThat(fixture.rejection(apply(perNode, EXPIRING)).message())
+        .contains("depends on its node");
+
+    deploy();
+    ServiceSpec global =
+        db(DATA.withSource(VOLUME + "-{{.Task.Slot}}")).withMode(new ServiceSpec.Mode.Global());
+    assertThat(List.of(db(perNode), global))
+        .allMatch(spec -> OwnedVolumes.labeled(fixture.state(), spec).equals(spec.task()));
+  }
+
   @Test
   void ttlMustBeInRangeAndApplySetCannotManageTheStack() {
     ApplyOptions set = new ApplyOptions(Optional.of("prod"), true, List.of());

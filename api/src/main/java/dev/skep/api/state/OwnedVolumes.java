@@ -7,6 +7,7 @@ import dev.skep.api.model.Node;
 import dev.skep.api.model.RemovedStack;
 import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.ServiceSpec.Mode;
 import dev.skep.api.model.Stack;
 import dev.skep.api.model.StackExpiry;
 import dev.skep.api.model.TaskSpec;
@@ -53,7 +54,7 @@ public final class OwnedVolumes {
         .map(Stack::expiry)
         .map(expiry ->
             container.mounts().stream()
-                .map(mount -> isPrivate(stack, mount) ? withOwner(mount, expiry.owner()) : mount)
+                .map(mount -> isPrivate(spec, mount) ? withOwner(mount, expiry.owner()) : mount)
                 .toList())
         .map(mounts -> spec.task().withContainer(container.toBuilder().mounts(mounts).build()))
         .orElse(spec.task());
@@ -65,8 +66,8 @@ public final class OwnedVolumes {
     return mount.withVolumeLabels(labels);
   }
 
-  private static boolean isPrivate(String stack, Mount mount) {
-    return isNamedVolume(mount) && findSharing(stack, mount).isEmpty();
+  private static boolean isPrivate(ServiceSpec spec, Mount mount) {
+    return isNamedVolume(mount) && findSharing(spec, mount).isEmpty();
   }
 
   private static boolean isNamedVolume(Mount mount) {
@@ -77,7 +78,8 @@ public final class OwnedVolumes {
    * Returns why the data of a mounted volume can exist independently of a stack, as a phrase that
    * can follow the volume's name. The result is empty for a mount that is not a named volume.
    */
-  public static Optional<String> findSharing(String stack, Mount mount) {
+  public static Optional<String> findSharing(ServiceSpec spec, Mount mount) {
+    String stack = Stack.nameIn(spec.labels());
     if (!isNamedVolume(mount)) {
       return Optional.empty();
     } else if (!stack.equals(Stack.nameIn(mount.volumeLabels()))) {
@@ -87,9 +89,14 @@ public final class OwnedVolumes {
       return Optional.of("has a fixed name");
     }
     boolean local = mount.volumeDriver().isEmpty() || mount.volumeDriver().equals("local");
-    return local && mount.volumeOptions().isEmpty()
+    if (!local || !mount.volumeOptions().isEmpty()) {
+      return Optional.of("has a driver or driver options");
+    }
+    // Only a node can expand such a name, so the managers would miss the volume's other users.
+    boolean global = spec.mode() instanceof Mode.Global || spec.mode() instanceof Mode.GlobalJob;
+    return VolumeUse.nameOf(mount, ANY_SERVICE, spec, global ? 0 : 1).isPresent()
         ? Optional.empty()
-        : Optional.of("has a driver or driver options");
+        : Optional.of("has a name that depends on its node or task");
   }
 
   /** Returns the copies of all volumes that have an owner, sorted by name and node. */

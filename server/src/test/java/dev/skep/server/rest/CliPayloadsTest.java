@@ -226,6 +226,19 @@ class CliPayloadsTest {
   }
 
   @Test
+  void applyWarnsAboutAnUnprunedServiceThatKeepsTheEarlierValue() throws IOException {
+    String file =
+        "name: shop\nservices: {%s: {image: db, secrets: [key]}}\nsecrets: {key: {file: key.txt}}";
+    cli.write("s.yml", file.formatted("old"));
+    cli.runOk("apply", "-f", "s.yml");
+    cli.write("s.yml", file.formatted("db"));
+    cli.write("key.txt", "swordfish");
+
+    assertThat(cli.skep("apply", "-f", "s.yml", "--no-prune").err())
+        .contains("shop_old keeps an earlier version of secret shop_key", "skep service update");
+  }
+
+  @Test
   void updateWarnsAboutTheOwnerAndRejectsContentThatARouteCannotUse() throws IOException {
     cli.write("users", "alice:$2y$05$" + "a".repeat(53));
     cli.write(
