@@ -27,7 +27,8 @@ public record FileContext(String directory, Environment variables, ReferencedFil
     if (EncryptedFormat.of(content).isPresent()) {
       throw new InvalidValueException(
           "the file is encrypted, but environment variables are stored as plain text; mount it"
-              + " with 'secrets' instead");
+              + " with 'secrets' instead"
+              + (path.endsWith("/.env") ? ", under a name other than .env" : ""));
     }
     return EnvFile.text(content);
   }

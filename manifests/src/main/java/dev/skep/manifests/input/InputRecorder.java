@@ -4,19 +4,29 @@ import dev.skep.api.Bytes;
 import dev.skep.api.intent.Problem;
 import java.io.IOException;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Records the variables and files that manifests reference, so that another machine can process the
  * manifests with the same inputs.
  */
 public final class InputRecorder implements Environment, ReferencedFiles {
+  /** Maximum number of attempts to archive a path, each of which can compress several MiB. */
+  static final int MAX_ARCHIVES = 1000;
+
   private final Environment environment;
   private final ReferencedFiles referenced;
   private final Map<String, String> variables = new HashMap<>();
   private final Map<String, Bytes> files = new HashMap<>();
+
+  /** The archives by path and project, so that stacks which mount the same path share a copy. */
+  private final Map<List<String>, Bytes> archives = new HashMap<>();
+
+  private int attempts;
 
   /** Creates a recorder that delegates to the given environment and files. */
   public InputRecorder(Environment environment, ReferencedFiles referenced) {
@@ -51,8 +61,18 @@ public final class InputRecorder implements Environment, ReferencedFiles {
 
   @Override
   public Bytes archive(String path, String project) throws IOException {
-    Bytes archive = referenced.archive(path, project);
-    files.put(ARCHIVE_PREFIX + path, archive);
+    List<String> key = List.of(path, project);
+    @Nullable Bytes archive = archives.get(key);
+    if (archive == null) {
+      if (++attempts > MAX_ARCHIVES) {
+        throw new IOException(
+            "the manifests mount more than %s relative paths; apply them in smaller groups"
+                .formatted(MAX_ARCHIVES));
+      }
+      Bytes read = referenced.archive(path, project);
+      archive = files.computeIfAbsent(ARCHIVE_PREFIX + path, _ -> read);
+      archives.put(key, archive);
+    }
     return archive;
   }
 

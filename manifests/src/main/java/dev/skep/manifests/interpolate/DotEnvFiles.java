@@ -23,10 +23,17 @@ import java.util.function.Consumer;
 public final class DotEnvFiles implements Environment {
   private static final String NAME = ".env";
 
+  /**
+   * Maximum total length of the names, values and warnings of all files, in characters. They stay
+   * in memory, and a small file can expand to long values.
+   */
+  private static final long MAX_CHARACTERS = 16_000_000;
+
   private final Environment variables;
   private final ReferencedFiles files;
   private final Consumer<String> onRead;
   private final Map<String, Content> contents = new HashMap<>();
+  private long characters;
 
   private record Content(Environment variables, List<Problem> problems) {}
 
@@ -73,6 +80,15 @@ public final class DotEnvFiles implements Environment {
       problems.add(new Problem(Severity.ERROR, path, 0, 0, "cannot be read: " + e.getMessage()));
     } catch (InvalidValueException e) {
       problems.add(new Problem(Severity.ERROR, path, 0, 0, e.problem()));
+    }
+    values.forEach((name, value) -> characters += name.length() + value.length());
+    problems.forEach(problem -> characters += problem.message().length());
+    if (characters > MAX_CHARACTERS) {
+      String message =
+          "the .env files expand to more than %s characters in total; remove unused variables"
+              .formatted(MAX_CHARACTERS);
+      return new Content(
+          Environment.of(Map.of()), List.of(new Problem(Severity.ERROR, path, 0, 0, message)));
     }
     return new Content(Environment.of(values), problems);
   }

@@ -104,6 +104,24 @@ public final class ApplySetReader {
   }
 
   /**
+   * Returns the files that {@link #read} treats as manifests, for {@link #readNames}. A mounted
+   * file is recognized only if the stack that mounts it can be read.
+   */
+  public static List<ManifestFile> withoutMountedFiles(
+      List<ManifestFile> files,
+      Environment environment,
+      ReferencedFiles referenced,
+      ReadOptions options) {
+    if (files.stream().allMatch(ApplySetReader::resemblesManifest)) {
+      return files;
+    }
+    InputRecorder recorder = new InputRecorder(environment, referenced);
+    ReadResult result = new ApplySetReader(files, recorder, options, ReadScope.ALL).read();
+    List<ManifestFile> manifests = withoutMountedFiles(files, result.inputs());
+    return manifests.isEmpty() ? files : manifests;
+  }
+
+  /**
    * Removes the YAML files that services mount, because they are an application's own files. A
    * mount that includes a manifest removes no files, because skipping a manifest would prune its
    * objects.

@@ -149,6 +149,17 @@ class ProjectMountsTest {
   }
 
   @Test
+  void includedAndOverriddenFilesKeepTheirRelativeMounts() throws IOException {
+    write("sub/base.yml", service("./x.conf:/x:ro"), 0644);
+    write("sub/override.yml", "services: {a: {volumes: ['/srv:/srv:ro']}}", 0644);
+    write("sub/x.conf", "x", 0644);
+
+    assertThat(stack(read("include: [{path: [sub/base.yml, sub/override.yml]}]")).secrets())
+        .map(secret -> secret.labels().get(FileArchive.LABEL))
+        .containsExactly("./sub/x.conf");
+  }
+
+  @Test
   void secretNameFitsALongStackName() {
     ReadOptions options = ReadOptions.of("s".repeat(55), project.toString());
     ReadResult result =

@@ -91,6 +91,14 @@ class CliProjectFilesTest {
   }
 
   @Test
+  void deletionIgnoresMountedYamlFiles() throws IOException {
+    cli.write("shop/conf/template.yml", "{{ not: [yaml\n");
+    cli.runOk("apply", "-R", "-f", "shop");
+
+    assertThat(cli.runOk("delete", "--dry-run", "-R", "-f", "shop")).contains("shop");
+  }
+
+  @Test
   void invalidMountChangesNothing() throws IOException {
     cli.runOk("apply", "-f", FILE);
     ServiceSpec before = web();

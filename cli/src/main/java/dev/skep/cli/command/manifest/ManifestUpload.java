@@ -22,8 +22,10 @@ import dev.skep.manifests.ReadOptions;
 import dev.skep.manifests.ReadResult;
 import dev.skep.manifests.input.ClientPaths;
 import dev.skep.manifests.input.Inputs;
+import dev.skep.manifests.input.ReferencedFiles;
 import dev.skep.manifests.interpolate.DotEnvFiles;
 import dev.skep.manifests.kinds.ApplySetReader;
+import dev.skep.manifests.kinds.ManifestFile;
 import dev.skep.manifests.support.FeatureCheck;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -88,11 +90,14 @@ public final class ManifestUpload {
    * exist.
    */
   public static ManifestUpload forDeletion(Invocation invocation, ManifestFiles manifest) {
-    ReadResult names =
-        ApplySetReader.readNames(
+    ReadOptions options = new ReadOptions(manifest.stack(), "", FeatureCheck.SKIPPED);
+    List<ManifestFile> files =
+        ApplySetReader.withoutMountedFiles(
             manifest.collect(invocation),
             manifest.environment(invocation),
-            new ReadOptions(manifest.stack(), "", FeatureCheck.SKIPPED));
+            ReferencedFiles.onDisk(invocation.directory().getFileSystem()),
+            options);
+    ReadResult names = ApplySetReader.readNames(files, manifest.environment(invocation), options);
     return new ManifestUpload(invocation, manifest, new ParseOptions(), new ImageOptions(), names);
   }
 

@@ -30,6 +30,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -90,7 +91,10 @@ public record SourceManifests(GitSourceSpec spec, Checkout checkout) {
       if (files.isEmpty()) {
         return Optional.of(Set.of());
       }
-      return ApplySetReader.readNames(files, variables(), options())
+      List<ManifestFile> manifests =
+          ApplySetReader.withoutMountedFiles(
+              files, variables(), new CommitFiles(checkout, root()), options());
+      return ApplySetReader.readNames(manifests, variables(), options())
               instanceof ReadResult.Accepted accepted
           ? Optional.of(Set.copyOf(accepted.state().names()))
           : Optional.empty();
@@ -243,7 +247,10 @@ public record SourceManifests(GitSourceSpec spec, Checkout checkout) {
 
   /** A failed script or merge can truncate a file, which must not prune its objects. */
   private Stream<Problem> emptyFiles(List<ManifestFile> files, ReadResult.Accepted accepted) {
+    // The sources omit the files that services mount.
+    Set<String> read = accepted.sources().stream().map(Source::name).collect(Collectors.toSet());
     return files.stream()
+        .filter(file -> read.contains(file.name()))
         .filter(file -> spec.prune() && !accepted.inputs().files().containsKey(file.path()))
         .filter(file ->
             file.text()

@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Function;
 import org.eclipse.jgit.dircache.DirCache;
 import org.eclipse.jgit.dircache.DirCacheBuilder;
 import org.eclipse.jgit.dircache.DirCacheEntry;
@@ -54,6 +55,10 @@ class SourceManifestsTest {
   }
 
   private ReadResult read() throws IOException {
+    return withCommit(source -> source.read(true, Set.of(new ObjectName(Kind.STACK, "old"))));
+  }
+
+  private <T> T withCommit(Function<SourceManifests, T> reader) throws IOException {
     try (Repository repository = new InMemoryRepository(new DfsRepositoryDescription("test"));
         ObjectInserter objects = repository.newObjectInserter()) {
       DirCache index = DirCache.newInCore();
@@ -79,8 +84,7 @@ class SourceManifestsTest {
       ObjectId id = objects.insert(commit);
       objects.flush();
       GitSourceSpec spec = GitSourceSpec.of("https://git.example/a", "prod").withPath("prod");
-      return new SourceManifests(spec, new Checkout(repository, id))
-          .read(true, Set.of(new ObjectName(Kind.STACK, "old")));
+      return reader.apply(new SourceManifests(spec.withPrune(true), new Checkout(repository, id)));
     }
   }
 
@@ -229,6 +233,33 @@ class SourceManifestsTest {
     files.put("prod/shop/conf/" + name, content);
 
     assertProblem(expected);
+  }
+
+  @Test
+  void mountedYamlFilesDeclareNoObjects() throws IOException {
+    files.put("prod/shop/stack.yml", "services: {web: {image: web, volumes: ['./conf:/c:ro']}}");
+    files.putAll(Map.of("prod/shop/conf/a.yml", "version: 1", "prod/shop/conf/b.yml", "{{ ["));
+
+    assertThat(withCommit(SourceManifests::names))
+        .contains(Set.of(new ObjectName(Kind.STACK, "shop")));
+  }
+
+  @Test
+  void dotEnvFilesCannotExpandWithoutLimit() throws IOException {
+    String doubling = "A=" + "x".repeat(900) + "\n" + "A=$A$A\n".repeat(8) + "B=$A$A\n";
+    for (int i = 0; i < 30; i++) {
+      files.put("prod/s" + i + "/stack.yml", "services: {web: {image: web}}");
+      files.put("prod/s" + i + "/.env", doubling);
+    }
+
+    assertProblem("the .env files expand to more than");
+  }
+
+  @Test
+  void encryptedDotEnvMustBeRenamed() throws IOException {
+    files.put("prod/shop/.env", "age-encryption.org/v1\n");
+
+    assertProblem("under a name other than .env");
   }
 
   @Test
