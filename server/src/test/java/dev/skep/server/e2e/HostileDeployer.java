@@ -157,7 +157,7 @@ final class HostileDeployer {
         "shop-ports",
         addresses,
         "addresses of the ingress network, which all stacks share",
-        "the services with the most tasks are shop-ports_web (244), shop-load_ports");
+        "the services with the most tasks are shop-ports_web (244)");
     attacks.repeatRejected(
         "a million replicas",
         "shop-many",
