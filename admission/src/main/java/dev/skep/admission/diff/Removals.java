@@ -14,6 +14,18 @@ public final class Removals {
   public static List<String> ofUpdate(ServiceSpec before, ServiceSpec after) {
     List<String> removed = new ArrayList<>(ofService(before));
     removed.removeAll(ofService(after));
+    List<String> open =
+        after.endpoint().ports().stream()
+            .filter(port -> port.hostIp().isEmpty())
+            .map(Removals::describe)
+            .toList();
+    for (PublishedPort port : before.endpoint().ports()) {
+      if (!port.hostIp().isEmpty() && open.contains(describe(port))) {
+        removed.add(
+            "the restriction of %s to %s (other hosts can then connect)"
+                .formatted(describe(port), port.hostIp()));
+      }
+    }
     return removed;
   }
 

@@ -265,6 +265,17 @@ class CliPlansTest {
   }
 
   @Test
+  void planNamesALoopbackPortThatBecomesPublic() throws IOException {
+    String compose = "name: app\nservices: {db: {image: db, ports: ['%s5432:5432']}}\n";
+    cli.write("compose.yml", compose.formatted("127.0.0.1:"));
+    cli.runOk("apply", "-f", "compose.yml");
+    cli.write("compose.yml", compose.formatted(""));
+
+    assertThat(cli.skep("diff", "-f", "compose.yml").out())
+        .contains("removes the restriction of published port 5432/tcp to 127.0.0.1");
+  }
+
+  @Test
   void fileListIncludesEnvFilesButNotTheSpellingOfPaths() throws IOException {
     cli.write("compose.yml", "name: app\nservices: {web: {image: 'web:${TAG:-0}'}}\n");
     cli.write("prod.env", "TAG=1\n");
