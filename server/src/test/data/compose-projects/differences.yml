@@ -33,7 +33,7 @@ Port ranges:
   - 'services/web: port 18082-18083: 1 local, 1 remote => 2 local, 2 remote'
   - 'warning: all 2 ports of this range are published.*'
 Service addresses:
-  - '\S+ own name: local address => other address'
+  - '\S+ (own name: local address => other address|name migrate: none => migrate)'
 Container names:
   - '\S+ container name: /\S+ => /\S+\.\d\.\w{25}'
   - '\w+/(\S+): name \w+-\1-1: \1 => none'
