@@ -57,8 +57,8 @@ final class DiskEvictor {
   /** Maximum time to wait for the cleanup, and for a killed task to end. */
   private static final long MAX_WAIT_MILLIS = 10_000;
 
-  /** The time that is reserved for the next check, and for the engine to kill a task. */
-  private static final Duration KILL_TIME = Duration.ofSeconds(1);
+  /** The time that is reserved for the next check, and for a busy engine to kill a task. */
+  private static final Duration KILL_TIME = Duration.ofSeconds(3);
 
   /** Slow measurements advance an eviction only up to this time, because the data may fit. */
   private static final Duration MAX_HORIZON = Duration.ofSeconds(8);
@@ -250,7 +250,8 @@ final class DiskEvictor {
         files.find(task).isEmpty()
             || tasks.get().record(task).filter(TaskRecord::hasProcess).isPresent());
     // The next measurement would come too late for a task that fills the disk within this time.
-    Duration horizon = Collections.min(List.of(KILL_TIME.plus(took), MAX_HORIZON));
+    // On a busy node, it can take much longer than this one.
+    Duration horizon = Collections.min(List.of(KILL_TIME.plus(took.multipliedBy(2)), MAX_HORIZON));
     Optional<Victim> fast = fastWriter(sample, horizon);
     Optional<Victim> victim =
         critical ? policy.select(history, sample, this::isEligible) : Optional.empty();

@@ -175,7 +175,7 @@ record EvictionPolicy(DiskLimit limit, Predicate<TaskFootprint> hasDisposableVol
     Growth latest = Growth.since(gauge, List.of(recent.getLast()), now);
     double fillRate = (double) gauge.room() / horizon.toMillis();
     // A short interval is imprecise, so it only has to show that the writes continue.
-    if (4 * latest.perMilli(1) <= fillRate) {
+    if (2 * latest.perMilli(1) <= fillRate) {
       return List.of();
     }
     return IntStream.range(0, recent.size() - 1)

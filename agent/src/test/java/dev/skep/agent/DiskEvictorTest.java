@@ -211,7 +211,7 @@ class DiskEvictorTest {
     assertThat(node.state(neighbor)).isEqualTo("running");
     // The image takes 100 bytes, and the store's alarm is at 50 free bytes.
     long room = 850 - disk.volumeBytes;
-    assertThat(room).isBetween(Math.min(bytesPerSecond * 3L / 4, 100), 150L);
+    assertThat(room).isBetween(Math.min(bytesPerSecond * 5L / 2, 100), 150L);
   }
 
   @Test
@@ -241,7 +241,7 @@ class DiskEvictorTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"10000, 300", "1000, 700", "100, 730", "20, 790"})
+  @CsvSource({"10000, 300", "1000, 700", "30, 730", "15, 790"})
   void burstThatFitsIsNotEvicted(int bytesPerSecond, int total) {
     write(writer, bytesPerSecond, total, layerOf(writer));
     node.advance(A_FEW_CHECKS);
