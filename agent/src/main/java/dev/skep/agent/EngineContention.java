@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Detects that several stacks are changing containers, and then limits the concurrency of each. The
  * engine shares the processors among requests, so a stack that replaces one task would otherwise
- * get a ninth of them beside a stack that replaces eight. Thread-safe.
+ * get a ninth of them while another replaces eight. Thread-safe.
  */
 final class EngineContention {
   /** Time for which a change counts. It spans the delays between the steps of a rolling update. */

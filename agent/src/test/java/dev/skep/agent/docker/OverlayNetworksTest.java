@@ -15,7 +15,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests a new network beside a deleted one of the same name, which the engine does not remove. */
+/** Tests a new network whose name belongs to a deleted one that the engine does not remove. */
 class OverlayNetworksTest {
   private static final Id NODE = new Id(1, 1);
   private static final Overlay OLD = Tasks.overlay(1, "shop");

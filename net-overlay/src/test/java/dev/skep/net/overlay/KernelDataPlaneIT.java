@@ -208,7 +208,7 @@ class KernelDataPlaneIT {
             "bridge fdb del 02:42:0a:00:00:0c dev skep-vx4097", new Drift(0, 1, 0),
             "ip link set skep-lb4097 nomaster", new Drift(1, 0, 0),
             "nft flush chain ip skep output", new Drift(0, 0, 1),
-            "nft delete table ip skep", new Drift(0, 0, 6));
+            "nft delete table ip skep", new Drift(0, 0, 8));
     Map<String, Drift> inBalancer =
         Map.of(
             "ip addr del 10.0.0.2/32 dev eth0", new Drift(1, 0, 0),

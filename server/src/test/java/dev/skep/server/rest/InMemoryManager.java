@@ -97,7 +97,7 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
   /** An image whose containers fail immediately. */
   static final String BROKEN_IMAGE = "broken:1";
 
-  /** An image with which the tasks of any job complete at once. */
+  /** An image with which the tasks of any job complete immediately. */
   public static final String COMPLETING_IMAGE = "completes:1";
 
   public static final Id SELF = new Id(7, 1);

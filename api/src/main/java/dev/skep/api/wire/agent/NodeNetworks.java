@@ -250,7 +250,7 @@ public record NodeNetworks(
    * @param address the task's address on the network
    * @param state the backend state, which determines whether the task receives new connections
    * @param container the container's short ID, or empty if the node has not reported one yet
-   * @param checkedNames the names of its own service that the task's health check connects to, in
+   * @param checkedNames the names of the task's service that its health check connects to, in
    *     lowercase. For this task, they resolve to its own address.
    */
   @Withers
