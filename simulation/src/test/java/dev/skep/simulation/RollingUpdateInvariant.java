@@ -7,10 +7,12 @@ import dev.skep.api.model.ServiceSpec.Mode;
 import dev.skep.api.model.ServiceSpec.UpdatePolicy;
 import dev.skep.api.model.ServiceSpec.UpdatePolicy.FailureAction;
 import dev.skep.api.model.Task;
+import dev.skep.api.model.TaskSpec.RestartPolicy;
 import dev.skep.api.model.UpdateStatus;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.SlotKey;
+import dev.skep.api.value.TaskState;
 import dev.skep.controllers.slots.PlacedTask;
 import java.time.Instant;
 import java.util.Comparator;
@@ -242,11 +244,15 @@ final class RollingUpdateInvariant implements Invariant {
     }
     // Count only the failures that were known at planning time. Later failures are handled by the
     // next plan.
+    // Exit code 0 can be a success if the restart policy does not restart the task.
+    boolean mayComplete =
+        spec(planned, task.revision()).restart().condition() != RestartPolicy.Condition.ANY;
     long failed =
         steps.bySlot.values().stream()
             .filter(step ->
                 planned
                     .task(step.task().id())
+                    .filter(seen -> !mayComplete || seen.state() != TaskState.COMPLETE)
                     .filter(seen -> new Step(seen, false).failed(policy))
                     .isPresent())
             .count();

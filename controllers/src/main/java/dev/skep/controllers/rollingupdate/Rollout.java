@@ -6,8 +6,10 @@ import dev.skep.api.model.ServiceSpec.UpdatePolicy;
 import dev.skep.api.model.ServiceSpec.UpdatePolicy.Order;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.Task.ContainerStatus;
+import dev.skep.api.model.TaskSpec.RestartPolicy;
 import dev.skep.api.model.UpdateStatus;
 import dev.skep.api.value.SlotKey;
+import dev.skep.api.value.TaskState;
 import dev.skep.controllers.placement.NodeEligibility;
 import dev.skep.controllers.slots.EffectivePolicy;
 import dev.skep.controllers.slots.PlacedTask;
@@ -217,7 +219,7 @@ record Rollout(
   private Optional<Task> firstUpdatedTask(Slot slot) {
     return slot.tasks().stream()
         // A scale-down can remove a failed task before the update has counted its failure.
-        .filter(placed -> !placed.isMarkedForRemoval() || failedEarly(placed.task()))
+        .filter(placed -> !placed.isMarkedForRemoval() || failedEarly(slot, placed.task()))
         .map(PlacedTask::task)
         .filter(task ->
             task.partOfRollout() && attempts().equivalentRevisions().contains(task.revision()))
@@ -242,20 +244,37 @@ record Rollout(
    */
   List<Task> newFailures() {
     return service.slots().stream()
-        .flatMap(slot -> firstUpdatedTask(slot).stream())
-        .filter(this::failedEarly)
+        .flatMap(slot -> firstUpdatedTask(slot).filter(task -> failedEarly(slot, task)).stream())
         .filter(task -> !status.failed().contains(task.id()))
         .sorted(Comparator.comparing((Task task) -> task.status().at()).thenComparing(Task::id))
         .toList();
   }
 
   /**
-   * Returns whether a task terminated on its own within the monitoring period. For a service task,
-   * this is a failure regardless of the exit code.
+   * Returns whether a task terminated on its own within the monitoring period. Exit code 0 is also
+   * a failure, unless the slot's tasks are meant to run to completion.
    */
-  private boolean failedEarly(Task task) {
+  private boolean failedEarly(Slot slot, Task task) {
     return RestartRule.terminatedOnItsOwn(task)
-        && runDuration(task).compareTo(policy.monitor()) <= 0;
+        && runDuration(task).compareTo(policy.monitor()) <= 0
+        && !(task.state() == TaskState.COMPLETE && runsToCompletion(slot));
+  }
+
+  /**
+   * Returns whether a slot's tasks are meant to exit. The restart policy alone does not tell,
+   * because servers also use {@code on-failure} and {@code none}. Either another service awaits the
+   * completion, or the slot has earlier tasks and none of them ran until it was stopped.
+   */
+  private boolean runsToCompletion(Slot slot) {
+    if (service.spec().restart().condition() == RestartPolicy.Condition.ANY) {
+      return false;
+    }
+    return service.oneTime()
+        || (slot.tasks().size() > 1
+            && slot.tasks().stream()
+                .map(PlacedTask::task)
+                .filter(task -> task.status().runningSince() != null)
+                .allMatch(RestartRule::terminatedOnItsOwn));
   }
 
   /**

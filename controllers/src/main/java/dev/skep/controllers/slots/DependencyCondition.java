@@ -102,17 +102,22 @@ record DependencyCondition(
 
   private Optional<Reason> describeIfUnmet() {
     long met = slots.stream().filter(this::isMetBy).count();
-    Optional<Task> abandonedTask =
+    List<Task> abandonedTasks =
         slots.stream()
             .filter(slot -> !isMetBy(slot))
             .flatMap(slot -> abandonedTask(slot).stream())
-            .findFirst();
-    if (met >= requiredCount || (!dependency.required() && abandonedTask.isPresent())) {
+            .toList();
+    if (met >= requiredCount || (!dependency.required() && !abandonedTasks.isEmpty())) {
       return Optional.empty();
     }
     List<Reason> paused = pausedUpdate().stream().toList();
     List<Reason> causes =
-        abandonedTask.map(task -> List.of(notRestarted(task).causedBy(paused))).orElse(paused);
+        abandonedTasks.stream()
+            // An update replaces a task with an earlier spec, whatever the restart policy says.
+            .filter(task -> equivalentRevisions.contains(task.revision()) || !paused.isEmpty())
+            .findFirst()
+            .map(task -> List.of(notRestarted(task).causedBy(paused)))
+            .orElse(paused);
     return Optional.of(unmetCode().of(dependency.service(), met, requiredCount).causedBy(causes));
   }
 

@@ -10,6 +10,7 @@ import dev.skep.api.model.ServiceSpec.Mode;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.OneTimeWork;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -25,6 +26,7 @@ import java.util.Optional;
  * @param gate the dependency gate for new tasks
  * @param fenced whether new tasks must wait because the service is a singleton and another task
  *     might hold a lease
+ * @param oneTime whether the service performs {@linkplain OneTimeWork one-time work}
  * @param workingRevision the revision for new slots while a failed pull has stopped the update;
  *     otherwise empty
  * @param waitReason the stored wait reason of the service; empty if there is none
@@ -39,6 +41,7 @@ public record ServiceSlots(
     RolloutAttempts attempts,
     DependencyGate gate,
     boolean fenced,
+    boolean oneTime,
     Optional<Id> workingRevision,
     Optional<Reason> waitReason,
     long revision,
@@ -77,6 +80,7 @@ public record ServiceSlots(
         attempts,
         DependencyGate.of(state, service, revision, slots, attempts.equivalentRevisions()),
         SingletonFence.mustWait(service.id(), spec, state),
+        OneTimeWork.isPerformedBy(state, service.id()),
         workingRevision(state, service, slots, attempts),
         state.waitReason(service.id()),
         state.revision().value(),
@@ -168,6 +172,7 @@ public record ServiceSlots(
         attempts,
         gate,
         fenced,
+        oneTime,
         workingRevision,
         waitReason,
         revision,

@@ -12,6 +12,7 @@ import static dev.skep.controllers.rollingupdate.UpdateFixtures.startNewTask;
 import static dev.skep.controllers.rollingupdate.UpdateFixtures.status;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.skep.api.model.ServiceSpec.Dependency;
 import dev.skep.api.model.ServiceSpec.UpdatePolicy.FailureAction;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.Task.ContainerStatus;
@@ -113,6 +114,45 @@ class UpdateFailureTest {
         startNewTask(runningService(1).updateService("web", NEW_IMAGE).reconcile(UPDATE, WEB), 1);
     fixture.advanceTime(Duration.ofSeconds(seconds));
     reportNewestTask(fixture, 1, taskState).reconcile(UPDATE, WEB);
+    assertThat(status(fixture).state()).isEqualTo(state);
+  }
+
+  @ParameterizedTest(name = "restart {0}, awaited {1}, old task {2}, new task {3}: {4}")
+  @CsvSource({
+    "NONE,       true,  complete, COMPLETE, COMPLETED",
+    "NONE,       true,  running,  COMPLETE, COMPLETED",
+    "ON_FAILURE, true,  running,  COMPLETE, COMPLETED",
+    "NONE,       false, complete, COMPLETE, COMPLETED",
+    "NONE,       false, failed,   COMPLETE, COMPLETED",
+    "ON_FAILURE, false, complete, COMPLETE, COMPLETED",
+    "NONE,       true,  complete, FAILED,   PAUSED",
+    "NONE,       false, running,  COMPLETE, PAUSED",
+    "ON_FAILURE, false, running,  COMPLETE, PAUSED",
+    "ANY,        true,  running,  COMPLETE, PAUSED"
+  })
+  void earlyCompletionIsFailureOnlyIfTaskIsMeantToKeepRunning(
+      Condition restart, boolean awaited, String oldTask, TaskState newTask, State state) {
+    boolean running = oldTask.equals("running");
+    ClusterFixture fixture =
+        ClusterFixture.nodes("a", "b")
+            .service("web", 1, SpecModifier.restart(restart))
+            .tasks("web", running ? "1 running@a" : "1 " + oldTask + "@a -> shutdown");
+    if (awaited) {
+      Dependency web =
+          new Dependency("web", Dependency.Condition.SERVICE_COMPLETED_SUCCESSFULLY, true, false);
+      fixture.service("app", 1, SpecModifier.dependsOn(web));
+    }
+    fixture.updateService("web", NEW_IMAGE).reconcile(UPDATE, WEB);
+    if (running) {
+      startNewTask(fixture, 1);
+    } else {
+      fixture.placeTask(fixture.newestTask("web", 1), "b", TaskState.RUNNING);
+    }
+
+    reportNewestTask(fixture, 1, newTask).reconcile(UPDATE, WEB);
+    fixture.reconcile(RESTART, new SlotId(WEB, 1));
+    fixture.advanceTime(MONITOR_PERIOD).reconcile(UPDATE, WEB);
+
     assertThat(status(fixture).state()).isEqualTo(state);
   }
 

@@ -113,6 +113,18 @@ class DependencyGateTest {
   }
 
   @Test
+  void doesNotReportTerminatedTaskThatUpdateWillReplace() {
+    ClusterFixture fixture =
+        withDb(1)
+            .tasks("db", "1 complete@a -> shutdown")
+            .updateService("db", SpecModifier.image("db:2"))
+            .service("web", 1, dependsOnDb(SERVICE_COMPLETED_SUCCESSFULLY));
+
+    assertThat(gateReason(fixture))
+        .isEqualTo("waiting for service db to complete successfully (0/1 tasks completed)");
+  }
+
+  @Test
   void taskOnDownNodeIsNotHealthy() {
     ClusterFixture fixture =
         withDb(1).service("web", 1, dependsOnDb(SERVICE_HEALTHY)).tasks("db", "1 running@a");
