@@ -30,13 +30,14 @@ final class PortFlag {
     }
     for (List<ParsedPort> added : flags.added("publish", PortFlag::parse)) {
       for (ParsedPort parsed : added) {
-        PublishedPort port = parsed.toPublishedPort();
-        // Adding a port again replaces its options, unless it adds another loopback address.
-        ports.removeIf(other ->
-            !other.equals(port)
-                && other.withoutOptions().equals(port.withoutOptions())
-                && !other.differsOnlyInLoopbackAddress(port));
-        ports.add(port);
+        for (PublishedPort port : parsed.toPublishedPorts(ports)) {
+          // Adding a port again replaces its options, unless it adds another loopback address.
+          ports.removeIf(other ->
+              !other.equals(port)
+                  && other.withoutOptions().equals(port.withoutOptions())
+                  && !other.differsOnlyInLoopbackAddress(port));
+          ports.add(port);
+        }
       }
     }
     return List.copyOf(ports);
@@ -58,7 +59,7 @@ final class PortFlag {
               port.published(),
               null,
               false,
-              HostIp.canonical(spec.address())));
+              spec.address().isEmpty() ? null : HostIp.canonical(spec.address())));
     }
     return ports;
   }
@@ -76,7 +77,7 @@ final class PortFlag {
    *
    * @param published the published port; 0 if unspecified
    * @param mode the publish mode; null if unspecified
-   * @param hostIp the host address; empty if unspecified
+   * @param hostIp the host address; null if unspecified
    */
   private record ParsedPort(
       Protocol protocol,
@@ -84,15 +85,26 @@ final class PortFlag {
       int published,
       @Nullable PublishMode mode,
       boolean preserveClientIp,
-      String hostIp) {
-    PublishedPort toPublishedPort() {
-      return new PublishedPort(
-          protocol,
-          target,
-          published,
-          mode == null ? PublishMode.INGRESS : mode,
-          preserveClientIp,
-          hostIp);
+      @Nullable String hostIp) {
+    /**
+     * Returns the ports to add. Without an address, a port that is already published keeps its
+     * addresses, so that a loopback port is not opened to other hosts by accident.
+     */
+    List<PublishedPort> toPublishedPorts(Set<PublishedPort> existing) {
+      PublishedPort port =
+          new PublishedPort(
+              protocol,
+              target,
+              published,
+              mode == null ? PublishMode.INGRESS : mode,
+              preserveClientIp,
+              hostIp == null ? HostIp.ALL : hostIp);
+      List<PublishedPort> kept =
+          existing.stream()
+              .filter(other -> other.withoutOptions().equals(port.withoutOptions()))
+              .map(other -> port.withHostIp(other.hostIp()))
+              .toList();
+      return hostIp != null || kept.isEmpty() ? List.of(port) : kept;
     }
 
     /** Returns whether {@code --publish-rm} removes a port. Unspecified fields match any value. */
@@ -100,7 +112,7 @@ final class PortFlag {
       return port.target() == target
           && port.protocol() == protocol
           && (published == 0 || port.published() == published)
-          && (hostIp.isEmpty() || port.hostIp().equals(hostIp))
+          && (hostIp == null || hostIp.isEmpty() || port.hostIp().equals(hostIp))
           && (mode == null || port.mode() == mode);
     }
   }
@@ -112,7 +124,7 @@ final class PortFlag {
     int published = 0;
     PublishMode mode = null;
     boolean preserveClientIp = false;
-    String hostIp = HostIp.ALL;
+    String hostIp = null;
     for (CsvFields.Field field : CsvFields.of(text)) {
       String value = field.value().toLowerCase(Locale.ROOT);
       switch (field.key()) {

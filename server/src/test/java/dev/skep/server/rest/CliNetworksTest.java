@@ -10,6 +10,7 @@ import dev.skep.server.rest.CliFixture.CliResult;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -191,6 +192,22 @@ class CliNetworksTest {
     assertThat(cli.skep("service", "ls").out()).contains("[::1]:5432").doesNotContain("*:");
     assertThat(error("service", "create", "-d", "-p", "10.0.0.1:90:90", "app:1"))
         .contains("only on '10.0.0.1'");
+  }
+
+  @Test
+  void addingLoopbackPortAgainOpensItOnlyWithExplicitAddress() throws IOException {
+    String file = writeService("base.yml", "ports: ['127.0.0.1:81:80', '[::1]:81:80']");
+    cli.runOk("apply", "-f", file, "--stack", "s");
+
+    for (String port : List.of("81:80", "published=81,target=80")) {
+      cli.runOk("service", "update", "-d", "--publish-add", port, "s_db");
+      assertThat(cli.skep("service", "ls").out())
+          .contains("127.0.0.1:81->80", "[::1]:81->80")
+          .doesNotContain("*:");
+    }
+
+    cli.runOk("service", "update", "-d", "--publish-add", "0.0.0.0:81:80", "s_db");
+    assertThat(cli.skep("service", "ls").out()).contains("*:81->80").doesNotContain("::1");
   }
 
   @Test
