@@ -120,7 +120,10 @@ final class DiffFormatter {
       case "" -> "";
       case "manual" -> "   (changed manually since the last apply)";
       case "scale" -> "   (set by 'service scale', not in the files)";
-      default -> "   (set by '" + field.setBy() + "', not in the files)";
+      default ->
+          field.before().isEmpty()
+              ? "   (removed by '" + field.setBy() + "')"
+              : "   (set by '" + field.setBy() + "', not in the files)";
     };
   }
 

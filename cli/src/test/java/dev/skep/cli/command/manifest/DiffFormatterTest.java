@@ -30,7 +30,8 @@ class DiffFormatterTest {
                 false,
                 new FieldChange("deploy.replicas", "5", "3", "scale"),
                 new FieldChange("deploy.labels.x", "1", "2", "manual"),
-                new FieldChange("deploy.labels.y", "1", "2", "service update")),
+                new FieldChange("deploy.labels.y", "1", "2", "service update"),
+                new FieldChange("deploy.labels.z", "", "2", "service update")),
             change(
                 "updated",
                 "c",
@@ -49,6 +50,7 @@ class DiffFormatterTest {
                 deploy.replicas: 5 → 3   (set by 'service scale', not in the files)
                 deploy.labels.x: 1 → 2   (changed manually since the last apply)
                 deploy.labels.y: 1 → 2   (set by 'service update', not in the files)
+                deploy.labels.z: (not set) → 2   (removed by 'service update')
             ~ service c (tasks will be replaced)
                 user: (not set) → nobody
                 init: true → (not set)
