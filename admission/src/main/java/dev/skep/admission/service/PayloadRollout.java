@@ -12,9 +12,9 @@ import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Stack;
 import dev.skep.api.model.Task;
-import dev.skep.api.model.TaskSpec.RestartPolicy;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.Kind;
+import dev.skep.api.value.TaskState;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -108,13 +108,27 @@ public final class PayloadRollout {
    * rollouts. Other one-time work may not be safe to repeat.
    */
   private boolean wouldRepeatWork(Service service, ServiceSpec spec) {
-    boolean oneTime =
-        spec.isJob()
-            ? !spec.isTriggeredJob()
-            : state.tasksOfService(service.id()).anyMatch(Task::hasCompleted)
-                && state.tasksOfService(service.id()).noneMatch(Task::shouldRun)
-                && spec.restart().condition() != RestartPolicy.Condition.ANY;
+    boolean oneTime = spec.isJob() ? !spec.isTriggeredJob() : runsOnce(service, spec);
     return oneTime && state.dependents(spec.name()).findAny().isEmpty();
+  }
+
+  /**
+   * Returns whether a service has completed. A service that never restarts also counts while it
+   * runs again, unless one of its tasks ran until it was stopped, as the tasks of a server do.
+   */
+  private boolean runsOnce(Service service, ServiceSpec spec) {
+    List<Task> tasks = state.tasksOfService(service.id()).toList();
+    boolean idle = tasks.stream().noneMatch(Task::shouldRun);
+    return tasks.stream().anyMatch(Task::hasCompleted)
+        && switch (spec.restart().condition()) {
+          case ANY -> false;
+          case ON_FAILURE -> idle;
+          case NONE -> idle || tasks.stream().noneMatch(PayloadRollout::ranUntilStopped);
+        };
+  }
+
+  private static boolean ranUntilStopped(Task task) {
+    return task.state() == TaskState.SHUTDOWN && task.status().runningSince() != null;
   }
 
   private void update(ServiceSpec spec) {

@@ -162,6 +162,50 @@ class CliComposeProjectTest {
   }
 
   @Test
+  void secretUpdateStopsWaitingWhenAMigrationHasFailed() throws IOException {
+    cli.write("key.txt", "old");
+    cli.runOk("secret", "create", "key", "key.txt");
+    cli.write(
+        "compose.yml",
+        """
+        name: shop
+        services:
+          migrate: {image: "migrate:1", restart: "no", secrets: [key]}
+          app:
+            image: app
+            secrets: [key]
+            depends_on: {migrate: {condition: service_completed_successfully}}
+        secrets: {key: {external: true}}
+        """);
+    cli.runOk("apply", "-f", "compose.yml");
+    cli.manager().completeRunningTasks("shop_migrate");
+    cli.revision();
+    cli.manager().breakImage("migrate:1");
+    cli.write("key.txt", "new");
+
+    CliResult result = cli.skep("secret", "update", "--timeout=30s", "key", "key.txt");
+
+    assertThat(result.code()).as(result.err()).isEqualTo(3);
+    assertThat(result.err()).contains("shop_migrate cannot converge").doesNotContain("timed out");
+  }
+
+  @Test
+  void secretUpdateDoesNotRepeatAOneTimeServiceThatIsRunningAgain() throws IOException {
+    cli.write("key.txt", "old");
+    cli.runOk("secret", "create", "key", "key.txt");
+    cli.runOk(
+        "service", "create", "-d", "--name=seed", "--secret=key", "--restart-condition=none", "a");
+    cli.manager().completeRunningTasks("seed");
+    cli.revision();
+    cli.runOk("service", "update", "-d", "--force", "seed");
+    Polling.until(() -> tasks("seed").size() == 2);
+    cli.write("key.txt", "new");
+
+    assertThat(cli.skep("secret", "update", "-d", "key", "key.txt").err())
+        .contains("seed keeps an earlier version of secret key");
+  }
+
+  @Test
   void failedMigrationIsNotRepeatedAndFailsTheWait() throws IOException {
     cli.write("compose.yml", MIGRATION.formatted(InMemoryManager.BROKEN_IMAGE));
 

@@ -13,6 +13,7 @@ import dev.skep.cli.progress.ConvergenceCheck;
 import dev.skep.cli.progress.DrainCheck;
 import dev.skep.cli.progress.ProgressDisplay;
 import dev.skep.cli.text.NaturalOrder;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -49,14 +50,23 @@ public final class WaitOptions {
    * @param name the service name, for display
    * @param commit the revision that contains the change
    * @param scaling whether the change only set the replica count
+   * @param stack the stack with whose other changed services it converges, or empty for none
    */
-  public record CommittedChange(String service, String name, long commit, boolean scaling) {
+  public record CommittedChange(
+      String service, String name, long commit, boolean scaling, String stack) {
+    /** Creates a change that converges independently of other services. */
+    public CommittedChange(String service, String name, long commit, boolean scaling) {
+      this(service, name, commit, scaling, "");
+    }
+
     /** Returns the updates of services that belong to none of the given stacks. */
     public static List<CommittedChange> updatesOutside(List<String> stacks, ChangeReport report) {
       return report.changes().stream()
           .filter(change -> change.kind().equals(SERVICE) && change.action().equals("updated"))
           .filter(change -> !stacks.contains(change.stack()))
-          .map(change -> new CommittedChange(change.id(), change.name(), report.revision(), false))
+          .map(change ->
+              new CommittedChange(
+                  change.id(), change.name(), report.revision(), false, change.stack()))
           .toList();
     }
 
@@ -76,11 +86,25 @@ public final class WaitOptions {
     String names = changes.stream().map(CommittedChange::name).collect(Collectors.joining(" "));
     await(
         command,
-        changes.stream()
-            .<Supplier<List<ProgressView>>>map(
-                change -> () -> List.of(fetchProgress(daemon, change)))
-            .toList(),
+        pollers(daemon, changes).toList(),
         continuation("The change", "skep service ps " + names));
+  }
+
+  /**
+   * Returns one poller for the changes of each stack, and one for each other change. As in an
+   * apply, a failure ends the wait for the whole stack, because its services can await each other.
+   */
+  private static Stream<Supplier<List<ProgressView>>> pollers(
+      DaemonClient daemon, List<CommittedChange> changes) {
+    Map<String, List<CommittedChange>> groups =
+        changes.stream()
+            .collect(
+                Collectors.groupingBy(
+                    change -> change.stack().isEmpty() ? change.service() : change.stack(),
+                    LinkedHashMap::new,
+                    Collectors.toList()));
+    return groups.values().stream()
+        .map(group -> () -> group.stream().map(change -> fetchProgress(daemon, change)).toList());
   }
 
   private static ProgressView fetchProgress(DaemonClient daemon, CommittedChange change) {
@@ -126,9 +150,7 @@ public final class WaitOptions {
                 stacks.stream()
                     .<Supplier<List<ProgressView>>>map(
                         stack -> () -> fetchStackProgress(daemon, stack, report)),
-                others.stream()
-                    .<Supplier<List<ProgressView>>>map(
-                        change -> () -> List.of(fetchProgress(daemon, change))))
+                pollers(daemon, others))
             .toList(),
         stacks.size() == 1
             ? continuation(
