@@ -252,7 +252,7 @@ record Rollout(
 
   /**
    * Returns whether a task terminated on its own within the monitoring period. Exit code 0 is also
-   * a failure, unless the slot's tasks are meant to run to completion.
+   * a failure, unless the slot's tasks run to completion.
    */
   private boolean failedEarly(Slot slot, Task task) {
     return RestartRule.terminatedOnItsOwn(task)
@@ -261,8 +261,8 @@ record Rollout(
   }
 
   /**
-   * Returns whether a slot's tasks are meant to exit. The restart policy alone does not tell,
-   * because servers also use {@code on-failure} and {@code none}. Either another service awaits the
+   * Returns whether a slot's tasks run to completion. The restart policy is not sufficient, because
+   * servers also use {@code on-failure} and {@code none}. Either another service awaits the
    * completion, or the slot has earlier tasks and none of them ran until it was stopped.
    */
   private boolean runsToCompletion(Slot slot) {
