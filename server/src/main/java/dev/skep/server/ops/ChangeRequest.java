@@ -264,7 +264,7 @@ record ChangeRequest(
    * Returns the policy violations to report. The list is truncated because a new policy can affect
    * thousands of services.
    */
-  private Stream<Problem> violations(AdmittedRequest admitted) {
+  Stream<Problem> violations(AdmittedRequest admitted) {
     List<PolicyViolation> all = admitted.violations();
     int omitted = all.size() - MAX_VIOLATIONS;
     Stream<Problem> reported = all.stream().limit(MAX_VIOLATIONS).map(this::toProblem);

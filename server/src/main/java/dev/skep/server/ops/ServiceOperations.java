@@ -18,7 +18,6 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.ImageName;
 import dev.skep.api.value.Kind;
 import dev.skep.api.wire.rest.ChangeReport;
-import dev.skep.api.wire.rest.ManifestProblem;
 import dev.skep.api.wire.rest.ServiceView;
 import dev.skep.manifests.flags.InvalidFlagException;
 import dev.skep.manifests.flags.ServiceChange;
@@ -252,10 +251,14 @@ public final class ServiceOperations {
             new Created(ChangeRequest.createdId(result, Kind.SERVICE), messages(change, result)));
   }
 
-  /** Returns the warnings about a committed change, for a client that has no force option. */
+  /**
+   * Returns the policy violations of a committed change, and the consequences that would require
+   * force. Other advice is omitted, so that the responses to ordinary requests equal Swarm's.
+   */
   private static List<String> messages(ChangeRequest change, SubmitResult result) {
-    return change.withForce(true).warningsOf(result.admitted()).stream()
-        .map(ManifestProblem::message)
+    return Stream.concat(
+            change.violations(result.admitted()).map(Problem::message),
+            ImpactReview.harms(result.admitted()).stream())
         .toList();
   }
 
@@ -264,8 +267,8 @@ public final class ServiceOperations {
    * takes a bound volume from the service is rejected.
    *
    * @param edit computes the spec from the state at commit time; empty to restore the previous spec
-   * @return the warnings, including the other consequences for which the native API would require
-   *     force
+   * @return the policy violations, and the other consequences for which the native API would
+   *     require force
    */
   public CompletionStage<List<String>> replace(
       String ref,

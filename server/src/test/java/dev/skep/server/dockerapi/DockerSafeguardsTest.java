@@ -72,19 +72,9 @@ class DockerSafeguardsTest {
   }
 
   @Test
-  void serviceCreateAndUpdateReturnAdmissionWarnings() {
-    assertThat(docker.post("/services/create", DB.formatted(2)).body().at("Warnings").strings())
-        .singleElement()
-        .asString()
-        .contains("each node has its own copy of volume data");
-
-    String more =
-        DB.formatted(2)
-            .replace("[{", "[{\"Type\":\"volume\",\"Source\":\"logs\",\"Target\":\"/logs\"},{");
-    assertThat(update("/services/db", more).body().at("Warnings").strings())
-        .singleElement()
-        .asString()
-        .contains("each node has its own copy of volume logs");
+  void serviceCreateOmitsAdviceThatSwarmDoesNotGive() {
+    assertThat(docker.post("/services/create", DB.formatted(2)).body().at("Warnings").isNull())
+        .isTrue();
   }
 
   @Test

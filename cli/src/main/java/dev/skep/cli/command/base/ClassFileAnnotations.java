@@ -10,12 +10,14 @@ import java.lang.classfile.ClassFile;
 import java.lang.classfile.ClassModel;
 import java.lang.classfile.attribute.RuntimeVisibleAnnotationsAttribute;
 import java.net.URISyntaxException;
+import java.net.URL;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.zip.ZipFile;
+import org.jspecify.annotations.Nullable;
 
 /** Reads annotations from class files, which, unlike reflection, generates no proxy classes. */
 final class ClassFileAnnotations {
@@ -38,8 +40,15 @@ final class ClassFileAnnotations {
 
   /** Reads a class file. The class loader would first resolve the whole classpath. */
   private static synchronized byte[] read(Class<?> type) throws IOException, URISyntaxException {
-    Path source = Path.of(type.getProtectionDomain().getCodeSource().getLocation().toURI());
     String name = type.getName().replace('.', '/') + ".class";
+    @Nullable URL location = type.getProtectionDomain().getCodeSource().getLocation();
+    if (location == null) {
+      // A class from the AOT cache has no location if the distribution has been moved.
+      try (InputStream in = type.getModule().getResourceAsStream(name)) {
+        return in.readAllBytes();
+      }
+    }
+    Path source = Path.of(location.toURI());
     ZipFile jar = JARS.get(source);
     if (jar == null) {
       if (Files.isDirectory(source)) {
