@@ -19,6 +19,7 @@ import dev.skep.server.ops.images.ImageLookup;
 import dev.skep.server.ops.logs.ClusterLogs;
 import dev.skep.server.ops.logs.FakeLogsEngine;
 import dev.skep.server.rest.InMemoryManager;
+import dev.skep.server.rest.NativeApi;
 import io.vertx.core.Handler;
 import io.vertx.core.MultiMap;
 import io.vertx.core.Vertx;
@@ -73,6 +74,7 @@ final class DockerClient implements AutoCloseable {
   private final FakeLogsEngine containers = new FakeLogsEngine();
   private final HttpClientAgent client = vertx.createHttpClient();
   private final SocketAddress socket;
+  private final Operations.Factory ops;
 
   /** An HTTP response. The body is empty if the server did not send one. */
   record Response(int status, MultiMap headers, Tree body) {
@@ -102,7 +104,7 @@ final class DockerClient implements AutoCloseable {
             tunnelsBroken
                 ? CompletableFuture.failedStage(new UnreachableException("node is down"))
                 : CompletableFuture.completedStage(address);
-    Operations.Factory ops =
+    this.ops =
         Operations.factory(
             vertx,
             manager,
@@ -115,6 +117,11 @@ final class DockerClient implements AutoCloseable {
     Path path = directory.resolve("skep.sock");
     UnixListener.listen(vertx, path, router).await();
     this.socket = address(path);
+  }
+
+  /** Serves the native API of the same manager on another socket. */
+  void serveNativeApi(Path path) {
+    UnixListener.listen(vertx, path, new NativeApi(vertx, ops).router()).await();
   }
 
   private static SocketAddress address(Path socket) {

@@ -5,13 +5,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.TaskState;
 import dev.skep.api.wire.rest.StackView;
+import dev.skep.server.InProcessCli;
 import dev.skep.server.cluster.membership.InitRequest;
 import dev.skep.server.dockerapi.DockerClient.Response;
 import dev.skep.server.ops.view.StackViews;
 import dev.skep.server.rest.InMemoryManager;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -69,6 +73,36 @@ class DockerSafeguardsTest {
         .singleElement()
         .asString()
         .startsWith("running service shop_web would have no eligible node");
+  }
+
+  @Test
+  void serviceCreateAndUpdateReturnPolicyViolations(@TempDir Path directory) throws IOException {
+    Path socket = directory.resolve("native.sock");
+    docker.serveNativeApi(socket);
+    Files.writeString(
+        directory.resolve("policy.yml"),
+        """
+        apiVersion: skep.dev/v1
+        kind: Policy
+        metadata: {name: replicas}
+        spec:
+          enforce: warn
+          message: run one replica
+          schema: {properties: {deploy: {properties: {replicas: {maximum: 1}}}}}
+        """);
+    new InProcessCli(directory, Map.of("SKEP_SOCKET", socket.toString()))
+        .run("apply", "-f", "policy.yml")
+        .orThrow();
+
+    for (Response response :
+        List.of(
+            docker.post("/services/create", DB.formatted(2)),
+            update("/services/db", DB.formatted(3)))) {
+      assertThat(response.body().at("Warnings").strings())
+          .singleElement()
+          .asString()
+          .contains("run one replica");
+    }
   }
 
   @Test
