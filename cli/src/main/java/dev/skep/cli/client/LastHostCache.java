@@ -10,6 +10,8 @@ import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.FileTime;
+import java.time.Duration;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -18,12 +20,16 @@ import java.util.Optional;
 /**
  * Remembers across commands which host of a list worked last. The entry is a file in the user's
  * cache directory or, if that is not writable, in the temporary directory. It only selects among
- * the listed hosts that grant the same permissions as the first, so a missing or damaged entry
- * costs time and nothing else. No method fails.
+ * the listed hosts, so a missing or damaged entry costs time and nothing else. An entry for a host
+ * that grants other permissions than the first expires, so that an outage does not change the
+ * user's permissions permanently. No method fails.
  */
 final class LastHostCache {
   /** Maximum number of bytes read from an entry, far more than the length of a URL. */
   private static final int MAX_BYTES = 4096;
+
+  /** Time for which a host with other permissions than the first is remembered. */
+  private static final Duration FALLBACK_TTL = Duration.ofMinutes(5);
 
   private final List<DaemonHost> hosts;
   private final List<String> urls;
@@ -79,7 +85,7 @@ final class LastHostCache {
             && entry.lastModifiedTime().compareTo(newest) > 0
             && isTrusted(file)) {
           int found = urls.indexOf(read(file));
-          if (found >= 0 && hasSamePermissions(found)) {
+          if (found >= 0 && (hasSamePermissions(found) || isRecent(entry.lastModifiedTime()))) {
             index = found;
             newest = entry.lastModifiedTime();
           }
@@ -89,6 +95,13 @@ final class LastHostCache {
       }
     }
     return index;
+  }
+
+  private static boolean isRecent(FileTime time) {
+    return Duration.between(time.toInstant(), InstantSource.system().instant())
+            .abs()
+            .compareTo(FALLBACK_TTL)
+        < 0;
   }
 
   private boolean isTrusted(Path file) throws IOException {

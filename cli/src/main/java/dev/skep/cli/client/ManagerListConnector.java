@@ -40,7 +40,7 @@ final class ManagerListConnector implements Connector {
    *
    * @param lastHost selects the manager to try first, and records each switch to a healthy one
    * @param warnings receives a message if the first request has to use another manager, or if any
-   *     request switches to a manager that grants other permissions
+   *     command uses a manager that grants other permissions
    */
   ManagerListConnector(
       List<Connector> managers,
@@ -78,11 +78,12 @@ final class ManagerListConnector implements Connector {
   private synchronized Connector select(boolean force) {
     if (force || isHealthCheckDue()) {
       Connector selected = findManager();
-      if (!selected.equals(current) && !lastHost.hasSamePermissions(managers.indexOf(selected))) {
+      boolean isNew = nextCheck.equals(Instant.MIN) || !selected.equals(current);
+      if (isNew && !lastHost.hasSamePermissions(managers.indexOf(selected))) {
         warnings.accept(
-            ("warning: %s is not available; using %s for this command. Only https hosts use the"
-                    + " token, and on other hosts you act as an administrator.")
-                .formatted(current.describeTarget(), selected.describeTarget()));
+            ("warning: using %s because %s was not available. Only https hosts use the token, and"
+                    + " on other hosts you act as an administrator.")
+                .formatted(selected.describeTarget(), managers.getFirst().describeTarget()));
       }
       current = selected;
       nextCheck = clock.instant().plus(HEALTH_CHECK_INTERVAL);
@@ -136,11 +137,11 @@ final class ManagerListConnector implements Connector {
   }
 
   private void remember(int index) {
-    if (index == remembered || !lastHost.hasSamePermissions(index)) {
+    if (index == remembered) {
       return;
     }
     // Later, a warning would disturb the output of the command, which reports outages itself.
-    if (nextCheck.equals(Instant.MIN)) {
+    if (nextCheck.equals(Instant.MIN) && lastHost.hasSamePermissions(index)) {
       warnings.accept(
           "warning: %s is not available; using %s from now on"
               .formatted(current.describeTarget(), managers.get(index).describeTarget()));

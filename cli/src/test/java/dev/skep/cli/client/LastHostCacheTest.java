@@ -46,10 +46,12 @@ class LastHostCacheTest {
   }
 
   @Test
-  void neverSelectsAHostThatIgnoresTheToken() throws IOException {
+  void forgetsAHostThatIgnoresTheToken() throws IOException {
     String mixed = "https://a,https://b,ssh://c";
-    cache(mixed).save(1);
-    Files.writeString(entry(), "ssh://c\n");
+    cache(mixed).save(2);
+    assertThat(cache(mixed).load()).isEqualTo(2);
+
+    Files.setLastModifiedTime(entry(), FileTime.fromMillis(0));
     assertThat(cache(mixed).load()).isZero();
   }
 

@@ -5,12 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -64,6 +66,13 @@ class ManagerListConnectorTest {
       }
 
       first.json("GET /cluster", 200, "{}");
+      int requests = first.requests().size();
+      assertThat(command.get()).isEqualTo("admin");
+      assertThat(first.requests()).hasSize(requests);
+
+      try (Stream<Path> entries = Files.list(directory.resolve(".cache/skep"))) {
+        Files.setLastModifiedTime(entries.findFirst().orElseThrow(), FileTime.fromMillis(0));
+      }
       assertThat(command.get()).isEqualTo("first");
       assertThat(warnings).isEmpty();
     }
