@@ -27,7 +27,7 @@ public final class FileListWarnings {
       if (mutation instanceof Mutation.Put(Stack stack)) {
         state
             .stackByName(stack.meta().name())
-            .flatMap(Stack::current)
+            .flatMap(FileListWarnings::lastWithFiles)
             .flatMap(last -> compare(stack, last, applySet))
             .ifPresent(message -> warnings.add(new AdmissionWarning(message, false)));
       }
@@ -35,9 +35,14 @@ public final class FileListWarnings {
     return admitted.withWarnings(warnings);
   }
 
+  /** Skips the revisions whose files are unknown, such as those from the dashboard's editor. */
+  private static Optional<Stack.Revision> lastWithFiles(Stack stack) {
+    return stack.revisions().reversed().stream().filter(it -> !it.files().isEmpty()).findFirst();
+  }
+
   private static Optional<String> compare(Stack stack, Stack.Revision last, boolean applySet) {
     List<String> before = last.files();
-    List<String> after = stack.current().map(Stack.Revision::files).orElse(before);
+    List<String> after = stack.current().map(Stack.Revision::files).orElse(List.of());
     List<String> missing =
         before.stream().filter(a -> after.stream().noneMatch(b -> isSameFile(a, b))).toList();
     boolean same =
@@ -46,7 +51,7 @@ public final class FileListWarnings {
             : before.size() == after.size()
                 && IntStream.range(0, before.size())
                     .allMatch(i -> isSameFile(before.get(i), after.get(i)));
-    if (same || before.isEmpty()) {
+    if (same || after.isEmpty()) {
       return Optional.empty();
     }
     return Optional.of(

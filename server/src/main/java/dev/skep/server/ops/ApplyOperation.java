@@ -85,6 +85,7 @@ record ApplyOperation(
             isSet ? files.prune() : !files.noPrune(),
             Stream.concat(
                     files.files().stream().map(ApplyRequest.File::name), files.envFiles().stream())
+                .filter(name -> !name.isEmpty())
                 .toList());
     if (files.ttlSeconds() != 0) {
       options = options.withTtl(Duration.ofSeconds(files.ttlSeconds()));

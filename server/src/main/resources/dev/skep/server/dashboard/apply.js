@@ -24,11 +24,13 @@ export const findLocalReferences = (text, cli) =>
 export function ApplyView({ name }) {
   const [stack, setStack] = useState(name);
   const [text, setText] = useState('');
+  // Text that was not loaded from a file has no name, so it is not compared with the files of the last revision.
+  const [fileName, setFileName] = useState('');
   const [plan, setPlan] = useState({});
   useEffect(() => {
     if (name) get(path`/stacks/${name}`).then((detail) => setText(detail.manifest), (error) => setPlan({ error }));
   }, [name]);
-  const send = (dryRun, query = '') => post(path`/stacks/${stack}` + query, { files: [{ name: `${stack}.yml`, text }], directory: '/', dryRun });
+  const send = (dryRun, query = '') => post(path`/stacks/${stack}` + query, { files: [{ name: fileName, text }], directory: '/', dryRun });
   const cli = command('apply', '-f', `${stack}.yml`, '-s', stack);
   const preview = async (event) => {
     event.preventDefault();
@@ -44,6 +46,7 @@ export function ApplyView({ name }) {
     const [file] = event.target.files;
     if (!file) return;
     setText(await file.text());
+    setFileName(file.name);
     if (!stack) setStack(file.name.replace(/\.ya?ml$/, ''));
     setPlan({});
   };

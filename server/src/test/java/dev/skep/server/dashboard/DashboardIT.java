@@ -20,6 +20,7 @@ import dev.skep.api.state.Mutation;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.TaskState;
 import dev.skep.api.wire.json.Tree;
+import dev.skep.server.InProcessCli;
 import dev.skep.server.rest.InMemoryManager;
 import dev.skep.testbed.process.Prerequisites;
 import java.io.IOException;
@@ -30,6 +31,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
+import java.util.function.Consumer;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionTimeoutException;
 import org.junit.jupiter.api.AfterAll;
@@ -415,6 +417,46 @@ class DashboardIT {
     browser.awaitText("No secrets");
     bed.createPayload("secret", "new_key", "hunter2");
     awaitRows("new_key");
+  }
+
+  @Test
+  void showsExpiryHostAddressAndOutdatedSecretAndEditsWithoutAWarning(@TempDir Path directory)
+      throws IOException {
+    InProcessCli cli = new InProcessCli(directory, Map.of("SKEP_SOCKET", bed.socket().toString()));
+    Consumer<String> skep =
+        line -> assertThat(cli.run(line.split(" ")).exitCode()).as(line).isZero();
+    bed.createPayload("secret", "rotated", "old");
+    Files.writeString(directory.resolve("key"), "new");
+    Files.writeString(
+        directory.resolve("compose.yml"),
+        """
+        services:
+          app: {image: app:1, ports: ["127.0.0.1:5432:5432"], secrets: [rotated], deploy: {replicas: 0}}
+        secrets: {rotated: {external: true}}
+        """);
+    skep.accept("apply -f compose.yml -s preview --ttl 3d");
+    skep.accept("secret update -d rotated key");
+    skep.accept("service rollback -d preview_app");
+
+    show("secrets/rotated");
+    browser.awaitText("old version");
+    show("service/preview_app");
+    browser.awaitText("127.0.0.1:5432 → 5432/tcp");
+    show("stack/preview");
+    browser.awaitText("Expires in");
+
+    show("apply/preview");
+    browser.await("the manifest", "document.querySelector('textarea')?.value.includes('app:1')");
+    String manifest = browser.evaluate("document.querySelector('textarea').value").text();
+    browser.fill("textarea", manifest.replace("app:1", "app:2"));
+    browser.confirm();
+    browser.awaitText("app:2");
+    assertThat(browser.evaluate("document.body.innerText").text())
+        .doesNotContain("was last applied");
+    browser.confirm();
+    browser.awaitText("Revision 2");
+    assertThat(cli.run("diff", "-f", "compose.yml", "-s", "preview").stderr())
+        .doesNotContain("was last applied");
   }
 
   private static void awaitRows(String names) {
