@@ -3862,7 +3862,8 @@ components:
           description: >-
             The variables that the manifests refer to and that are set on the client; no other client variables are
             sent. The key `DIRECTORY/NAME` sets a variable from the `.env` file in that directory, which applies if
-            `NAME` is not set.
+            `NAME` is not set. Keys that start with `include:` replace the env files of included projects. A client
+            can omit them and send those files in `referenced`.
         referenced:
           type: array
           items:
@@ -3924,7 +3925,7 @@ components:
           type: string
           description: >-
             The file name used in error messages, based on the file or directory that the user specified; `-` for
-            standard input.
+            standard input, or empty for text that is not from a file.
         text:
           type: string
           description: The file content.

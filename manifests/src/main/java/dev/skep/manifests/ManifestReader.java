@@ -299,6 +299,9 @@ public final class ManifestReader {
 
   /** Applies the stack name and the profiles, and checks the inputs of the enabled services. */
   private Mapping selectServices(Mapping file, Environment variables) {
+    if (dialect.followsDockerCompose()) {
+      ProjectMounts.sources(file).forEach(recorder::declareMount);
+    }
     Mapping named =
         StackName.withStackName(
             BuildNormalizer.withDefaultContexts(file, options.directory()),

@@ -19,6 +19,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
@@ -54,6 +55,7 @@ public final class TaskFiles {
     }
     try {
       PayloadTemplates templates = new PayloadTemplates(task, host, contents);
+      checkArchives(container, contents);
       prepareRoot();
       Path directory = directory(task.id());
       remove(task.id());
@@ -69,6 +71,25 @@ public final class TaskFiles {
       return files;
     } catch (IOException e) {
       throw new RuntimeFailure.Rejected("cannot write secrets and configs: " + messageOf(e), e);
+    }
+  }
+
+  /** A client of the Docker API can mount archives that the manifest reader has not checked. */
+  private static void checkArchives(ContainerSpec container, Map<String, Bytes> contents)
+      throws RuntimeFailure.Rejected {
+    long bytes = 0;
+    for (FileReference file :
+        Stream.concat(container.secrets().stream(), container.configs().stream()).toList()) {
+      Bytes content = contents.get(file.digest());
+      try {
+        bytes += file.archive() && content != null ? FileArchive.decode(content).memoryBytes() : 0;
+      } catch (IOException _) {
+        // Extracting the archive reports the error with the name of its secret.
+      }
+      Optional<String> problem = FileArchive.validateTaskMemory(bytes);
+      if (problem.isPresent()) {
+        throw new RuntimeFailure.Rejected(problem.get());
+      }
     }
   }
 

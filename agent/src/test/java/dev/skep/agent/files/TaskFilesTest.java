@@ -10,6 +10,7 @@ import dev.skep.agent.files.TaskFiles.TaskFile;
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.api.Bytes;
 import dev.skep.api.model.Node;
+import dev.skep.api.value.FileArchive;
 import dev.skep.api.wire.agent.AssignedTask;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -109,6 +110,26 @@ class TaskFilesTest {
   @Test
   void writesNothingForTaskWithoutFiles() throws Exception {
     assertThat(files.write(Tasks.task(1), HOST, Map.of())).isEmpty();
+    assertThat(directory).isEmptyDirectory();
+  }
+
+  @Test
+  void rejectsArchivesThatNeedTooMuchMemory() throws IOException {
+    FileArchive archive = new FileArchive();
+    archive.add(new FileArchive.Entry("", 0644, 0, 0, Bytes.of(new byte[3 << 20])));
+    Map<String, Bytes> contents = Map.of("digest-a", archive.encode());
+    AssignedTask task =
+        Tasks.task(
+            1,
+            container ->
+                container.secrets(
+                    Stream.of("/a", "/b", "/c")
+                        .map(target -> file("a", target, "0", "0", 0444).withArchive(true))
+                        .toList()));
+
+    assertThatThrownBy(() -> files.write(task, HOST, contents))
+        .isInstanceOf(RuntimeFailure.Rejected.class)
+        .hasMessageContaining("more than 8 MiB of memory");
     assertThat(directory).isEmptyDirectory();
   }
 

@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.io.UTFDataFormatException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.zip.DeflaterOutputStream;
@@ -39,6 +40,12 @@ public final class FileArchive {
 
   /** Maximum number of files and directories. Each file occupies at least one page of memory. */
   public static final int MAX_ENTRIES = 1000;
+
+  /** Maximum memory for all archives of a task, in bytes. The largest archive fits on its own. */
+  private static final int MAX_TASK_BYTES = 8 << 20;
+
+  /** The unit in which a tmpfs allocates memory on most nodes, in bytes. */
+  private static final int PAGE_BYTES = 4096;
 
   /** Maximum number of nested directories. The limit also ends a loop of symbolic links. */
   private static final int MAX_DEPTH = 32;
@@ -138,6 +145,28 @@ public final class FileArchive {
   /** Returns the entries sorted by path, so that parents precede their children. */
   public List<Entry> entries() {
     return List.copyOf(entries.values());
+  }
+
+  /** Returns the memory that the extracted entries occupy, in bytes: at least one page each. */
+  public long memoryBytes() {
+    return entries.values().stream()
+        .mapToLong(entry -> entry.content() == null ? 0 : entry.content().length())
+        .map(length -> Math.max(1, Math.ceilDiv(length, PAGE_BYTES)) * PAGE_BYTES)
+        .sum();
+  }
+
+  /**
+   * Returns an error message if the archives of a task need too much memory. Quotas and placement
+   * do not count this memory, so it must be small.
+   *
+   * @param bytes the sum of {@link #memoryBytes} for the task's mounts
+   */
+  public static Optional<String> validateTaskMemory(long bytes) {
+    return bytes <= MAX_TASK_BYTES
+        ? Optional.empty()
+        : Optional.of(
+            "the project files of a task need more than %s MiB of memory in total%s"
+                .formatted(MAX_TASK_BYTES >> 20, TOO_LARGE));
   }
 
   /**

@@ -57,6 +57,7 @@ public final class ComposeLoader {
   private final Map<String, Optional<Mapping>> extendedFiles = new HashMap<>();
   private final Set<String> inProgress = new LinkedHashSet<>();
   private int loadedCount = 0;
+  private int envFileCount = 0;
 
   /**
    * Creates a loader for the files of one stack.
@@ -182,7 +183,7 @@ public final class ComposeLoader {
   }
 
   private Mapping resolved(Mapping file, Overrides overrides, FileContext context) {
-    IncludeResolver inclusion = new IncludeResolver(this::load, problems);
+    IncludeResolver inclusion = new IncludeResolver(this::load, () -> ++envFileCount, problems);
     Optional<Mapping> included = inclusion.of(file, context);
     Mapping longForm =
         longForm(JobSection.toServices(file.without("include"), problems), overrides, context);

@@ -1,5 +1,6 @@
 package dev.skep.manifests.composespec;
 
+import dev.skep.api.intent.Problem;
 import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.Mapping.Entry;
 import dev.skep.api.wire.json.Position;
@@ -15,18 +16,21 @@ import dev.skep.manifests.validate.Fingerprint;
 import dev.skep.manifests.values.InvalidValueException;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.IntSupplier;
+import java.util.function.Supplier;
 
 /**
  * Resolves the {@code include} section of a file. Each included file has its own base directory and
  * variables. Its declarations are added to those of the including file, and conflicting
  * declarations are an error.
+ *
+ * @param envFileNumbers returns a new number for each env file that the stack reads
  */
-record IncludeResolver(Loader loader, Problems problems) {
+record IncludeResolver(Loader loader, IntSupplier envFileNumbers, Problems problems) {
   private static final String ENV_FILE = "env file ";
 
   /** Loads and merges included files. */
@@ -54,20 +58,28 @@ record IncludeResolver(Loader loader, Problems problems) {
         item.at("project_directory").isNull()
             ? UnixPath.parent(paths.isEmpty() ? "/" : paths.getFirst())
             : context.absolute(item.at("project_directory").text());
-    Map<String, String> defaults = new HashMap<>();
     // Variables from the including environment take precedence over those from the include's env
     // files.
-    Environment variables = context.variables().or(name -> Optional.ofNullable(defaults.get(name)));
+    Environment defaults = Environment.of(Map.of());
     if (item.at("env_file").isNull()) {
-      variables =
-          new DotEnvFiles(context.variables(), context.files(), _ -> {})
-              .forProject(directory, problems::report);
+      DotEnvFiles files = new DotEnvFiles(context.variables(), context.files(), _ -> {});
+      defaults = envFile(context, () -> files.dotEnv(directory, problems::report));
     }
-    for (Tree envFile : oneOrMany(item.at("env_file"))) {
-      defaults.putAll(readEnvFile(envFile, context, variables));
+    for (Tree file : oneOrMany(item.at("env_file"))) {
+      Environment known = context.variables().or(defaults);
+      defaults =
+          envFile(context, () -> Environment.of(readEnvFile(file, context, known))).or(defaults);
     }
     return loader.load(
-        item.position(), paths, new FileContext(directory, variables, context.files()));
+        item.position(),
+        paths,
+        new FileContext(directory, context.variables().or(defaults), context.files()));
+  }
+
+  /** A file's values depend on the including project, so each use of it has its own key. */
+  private Environment envFile(FileContext context, Supplier<Environment> parser) {
+    String stack = context.variables().lookup(StackName.VARIABLE).orElse("");
+    return context.files().envFile(stack + ":" + envFileNumbers.getAsInt(), parser);
   }
 
   private static List<Tree> oneOrMany(Tree value) {
@@ -80,7 +92,7 @@ record IncludeResolver(Loader loader, Problems problems) {
       return DotEnv.parse(
           context.readEnvFile(path),
           environment,
-          warning -> problems.warningOnce(file.position(), ENV_FILE + path + ", " + warning));
+          warning -> problems.report(new Problem(Problem.Severity.WARNING, path, 0, 0, warning)));
     } catch (NoSuchFileException e) {
       problems.error(file.position(), ENV_FILE + path + " cannot be read");
     } catch (IOException e) {

@@ -43,6 +43,15 @@ record DiskFiles(FileSystem files) implements ReferencedFiles {
   }
 
   @Override
+  public boolean isFile(String path) {
+    try {
+      return Files.isRegularFile(ClientPaths.toLocal(path, files));
+    } catch (InvalidPathException e) {
+      return false;
+    }
+  }
+
+  @Override
   public Bytes archive(String path, String project) throws IOException {
     try {
       FileArchive archive = new FileArchive();

@@ -4,10 +4,13 @@ import dev.skep.api.Bytes;
 import dev.skep.api.intent.Problem;
 import java.io.IOException;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,7 +29,11 @@ public final class InputRecorder implements Environment, ReferencedFiles {
   /** The archives by path and project, so that stacks which mount the same path share a copy. */
   private final Map<List<String>, Bytes> archives = new HashMap<>();
 
+  private final Set<String> mountedPaths = new HashSet<>();
   private int attempts;
+
+  /** Whether an env file is being parsed, whose content and references are not recorded. */
+  private boolean parsingEnvFile;
 
   /** Creates a recorder that delegates to the given environment and files. */
   public InputRecorder(Environment environment, ReferencedFiles referenced) {
@@ -36,26 +43,56 @@ public final class InputRecorder implements Environment, ReferencedFiles {
 
   @Override
   public Optional<String> lookup(String name) {
-    Optional<String> value = environment.lookup(name);
-    value.ifPresent(text -> variables.put(name, text));
+    return record(name, environment.lookup(name));
+  }
+
+  private Optional<String> record(String key, Optional<String> value) {
+    if (!parsingEnvFile) {
+      value.ifPresent(text -> variables.put(key, text));
+    }
     return value;
   }
 
   @Override
   public Environment dotEnv(String directory, Consumer<Problem> problems) {
     Environment file = environment.dotEnv(directory, problems);
-    return name -> {
-      Optional<String> value = file.lookup(name);
-      value.ifPresent(text -> variables.put(Inputs.dotEnvKey(directory, name), text));
-      return value;
-    };
+    return name -> record(Inputs.dotEnvKey(directory, name), file.lookup(name));
+  }
+
+  @Override
+  public Environment envFile(String key, Supplier<Environment> parser) {
+    variables.put(Inputs.envFileKey(key, ""), "");
+    parsingEnvFile = true;
+    try {
+      Environment file = referenced.envFile(key, parser);
+      return name -> record(Inputs.envFileKey(key, name), file.lookup(name));
+    } finally {
+      parsingEnvFile = false;
+    }
+  }
+
+  @Override
+  public boolean isFile(String path) {
+    return referenced.isFile(path);
+  }
+
+  @Override
+  public void declareMount(String path) {
+    mountedPaths.add(path);
+    referenced.declareMount(path);
+  }
+
+  /** Returns the absolute paths in projects that services mount, including disabled services. */
+  public Set<String> mountedPaths() {
+    return Set.copyOf(mountedPaths);
   }
 
   @Override
   public Bytes read(String path, int maxBytes) throws IOException {
     Bytes content = referenced.read(path, maxBytes);
     // A file may be read twice with different size limits. The longer content satisfies both reads.
-    files.merge(path, content, (a, b) -> a.length() >= b.length() ? a : b);
+    files.merge(
+        path, parsingEnvFile ? Bytes.EMPTY : content, (a, b) -> a.length() >= b.length() ? a : b);
     return content;
   }
 

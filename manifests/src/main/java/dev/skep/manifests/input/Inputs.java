@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /**
  * The external variables and files that a manifest used. Reading the same text with these inputs
@@ -16,7 +17,9 @@ import java.util.function.Consumer;
  * not its whole environment.
  *
  * @param variables the variables that were referenced and set. A variable from a {@code .env} file
- *     has the key {@code DIRECTORY/NAME}.
+ *     has the key {@code DIRECTORY/NAME}. One from an included project's {@linkplain #envFile env
+ *     file} has the key {@code include:KEY/NAME}, and {@code include:KEY/} marks the file as
+ *     recorded.
  * @param files the contents of the files that were referenced and readable, keyed by absolute path
  */
 public record Inputs(Map<String, String> variables, Map<String, Bytes> files)
@@ -31,12 +34,22 @@ public record Inputs(Map<String, String> variables, Map<String, Bytes> files)
     return new Inputs(Map.of(), Map.of());
   }
 
-  /** Returns the absolute paths of the files and directories that were archived for mounts. */
-  public List<String> archivedPaths() {
-    return files.keySet().stream()
-        .filter(path -> path.startsWith(ARCHIVE_PREFIX))
-        .map(path -> path.substring(ARCHIVE_PREFIX.length()))
-        .toList();
+  /**
+   * Returns whether a file was read but has no content here, like an included project's env file.
+   */
+  public boolean omitsContent(String path) {
+    return files.containsKey(path) && files.get(path).length() == 0;
+  }
+
+  @Override
+  public Environment envFile(String key, Supplier<Environment> parser) {
+    return variables.containsKey(envFileKey(key, ""))
+        ? name -> lookup(envFileKey(key, name))
+        : parser.get();
+  }
+
+  static String envFileKey(String key, String name) {
+    return "include:" + key + "/" + name;
   }
 
   @Override

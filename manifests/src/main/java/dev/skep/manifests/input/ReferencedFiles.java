@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.nio.file.FileSystem;
 import java.nio.file.FileSystems;
 import java.nio.file.NoSuchFileException;
+import java.util.function.Supplier;
 
 /**
  * Provides the files that a manifest can reference, such as env files and the contents of secrets
@@ -67,6 +68,35 @@ public interface ReferencedFiles {
    */
   default Bytes archive(String path, String project) throws IOException {
     return FileArchive.decode(read(ARCHIVE_PREFIX + path, FileArchive.MAX_BYTES)).encode();
+  }
+
+  /**
+   * Reports that a service mounts a path of its project. The service may be disabled, in which case
+   * the path is not archived. By default, this does nothing.
+   *
+   * @param path the absolute path of the file or directory
+   */
+  default void declareMount(String path) {}
+
+  /** Returns whether an absolute path is known to be that of a regular file. */
+  default boolean isFile(String path) {
+    try {
+      read(path, 1);
+      return true;
+    } catch (IOException e) {
+      return false;
+    }
+  }
+
+  /**
+   * Returns the variables of an included project's env file. {@link Inputs} have only the variables
+   * that are looked up, and neither the file's content nor the variables that it refers to.
+   *
+   * @param key identifies this use of the file, and is the same each time the manifests are read
+   * @param parser reads and parses the file; it is not called if the variables were recorded
+   */
+  default Environment envFile(String key, Supplier<Environment> parser) {
+    return parser.get();
   }
 
   /** Returns the error for a path that a symbolic link leads out of the project directory. */

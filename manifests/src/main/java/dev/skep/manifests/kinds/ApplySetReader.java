@@ -30,7 +30,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -57,7 +56,7 @@ public final class ApplySetReader {
       Pattern.compile("(?m)\\b(apiVersion|services|jobs)[\"']?\\s*:|^include\\s*:");
 
   /** Matches the keys of which a Compose file needs one to run a container. */
-  private static final Pattern WORKLOAD_KEY =
+  static final Pattern WORKLOAD_KEY =
       Pattern.compile("\\b(?:image|build|extends|include)[\"']? *:");
 
   private final List<ManifestFile> files;
@@ -91,33 +90,31 @@ public final class ApplySetReader {
       Environment environment,
       ReferencedFiles referenced,
       ReadOptions options) {
-    Function<List<ManifestFile>, ReadResult> reader =
-        manifests ->
-            new ApplySetReader(
-                    manifests, new InputRecorder(environment, referenced), options, ReadScope.ALL)
-                .read();
-    ReadResult result = reader.apply(files);
-    List<ManifestFile> manifests = withoutMountedFiles(files, result.inputs());
+    InputRecorder recorder = new InputRecorder(environment, referenced);
+    ReadResult result = new ApplySetReader(files, recorder, options, ReadScope.ALL).read();
+    List<ManifestFile> manifests = withoutMountedFiles(files, recorder.mountedPaths());
     return manifests.size() == files.size() || manifests.isEmpty()
         ? result
-        : reader.apply(manifests);
+        : new ApplySetReader(
+                manifests, new InputRecorder(environment, referenced), options, ReadScope.ALL)
+            .read();
   }
 
   /**
    * Returns the files that {@link #read} treats as manifests, for {@link #readNames}. A mounted
-   * file is recognized only if the stack that mounts it can be read.
+   * file is recognized only if the Compose files of the stack that mounts it can be merged.
    */
   public static List<ManifestFile> withoutMountedFiles(
       List<ManifestFile> files,
       Environment environment,
       ReferencedFiles referenced,
       ReadOptions options) {
-    if (files.stream().allMatch(ApplySetReader::resemblesManifest)) {
+    if (files.size() > MAX_FILES || files.stream().allMatch(ApplySetReader::resemblesManifest)) {
       return files;
     }
     InputRecorder recorder = new InputRecorder(environment, referenced);
-    ReadResult result = new ApplySetReader(files, recorder, options, ReadScope.ALL).read();
-    List<ManifestFile> manifests = withoutMountedFiles(files, result.inputs());
+    new ApplySetReader(files, recorder, options, ReadScope.ALL).readAll();
+    List<ManifestFile> manifests = withoutMountedFiles(files, recorder.mountedPaths());
     return manifests.isEmpty() ? files : manifests;
   }
 
@@ -126,9 +123,10 @@ public final class ApplySetReader {
    * mount that includes a manifest removes no files, because skipping a manifest would prune its
    * objects.
    */
-  private static List<ManifestFile> withoutMountedFiles(List<ManifestFile> files, Inputs inputs) {
+  private static List<ManifestFile> withoutMountedFiles(
+      List<ManifestFile> files, Set<String> mountedPaths) {
     List<ManifestFile> manifests = new ArrayList<>(files);
-    for (String path : inputs.archivedPaths()) {
+    for (String path : mountedPaths) {
       List<ManifestFile> mounted =
           files.stream().filter(file -> UnixPath.isWithin(file.path(), path)).toList();
       if (mounted.stream().noneMatch(ApplySetReader::resemblesManifest)) {

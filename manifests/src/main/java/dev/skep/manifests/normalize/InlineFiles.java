@@ -4,6 +4,7 @@ import dev.skep.api.Bytes;
 import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.Scalar;
 import dev.skep.api.wire.json.Tree;
+import dev.skep.manifests.input.Environment;
 import dev.skep.manifests.input.ReferencedFiles;
 import dev.skep.manifests.values.InvalidValueException;
 import java.io.IOException;
@@ -11,6 +12,7 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Supplier;
 
 /**
  * Provides access to both real files and content that is written inline in a manifest. Inline
@@ -98,6 +100,16 @@ public final class InlineFiles implements ReferencedFiles {
     return original == null
         ? payload
         : payload.without("file").with(original.key(), original.value());
+  }
+
+  @Override
+  public boolean isFile(String path) {
+    return files.isFile(path);
+  }
+
+  @Override
+  public Environment envFile(String key, Supplier<Environment> parser) {
+    return files.envFile(key, parser);
   }
 
   @Override

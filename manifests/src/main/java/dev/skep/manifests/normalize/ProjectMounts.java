@@ -49,6 +49,9 @@ public final class ProjectMounts {
   /** The key of each source's secret, or empty if the source cannot be read. */
   private final Map<String, Optional<String>> keys = new HashMap<>();
 
+  /** The memory that a copy of each source occupies on a node, in bytes. */
+  private final Map<String, Long> memory = new HashMap<>();
+
   private ProjectMounts(
       Mapping file, String stack, String directory, InlineFiles files, Problems problems) {
     this.file = file;
@@ -68,6 +71,22 @@ public final class ProjectMounts {
    */
   public static Mapping relativize(Mapping file, String directory) {
     return file.mapValues(SERVICES, (_, service) -> relativizeService(service, directory));
+  }
+
+  /**
+   * Returns the absolute paths of the sources that were written as relative paths.
+   *
+   * @param file the merged file in long syntax
+   */
+  public static List<String> sources(Mapping file) {
+    return file.mappingOrEmpty(SERVICES).fields().values().stream()
+        .flatMap(service -> service.at(VOLUMES).items().stream())
+        .filter(mount ->
+            isBind(mount)
+                && mount.at(SOURCE) instanceof Scalar source
+                && ServiceMounts.wasRelative(source))
+        .map(mount -> UnixPath.clean(mount.at(SOURCE).text()))
+        .toList();
   }
 
   private static Mapping relativizeService(Mapping service, String directory) {
@@ -166,6 +185,7 @@ public final class ProjectMounts {
     }
     List<Tree> others = new ArrayList<>();
     List<Tree> references = new ArrayList<>(service.at(SECRETS).items());
+    long total = 0;
     for (Mapping mount : service.mappings(VOLUMES)) {
       if (!isRelative(mount)) {
         others.add(mount);
@@ -177,9 +197,11 @@ public final class ProjectMounts {
                     Mapping.empty(at)
                         .with(SOURCE, Scalar.text(at, key))
                         .with(TARGET, Scalar.text(at, targetOf(mount)))));
+        total += memory.getOrDefault(mount.text(SOURCE), 0L);
       }
     }
     Position at = service.positionOf(VOLUMES);
+    FileArchive.validateTaskMemory(total).ifPresent(problem -> problems.error(at, problem));
     return service
         .with(VOLUMES, new Sequence(at, others))
         .with(SECRETS, new Sequence(at, references));
@@ -222,10 +244,19 @@ public final class ProjectMounts {
 
   private String describeWritable(Mapping mount) {
     String source = writtenSource(mount);
+    String alternative =
+        files.isFile(pathOf(mount))
+            ? "configure the application to keep the file in a directory, and mount a named volume"
+                + " at that directory. A volume cannot replace a single file"
+            : suggestVolume(mount, "");
     return ("the relative bind mount %s is writable, but the project directory is not on the nodes."
             + " If the container only reads it, write '- %s:%s:ro' to send it with the stack. If"
             + " the container stores data there, %s")
-        .formatted(source, source, mount.text(TARGET), suggestVolume(mount, ""));
+        .formatted(source, source, mount.text(TARGET), alternative);
+  }
+
+  private String pathOf(Mapping mount) {
+    return UnixPath.clean(directory + "/" + mount.text(SOURCE));
   }
 
   private String suggestVolume(Mapping mount, String options) {
@@ -253,7 +284,7 @@ public final class ProjectMounts {
     String source = mount.text(SOURCE);
     String key = keyOf(source);
     String failure = "cannot send " + writtenSource(mount) + " with the stack: ";
-    String path = UnixPath.clean(directory + "/" + source);
+    String path = pathOf(mount);
     try {
       if (keys.size() >= MAX_SOURCES) {
         throw new IOException(
@@ -263,6 +294,7 @@ public final class ProjectMounts {
         throw new IOException("the name of its secret, '" + key + "', is in use; rename the path");
       }
       Bytes archive = files.archive(path, UnixPath.commonAncestor(directory, path));
+      memory.put(source, FileArchive.decode(archive).memoryBytes());
       Scalar content = Scalar.text(at, "(archive of " + source + ")");
       files.put(
           content.text(), new InlineFiles.InlineContent("file", content, Optional.of(archive)));

@@ -196,6 +196,7 @@ class ProjectMountsTest {
           """
           ./conf:/c                                   | write '- ./conf:/c:ro' to send it
           ./db/pg:/d:rw                               | '- db-pg:/d' and add 'db-pg:' to the top-level
+          ./conf/app.conf:/a                          | A volume cannot replace a single file
           .:/app                                      | write '- data:/app'
           {type: bind, source: conf, target: /c}      | write '- ./conf:/c:ro'
           ./none:/n:ro                                | /none does not exist
@@ -251,6 +252,15 @@ class ProjectMountsTest {
       Files.createFile(project.resolve("conf/" + i));
     }
     assertError(CONF, "more than 1000 files");
+  }
+
+  @Test
+  void limitsTheMemoryOfATask() throws IOException {
+    Files.write(project.resolve("zeros"), new byte[FileArchive.MAX_BYTES]);
+    String mounts = "./zeros:/a:ro, ./zeros:/b:ro";
+
+    assertThat(errors(read(service(mounts)))).isEmpty();
+    assertError(mounts + ", " + CONF, "more than 8 MiB of memory");
   }
 
   @Test

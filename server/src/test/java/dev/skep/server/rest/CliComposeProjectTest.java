@@ -114,6 +114,22 @@ class CliComposeProjectTest {
   }
 
   @Test
+  void stacksThatIncludeTheSameEnvFileGetTheirOwnValuesAndItsWarnings() throws IOException {
+    cli.write("base.yml", WEB);
+    cli.write("base.env", "X=$COMPOSE_PROJECT_NAME\nY=pa$hunter2\n");
+    for (String stack : List.of("shop", "wiki")) {
+      cli.write(
+          "apps/" + stack + "/compose.yml",
+          "include: [{path: ../../base.yml, env_file: ../../base.env}]");
+    }
+
+    assertThat(cli.skep("apply", "-R", "-f", "apps").err())
+        .containsOnlyOnce("base.env: warning: line 2");
+    assertThat(environment("shop_web")).containsExactly("X=shop");
+    assertThat(environment("wiki_web")).containsExactly("X=wiki");
+  }
+
+  @Test
   void malformedDotEnvIsReportedAtItsLineWithoutValues() throws IOException {
     cli.write("apps/shop/.env", "A=1\nPASSWORD=\"hunter2\nB=2\n");
     long revision = cli.revision();

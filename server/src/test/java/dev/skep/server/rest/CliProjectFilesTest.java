@@ -99,6 +99,33 @@ class CliProjectFilesTest {
   }
 
   @Test
+  void yamlFilesThatADisabledServiceMountsAreNotManifests() throws IOException {
+    cli.write(
+        FILE,
+        "services: {web: {image: web}, debug: {image: a, profiles: [x], volumes: ['./conf:/c:ro']}}");
+    cli.write("shop/conf/template.yml", "{{ not: [yaml\n");
+
+    cli.runOk("apply", "-R", "-f", "shop");
+
+    assertThat(cli.runOk("delete", "--dry-run", "-R", "-f", "shop"))
+        .contains("shop_web")
+        .doesNotContain("conf");
+  }
+
+  @Test
+  void damagedManifestInAMountedDirectoryIsNotPruned() throws IOException {
+    cli.write(CONF, "services: {db: {image: db}}");
+    cli.runOk("apply", "-R", "--prune", "-f", "shop");
+    cli.write(CONF, "services: {db: {ima");
+
+    CliResult result = cli.skep("apply", "-R", "--prune", "--force", "-f", "shop");
+
+    assertThat(result.code()).isEqualTo(1);
+    assertThat(result.err()).contains(CONF, "damaged manifest that defined stack conf");
+    assertThat(cli.runOk("service", "ls")).contains("conf_db");
+  }
+
+  @Test
   void invalidMountChangesNothing() throws IOException {
     cli.runOk("apply", "-f", FILE);
     ServiceSpec before = web();

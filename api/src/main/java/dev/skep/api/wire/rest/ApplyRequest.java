@@ -15,7 +15,9 @@ import java.util.Map;
  *     files; empty to use the name of the first file's directory
  * @param environment the variables that the manifests refer to and that are set on the client; no
  *     other client variables are sent. The key {@code DIRECTORY/NAME} sets a variable from the
- *     {@code .env} file in that directory, which applies if {@code NAME} is not set.
+ *     {@code .env} file in that directory, which applies if {@code NAME} is not set. Keys that
+ *     start with {@code include:} replace the env files of included projects. A client can omit
+ *     them and send those files in {@code referenced}.
  * @param referenced the files that the manifests refer to
  * @param dryRun whether to report the changes without applying them
  * @param prune for an apply set, whether to delete objects that it owns and that are no longer in
@@ -70,7 +72,7 @@ public record ApplyRequest(
    * A manifest file.
    *
    * @param name the file name used in error messages, based on the file or directory that the user
-   *     specified; {@code -} for standard input
+   *     specified; {@code -} for standard input, or empty for text that is not from a file
    * @param text the file content
    * @param path for an apply set, the absolute path on the client; relative paths in the manifest
    *     are resolved against its directory

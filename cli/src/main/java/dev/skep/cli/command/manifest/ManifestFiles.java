@@ -7,6 +7,7 @@ import dev.skep.api.value.NameRules;
 import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.Invocation;
 import dev.skep.manifests.ManifestReader;
+import dev.skep.manifests.ReadResult;
 import dev.skep.manifests.composespec.StackName;
 import dev.skep.manifests.input.ClientPaths;
 import dev.skep.manifests.input.Environment;
@@ -15,6 +16,7 @@ import dev.skep.manifests.input.Source;
 import dev.skep.manifests.interpolate.DotEnv;
 import dev.skep.manifests.interpolate.DotEnvFiles;
 import dev.skep.manifests.kinds.ApplySetReader;
+import dev.skep.manifests.kinds.DamagedManifests;
 import dev.skep.manifests.kinds.DefaultStackName;
 import dev.skep.manifests.kinds.ManifestFile;
 import dev.skep.manifests.tree.Dialect;
@@ -168,12 +170,14 @@ public final class ManifestFiles {
   }
 
   /**
-   * Returns the manifests that {@code -R} would add, and the files that have other extensions.
+   * Returns the manifests that {@code -R} would add, the files that have other extensions, and the
+   * mounted files that may be damaged manifests.
    *
-   * @param referenced the absolute Unix paths of the files that the manifests refer to
+   * @param result the result of reading the manifests
    * @throws CliException if a subdirectory cannot be read
    */
-  UnreadManifests unread(Invocation invocation, Set<String> referenced) {
+  UnreadManifests unread(Invocation invocation, ReadResult result) {
+    Set<String> referenced = result.inputs().files().keySet();
     SortedMap<Path, String> nested = new TreeMap<>();
     SortedMap<Path, String> others = new TreeMap<>();
     for (String file : files) {
@@ -191,7 +195,11 @@ public final class ManifestFiles {
       others.remove(path);
     }
     others.keySet().removeIf(path -> referenced.contains(ClientPaths.toUnix(path)));
-    return new UnreadManifests(nested, others, environment(invocation));
+    return new UnreadManifests(
+        nested,
+        others,
+        DamagedManifests.find(collect(invocation), result),
+        environment(invocation));
   }
 
   /** Decodes a manifest that was either listed explicitly or found in a directory. */

@@ -154,8 +154,7 @@ public final class ManifestUpload {
     String path = ForceOption.addTo(path(), force);
     Optional<UnreadManifests> unread =
         prune && manifest.isApplySet(invocation)
-            ? Optional.of(manifest.unread(invocation, readResult.inputs().files().keySet()))
-                .filter(found -> !found.isEmpty())
+            ? Optional.of(manifest.unread(invocation, readResult)).filter(found -> !found.isEmpty())
             : Optional.empty();
     // These checks need a dry run, because the response to an apply arrives after the change.
     if (dryRun || options.warningsAsErrors || unread.isPresent() || builds.isPresent()) {
@@ -176,11 +175,13 @@ public final class ManifestUpload {
   }
 
   private void reportWarnings(Tree changes) {
-    // The daemon gets only the variables of a .env file, so it does not find the file's problems.
+    // The daemon gets only the variables of an env file, so it does not find the file's problems.
     List<ManifestProblem> warnings =
         Stream.concat(
                 readResult.problems().stream()
-                    .filter(problem -> DotEnvFiles.isDotEnv(problem.file()))
+                    .filter(problem ->
+                        DotEnvFiles.isDotEnv(problem.file())
+                            || readResult.inputs().omitsContent(problem.file()))
                     .map(ManifestProblem::of),
                 RecordMapper.readAll(changes.at("warnings"), ManifestProblem.class).stream())
             .distinct()

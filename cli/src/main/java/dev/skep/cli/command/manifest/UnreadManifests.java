@@ -10,11 +10,13 @@ import dev.skep.manifests.ReadResult;
 import dev.skep.manifests.input.ClientPaths;
 import dev.skep.manifests.input.Environment;
 import dev.skep.manifests.kinds.ApplySetReader;
+import dev.skep.manifests.kinds.DamagedManifests;
 import dev.skep.manifests.kinds.DefaultStackName;
 import dev.skep.manifests.kinds.ManifestFile;
 import dev.skep.manifests.support.FeatureCheck;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -28,17 +30,21 @@ import java.util.stream.Collectors;
  *
  * @param nested the manifests in subdirectories, if the command is not recursive
  * @param others the files with other extensions, such as {@code stack.ymal}
+ * @param damaged the mounted files that may be damaged manifests
  * @param environment the variables for the names of stacks
  */
 record UnreadManifests(
-    SortedMap<Path, String> nested, SortedMap<Path, String> others, Environment environment) {
+    SortedMap<Path, String> nested,
+    SortedMap<Path, String> others,
+    List<ManifestFile> damaged,
+    Environment environment) {
   /** Maximum number of objects to list in the error message. */
   private static final int MAX_LISTED = 10;
 
   private static final ReadOptions OPTIONS = new ReadOptions("", "", FeatureCheck.SKIPPED);
 
   boolean isEmpty() {
-    return nested.isEmpty() && others.isEmpty();
+    return nested.isEmpty() && others.isEmpty() && damaged.isEmpty();
   }
 
   /**
@@ -51,7 +57,10 @@ record UnreadManifests(
     Set<ApplySetDeleteRequest.Item> pruned = new HashSet<>();
     for (ObjectChange change : plan.changes()) {
       // Pruning a node or the cluster removes labels, which is reported as an update.
-      if (change.action().equals("removed") || change.action().equals("updated")) {
+      // A service of other manifests is updated only because its secret or config has changed.
+      if (change.action().equals("removed")
+          || change.action().equals("updated")
+              && !change.kind().equals(Kind.SERVICE.displayName())) {
         pruned.add(
             change.stack().isEmpty()
                 ? new ApplySetDeleteRequest.Item(change.kind(), change.name())
@@ -71,6 +80,14 @@ record UnreadManifests(
         this::probe,
         "files whose names do not end in .yml or .yaml",
         "Rename the files. To prune their objects, delete the files or list them in .skepignore.");
+    if (!pruned.isEmpty() && !damaged.isEmpty()) {
+      String object =
+          Collections.min(pruned.stream().map(item -> item.kind() + " " + item.name()).toList());
+      throw CliException.failed(
+          damaged.stream()
+              .map(file -> file.name() + ": " + DamagedManifests.describe(object))
+              .collect(Collectors.joining("\n")));
+    }
   }
 
   private static void check(

@@ -152,6 +152,29 @@ class RenderCommandTest {
   }
 
   @Test
+  void composeVariablesSelectTheEnvFiles() throws IOException {
+    write("a.yml", "services: {a: {image: 'x:${A:-none}-${B:-none}'}}\n");
+    write(".env", "A=dot\nB=dot\n");
+    write("1.env", "A=1\nB=1\n");
+    write("2.env", "B=2\n");
+
+    environment = Map.of("COMPOSE_ENV_FILES", "1.env,2.env");
+    assertRenders("x:1-2", "-f", "a.yml");
+    assertRenders("x:none-2", "-f", "a.yml", "--env-file", "2.env");
+    assertRenders("x:none-none", "-f", "a.yml", "--strict");
+    environment = Map.of("COMPOSE_DISABLE_ENV_FILE", "true");
+    assertRenders("x:none-none", "-f", "a.yml");
+    assertRenders("x:1-1", "-f", "a.yml", "--env-file", "1.env");
+    environment = Map.of("COMPOSE_DISABLE_ENV_FILE", "0");
+    assertRenders("x:dot-dot", "-f", "a.yml");
+  }
+
+  private void assertRenders(String text, String... arguments) {
+    assertThat(render(arguments)).as(err()).isZero();
+    assertThat(out()).contains(text);
+  }
+
+  @Test
   void reportsInvalidEnvFileWithLineNumber() throws IOException {
     write("a.yml", VALID_FILE);
     write("my.env", "A=1\nwhat is this\n");

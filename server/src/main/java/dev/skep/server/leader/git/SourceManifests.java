@@ -13,6 +13,7 @@ import dev.skep.manifests.input.ReferencedFiles;
 import dev.skep.manifests.input.Source;
 import dev.skep.manifests.interpolate.DotEnvFiles;
 import dev.skep.manifests.kinds.ApplySetReader;
+import dev.skep.manifests.kinds.DamagedManifests;
 import dev.skep.manifests.kinds.ManifestFile;
 import dev.skep.manifests.kinds.ManifestFilter;
 import dev.skep.manifests.support.FeatureCheck;
@@ -73,9 +74,14 @@ public record SourceManifests(GitSourceSpec spec, Checkout checkout) {
       if (!(result instanceof ReadResult.Accepted accepted)) {
         return rejected(result.problems());
       }
+      Set<ObjectName> pruned = new HashSet<>(prunable);
+      accepted.state().names().forEach(pruned::remove);
       List<Problem> errors =
-          Stream.concat(
-                  emptyFiles(files, accepted), misnamedFiles(listing.others(), accepted, prunable))
+          Stream.of(
+                  emptyFiles(files, accepted),
+                  damagedFiles(files, accepted, pruned),
+                  misnamedFiles(listing.others(), accepted, pruned))
+              .flatMap(problems -> problems)
               .toList();
       return errors.isEmpty() ? accepted : rejected(errors);
     } catch (InvalidValueException e) {
@@ -263,13 +269,23 @@ public record SourceManifests(GitSourceSpec spec, Checkout checkout) {
                 "the file is empty; to prune its objects, delete the file or list it in .skepignore"));
   }
 
+  /** A damaged manifest in a mounted directory is not read, which must not prune its objects. */
+  private static Stream<Problem> damagedFiles(
+      List<ManifestFile> files, ReadResult.Accepted accepted, Set<ObjectName> pruned) {
+    return pruned.stream()
+        .map(ObjectName::toString)
+        .sorted()
+        .limit(1)
+        .flatMap(object ->
+            DamagedManifests.find(files, accepted).stream()
+                .map(file -> error(Position.of(file.name()), DamagedManifests.describe(object))));
+  }
+
   /**
    * A file with a name such as {@code stack.ymal} is not read, which must not prune its objects.
    */
   private Stream<Problem> misnamedFiles(
-      List<String> paths, ReadResult.Accepted accepted, Set<ObjectName> prunable) {
-    Set<ObjectName> pruned = new HashSet<>(prunable);
-    accepted.state().names().forEach(pruned::remove);
+      List<String> paths, ReadResult.Accepted accepted, Set<ObjectName> pruned) {
     return paths.stream()
         .filter(path -> !pruned.isEmpty() && !accepted.inputs().files().containsKey(root() + path))
         .flatMap(path ->

@@ -29,6 +29,7 @@ import org.eclipse.jgit.lib.Repository;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the commits whose content differs from what their author sees in a checkout. */
 class SourceManifestsTest {
@@ -210,8 +211,7 @@ class SourceManifestsTest {
       delimiter = '|',
       textBlock =
           """
-          ./conf       | app.yml | services: [a]             | none
-          ./conf       | app.yml | ''                        | none
+          ./conf       | app.yml | route: [a]                | none
           ./conf       | link    | -> ../stack.yml           | none
           ../../assets | a       | a                         | none
           ../..        | a       | a                         | none
@@ -233,6 +233,30 @@ class SourceManifestsTest {
     files.put("prod/shop/conf/" + name, content);
 
     assertProblem(expected);
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "",
+        "serv",
+        "name: old",
+        "services: [a]",
+        "services: {a: {ima",
+        "servces: {a: {image: a}}",
+        "apiVersoin: a\nkind: Stack"
+      })
+  void damagedManifestInAMountedDirectoryPreventsPruning(String text) throws IOException {
+    files.put("prod/shop/stack.yml", "services: {web: {image: web, volumes: ['../old:/c:ro']}}");
+    files.put("prod/old/stack.yml", text);
+
+    assertThat(problems())
+        .contains("prod/old/stack.yml", "damaged manifest that defined stack old");
+    ReadResult withoutPruning = withCommit(source -> source.read(true, Set.of()));
+    assertThat(withoutPruning).isInstanceOf(ReadResult.Accepted.class);
+
+    files.put("prod/.skepignore", "old/stack.yml");
+    assertThat(problems()).isEmpty();
   }
 
   @Test
