@@ -219,6 +219,11 @@ public final class Prerequisites {
     ensure("the tutorial test", () -> findMissing(List.of(new Tool("curl", "curl"))));
   }
 
+  /** Installs {@code curl}, with which the chaos test sends requests from its hosts. */
+  public static void ensureForChaos() {
+    ensure("the chaos test", () -> findMissing(List.of(new Tool("curl", "curl"))));
+  }
+
   /** Installs Pebble, which is an ACME server for tests, and the tools for setting it up. */
   public static void ensureForAcmeServer() {
     ensure(

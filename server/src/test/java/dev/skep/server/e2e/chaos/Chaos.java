@@ -34,6 +34,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.stream.Stream;
 import tools.jackson.databind.JsonNode;
 
 /**
@@ -75,6 +76,7 @@ public final class Chaos {
     String favored = arguments.length == 5 ? arguments[4] : "";
     List<Operation> faults = Faults.favoring(favored);
     Prerequisites.requireRoot("the chaos test");
+    Prerequisites.ensureForChaos();
     Path distribution = Path.of(arguments[0]).toAbsolutePath();
     long seed = Long.parseLong(arguments[1]);
     int minutes = Integer.parseInt(arguments[2]);
@@ -150,10 +152,14 @@ public final class Chaos {
       boolean recovered = new Recovery(workload).await(Duration.ZERO);
       for (int round = 1; recovered && (round == 1 || Instant.now().isBefore(end)); round++) {
         recorder.note("round " + round);
-        runConcurrently(schedule.nextRound());
+        Preview preview = Preview.prepare(workload, round);
+        runConcurrently(schedule.nextRound(), preview);
         printNewViolations();
         cluster.hosts().forEach(cluster::requireDaemon);
         recovered = recover();
+        if (recovered) {
+          preview.awaitRemoval();
+        }
         printNewViolations();
       }
     }
@@ -177,11 +183,13 @@ public final class Chaos {
     return new Recovery(workload).await(QUIET_PERIOD);
   }
 
-  private void runConcurrently(List<Step> steps) {
+  private void runConcurrently(List<Step> steps, Preview preview) {
     try (ExecutorService threads = Executors.newCachedThreadPool()) {
       CompletableFuture.allOf(
-              steps.stream()
-                  .map(step -> CompletableFuture.runAsync(() -> run(step), threads))
+              Stream.<Runnable>concat(
+                      Stream.of(preview::deployAndRenew),
+                      steps.stream().map(step -> () -> run(step)))
+                  .map(task -> CompletableFuture.runAsync(task, threads))
                   .toArray(CompletableFuture[]::new))
           .join();
     }

@@ -22,6 +22,7 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -236,6 +237,11 @@ final class ChaosCluster implements AutoCloseable {
     return orNoResult(() -> host.docker(arguments));
   }
 
+  /** Runs a command on a host, which may be down. */
+  static ExecResult exec(Host host, String... command) {
+    return orNoResult(() -> host.exec(command));
+  }
+
   private static ExecResult orNoResult(Supplier<ExecResult> command) {
     try {
       return command.get();
@@ -267,6 +273,19 @@ final class ChaosCluster implements AutoCloseable {
   /** Returns a resource from the first manager that provides it. */
   Optional<JsonNode> getFromAny(String path) {
     return managers().stream().flatMap(host -> get(host, path).stream()).findFirst();
+  }
+
+  /** Returns the time at which each expiring stack ends, or empty if the manager has no quorum. */
+  Optional<Map<String, Instant>> expiringStacks(Host manager) {
+    return get(manager, "/stacks?fresh=true")
+        .map(stacks ->
+            stacks
+                .valueStream()
+                .filter(stack -> stack.path("expiresAt").isString())
+                .collect(
+                    Collectors.toMap(
+                        stack -> stack.path("name").asString(),
+                        stack -> Instant.parse(stack.path("expiresAt").asString()))));
   }
 
   static void await(String description, BooleanSupplier condition) {

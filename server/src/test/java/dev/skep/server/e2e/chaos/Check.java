@@ -17,6 +17,9 @@ interface Check {
           new ScheduledRunCheck(),
           new SafeRemedyCheck(),
           new DeploymentCheck(),
+          new ExpiryCheck(),
+          new ProjectFilesCheck(),
+          new LoopbackPortCheck(),
           new RecoveryCheck());
 
   /**

@@ -5,21 +5,30 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.skep.server.e2e.chaos.Check.Violation;
 import dev.skep.server.e2e.chaos.Event.Deployment;
 import dev.skep.server.e2e.chaos.Event.Disturbance;
+import dev.skep.server.e2e.chaos.Event.ExpiringStacks;
+import dev.skep.server.e2e.chaos.Event.Expiry;
 import dev.skep.server.e2e.chaos.Event.FullDisk;
 import dev.skep.server.e2e.chaos.Event.JobLogEntry;
 import dev.skep.server.e2e.chaos.Event.Note;
+import dev.skep.server.e2e.chaos.Event.Page;
+import dev.skep.server.e2e.chaos.Event.PortProbe;
+import dev.skep.server.e2e.chaos.Event.Prune;
 import dev.skep.server.e2e.chaos.Event.Read;
 import dev.skep.server.e2e.chaos.Event.RecoveryWait;
+import dev.skep.server.e2e.chaos.Event.Renewal;
 import dev.skep.server.e2e.chaos.Event.Request;
 import dev.skep.server.e2e.chaos.Event.Restore;
+import dev.skep.server.e2e.chaos.Event.Revision;
 import dev.skep.server.e2e.chaos.Event.ScheduledRun;
 import dev.skep.server.e2e.chaos.Event.Snapshot;
 import dev.skep.server.e2e.chaos.Event.Status;
 import dev.skep.server.e2e.chaos.Event.VolumeDeleted;
 import dev.skep.server.e2e.chaos.Event.Write;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
@@ -268,6 +277,81 @@ class ChecksTest {
     events.add(new Deployment(at(2), "skep apply", false, true));
     events.add(new Deployment(at(3), "skep stack rollback", true, true));
     assertViolation("skep stack rollback");
+  }
+
+  @Test
+  void stackMustLastForItsTimeAfterEachApply() {
+    events.add(new Renewal(at(0), at(2), "pr-1", Duration.ofSeconds(30)));
+    events.add(new ExpiringStacks(at(1), at(3), Map.of()));
+    events.add(new ExpiringStacks(at(20), at(21), Map.of("pr-1", at(31))));
+    events.add(new ExpiringStacks(at(29), at(32), Map.of()));
+    assertThat(violations()).isEmpty();
+
+    events.add(new Renewal(at(15), at(17), "pr-1", Duration.ofSeconds(30)));
+    assertViolation("ExpiryCheck", "pr-1 is gone", "until 00:00:45");
+  }
+
+  @Test
+  void healthyClusterMustRemoveAnExpiredStack() {
+    sampleStatus(0, 98, NODE_DOWN);
+    sampleStatus(100, 200);
+    events.add(new ExpiringStacks(at(120), at(121), Map.of("pr-1", at(30))));
+    events.add(new ExpiringStacks(at(150), at(151), Map.of("pr-1", at(130))));
+    assertThat(violations()).isEmpty();
+
+    events.add(new ExpiringStacks(at(170), at(171), Map.of("pr-1", at(130))));
+    assertViolation("ExpiryCheck", "pr-1 still exists");
+  }
+
+  @Test
+  void expiryMustDeleteTheVolumesOfTheStack() {
+    events.add(new Expiry(at(0), at(100), "pr-1", "node-2", List.of(), true));
+    events.add(new Expiry(at(100), at(200), "pr-2", "node-3", List.of("volume pr-2_data"), true));
+    assertViolation("ExpiryCheck", "did not remove volume pr-2_data");
+  }
+
+  @Test
+  void onlyAPruneMayDeleteTheOlderVolume() {
+    events.add(new Expiry(at(100), at(200), "pr-1", "node-2", List.of(), false));
+    events.add(new Prune(at(50), "node-2"));
+    events.add(new Prune(at(150), "node-3"));
+    events.add(new Prune(at(250), "node-2"));
+    assertViolation("ExpiryCheck", "did not create");
+
+    events.add(new Prune(at(150), "node-2"));
+    assertThat(violations()).isEmpty();
+  }
+
+  @Test
+  void taskMustServeTheFilesOfItsOwnRevision() {
+    events.add(new Revision(at(0), "web", 1));
+    events.add(new Revision(at(0), "site", 2));
+    events.add(new Revision(at(10), "web", 3));
+    events.add(new Page(at(9), at(11), "web", "node-1", "task 3, file 3, directory 3"));
+    events.add(new Page(at(20), at(21), "web", "node-1", "task 1, file 1, directory 1"));
+    assertThat(violations()).isEmpty();
+
+    for (String body :
+        List.of(
+            "task 1, file 1, directory",
+            "task 3, file 1, directory 3",
+            "task 2, file 2, directory 2",
+            "task 3, file 3, directory 3")) {
+      events.add(new Page(at(5), at(6), "web", "node-1", body));
+      assertViolation("ProjectFilesCheck", body);
+      events.removeLast();
+    }
+  }
+
+  @Test
+  void loopbackPortMustNotAnswerAnotherHostEvenDuringAFault() {
+    events.add(new Disturbance(at(0), at(20), "reboot"));
+    events.add(new PortProbe(at(1), "node-2", "node-1", false));
+    assertThat(violations()).isEmpty();
+
+    events.add(new PortProbe(at(5), "node-2", "node-1", true));
+    events.add(new PortProbe(at(9), "node-2", "node-1", true));
+    assertViolation("LoopbackPortCheck", "node-1 answered a client from node-2");
   }
 
   @Test

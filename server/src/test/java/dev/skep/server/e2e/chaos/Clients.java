@@ -2,13 +2,21 @@ package dev.skep.server.e2e.chaos;
 
 import dev.skep.server.e2e.RouteClient;
 import dev.skep.server.e2e.RouteClient.RouteReply;
+import dev.skep.server.e2e.chaos.Event.ExpiringStacks;
+import dev.skep.server.e2e.chaos.Event.Page;
+import dev.skep.server.e2e.chaos.Event.PortProbe;
 import dev.skep.server.e2e.chaos.Event.Read;
 import dev.skep.server.e2e.chaos.Event.Request;
 import dev.skep.server.e2e.chaos.Event.Status;
 import dev.skep.server.e2e.chaos.Event.Write;
 import dev.skep.testbed.Host;
+import dev.skep.testbed.process.ExecResult;
 import io.vertx.core.Future;
 import io.vertx.core.http.HttpVersion;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.Proxy;
+import java.net.Socket;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -23,18 +31,30 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import tools.jackson.databind.JsonNode;
 
-/** Sends requests to every route through every node, and samples the status on every manager. */
+/**
+ * Sends requests to every route and to the loopback port through every node, and samples the status
+ * and the expiring stacks on every manager.
+ */
 final class Clients implements AutoCloseable {
   private static final Duration LEDGER_INTERVAL = Duration.ofSeconds(2);
   private static final Duration PAGE_INTERVAL = Duration.ofSeconds(4);
   private static final Duration STATUS_INTERVAL = Duration.ofSeconds(3);
+  private static final Duration PROBE_INTERVAL = Duration.ofMillis(500);
+  private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(2);
+  private static final Duration LOOPBACK_TIMEOUT = Duration.ofSeconds(5);
   private static final int MAX_DETAIL_LENGTH = 160;
+
+  /** The exit code of curl after a timeout. */
+  private static final int CURL_TIMED_OUT = 28;
+
+  /** Enough for all clients, so that one that waits for a timeout delays no other. */
+  private static final int THREADS = 8 * ChaosCluster.HOSTS;
 
   private final ChaosCluster cluster;
   private final Recorder recorder;
   private final String rootCertificate;
   private final AtomicInteger lastRow = new AtomicInteger();
-  private final ScheduledExecutorService threads = Executors.newScheduledThreadPool(16);
+  private final ScheduledExecutorService threads = Executors.newScheduledThreadPool(THREADS);
   private final List<ScheduledFuture<?>> loops = new ArrayList<>();
 
   /** Starts the clients. */
@@ -44,11 +64,15 @@ final class Clients implements AutoCloseable {
     this.rootCertificate = cluster.skep("swarm", "ca").orThrow().stdout();
     for (Host host : cluster.managers()) {
       repeat(host, STATUS_INTERVAL, () -> sampleStatus(host));
+      repeat(host, STATUS_INTERVAL, () -> sampleExpiringStacks(host));
     }
     for (Host host : cluster.hosts()) {
       repeat(host, LEDGER_INTERVAL, () -> append(host));
-      repeat(host, PAGE_INTERVAL, () -> request(host, "web.internal", "/"));
-      repeat(host, PAGE_INTERVAL, () -> request(host, "site.internal", "/"));
+      repeat(host, PAGE_INTERVAL, () -> readPage(host, Workload.WEB_ROUTE));
+      repeat(host, PAGE_INTERVAL, () -> readPage(host, Workload.SITE_ROUTE));
+      repeat(host, PAGE_INTERVAL, () -> requestLoopbackPort(host));
+      repeat(host, PAGE_INTERVAL, () -> probeFromPeer(host));
+      repeat(host, PROBE_INTERVAL, () -> probeFromOutside(host));
     }
   }
 
@@ -65,6 +89,13 @@ final class Clients implements AutoCloseable {
         .get(host, "/status")
         .ifPresent(status ->
             recorder.add(new Status(start, Instant.now(), host.name(), problems(status))));
+  }
+
+  private void sampleExpiringStacks(Host host) {
+    Instant start = Instant.now();
+    cluster
+        .expiringStacks(host)
+        .ifPresent(stacks -> recorder.add(new ExpiringStacks(start, Instant.now(), stacks)));
   }
 
   /** A running job is not a problem. Ignoring it subjects more of the run to the checks. */
@@ -96,6 +127,59 @@ final class Clients implements AutoCloseable {
           recorder.add(new Write(start, end, row));
           recorder.add(new Read(start, end, rows));
         });
+  }
+
+  private void readPage(Host host, String route) {
+    Instant start = Instant.now();
+    request(host, route, "/cgi-bin/page")
+        .ifPresent(
+            body -> recorder.add(new Page(start, Instant.now(), route, host.name(), body.strip())));
+  }
+
+  private void requestLoopbackPort(Host host) {
+    Instant start = Instant.now();
+    ExecResult result = fetch(host, "127.0.0.1", LOOPBACK_TIMEOUT);
+    Request.Outcome outcome =
+        switch (result.exitCode()) {
+          case 0 -> Request.Outcome.SUCCEEDED;
+          case CURL_TIMED_OUT -> Request.Outcome.TIMED_OUT;
+          default -> Request.Outcome.FAILED;
+        };
+    recorder.add(
+        new Request(
+            start,
+            Instant.now(),
+            "the loopback port of " + host,
+            outcome,
+            result.stderr().strip()));
+  }
+
+  /** Probes from the next node, because a packet filter can treat the cluster's nodes specially. */
+  private void probeFromPeer(Host host) {
+    Host peer = cluster.hosts().get((cluster.hosts().indexOf(host) + 1) % ChaosCluster.HOSTS);
+    Instant start = Instant.now();
+    boolean answered = fetch(peer, host.address(), PROBE_TIMEOUT).succeeded();
+    recorder.add(new PortProbe(start, peer.name(), host.name(), answered));
+  }
+
+  /** Probes from the test's own network namespace, which no partition separates from a node. */
+  private void probeFromOutside(Host host) {
+    Instant start = Instant.now();
+    boolean answered = true;
+    try (Socket socket = new Socket(Proxy.NO_PROXY)) {
+      socket.connect(
+          new InetSocketAddress(host.address(), Workload.LOOPBACK_PORT),
+          (int) PROBE_TIMEOUT.toMillis());
+    } catch (IOException _) {
+      answered = false;
+    }
+    recorder.add(new PortProbe(start, "outside the cluster", host.name(), answered));
+  }
+
+  private static ExecResult fetch(Host source, String address, Duration timeout) {
+    String url = "http://%s:%d/".formatted(address, Workload.LOOPBACK_PORT);
+    String seconds = String.valueOf(timeout.toSeconds());
+    return ChaosCluster.exec(source, "curl", "-fsS", "--noproxy", "*", "--max-time", seconds, url);
   }
 
   /** Sends a request on a new connection, and returns the body if it succeeds. */

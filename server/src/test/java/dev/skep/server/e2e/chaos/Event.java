@@ -1,7 +1,9 @@
 package dev.skep.server.e2e.chaos;
 
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /** An entry of the {@link History}. All hosts share one clock, so times are comparable. */
@@ -16,9 +18,9 @@ sealed interface Event {
   record Note(Instant start, String text) implements Event {}
 
   /**
-   * A request to a route through one node.
+   * A request to a route or to the loopback port through one node.
    *
-   * @param target the route and the node
+   * @param target the route or port, and the node
    * @param detail the cause of a failure, or empty
    */
   record Request(Instant start, Instant end, String target, Outcome outcome, String detail)
@@ -113,6 +115,51 @@ sealed interface Event {
    */
   record Deployment(Instant start, String command, boolean broken, boolean endorsed)
       implements Event {}
+
+  /**
+   * A working version of the project behind a route. The test submits it until it is acknowledged.
+   */
+  record Revision(Instant start, String route, int version) implements Event {}
+
+  /** A response that names the version of a task, and the versions of its project files. */
+  record Page(Instant start, Instant end, String route, String node, String body)
+      implements Event {}
+
+  /**
+   * An attempt to reach a node's loopback port from another host.
+   *
+   * @param source the host that made the attempt
+   */
+  record PortProbe(Instant start, String source, String node, boolean answered) implements Event {}
+
+  /** An acknowledged apply that creates or renews an expiring stack. */
+  record Renewal(Instant start, Instant end, String stack, Duration ttl) implements Event {}
+
+  /**
+   * A linearizable read of the expiring stacks.
+   *
+   * @param deadlines the time at which each stack expires, by its name
+   */
+  record ExpiringStacks(Instant start, Instant end, Map<String, Instant> deadlines)
+      implements Event {}
+
+  /**
+   * The life of an expiring stack, until the test has stopped waiting for its removal.
+   *
+   * @param leftovers the stack and the volumes that it created, if they still exist at the end
+   * @param keptOlderVolume whether the volume that existed on the node before the stack still does
+   */
+  record Expiry(
+      Instant start,
+      Instant end,
+      String stack,
+      String node,
+      List<String> leftovers,
+      boolean keptOlderVolume)
+      implements Event {}
+
+  /** The start of a series of prunes, which may delete any volume that no service mounts. */
+  record Prune(Instant start, String node) implements Event {}
 
   /**
    * The wait for the cluster to recover after all faults have ended.

@@ -4,6 +4,7 @@ import static dev.skep.server.e2e.chaos.ChaosCluster.docker;
 import static dev.skep.server.e2e.chaos.ChaosCluster.sleep;
 
 import com.google.common.base.Splitter;
+import dev.skep.server.e2e.chaos.Event.Prune;
 import dev.skep.server.e2e.chaos.Event.VolumeDeleted;
 import dev.skep.server.e2e.chaos.Operation.Resource;
 import dev.skep.server.e2e.chaos.Schedule.Step;
@@ -126,6 +127,7 @@ final class Faults {
 
   /** Prunes repeatedly, so that a prune hits the moments in which a volume has no task. */
   private static void prune(Workload workload, Host host, Step step) {
+    workload.recorder().add(new Prune(Instant.now(), host.name()));
     Instant end = Instant.now().plus(step.duration());
     do {
       String output =

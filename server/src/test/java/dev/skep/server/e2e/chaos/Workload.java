@@ -4,6 +4,7 @@ import static dev.skep.server.e2e.chaos.ChaosCluster.write;
 
 import dev.skep.server.e2e.GitServer;
 import dev.skep.server.e2e.chaos.Event.JobLogEntry;
+import dev.skep.server.e2e.chaos.Event.Revision;
 import dev.skep.server.e2e.chaos.Event.ScheduledRun;
 import dev.skep.testbed.ExampleImages;
 import dev.skep.testbed.Host;
@@ -37,6 +38,14 @@ final class Workload implements AutoCloseable {
   static final String JOB = "shop_report";
   static final String BACKUP = "ledger";
   static final String SOURCE = "site";
+
+  static final String WEB_ROUTE = "web.internal";
+  static final String SITE_ROUTE = "site.internal";
+
+  /** The port that the web service publishes on 127.0.0.1. */
+  static final int LOOPBACK_PORT = 8080;
+
+  private static final String STACK_FILE = "stack.yml";
 
   /** The entrypoint of a broken version, which fails immediately. */
   private static final String BROKEN_ENTRYPOINT = "/bin/false";
@@ -93,6 +102,7 @@ final class Workload implements AutoCloseable {
     Host host = cluster.bed().host(1);
     write(shared.resolve("job.log"), "");
     values.put("SHARED", shared.toString());
+    values.put("LOOPBACK_PORT", String.valueOf(LOOPBACK_PORT));
     values.put("QUERY", Rows.QUERY);
     cluster.skep(host, "apply", "-f", render("cluster.yml").toString()).orThrow();
     Path dockerfile =
@@ -137,7 +147,15 @@ final class Workload implements AutoCloseable {
 
   /** Writes the stack file with a new version of its web service, and returns the file. */
   Path writeStack(boolean broken) {
-    return write(files.resolve("shop.yml"), newVersion("shop.yml", broken));
+    newVersion("shop.yml", WEB_ROUTE, broken)
+        .forEach((name, content) -> write(files.resolve(name), content));
+    return files.resolve(STACK_FILE);
+  }
+
+  /** Writes the file of a stack that mounts two volumes on one host, and returns the file. */
+  Path writePreview(Host host) {
+    return write(
+        files.resolve("preview.yml"), template("preview.yml").replace("@NODE@", host.name()));
   }
 
   /** Writes the file of a stack that runs a shell script on one host, and returns the file. */
@@ -152,8 +170,8 @@ final class Workload implements AutoCloseable {
 
   /** Pushes a new version of the Git source's stack. */
   void commit(boolean broken) {
-    String commit =
-        repository.write("stack.yml", newVersion("site.yml", broken)).push("Change the site");
+    newVersion("site.yml", SITE_ROUTE, broken).forEach(repository::write);
+    String commit = repository.push("Change the site");
     recorder.note("pushed %s commit %.8s".formatted(broken ? "the broken" : "the working", commit));
   }
 
@@ -217,10 +235,21 @@ final class Workload implements AutoCloseable {
         .toList();
   }
 
-  private String newVersion(String resource, boolean broken) {
-    return template(resource)
-        .replace("@VERSION@", String.valueOf(version.incrementAndGet()))
-        .replace("@ENTRYPOINT@", broken ? BROKEN_ENTRYPOINT : "skep-web");
+  /** Returns the content of each file of a project's next version, by its relative path. */
+  private Map<String, String> newVersion(String resource, String route, boolean broken) {
+    int number = version.incrementAndGet();
+    if (!broken) {
+      recorder.add(new Revision(Instant.now(), route, number));
+    }
+    String stack =
+        template(resource)
+            .replace("@VERSION@", String.valueOf(number))
+            .replace("@ENTRYPOINT@", broken ? BROKEN_ENTRYPOINT : "skep-web");
+    return Map.ofEntries(
+        Map.entry(STACK_FILE, stack),
+        Map.entry("page.sh", template("page.sh")),
+        Map.entry("version.txt", number + "\n"),
+        Map.entry("content/version.txt", number + "\n"));
   }
 
   private Path render(String resource) {

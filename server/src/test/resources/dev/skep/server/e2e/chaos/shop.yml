@@ -19,8 +19,11 @@ services:
       routes: ["ledger.internal:80"]
   web:
     image: "@PUSHED_IMAGE@"
-    entrypoint: ["@ENTRYPOINT@"]
+    entrypoint: [sh, -c, "cp /page /www/cgi-bin/ && chmod +x /www/cgi-bin/page && exec @ENTRYPOINT@"]
     environment: {VERSION: "@VERSION@"}
+    configs: [{source: page, target: /page}]
+    volumes: ["./version.txt:/project/version.txt:ro", "./content:/project/content:ro"]
+    ports: ["127.0.0.1:@LOOPBACK_PORT@:80"]
     deploy:
       replicas: 2
       labels: {entrypoint: "@ENTRYPOINT@"}
@@ -46,5 +49,6 @@ jobs:
     x-skep: {history: 30}
 configs:
   ledger: {file: ./append.sh}
+  page: {file: ./page.sh}
 volumes:
   data: {}
