@@ -240,6 +240,7 @@ final class DependencyInvariant implements Invariant {
     boolean abandoned =
         newest(tasks)
             .filter(task -> task.state().isTerminal())
+            .filter(task -> upToDate.contains(task) || named.get().hasPausedUpdate())
             .map(Task::slotKey)
             .anyMatch(slot -> !met.contains(slot) && !pending.contains(slot));
     long nodeCount = Math.max(nodeSlots.size(), dependency.required() ? 1 : 0);

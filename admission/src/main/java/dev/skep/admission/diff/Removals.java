@@ -1,5 +1,9 @@
 package dev.skep.admission.diff;
 
+import dev.skep.api.state.OwnedVolumes;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.model.Stack;
+import dev.skep.api.model.LoopbackPorts;
 import dev.skep.api.model.ContainerSpec.Mount;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.PublishedPort;
@@ -11,26 +15,20 @@ public final class Removals {
   private Removals() {}
 
   /** Returns the phrases for an update, such as {@code route shop.example.com}. */
-  public static List<String> ofUpdate(ServiceSpec before, ServiceSpec after) {
-    List<String> removed = new ArrayList<>(ofService(before));
-    removed.removeAll(ofService(after));
-    List<String> open =
-        after.endpoint().ports().stream()
-            .filter(port -> port.hostIp().isEmpty())
-            .map(Removals::describe)
-            .toList();
-    for (PublishedPort port : before.endpoint().ports()) {
-      if (!port.hostIp().isEmpty() && open.contains(describe(port))) {
-        removed.add(
-            "the restriction of %s to %s (other hosts can then connect)"
-                .formatted(describe(port), port.hostIp()));
-      }
+  public static List<String> ofUpdate(ClusterState state, ServiceSpec before, ServiceSpec after) {
+    List<String> removed = new ArrayList<>(ofService(state, before));
+    removed.removeAll(ofService(state, after));
+    for (PublishedPort port :
+        LoopbackPorts.opened(before.endpoint().ports(), after.endpoint().ports())) {
+      removed.add(
+          "the restriction of %s to %s (other hosts can then connect)"
+              .formatted(describe(port), port.hostIp()));
     }
     return removed;
   }
 
   /** Returns the phrases for the removal of a whole service. */
-  public static List<String> ofService(ServiceSpec spec) {
+  public static List<String> ofService(ClusterState state, ServiceSpec spec) {
     List<String> all = new ArrayList<>();
     spec.routes().forEach(route -> all.add("route " + route.name()));
     spec.endpoint().ports().forEach(port -> all.add(describe(port)));
@@ -41,11 +39,18 @@ public final class Removals {
         all.add(
             mount.source().isEmpty()
                 ? "the anonymous volume at " + mount.target()
-                : "the mount of volume %s at %s (the volume keeps its data)"
-                    .formatted(mount.source(), mount.target()));
+                : "the mount of volume %s at %s (%s)"
+                    .formatted(mount.source(), mount.target(), fateOf(state, spec, mount)));
       }
     }
     return all;
+  }
+
+  private static String fateOf(ClusterState state, ServiceSpec spec, Mount volume) {
+    boolean expires = state.stackByName(Stack.nameIn(spec.labels())).map(Stack::expiry).isPresent();
+    return expires && OwnedVolumes.findSharing(spec, volume).isEmpty()
+        ? "the volume is deleted with the expiring stack, if that stack created it"
+        : "the volume keeps its data";
   }
 
   private static String describe(PublishedPort port) {

@@ -1,5 +1,7 @@
 package dev.skep.admission.service;
 
+import java.util.Objects;
+import dev.skep.api.model.LoopbackPorts;
 import dev.skep.admission.decision.AdmissionWarning;
 import dev.skep.admission.decision.AdmittedRequest;
 import dev.skep.admission.decision.ObjectLookup;
@@ -234,6 +236,7 @@ public final class ServiceAdmission {
                         .formatted(service.meta().name())));
     TransactionBuilder tx = new TransactionBuilder(request, "service rollback");
     checkNetworks(state, tx, previous);
+    checkLoopbackPorts(state, tx, service, previous);
     AbandonedVolumes.ofRollback(state, service, previous)
         .forEach(message -> tx.warn(new AdmissionWarning(message, true)));
     ServiceSpec current = state.spec(service.id()).orElseThrow();
@@ -251,7 +254,7 @@ public final class ServiceAdmission {
             .withUpdate(status),
         replacesTasks && !previous.isTriggeredJob(),
         FieldDiff.changed(state, service, previous, null));
-    tx.reportRemovals(Removals.ofUpdate(current, previous));
+    tx.reportRemovals(Removals.ofUpdate(state, current, previous));
     if (!previous.hasSameTaskConfigExceptConstraints(current)) {
       ForcedUpdates.restartDependents(state, tx, service);
     }
@@ -259,6 +262,30 @@ public final class ServiceAdmission {
     return tx.event(service, "ServiceRolledBack", "rolled back to the previous spec")
         .build()
         .withRestoresPriorState(true);
+  }
+
+  /** Reports the loopback addresses that a rollback keeps, or rejects it if it cannot keep them. */
+  private static void checkLoopbackPorts(
+      ClusterState state, TransactionBuilder tx, Service service, ServiceSpec previous) {
+    ServiceRules.findHostIpProblem(previous)
+        .ifPresent(problem -> {
+          throw Rejection.failedPrecondition(
+              "a rollback of service %s would open a loopback port to other hosts: %s"
+                  .formatted(previous.name(), problem),
+              "Set the earlier values with 'skep apply' or 'skep service update' instead.");
+        });
+    ServiceSpec written =
+        state
+            .serviceRevision(Objects.requireNonNull(service.previousRevision()))
+            .orElseThrow()
+            .spec();
+    LoopbackPorts.opened(previous.endpoint().ports(), written.endpoint().ports()).stream()
+        .map(port ->
+            ("container port %d/%s of service %s stays published only on %s; to open it to other"
+                    + " hosts, publish it on 0.0.0.0 with 'skep service update --publish-add'")
+                .formatted(
+                    port.target(), port.protocol().wireName(), previous.name(), port.hostIp()))
+        .forEach(message -> tx.warn(new AdmissionWarning(message, false)));
   }
 
   private static void checkNetworks(

@@ -86,7 +86,7 @@ public final class ServiceWriter {
             : revised,
         replacesTasks && !spec.isTriggeredJob(),
         fields);
-    tx.reportRemovals(Removals.ofUpdate(current, spec));
+    tx.reportRemovals(Removals.ofUpdate(state, current, spec));
     return next;
   }
 

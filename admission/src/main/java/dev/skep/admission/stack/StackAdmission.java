@@ -65,10 +65,13 @@ public final class StackAdmission {
     BackupPasswords.warnIfLost(state, tx);
     PortTransfers.checkAndReorder(state, tx);
     IpCapacityCheck.check(state, tx);
+    AdmittedRequest admitted =
+        OpenedPortWarnings.addTo(
+            state, tx.build(), "add the address to the earlier files, and run 'skep apply'");
     return removed
         .map(copy -> new RestoredLogins(copy.logins()))
         .orElseGet(() -> RestoredLogins.of(state, name))
-        .applyTo(state, tx.build())
+        .applyTo(state, admitted)
         .withRestoresPriorState(true);
   }
 
@@ -191,7 +194,7 @@ public final class StackAdmission {
     ExpiryRules.end(state, tx, name);
     for (Service service : services) {
       tx.remove(service, service.markRemoving());
-      tx.reportRemovals(Removals.ofService(state.spec(service.id()).orElseThrow()));
+      tx.reportRemovals(Removals.ofService(state, state.spec(service.id()).orElseThrow()));
     }
     Stack stack =
         existing.orElseGet(

@@ -108,7 +108,7 @@ final class StackServices {
 
   private void remove(Service service) {
     tx.remove(service, service.markRemoving());
-    tx.reportRemovals(Removals.ofService(state.spec(service.id()).orElseThrow()));
+    tx.reportRemovals(Removals.ofService(state, state.spec(service.id()).orElseThrow()));
   }
 
   private void keep(Service service) {

@@ -50,6 +50,7 @@ public final class BackupAdmission {
   /** Queues a run, even if the schedule is suspended. Rejects it if another one is unfinished. */
   public static AdmittedRequest run(ClusterState state, Request request, String reference) {
     ScheduledBackup backup = find(state, reference);
+    requireTargets(state, backup);
     JobHistory queued = enqueue(backup, "run", backup.history());
     TransactionBuilder tx = builder(request);
     tx.update(backup, backup.withHistory(queued));
@@ -60,6 +61,7 @@ public final class BackupAdmission {
   /** Queues a verification. Rejects it if another one is unfinished, or there is no snapshot. */
   public static AdmittedRequest verify(ClusterState state, Request request, String reference) {
     ScheduledBackup backup = find(state, reference);
+    requireTargets(state, backup);
     if (BackupTargets.lastSnapshots(state, backup).isEmpty()) {
       throw Rejection.failedPrecondition(
           "backup " + backup.meta().name() + " has not saved a complete snapshot yet",
@@ -70,6 +72,15 @@ public final class BackupAdmission {
     tx.update(backup, backup.withVerification(backup.verification().withHistory(queued)));
     String message = "requested verification " + queued.runs().getLast().number();
     return tx.event(backup, "VerificationRequested", message).build();
+  }
+
+  private static void requireTargets(ClusterState state, ScheduledBackup backup) {
+    if (BackupTargets.haveExpired(state, backup.spec())) {
+      throw Rejection.failedPrecondition(
+          "the volumes of backup %s were deleted with an expiring stack"
+              .formatted(backup.meta().name()),
+          "Deploy the stack again, or change 'volumes' in the backup's manifest.");
+    }
   }
 
   private static JobHistory enqueue(ScheduledBackup backup, String noun, JobHistory history) {

@@ -1,5 +1,7 @@
 package dev.skep.api.state;
 
+import java.util.Comparator;
+import dev.skep.api.model.VolumeCleanup;
 import dev.skep.api.Id;
 import dev.skep.api.model.BackupSpec;
 import dev.skep.api.model.Node;
@@ -20,7 +22,7 @@ public final class BackupTargets {
   /**
    * Returns the targets in the order in which they are saved. A pattern expands to the bound
    * volumes that it matches. If there are none, the pattern itself is returned, so that it is
-   * reported.
+   * reported. A name or pattern whose volumes were deleted with an expiring stack is omitted.
    */
   public static List<String> of(ClusterState state, BackupSpec spec) {
     Stream<String> cluster =
@@ -53,7 +55,37 @@ public final class BackupTargets {
                 .filter(name -> Strings.matchesWildcard(entry, name))
                 .sorted()
                 .toList();
-    return matches.isEmpty() ? Stream.of(entry) : matches.stream();
+    return matches.isEmpty() && !hasExpired(state, entry) ? Stream.of(entry) : matches.stream();
+  }
+
+  /** Returns whether nothing is left to save, because the volumes belonged to expiring stacks. */
+  public static boolean haveExpired(ClusterState state, BackupSpec spec) {
+    return !spec.volumes().isEmpty() && of(state, spec).isEmpty();
+  }
+
+  private static boolean hasExpired(ClusterState state, String entry) {
+    return findEndedStack(state, entry).isPresent()
+        && state.volumeByName(entry).map(Volume::node).isEmpty()
+        && locate(state, entry).isEmpty()
+        && state.activeStackNames().stream().noneMatch(stack -> refersTo(entry, stack));
+  }
+
+  /** Returns the latest record of an ended, expiring stack to which a name or pattern refers. */
+  public static Optional<VolumeCleanup> findEndedStack(ClusterState state, String entry) {
+    return state
+        .resources(Kind.VOLUME_CLEANUP)
+        .map(VolumeCleanup.class::cast)
+        .filter(cleanup -> refersTo(entry, cleanup.stack()))
+        .max(
+            Comparator.comparing((VolumeCleanup cleanup) -> cleanup.meta().createdAt())
+                .thenComparing(VolumeCleanup::id));
+  }
+
+  /** Compares the text before the first wildcard with the prefix of a stack's volumes. */
+  private static boolean refersTo(String entry, String stack) {
+    int wildcard = entry.indexOf('*');
+    return entry.startsWith(stack + "_")
+        || (wildcard > 0 && (stack + "_").startsWith(entry.substring(0, wildcard)));
   }
 
   /** Returns the targets for which the run in progress has no result yet. */

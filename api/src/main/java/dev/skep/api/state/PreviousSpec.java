@@ -1,5 +1,6 @@
 package dev.skep.api.state;
 
+import dev.skep.api.model.LoopbackPorts;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
@@ -18,6 +19,8 @@ public final class PreviousSpec {
    * scaling is independent of the update. This does not apply if the previous spec is a singleton.
    * If only the replica count changed, the rollback reverts it without replacing tasks, even after
    * a forced update. An autoscaled service always keeps its count, within the previous bounds.
+   *
+   * <p>A port that is now on a loopback address keeps it, so a rollback never opens such a port.
    */
   public static Optional<ServiceSpec> of(ClusterState state, Service service) {
     return Optional.ofNullable(service.previousRevision())
@@ -30,7 +33,11 @@ public final class PreviousSpec {
 
   private static ServiceSpec rollbackTarget(
       Service service, ServiceSpec current, ServiceRevision previous) {
-    ServiceSpec spec = previous.spec();
+    ServiceSpec spec =
+        previous
+            .spec()
+            .withPorts(
+                LoopbackPorts.keep(current.endpoint().ports(), previous.spec().endpoint().ports()));
     ServiceSpec unforced = spec.withTask(spec.task().withForceUpdate(current.task().forceUpdate()));
     if (unforced.hasSameTaskConfig(current) && isUpdateIdle(service.update())) {
       return unforced;

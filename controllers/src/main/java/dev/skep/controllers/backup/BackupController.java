@@ -83,12 +83,13 @@ public final class BackupController implements Controller<Id, BackupController.V
       backup = startVerification(state, before, now, mutations);
     }
     int limit = backup.spec().job().history();
-    DueTimes due = DueTimes.advance(backup.history(), backup.spec().job(), now);
+    DueTimes due = advance(view, backup.history(), backup.spec().job(), now);
     due.skipped().ifPresent(message -> mutations.add(event(before, "BackupSkipped", message)));
     // The first verification is delayed until there is a snapshot.
     JobSpec verifyJob = backup.spec().verifyJob();
     DueTimes dueVerification =
-        DueTimes.advance(
+        advance(
+            view,
             backup.verification().history(),
             backup.lastSnapshots().isEmpty() ? verifyJob.withCron("") : verifyJob,
             now);
@@ -118,6 +119,15 @@ public final class BackupController implements Controller<Id, BackupController.V
                 Stream.concat(due.next().stream(), dueVerification.next().stream())
                     .min(Comparator.naturalOrder()))
         : Plan.requeueAt(now.plus(ACTIVE_INTERVAL));
+  }
+
+  /** Advances a schedule. Its due times pass without a run while there is nothing to save. */
+  private static DueTimes advance(View view, JobHistory history, JobSpec job, Instant now) {
+    DueTimes due = DueTimes.advance(history, job, now);
+    return BackupTargets.haveExpired(view.state(), view.backup().spec())
+        ? new DueTimes(
+            history.withHandledUntil(due.history().handledUntil()), Optional.empty(), due.next())
+        : due;
   }
 
   private ScheduledBackup startRun(

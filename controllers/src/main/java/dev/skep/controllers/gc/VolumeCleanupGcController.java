@@ -1,5 +1,6 @@
 package dev.skep.controllers.gc;
 
+import dev.skep.api.state.BackupTargets;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.RemovedStack;
@@ -30,7 +31,7 @@ import java.util.stream.Stream;
 /**
  * Maintains the records of ended stacks. It exempts a volume from deletion for good once something
  * else uses it, so that the later removal of that user deletes no data. It deletes a record whose
- * volumes are gone.
+ * volumes are gone, unless it shows a backup why they are gone.
  */
 public final class VolumeCleanupGcController
     implements Controller<VolumeCleanupGcController.Scope, List<VolumeCleanupGcController.Entry>> {
@@ -46,9 +47,10 @@ public final class VolumeCleanupGcController
    * The record of an ended stack.
    *
    * @param pending whether a node reports a volume of the stack that is not exempt yet
+   * @param referenced whether a backup's name or pattern refers to the stack, and to no later one
    * @param users the other user of each such volume that has one, sorted by volume name
    */
-  public record Entry(VolumeCleanup cleanup, boolean pending, Map<String, String> users) {}
+  public record Entry(VolumeCleanup cleanup, boolean pending, boolean referenced, Map<String, String> users) {}
 
   @Override
   public Stream<Scope> allKeys(ClusterState state, Observations observations) {
@@ -67,7 +69,7 @@ public final class VolumeCleanupGcController
         : Set.of();
   }
 
-  /** Returns the records in the order of their priority: the pending ones, and then the newest. */
+  /** Returns the records in the order of their priority: pending, referenced, and then newest. */
   @Override
   public Optional<List<Entry>> observe(ClusterState state, Observations observations, Scope key) {
     if (state.count(Kind.VOLUME_CLEANUP) == 0) {
@@ -75,19 +77,27 @@ public final class VolumeCleanupGcController
     }
     Map<Id, List<Copy>> copies =
         OwnedVolumes.all(state).stream().collect(Collectors.groupingBy(Copy::owner));
+    Set<Id> referenced =
+        state
+            .backups()
+            .flatMap(backup -> backup.spec().volumes().stream())
+            .flatMap(entry -> BackupTargets.findEndedStack(state, entry).stream())
+            .map(VolumeCleanup::id)
+            .collect(Collectors.toSet());
     return Optional.of(
         state
             .resources(Kind.VOLUME_CLEANUP)
-            .map(it -> entryOf(state, (VolumeCleanup) it, copies.getOrDefault(it.id(), List.of())))
+            .map(it -> entryOf(state, (VolumeCleanup) it, copies.getOrDefault(it.id(), List.of()), referenced.contains(it.id())))
             .sorted(
                 Comparator.comparing(Entry::pending)
+                    .thenComparing(Entry::referenced)
                     .thenComparing(entry -> entry.cleanup().meta().createdAt())
                     .thenComparing(entry -> entry.cleanup().id())
                     .reversed())
             .toList());
   }
 
-  private static Entry entryOf(ClusterState state, VolumeCleanup cleanup, List<Copy> copies) {
+  private static Entry entryOf(ClusterState state, VolumeCleanup cleanup, List<Copy> copies, boolean referenced) {
     List<String> names =
         copies.stream()
             .map(Copy::name)
@@ -98,7 +108,7 @@ public final class VolumeCleanupGcController
     for (String name : names) {
       OwnedVolumes.findOtherUser(state, cleanup, name).ifPresent(user -> users.put(name, user));
     }
-    return new Entry(cleanup, !names.isEmpty(), users);
+    return new Entry(cleanup, !names.isEmpty(), referenced, users);
   }
 
   @Override
@@ -110,12 +120,13 @@ public final class VolumeCleanupGcController
       Entry entry = entries.get(rank);
       VolumeCleanup cleanup = entry.cleanup();
       Instant deadline = cleanup.meta().createdAt().plus(VolumeCleanup.RETENTION);
-      if (rank >= MAX_COUNT || (!entry.pending() && !now.isBefore(deadline))) {
+      boolean finished = !entry.pending() && !entry.referenced();
+      if (rank >= MAX_COUNT || (finished && !now.isBefore(deadline))) {
         mutations.add(new Mutation.Delete(Kind.VOLUME_CLEANUP, cleanup.id()));
       } else if (!entry.users().isEmpty()) {
         preconditions.add(Precondition.unchanged(cleanup));
         mutations.addAll(keep(cleanup, entry.users()));
-      } else if (!entry.pending()) {
+      } else if (finished) {
         deadlines.add(deadline);
       }
     }

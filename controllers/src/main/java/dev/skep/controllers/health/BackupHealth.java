@@ -24,6 +24,7 @@ final class BackupHealth {
     return BackupTargets.findMissingSecret(state, backup.spec())
         .map(message -> HealthView.degraded("SecretNotFound", message, updated))
         .or(() -> backup.activeRestores().findFirst().map(restore -> restoring(state, restore)))
+        .or(() -> findExpiry(state, backup))
         .or(() -> findLostVolume(state, backup))
         .or(() -> findFailure(backup.history(), "BackupFailed", "run", retry))
         .or(() ->
@@ -53,6 +54,17 @@ final class BackupHealth {
                 reason,
                 "%s %d failed%s: %s".formatted(noun, run.number(), remedy, run.message()),
                 Objects.requireNonNull(run.finishedAt())));
+  }
+
+  /** Earlier failures no longer count if there is nothing to save, because no run can follow. */
+  private static Optional<HealthView> findExpiry(ClusterState state, ScheduledBackup backup) {
+    return BackupTargets.haveExpired(state, backup.spec())
+        ? Optional.of(
+            HealthView.healthy(
+                "Idle",
+                "there is nothing to save, because the volumes were deleted with an expiring stack",
+                backup.meta().updatedAt()))
+        : Optional.empty();
   }
 
   /** Reports a deleted volume that can be restored. No run can succeed until then. */

@@ -1,5 +1,6 @@
 package dev.skep.controllers.rollback;
 
+import dev.skep.api.validation.rules.ServiceRules;
 import dev.skep.api.access.Deployers;
 import dev.skep.api.access.ReservedEndpoints;
 import dev.skep.api.model.ContainerSpec.FileReference;
@@ -42,6 +43,9 @@ public record RollbackSpec(ServiceSpec spec, List<Resource> dependencies) {
     ReservedEndpoints reserved = new ReservedEndpoints(state);
     Deployers deployers = Deployers.of(state, service);
     return findPortConflict(state, service, spec)
+        .or(() ->
+            ServiceRules.findHostIpProblem(spec)
+                .map(problem -> "it would open a loopback port to other hosts: " + problem))
         .or(() -> findRouteConflict(state, service, spec))
         .or(() -> reserved.findPortProblem(spec))
         .or(() -> reserved.findHostProblem(spec))

@@ -102,19 +102,19 @@ record DependencyCondition(
 
   private Optional<Reason> describeIfUnmet() {
     long met = slots.stream().filter(this::isMetBy).count();
+    List<Reason> paused = pausedUpdate().stream().toList();
     List<Task> abandonedTasks =
         slots.stream()
             .filter(slot -> !isMetBy(slot))
             .flatMap(slot -> abandonedTask(slot).stream())
+            // An update replaces a task with an earlier spec, whatever the restart policy says.
+            .filter(task -> equivalentRevisions.contains(task.revision()) || !paused.isEmpty())
             .toList();
     if (met >= requiredCount || (!dependency.required() && !abandonedTasks.isEmpty())) {
       return Optional.empty();
     }
-    List<Reason> paused = pausedUpdate().stream().toList();
     List<Reason> causes =
         abandonedTasks.stream()
-            // An update replaces a task with an earlier spec, whatever the restart policy says.
-            .filter(task -> equivalentRevisions.contains(task.revision()) || !paused.isEmpty())
             .findFirst()
             .map(task -> List.of(notRestarted(task).causedBy(paused)))
             .orElse(paused);

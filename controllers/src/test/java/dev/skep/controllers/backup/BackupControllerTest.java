@@ -2,6 +2,11 @@ package dev.skep.controllers.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.skep.controllers.gc.VolumeCleanupGcController.Scope;
+import dev.skep.controllers.gc.VolumeCleanupGcController;
+import dev.skep.api.value.Kind;
+import dev.skep.api.model.StackExpiry;
+import dev.skep.api.model.VolumeCleanup;
 import dev.skep.api.model.DiskPressure;
 import dev.skep.api.model.JobHistory;
 import dev.skep.api.model.Node;
@@ -80,6 +85,26 @@ class BackupControllerTest {
     assertThat(condition()).isEqualTo("Healthy Idle");
     backups.configure(spec -> spec.withVolumes(List.of("typo-*")));
     assertThat(condition()).isEqualTo("Degraded VolumeUnavailable");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"pr-1_data", "pr-1_*", "pr-*"})
+  void backupOfAnEndedStackStaysHealthyAndDoesNotRun(String entry) {
+    removeSecretReferences();
+    backups.configure(spec -> spec.withVolumes(List.of(entry)).withSchedule("0 0 * * *"));
+    assertThat(condition()).isEqualTo("Degraded VolumeUnavailable");
+    fixture.put(
+        VolumeCleanup.of("pr-1", StackExpiry.starting(Samples.id("owner"), Duration.ofDays(1))));
+
+    cluster.settleAfter(VolumeCleanup.RETENTION.multipliedBy(2));
+    fixture.reconcile(new VolumeCleanupGcController(), Scope.VOLUME_CLEANUPS);
+    assertThat(condition()).isEqualTo("Healthy Idle");
+    assertThat(backups.backup().history().runs()).isEmpty();
+
+    backups.configure(spec -> spec.withVolumes(List.of("pr-10_data")));
+    assertThat(condition()).isEqualTo("Degraded VolumeUnavailable");
+    fixture.reconcile(new VolumeCleanupGcController(), Scope.VOLUME_CLEANUPS);
+    assertThat(fixture.state().count(Kind.VOLUME_CLEANUP)).isZero();
   }
 
   @Test

@@ -2,6 +2,8 @@ package dev.skep.controllers.rollback;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.skep.api.value.Protocol;
+import dev.skep.api.model.ServiceSpec.PublishedPort;
 import dev.skep.api.Id;
 import dev.skep.api.model.Access;
 import dev.skep.api.model.ChangeOutcome;
@@ -170,6 +172,33 @@ class RollbackControllerTest {
             "update paused due to failure or early termination of task "
                 + fixture.newestTask("web", 1).id());
     assertThat(image()).isEqualTo("web:2");
+  }
+
+  /** Replaces the update with one that also restricts a port to a loopback address. */
+  private PublishedPort restrictPort(PublishedPort.PublishMode mode) {
+    PublishedPort open = new PublishedPort(Protocol.TCP, 80, 8080, mode);
+    PublishedPort restricted = open.withHostIp("127.0.0.1");
+    fixture
+        .updateService("web", SpecModifier.image("web:1"), spec -> spec.withPorts(List.of(open)))
+        .updateService(
+            "web", SpecModifier.image("web:2"), spec -> spec.withPorts(List.of(restricted)));
+    return restricted;
+  }
+
+  @Test
+  void keepsLoopbackAddress() {
+    PublishedPort restricted = restrictPort(PublishedPort.PublishMode.INGRESS);
+    failUpdate().reconcile(ROLLBACK, WEB);
+    assertThat(image()).isEqualTo("web:1");
+    assertThat(spec().endpoint().ports()).containsExactly(restricted);
+  }
+
+  @Test
+  void pausesUpdateIfPreviousSpecCannotKeepLoopbackAddress() {
+    restrictPort(PublishedPort.PublishMode.HOST);
+    failUpdate().reconcile(ROLLBACK, WEB);
+    assertThat(image()).isEqualTo("web:2");
+    assertThat(status().message()).contains("would open a loopback port");
   }
 
   @Test

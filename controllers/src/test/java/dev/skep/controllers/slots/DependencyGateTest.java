@@ -180,6 +180,19 @@ class DependencyGateTest {
     assertThat(gateReason(fixture)).isEmpty();
   }
 
+  @ParameterizedTest
+  @CsvSource({"complete", "failed"})
+  void waitsForUpdateOfOptionalDependency(String earlierRun) {
+    Dependency optional = new Dependency("db", SERVICE_COMPLETED_SUCCESSFULLY, false, false);
+    ClusterFixture fixture =
+        withDb(1)
+            .tasks("db", "1 " + earlierRun + "@a -> shutdown")
+            .service("web", 1, SpecModifier.dependsOn(optional));
+    assertThat(gateReason(fixture)).isEmpty();
+    assertThat(gateReason(fixture.updateService("db", SpecModifier.image("db:2")))).isNotEmpty();
+    assertThat(gateReason(fixture.tasks("db", "1 failed@a -> shutdown"))).isEmpty();
+  }
+
   @Test
   void doesNotWaitForServiceWithZeroReplicas() {
     assertThat(gateReason(withDb(0).service("web", 1, dependsOnDb(SERVICE_HEALTHY)))).isEmpty();

@@ -1,5 +1,6 @@
 package dev.skep.server.ops;
 
+import dev.skep.admission.stack.OpenedPortWarnings;
 import dev.skep.admission.access.AccessReview;
 import dev.skep.admission.applyset.ApplyOptions;
 import dev.skep.admission.applyset.ApplySetAdmission;
@@ -58,6 +59,8 @@ import java.util.stream.Stream;
  * the client's validation.
  *
  * @param comparesFiles whether to warn if a stack was last applied from other files
+ * @param followsSwarm whether the files are read as {@code docker stack} reads them, which ignores
+ *     the address of a port
  */
 record ApplyOperation(
     ChangeRequest change,
@@ -67,6 +70,7 @@ record ApplyOperation(
     ResolveImageMode mode,
     BuiltImages builds,
     boolean comparesFiles,
+    boolean followsSwarm,
     boolean dryRun) {
   /** Applies the manifest files of the request's stack or apply set. */
   static CompletionStage<ChangeReport> execute(
@@ -99,6 +103,7 @@ record ApplyOperation(
             mode(files.resolveImage()),
             builds,
             !files.strict() && !files.stackDeploy(),
+            files.strict() || files.stackDeploy(),
             files.dryRun())
         .apply(accepted, _ -> UnaryOperator.identity());
   }
@@ -132,6 +137,7 @@ record ApplyOperation(
         options,
         mode(spec.resolveImage()),
         BuiltImages.NONE,
+        false,
         false,
         dryRun);
   }
@@ -283,6 +289,10 @@ record ApplyOperation(
   private AdmittedRequest admit(
       ClusterState state, Request request, DesiredObjects desired, StagedPayloads contents) {
     AdmittedRequest admitted = ApplySetAdmission.apply(state, request, desired, contents, options);
+    if (followsSwarm) {
+      return OpenedPortWarnings.addTo(
+          state, admitted, "write the address in the file, and run 'skep apply' without --strict");
+    }
     return comparesFiles
         ? FileListWarnings.addTo(state, admitted, options.set().isPresent())
         : admitted;

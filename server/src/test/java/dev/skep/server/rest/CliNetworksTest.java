@@ -211,6 +211,35 @@ class CliNetworksTest {
   }
 
   @Test
+  void swarmModesOpenALoopbackPortOnlyWithForce() throws IOException {
+    String file = writeService("a.yml", "ports: ['127.0.0.1:81:80']");
+    String renumbered = writeService("b.yml", "ports: ['127.0.0.1:82:80']");
+    cli.write("renamed.yml", "services: {pg: {image: db:1, ports: ['127.0.0.1:81:80']}}");
+    cli.runOk("apply", "-f", file, "--stack", "s");
+
+    for (String other : List.of(file, renumbered, "renamed.yml")) {
+      assertThat(error("stack", "deploy", "--prune", "-c", other, "s"))
+          .contains("published only on 127.0.0.1", "'skep apply' without --strict", "--force");
+    }
+    assertThat(error("apply", "--strict", "-f", file, "--stack", "s")).contains("--force");
+    assertThat(cli.skep("service", "ls").out()).doesNotContain("*:");
+
+    assertThat(cli.skep("stack", "deploy", "--force", "-c", file, "s").code()).isZero();
+    assertThat(cli.skep("service", "ls").out()).contains("*:81->80");
+  }
+
+  @Test
+  void rollbacksDoNotOpenALoopbackPort() throws IOException {
+    cli.runOk("apply", "-f", writeService("a.yml", "ports: ['81:80']"), "--stack", "s");
+    cli.runOk("apply", "-f", writeService("a.yml", "ports: ['127.0.0.1:82:80']"), "--stack", "s");
+
+    assertThat(error("stack", "rollback", "--to", "1", "s")).contains("127.0.0.1", "--force");
+    assertThat(cli.skep("service", "rollback", "-d", "s_db").err())
+        .contains("stays published only on 127.0.0.1");
+    assertThat(cli.skep("service", "ls").out()).contains("127.0.0.1:81->80").doesNotContain("*:");
+  }
+
+  @Test
   void hostAddressesThatCannotBeHonoredAreRejectedWithTheirLine() throws IOException {
     String host = "ports: [{target: 80, mode: host, host_ip: 127.0.0.1}]";
     Map<String, String> errors =

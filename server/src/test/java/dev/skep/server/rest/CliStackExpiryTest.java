@@ -55,6 +55,15 @@ class CliStackExpiryTest {
   }
 
   @Test
+  void planDoesNotPromiseThatAVolumeKeepsItsData() throws IOException {
+    assertThat(apply("-s pr-1 --ttl 3d").code()).isZero();
+    cli.write("app.yml", "services: {web: {image: web:1}}\n");
+
+    assertThat(apply("-s pr-1 --dry-run").out())
+        .contains("volume pr-1_data at /data (the volume is deleted with the expiring stack");
+  }
+
+  @Test
   void badInputChangesNothing() {
     assertThat(apply("-s shop").code()).isZero();
     long revision = cli.manager().settledRevision();

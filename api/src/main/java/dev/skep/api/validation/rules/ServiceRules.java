@@ -1,5 +1,6 @@
 package dev.skep.api.validation.rules;
 
+import java.util.Optional;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.Endpoint;
@@ -42,6 +43,14 @@ public final class ServiceRules {
     ServiceRules rules = new ServiceRules(spec);
     rules.checkAll();
     return rules.violations.toList();
+  }
+
+  /** Returns why a port cannot be restricted to its host address, or empty if all ports can. */
+  public static Optional<String> findHostIpProblem(ServiceSpec spec) {
+    return check(spec).stream()
+        .filter(violation -> violation.path().endsWith(".hostIp"))
+        .map(Violation::manifestMessage)
+        .findFirst();
   }
 
   /** Returns the violations related to a service's number of tasks. */

@@ -1,5 +1,6 @@
 package dev.skep.api.wire.docker;
 
+import dev.skep.api.model.LoopbackPorts;
 import dev.skep.api.model.ServiceSpec.PublishedPort;
 import dev.skep.api.model.ServiceSpec.PublishedPort.PublishMode;
 import dev.skep.api.value.Protocol;
@@ -40,7 +41,7 @@ final class PortOptions {
 
   /**
    * Returns the requested ports with the options of the current ones. A port keeps its host
-   * addresses even if its target or mode changes. The order of an unchanged list is preserved.
+   * addresses even if its target, number or mode changes. The order of an unchanged list is preserved.
    */
   static List<PublishedPort> restore(List<PublishedPort> requested, List<PublishedPort> current) {
     Set<PublishedPort> known = new HashSet<>(current);
@@ -77,6 +78,6 @@ final class PortOptions {
             .forEach(restored::add);
       }
     }
-    return restored;
+    return LoopbackPorts.keep(current, restored);
   }
 }

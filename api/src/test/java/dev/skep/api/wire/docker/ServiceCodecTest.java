@@ -296,7 +296,13 @@ class ServiceCodecTest {
     assertThat(update.apply(bare.replace(":80,", ":90,")))
         .as("another target")
         .containsExactly("127.0.0.1 90", "::1 90");
-    assertThat(update.apply(bare.replace("8080", "9090"))).as("a new port").containsExactly(" 80");
+    String renumbered = bare.replace("8080", "9090");
+    assertThat(update.apply(renumbered))
+        .as("another number")
+        .containsExactly("127.0.0.1 80", "::1 80");
+    assertThat(update.apply(bare + "," + renumbered))
+        .as("a new port")
+        .containsExactly("127.0.0.1 80", " 80", "::1 80");
   }
 
   @Test

@@ -7,7 +7,7 @@ public final class ForceOption {
   @Option(
       names = "--force",
       description =
-          "Make the change even if it leaves a service without an eligible node, its image, or its data")
+          "Make the change even if it opens a private port, or leaves a service without an eligible node, its image, or its data")
   private boolean force;
 
   /** Returns whether the option is set. */
