@@ -1,12 +1,12 @@
 package dev.skep.admission.diff;
 
-import dev.skep.api.state.OwnedVolumes;
-import dev.skep.api.state.ClusterState;
-import dev.skep.api.model.Stack;
-import dev.skep.api.model.LoopbackPorts;
 import dev.skep.api.model.ContainerSpec.Mount;
+import dev.skep.api.model.LoopbackPorts;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.PublishedPort;
+import dev.skep.api.model.Stack;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.OwnedVolumes;
 import java.util.ArrayList;
 import java.util.List;
 

@@ -1,7 +1,5 @@
 package dev.skep.admission.service;
 
-import java.util.Objects;
-import dev.skep.api.model.LoopbackPorts;
 import dev.skep.admission.decision.AdmissionWarning;
 import dev.skep.admission.decision.AdmittedRequest;
 import dev.skep.admission.decision.ObjectLookup;
@@ -15,6 +13,7 @@ import dev.skep.admission.diff.Removals;
 import dev.skep.admission.network.IpCapacityCheck;
 import dev.skep.admission.network.StackNetworks;
 import dev.skep.admission.payload.StackPayloads;
+import dev.skep.api.model.LoopbackPorts;
 import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Resource;
 import dev.skep.api.model.Service;
@@ -33,6 +32,7 @@ import dev.skep.api.value.ImageName;
 import dev.skep.api.value.Kind;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -1,15 +1,15 @@
 package dev.skep.api.state;
 
-import java.util.Comparator;
-import dev.skep.api.model.VolumeCleanup;
 import dev.skep.api.Id;
 import dev.skep.api.model.BackupSpec;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.SavedSnapshot;
 import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.Volume;
+import dev.skep.api.model.VolumeCleanup;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.Strings;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

@@ -1,12 +1,12 @@
 package dev.skep.controllers.gc;
 
-import dev.skep.api.state.BackupTargets;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.RemovedStack;
 import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.VolumeCleanup;
+import dev.skep.api.state.BackupTargets;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
@@ -50,7 +50,8 @@ public final class VolumeCleanupGcController
    * @param referenced whether a backup's name or pattern refers to the stack, and to no later one
    * @param users the other user of each such volume that has one, sorted by volume name
    */
-  public record Entry(VolumeCleanup cleanup, boolean pending, boolean referenced, Map<String, String> users) {}
+  public record Entry(
+      VolumeCleanup cleanup, boolean pending, boolean referenced, Map<String, String> users) {}
 
   @Override
   public Stream<Scope> allKeys(ClusterState state, Observations observations) {
@@ -87,7 +88,12 @@ public final class VolumeCleanupGcController
     return Optional.of(
         state
             .resources(Kind.VOLUME_CLEANUP)
-            .map(it -> entryOf(state, (VolumeCleanup) it, copies.getOrDefault(it.id(), List.of()), referenced.contains(it.id())))
+            .map(it ->
+                entryOf(
+                    state,
+                    (VolumeCleanup) it,
+                    copies.getOrDefault(it.id(), List.of()),
+                    referenced.contains(it.id())))
             .sorted(
                 Comparator.comparing(Entry::pending)
                     .thenComparing(Entry::referenced)
@@ -97,7 +103,8 @@ public final class VolumeCleanupGcController
             .toList());
   }
 
-  private static Entry entryOf(ClusterState state, VolumeCleanup cleanup, List<Copy> copies, boolean referenced) {
+  private static Entry entryOf(
+      ClusterState state, VolumeCleanup cleanup, List<Copy> copies, boolean referenced) {
     List<String> names =
         copies.stream()
             .map(Copy::name)

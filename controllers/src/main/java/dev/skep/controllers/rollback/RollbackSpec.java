@@ -1,6 +1,5 @@
 package dev.skep.controllers.rollback;
 
-import dev.skep.api.validation.rules.ServiceRules;
 import dev.skep.api.access.Deployers;
 import dev.skep.api.access.ReservedEndpoints;
 import dev.skep.api.model.ContainerSpec.FileReference;
@@ -16,6 +15,7 @@ import dev.skep.api.model.TaskSpec.NetworkAttachment;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.ServiceRoute;
 import dev.skep.api.validation.rules.PortClaims;
+import dev.skep.api.validation.rules.ServiceRules;
 import dev.skep.api.value.Kind;
 import java.util.ArrayList;
 import java.util.List;

@@ -2,21 +2,21 @@ package dev.skep.controllers.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.skep.controllers.gc.VolumeCleanupGcController.Scope;
-import dev.skep.controllers.gc.VolumeCleanupGcController;
-import dev.skep.api.value.Kind;
-import dev.skep.api.model.StackExpiry;
-import dev.skep.api.model.VolumeCleanup;
 import dev.skep.api.model.DiskPressure;
 import dev.skep.api.model.JobHistory;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.ScheduledBackup;
+import dev.skep.api.model.StackExpiry;
 import dev.skep.api.model.Verification;
+import dev.skep.api.model.VolumeCleanup;
 import dev.skep.api.model.VolumeRestore;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
+import dev.skep.api.value.Kind;
 import dev.skep.api.wire.rest.HealthView;
 import dev.skep.controllers.ClusterFixture;
+import dev.skep.controllers.gc.VolumeCleanupGcController;
+import dev.skep.controllers.gc.VolumeCleanupGcController.Scope;
 import dev.skep.controllers.health.ClusterHealth;
 import dev.skep.controllers.task.VolumeCluster;
 import java.time.Duration;

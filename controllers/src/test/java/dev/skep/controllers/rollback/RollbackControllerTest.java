@@ -2,8 +2,6 @@ package dev.skep.controllers.rollback;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.skep.api.value.Protocol;
-import dev.skep.api.model.ServiceSpec.PublishedPort;
 import dev.skep.api.Id;
 import dev.skep.api.model.Access;
 import dev.skep.api.model.ChangeOutcome;
@@ -16,6 +14,7 @@ import dev.skep.api.model.Route;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.ServiceSpec.PublishedPort;
 import dev.skep.api.model.ServiceSpec.UpdatePolicy.FailureAction;
 import dev.skep.api.model.Stack;
 import dev.skep.api.model.Token;
@@ -27,6 +26,7 @@ import dev.skep.api.state.PreviousSpec;
 import dev.skep.api.state.Samples;
 import dev.skep.api.state.SpecModifier;
 import dev.skep.api.state.TransactionOutcome;
+import dev.skep.api.value.Protocol;
 import dev.skep.api.value.TaskState;
 import dev.skep.controllers.ClusterFixture;
 import dev.skep.controllers.Plan;

@@ -1,6 +1,5 @@
 package dev.skep.server.ops;
 
-import dev.skep.admission.stack.OpenedPortWarnings;
 import dev.skep.admission.access.AccessReview;
 import dev.skep.admission.applyset.ApplyOptions;
 import dev.skep.admission.applyset.ApplySetAdmission;
@@ -15,6 +14,7 @@ import dev.skep.admission.images.ResolveImageMode;
 import dev.skep.admission.payload.StagedPayloads;
 import dev.skep.admission.registry.StagedLogins;
 import dev.skep.admission.stack.FileListWarnings;
+import dev.skep.admission.stack.OpenedPortWarnings;
 import dev.skep.api.Bytes;
 import dev.skep.api.Id;
 import dev.skep.api.intent.DesiredObjects;

@@ -1,6 +1,5 @@
 package dev.skep.api.validation.rules;
 
-import java.util.Optional;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.Endpoint;
@@ -19,6 +18,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /** Validates a service spec on its own, without regard to other cluster objects. */
 public final class ServiceRules {

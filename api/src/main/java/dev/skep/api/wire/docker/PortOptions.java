@@ -41,7 +41,8 @@ final class PortOptions {
 
   /**
    * Returns the requested ports with the options of the current ones. A port keeps its host
-   * addresses even if its target, number or mode changes. The order of an unchanged list is preserved.
+   * addresses even if its target, number or mode changes. The order of an unchanged list is
+   * preserved.
    */
   static List<PublishedPort> restore(List<PublishedPort> requested, List<PublishedPort> current) {
     Set<PublishedPort> known = new HashSet<>(current);

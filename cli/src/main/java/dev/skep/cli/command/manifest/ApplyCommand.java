@@ -61,8 +61,8 @@ public final class ApplyCommand extends ClientCommand {
   @Option(
       names = "--force",
       description =
-          "Apply even if a running service is left without an eligible node, or --prune removes"
-              + " every stack of the apply set")
+          "Apply even if a running service is left without an eligible node, --strict opens a"
+              + " private port, or --prune removes every stack of the apply set")
   private boolean force;
 
   @Option(
