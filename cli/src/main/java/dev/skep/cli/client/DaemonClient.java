@@ -11,6 +11,7 @@ import dev.skep.api.wire.rest.TaskView;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
+import java.math.BigDecimal;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -36,9 +37,19 @@ public final class DaemonClient {
   /** Timeout for requests that read a backup repository. The daemon allows restic 5 minutes. */
   private static final Duration LONG_TIMEOUT = Duration.ofMinutes(6);
 
+  static {
+    // Jackson's parser initializes BigDecimal, which takes a tenth of a short command in JDK 25.
+    // Another thread does that while this one connects and waits for the first response.
+    Thread.ofPlatform().daemon().name("skep-preload").start(DaemonClient::loadBigDecimal);
+  }
+
   private final DaemonTarget target;
   private final Connector connector;
   private final RequestExecutor requests;
+
+  private static void loadBigDecimal() {
+    var _ = BigDecimal.valueOf(0);
+  }
 
   /** Creates a client for a daemon on this machine. */
   public DaemonClient(Path socket) {
