@@ -304,9 +304,9 @@ final class TaskExecutor {
       return Optional.empty();
     } catch (RuntimeFailure.Rejected e) {
       // A failed pull is the real cause of "No such image", and `service ps` shows only the error.
-      boolean explains = !note.isEmpty() && !runtime.hasImage(task);
-      String error = explains ? e.message() + " (" + note + ")" : e.message();
-      @Nullable StatusCause imageCause = explains ? StatusCause.IMAGE_UNAVAILABLE : null;
+      boolean missing = e.isMissingImage() || (!note.isEmpty() && !runtime.hasImage(task));
+      String error = missing && !note.isEmpty() ? e.message() + " (" + note + ")" : e.message();
+      @Nullable StatusCause imageCause = missing ? StatusCause.IMAGE_UNAVAILABLE : null;
       return Optional.of(
           new Failure(error, note, e.isConfigError() ? StatusCause.MISCONFIGURED : imageCause));
     }

@@ -41,6 +41,9 @@ final class TaskReconciler {
    */
   private static final int MAX_STEPS = 64;
 
+  /** Limits the pulls for a task whose image is missing again when its container is created. */
+  private static final int MAX_PULLS = 3;
+
   private static final Backoff RETRY_BACKOFF =
       new Backoff(Duration.ofMillis(500), Duration.ofSeconds(15));
 
@@ -389,9 +392,10 @@ final class TaskReconciler {
       return createAfterPull(task, permit);
     }
     // The image is usually present, so try to create the container first and pull only if that
-    // fails.
+    // fails. Another task's pull can complete right after the failure, so an image that is present
+    // now does not prove that the creation failed for another reason.
     Optional<Failure> failure = taskExecutor.create(task, "", record::recordCreated);
-    if (failure.isPresent() && !taskExecutor.hasImage(task)) {
+    if (failure.isPresent() && (lackedImage(failure) || !taskExecutor.hasImage(task))) {
       if (pull == PullDecision.IF_MISSING) {
         return createAfterPull(task, permit);
       }
@@ -404,15 +408,30 @@ final class TaskReconciler {
     return true;
   }
 
+  /**
+   * Pulls the image and creates the container. Starts over if a prune removed the image in between,
+   * or if the pull failed and another task's pull succeeded too late for the creation.
+   */
   private boolean createAfterPull(AssignedTask task, TaskPermit permit) throws RuntimeFailure {
-    Optional<String> pullError = pullImage(task, permit);
-    if (pullError.isEmpty() || !record.needsImage()) {
-      return false;
+    for (int pulls = 1; ; pulls++) {
+      Optional<String> pullError = pullImage(task, permit);
+      if (pullError.isEmpty() || !record.needsImage()) {
+        return false;
+      }
+      Optional<Failure> failure = taskExecutor.create(task, pullError.get(), record::recordCreated);
+      boolean retry =
+          pulls < MAX_PULLS
+              && lackedImage(failure)
+              && (pullError.get().isEmpty() || taskExecutor.hasImage(task));
+      if (!retry) {
+        failure.ifPresent(record::recordFailure);
+        return true;
+      }
     }
-    taskExecutor
-        .create(task, pullError.get(), record::recordCreated)
-        .ifPresent(record::recordFailure);
-    return true;
+  }
+
+  private static boolean lackedImage(Optional<Failure> failure) {
+    return failure.isPresent() && failure.get().cause() == StatusCause.IMAGE_UNAVAILABLE;
   }
 
   /**

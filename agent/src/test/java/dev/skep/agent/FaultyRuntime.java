@@ -29,6 +29,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -46,6 +47,9 @@ final class FaultyRuntime implements ContainerRuntime {
 
   /** The temporary error with which creations fail, or an empty string if they succeed. */
   volatile String temporaryCreateError = "";
+
+  /** The number of further creations that miss their image, even if it exists before and after. */
+  final AtomicInteger creationsWithoutImage = new AtomicInteger();
 
   /** Runs at the beginning of each pull. */
   volatile Runnable beforePull = () -> {};
@@ -314,8 +318,9 @@ final class FaultyRuntime implements ContainerRuntime {
   @Override
   public ObservedContainer create(AssignedTask task, Map<String, Bytes> payloads)
       throws RuntimeFailure {
-    if (!hasImage(task)) {
-      throw new RuntimeFailure.Rejected("No such image: " + task.spec().container().image());
+    if (!hasImage(task) || creationsWithoutImage.getAndUpdate(n -> Math.max(0, n - 1)) > 0) {
+      throw new RuntimeFailure.Rejected("No such image: " + task.spec().container().image())
+          .asMissingImage();
     }
     if (!temporaryCreateError.isEmpty()) {
       throw new RuntimeFailure.Unavailable(temporaryCreateError);

@@ -96,6 +96,48 @@ class UpdateImagePullerTest {
   }
 
   @Test
+  void taskRunsIfAnotherPullCompletesRightAfterItsCreationFailed() {
+    AssignedTask pinned =
+        Tasks.task(1, container -> container.image("web:2@sha256:" + "a".repeat(64)));
+    node.runtime.creationsWithoutImage.set(1);
+
+    node.agent.assign(Tasks.fullAssignment(pinned));
+
+    assertThat(node.state(pinned)).isEqualTo("running");
+  }
+
+  @Test
+  void taskRunsIfItsPullFailsAndAnotherCompletesLate() {
+    node.runtime.pullError = "locked";
+    node.runtime.creationsWithoutImage.set(1);
+
+    node.agent.assign(Tasks.fullAssignment(task));
+
+    assertThat(node.state(task)).isEqualTo("running");
+  }
+
+  @Test
+  void taskPullsAgainIfItsImageIsPrunedBeforeTheCreation() {
+    node.runtime.creationsWithoutImage.set(2);
+
+    node.agent.assign(Tasks.fullAssignment(task));
+
+    assertThat(node.state(task)).isEqualTo("running");
+    assertThat(node.runtime.pulls).hasSize(3);
+  }
+
+  @Test
+  void taskIsRejectedIfItsImageKeepsDisappearing() {
+    node.runtime.creationsWithoutImage.set(Integer.MAX_VALUE);
+
+    node.agent.assign(Tasks.fullAssignment(task));
+
+    assertThat(node.status(task).error()).isEqualTo("No such image: web:2");
+    assertThat(node.status(task).cause()).isEqualTo(Task.StatusCause.IMAGE_UNAVAILABLE);
+    assertThat(node.runtime.pulls).hasSize(3);
+  }
+
+  @Test
   void pullPolicyNeverOnlyChecksForImage() {
     node.runtime.missingImages.add("web:2");
     var container = template.spec().container();

@@ -366,7 +366,11 @@ public final class DockerRuntime implements ContainerRuntime {
       if (EngineApiException.statusOf(e) == HTTP_CONFLICT) {
         return resolveNameConflict(task, e);
       }
-      throw isConfigError(e) ? e.asConfigError() : e;
+      if (isConfigError(e)) {
+        throw e.asConfigError();
+      }
+      // The status does not suffice: a missing network or volume plugin has the same one.
+      throw e.message().startsWith("No such image") ? e.asMissingImage() : e;
     }
   }
 

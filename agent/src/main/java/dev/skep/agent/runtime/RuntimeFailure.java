@@ -41,22 +41,28 @@ public abstract sealed class RuntimeFailure extends Exception {
 
   /** Thrown when the runtime rejects an operation. Retrying the same call will not help. */
   public static final class Rejected extends RuntimeFailure {
-    private final boolean misconfigured;
+    private enum Fault {
+      CONFIG,
+      MISSING_IMAGE,
+      OTHER
+    }
+
+    private final Fault fault;
 
     /** Creates an exception whose message names the rejected operation or setting. */
     public Rejected(String message) {
       super(message);
-      misconfigured = false;
+      fault = Fault.OTHER;
     }
 
     /** Creates an exception with the runtime's original error as its cause. */
     public Rejected(String message, Throwable cause) {
-      this(message, cause, false);
+      this(message, cause, Fault.OTHER);
     }
 
-    private Rejected(String message, Throwable cause, boolean misconfigured) {
+    private Rejected(String message, Throwable cause, Fault fault) {
       super(message, cause);
-      this.misconfigured = misconfigured;
+      this.fault = fault;
     }
 
     /**
@@ -64,12 +70,22 @@ public abstract sealed class RuntimeFailure extends Exception {
      * identical task would also be rejected.
      */
     public Rejected asConfigError() {
-      return new Rejected(message(), this, true);
+      return new Rejected(message(), this, Fault.CONFIG);
     }
 
     /** Returns whether the rejection was caused by the task spec. */
     public boolean isConfigError() {
-      return misconfigured;
+      return fault == Fault.CONFIG;
+    }
+
+    /** Returns a copy of this exception marked as caused by an image that the node lacked. */
+    public Rejected asMissingImage() {
+      return new Rejected(message(), this, Fault.MISSING_IMAGE);
+    }
+
+    /** Returns whether the image was missing at the time of the request. It may exist by now. */
+    public boolean isMissingImage() {
+      return fault == Fault.MISSING_IMAGE;
     }
   }
 }
