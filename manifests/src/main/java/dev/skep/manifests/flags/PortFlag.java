@@ -1,5 +1,6 @@
 package dev.skep.manifests.flags;
 
+import dev.skep.api.model.LoopbackPorts;
 import dev.skep.api.model.ServiceSpec.PublishedPort;
 import dev.skep.api.model.ServiceSpec.PublishedPort.PublishMode;
 import dev.skep.api.value.HostIp;
@@ -11,6 +12,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,7 +32,7 @@ final class PortFlag {
     }
     for (List<ParsedPort> added : flags.added("publish", PortFlag::parse)) {
       for (ParsedPort parsed : added) {
-        for (PublishedPort port : parsed.toPublishedPorts(ports)) {
+        for (PublishedPort port : parsed.toPublishedPorts(current, ports)) {
           // Adding a port again replaces its options, unless it adds another loopback address.
           ports.removeIf(other ->
               !other.equals(port)
@@ -87,24 +89,47 @@ final class PortFlag {
       boolean preserveClientIp,
       @Nullable String hostIp) {
     /**
-     * Returns the ports to add. Without an address, a port that is already published keeps its
-     * addresses, so that a loopback port is not opened to other hosts by accident.
+     * Returns the ports to add. Without an address, a port keeps the addresses of the one that it
+     * repeats or replaces, so that a loopback port is not opened to other hosts by accident.
+     *
+     * @param original the ports before the update
+     * @param existing the ports after the edits so far
      */
-    List<PublishedPort> toPublishedPorts(Set<PublishedPort> existing) {
+    List<PublishedPort> toPublishedPorts(
+        List<PublishedPort> original, Set<PublishedPort> existing) {
       PublishedPort port =
           new PublishedPort(
               protocol,
               target,
               published,
-              mode == null ? PublishMode.INGRESS : mode,
+              mode == null ? defaultMode(existing) : mode,
               preserveClientIp,
               hostIp == null ? HostIp.ALL : hostIp);
+      if (hostIp != null) {
+        return List.of(port);
+      }
       List<PublishedPort> kept =
           existing.stream()
               .filter(other -> other.withoutOptions().equals(port.withoutOptions()))
-              .map(other -> port.withHostIp(other.hostIp()))
               .toList();
-      return hostIp != null || kept.isEmpty() ? List.of(port) : kept;
+      if (kept.isEmpty()) {
+        Stream<PublishedPort> loopback =
+            existing.stream().filter(other -> !other.hostIp().isEmpty());
+        kept = LoopbackPorts.opened(original, Stream.concat(loopback, Stream.of(port)).toList());
+      }
+      return kept.isEmpty()
+          ? List.of(port)
+          : kept.stream().map(other -> port.withHostIp(other.hostIp())).toList();
+    }
+
+    /** A loopback port keeps its mode, because a second port with its number would collide. */
+    private PublishMode defaultMode(Set<PublishedPort> existing) {
+      return existing.stream()
+          .filter(other -> !other.hostIp().isEmpty() && other.published() == published)
+          .filter(other -> other.protocol() == protocol && other.target() == target)
+          .map(PublishedPort::mode)
+          .findFirst()
+          .orElse(PublishMode.INGRESS);
     }
 
     /** Returns whether {@code --publish-rm} removes a port. Unspecified fields match any value. */

@@ -211,6 +211,36 @@ class CliNetworksTest {
   }
 
   @Test
+  void replacingLoopbackPortKeepsItsAddress() throws IOException {
+    cli.runOk("apply", "-f", writeService("a.yml", "ports: ['127.0.0.1:81:80']"), "--stack", "s");
+
+    for (String port : List.of("81:80", "82:80", "82:90")) {
+      cli.runOk("service", "update", "-d", "--publish-rm", "80", "--publish-add", port, "s_db");
+      assertThat(cli.skep("service", "ls").out())
+          .contains("127.0.0.1:" + port.replace(":", "->"))
+          .doesNotContain("*:");
+    }
+
+    cli.runOk("service", "update", "-d", "--publish-add", "83:90", "s_db");
+    assertThat(cli.skep("service", "ls").out()).contains("127.0.0.1:82->90", "*:83->90");
+  }
+
+  @Test
+  void addingLoopbackPortAgainKeepsHostMode() throws IOException {
+    String ports = "ports: [{host_ip: 127.0.0.1, published: 81, target: 80, mode: host}]";
+    cli.runOk("apply", "-f", writeService("a.yml", ports), "--stack", "s");
+
+    cli.runOk("service", "update", "-d", "--publish-add", "81:80", "s_db");
+    assertThat(cli.skep("get", "stack", "s", "-o", "yaml").out()).contains("127.0.0.1");
+    assertThat(cli.skep("service", "ls").out()).doesNotContain("*:");
+    assertThat(cli.skep("service", "inspect", "s_db").out()).doesNotContain("\"ingress\"");
+
+    cli.runOk(
+        "service", "update", "-d", "--publish-add", "published=81,target=80,mode=ingress", "s_db");
+    assertThat(cli.skep("service", "ls").out()).contains("127.0.0.1:81->80").doesNotContain("*:");
+  }
+
+  @Test
   void swarmModesOpenALoopbackPortOnlyWithForce() throws IOException {
     String file = writeService("a.yml", "ports: ['127.0.0.1:81:80']");
     String renumbered = writeService("b.yml", "ports: ['127.0.0.1:82:80']");
