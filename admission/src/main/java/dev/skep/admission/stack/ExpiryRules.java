@@ -23,6 +23,8 @@ import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -58,12 +60,47 @@ public final class ExpiryRules {
           "Give the stack in the files another name, or wait until it has expired.");
     }
     if (current.isPresent() && ttl.isEmpty()) {
+      String kept = keptVolumes(state, stack, current.get());
       warn(
           tx,
           ("stack %s is not permanent: it expires %s after this apply, together with the volumes"
-                  + " that it created")
-              .formatted(stack, current.get().ttlText()));
+                  + " that it created%s; to make it permanent, run 'skep stack rm %s', which deletes"
+                  + " the same volumes, and apply it again without --ttl")
+              .formatted(
+                  stack,
+                  current.get().ttlText(),
+                  kept.isEmpty() ? "" : " (but not " + kept + ")",
+                  stack));
     }
+  }
+
+  /** Lists the volumes that a stack mounts but does not own, as after a restore of the cluster. */
+  private static String keptVolumes(ClusterState state, String stack, StackExpiry expiry) {
+    List<ServiceSpec> specs =
+        StackServices.of(state, stack).stream()
+            .flatMap(service -> state.spec(service.id()).stream())
+            .toList();
+    Set<String> owned =
+        OwnedVolumes.all(state).stream()
+            .filter(copy -> copy.owner().equals(expiry.owner()))
+            .map(Copy::name)
+            .collect(Collectors.toSet());
+    return existingVolumes(
+        state,
+        name ->
+            !owned.contains(name)
+                && specs.stream().anyMatch(spec -> OwnedVolumes.mounts(spec, name)));
+  }
+
+  private static String existingVolumes(ClusterState state, Predicate<String> filter) {
+    return state
+        .nodes()
+        .flatMap(node -> Stream.ofNullable(node.description().volumes()))
+        .flatMap(inventory -> inventory.local().stream())
+        .distinct()
+        .filter(filter)
+        .sorted()
+        .collect(Collectors.joining(", "));
   }
 
   /** Returns the lifetime of a stack, or empty if it is permanent, is being removed, or is new. */
@@ -136,15 +173,7 @@ public final class ExpiryRules {
 
   private static void warnAboutExistingVolumes(
       ClusterState state, TransactionBuilder tx, DesiredStack desired) {
-    String existing =
-        state
-            .nodes()
-            .flatMap(node -> Stream.ofNullable(node.description().volumes()))
-            .flatMap(inventory -> inventory.local().stream())
-            .distinct()
-            .filter(name -> mounts(desired, name))
-            .sorted()
-            .collect(Collectors.joining(", "));
+    String existing = existingVolumes(state, name -> mounts(desired, name));
     if (!existing.isEmpty()) {
       warn(
           tx,

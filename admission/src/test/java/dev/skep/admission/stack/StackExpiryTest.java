@@ -16,6 +16,7 @@ import dev.skep.admission.decision.AdmissionWarning;
 import dev.skep.admission.decision.AdmittedRequest;
 import dev.skep.admission.decision.RejectedException;
 import dev.skep.admission.decision.Request;
+import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.admission.node.NewNode;
 import dev.skep.admission.payload.StagedPayloads;
 import dev.skep.admission.restore.RestoreAdmission;
@@ -98,7 +99,8 @@ class StackExpiryTest {
     Id owner = deploy();
 
     assertThat(warnings(fixture.request(apply(DATA, ApplyOptions.defaults()))))
-        .contains("it expires 3d after this apply");
+        .contains("it expires 3d after this apply", "run 'skep stack rm shop'")
+        .doesNotContain(VOLUME);
     assertThat(expiry()).isEqualTo(new StackExpiry(owner, TTL, fixture.state().time()));
 
     assertThat(warnings(fixture.request(apply(DATA, EXPIRING.withTtl(Duration.ofMinutes(90))))))
@@ -292,6 +294,21 @@ class StackExpiryTest {
 
     fixture.request(REMOVE);
     assertThat(OwnedVolumes.awaitingDeletion(restore(now))).isEmpty();
+  }
+
+  @Test
+  void warningNamesTheVolumesThatWereGivenUpAndHowToMakeTheStackPermanent() {
+    deploy();
+    fixture.request((state, request) ->
+        ExpiryRules.afterRestore(state, new TransactionBuilder(request, "restore")));
+
+    assertThat(warnings(fixture.request(apply(DATA, ApplyOptions.defaults()))))
+        .contains("(but not shop_data)", "run 'skep stack rm shop'", "again without --ttl");
+
+    fixture.request(REMOVE);
+    assertThat(awaitingDeletion()).isEmpty();
+    fixture.request(apply(DATA, ApplyOptions.defaults()));
+    assertThat(fixture.stack().expiry()).isNull();
   }
 
   private ClusterState restore(Instant now) {
