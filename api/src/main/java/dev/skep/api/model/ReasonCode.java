@@ -375,6 +375,10 @@ public enum ReasonCode {
           + "{others|service|services}]"),
   DEPENDENCY_MISSING(
       "A required dependency does not exist.", "service", "{service}, which does not exist"),
+  DEPENDENCY_ROLLED_BACK(
+      "A dependency was rolled back from the spec that was applied together with this service.",
+      "service",
+      "{service}, whose update was rolled back; apply the stack again or roll it back"),
   DEPENDENCY_NOT_STARTED(
       "The tasks of a dependency have not started.",
       "service, met, required",

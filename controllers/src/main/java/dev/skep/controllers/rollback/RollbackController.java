@@ -8,16 +8,22 @@ import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.Task;
+import dev.skep.api.model.TaskSpec.RestartPolicy;
 import dev.skep.api.model.UpdateStatus;
 import dev.skep.api.state.AbandonedVolumes;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
+import dev.skep.api.state.OneTimeWork;
 import dev.skep.api.state.PreviousSpec;
 import dev.skep.api.state.Transaction.Precondition;
+import dev.skep.api.value.TaskState;
 import dev.skep.controllers.Controller;
 import dev.skep.controllers.Observations;
 import dev.skep.controllers.Plan;
+import dev.skep.controllers.slots.RestartRule;
+import dev.skep.controllers.slots.RolloutAttempts;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -83,6 +89,9 @@ public final class RollbackController implements Controller<Id, RollbackControll
           ReasonCode.ROLLBACK_REJECTED.of(
               "one of its networks, secrets or configs no longer exists"));
     }
+    if (repeatsOneTimeWork(state, service, previous)) {
+      return Optional.of(ReasonCode.ROLLBACK_REJECTED.of("its one-time task would run again"));
+    }
     if (!AbandonedVolumes.ofRollback(state, service, previous).isEmpty()) {
       return Optional.of(ReasonCode.ROLLBACK_ABANDONS_VOLUME.of());
     }
@@ -95,6 +104,26 @@ public final class RollbackController implements Controller<Id, RollbackControll
                 .findExceededCapacity(mutations)
                 .map(problem -> "it does not fit: " + problem))
         .map(problem -> ReasonCode.ROLLBACK_REJECTED.of(problem));
+  }
+
+  /**
+   * Returns whether the previous spec runs to completion, like a migration: another service awaits
+   * it, or all of its tasks ended on their own and one of them succeeded.
+   */
+  private static boolean repeatsOneTimeWork(
+      ClusterState state, Service service, ServiceSpec previous) {
+    if (previous.restart().condition() == RestartPolicy.Condition.ANY) {
+      return false;
+    }
+    Set<Id> revisions = RolloutAttempts.equivalentRevisions(state, service.id(), previous);
+    List<Task> runs =
+        state
+            .tasksOfService(service.id())
+            .filter(task -> revisions.contains(task.revision()) && task.wasAttempted())
+            .toList();
+    return OneTimeWork.isPerformedBy(state, service.id())
+        || (runs.stream().allMatch(RestartRule::terminatedOnItsOwn)
+            && runs.stream().anyMatch(task -> task.state() == TaskState.COMPLETE));
   }
 
   private static Optional<UpdateStatus> failedUpdate(Service service) {

@@ -2,22 +2,17 @@ package dev.skep.controllers.rollback;
 
 import dev.skep.api.access.Deployers;
 import dev.skep.api.access.ReservedEndpoints;
-import dev.skep.api.model.ContainerSpec.FileReference;
-import dev.skep.api.model.Network;
-import dev.skep.api.model.Payload;
 import dev.skep.api.model.ProxyService;
 import dev.skep.api.model.Resource;
 import dev.skep.api.model.Route;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.PublishedPort;
-import dev.skep.api.model.TaskSpec.NetworkAttachment;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.ServiceRoute;
 import dev.skep.api.validation.rules.PortClaims;
 import dev.skep.api.validation.rules.ServiceRules;
-import dev.skep.api.value.Kind;
-import java.util.ArrayList;
+import dev.skep.controllers.slots.SpecReferences;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -58,7 +53,8 @@ public record RollbackSpec(ServiceSpec spec, List<Resource> dependencies) {
 
   /** Returns a spec with its dependencies, or empty if one of them no longer exists. */
   static Optional<RollbackSpec> of(ClusterState state, ServiceSpec spec) {
-    return dependencies(state, spec).map(dependencies -> new RollbackSpec(spec, dependencies));
+    return SpecReferences.resolve(state, spec)
+        .map(dependencies -> new RollbackSpec(spec, dependencies));
   }
 
   private static Optional<String> findRouteConflict(
@@ -104,30 +100,5 @@ public record RollbackSpec(ServiceSpec spec, List<Resource> dependencies) {
         .map(conflict ->
             "port %s is in use by service %s"
                 .formatted(conflict.claim().format(), conflict.other().service()));
-  }
-
-  /** Returns the objects that the spec refers to, or empty if any of them no longer exists. */
-  private static Optional<List<Resource>> dependencies(ClusterState state, ServiceSpec spec) {
-    List<Optional<? extends Resource>> found = new ArrayList<>();
-    for (NetworkAttachment attachment : spec.task().networks()) {
-      if (!Network.PREDEFINED.contains(attachment.network())) {
-        found.add(state.networkByName(attachment.network()));
-      }
-    }
-    for (FileReference file : spec.secrets()) {
-      found.add(payload(state, Kind.SECRET, file));
-    }
-    for (FileReference file : spec.task().container().configs()) {
-      found.add(payload(state, Kind.CONFIG, file));
-    }
-    return found.stream().allMatch(Optional::isPresent)
-        ? Optional.of(found.stream().<Resource>flatMap(Optional::stream).distinct().toList())
-        : Optional.empty();
-  }
-
-  private static Optional<Payload> payload(ClusterState state, Kind kind, FileReference file) {
-    return Optional.ofNullable(file.object())
-        .flatMap(id -> state.payload(kind, id))
-        .filter(found -> found.version(file.digest()).isPresent());
   }
 }

@@ -115,6 +115,9 @@ record DependencyCondition(
     }
     List<Reason> causes =
         abandonedTasks.stream()
+            // A run of an earlier spec that succeeded is not the cause.
+            .filter(task ->
+                equivalentRevisions.contains(task.revision()) || task.state() != TaskState.COMPLETE)
             .findFirst()
             .map(task -> List.of(notRestarted(task).causedBy(paused)))
             .orElse(paused);

@@ -5,6 +5,8 @@ import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
+import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.ServiceSpec.Dependency;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.TaskState;
@@ -103,9 +105,23 @@ public record DependencyGate(List<Unmet> unmet) {
     return new DependencyGate(
         revision.spec().dependencies().stream()
             .flatMap(dependency ->
-                DependencyCondition.describeIfUnmet(state, dependency).stream()
+                describeIfRolledBack(state, dependency, revision.spec())
+                    .or(() -> DependencyCondition.describeIfUnmet(state, dependency))
+                    .stream()
                     .map(reason -> new Unmet(dependency.service(), reason)))
             .toList());
+  }
+
+  /**
+   * The restored tasks of a required dependency do not release the spec that awaited its update.
+   */
+  private static Optional<Reason> describeIfRolledBack(
+      ClusterState state, Dependency dependency, ServiceSpec dependent) {
+    return state
+        .serviceByName(dependency.service())
+        .filter(_ -> dependency.required())
+        .filter(target -> StackHistory.of(state, dependent).isRolledBackUnder(target, dependent))
+        .map(_ -> ReasonCode.DEPENDENCY_ROLLED_BACK.of(dependency.service()));
   }
 
   private static boolean bypassesGate(Service service, ServiceRevision revision) {

@@ -5,6 +5,7 @@ import dev.skep.api.model.Node;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.Mode;
+import dev.skep.api.model.Stack;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
@@ -47,6 +48,14 @@ public final class Dependents {
         affected.addAll(dependentsOf(before, state));
         yield affected;
       }
+      // An apply can accept the spec of a rolled-back dependency without changing any service.
+      case Change.Updated(Stack _, Stack after) ->
+          after.current().stream()
+              .flatMap(applied -> applied.services().keySet().stream().sorted())
+              .flatMap(name -> state.serviceByName(name).stream())
+              .filter(service -> service.update() != null && service.update().isRollback())
+              .flatMap(service -> dependentsOf(service, state).stream())
+              .toList();
       case Change.Updated(Node before, Node after)
           when NodeEligibility.isAffectedBy(before, after) ->
           Stream.concat(state.tasksOnNode(after.id()).map(Task::service), globalServices(state))

@@ -8,6 +8,7 @@ import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.Mode;
 import dev.skep.api.model.Task;
+import dev.skep.api.model.TaskSpec.RestartPolicy;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.OneTimeWork;
@@ -29,6 +30,8 @@ import java.util.Optional;
  * @param oneTime whether the service performs {@linkplain OneTimeWork one-time work}
  * @param workingRevision the revision for new slots while a failed pull has stopped the update;
  *     otherwise empty
+ * @param heldRevision the revision that the service ran before an update that is now held back, for
+ *     slots whose tasks were deleted with their node; otherwise empty
  * @param waitReason the stored wait reason of the service; empty if there is none
  * @param revision the revision of the observed state
  * @param taskIds derives the IDs of new tasks
@@ -43,6 +46,7 @@ public record ServiceSlots(
     boolean fenced,
     boolean oneTime,
     Optional<Id> workingRevision,
+    Optional<ServiceRevision> heldRevision,
     Optional<Reason> waitReason,
     long revision,
     TaskIds taskIds) {
@@ -72,16 +76,19 @@ public record ServiceSlots(
     List<Slot> slots = Slot.all(state, service.id());
     RolloutAttempts attempts = RolloutAttempts.of(state, service, spec);
     boolean global = spec.mode() instanceof Mode.Global || spec.mode() instanceof Mode.GlobalJob;
+    DependencyGate gate =
+        DependencyGate.of(state, service, revision, slots, attempts.equivalentRevisions());
     return new ServiceSlots(
         service,
         spec,
         slots,
         global ? state.nodesById() : List.of(),
         attempts,
-        DependencyGate.of(state, service, revision, slots, attempts.equivalentRevisions()),
+        gate,
         SingletonFence.mustWait(service.id(), spec, state),
         OneTimeWork.isPerformedBy(state, service.id()),
         workingRevision(state, service, slots, attempts),
+        isHeldBack(service, gate) ? heldRevision(state, service, spec) : Optional.empty(),
         state.waitReason(service.id()),
         state.revision().value(),
         TaskIds.of(state));
@@ -105,14 +112,53 @@ public record ServiceSlots(
         .map(ServiceRevision::id);
   }
 
+  /** Returns whether an update is stopped before it can replace any task. */
+  private static boolean isHeldBack(Service service, DependencyGate gate) {
+    return !gate.isOpen() || (service.update() != null && service.update().hasFailedPull());
+  }
+
+  /**
+   * Returns the last revision before the current task template, if the stack has converged with it
+   * but not with the current one, and it can still run. A task that may run to completion must not
+   * be repeated, and a singleton needs the fence of the current spec.
+   */
+  private static Optional<ServiceRevision> heldRevision(
+      ClusterState state, Service service, ServiceSpec spec) {
+    StackHistory history = StackHistory.of(state, spec);
+    return state
+        .revisionsOf(service.id())
+        .filter(revision -> !spec.isJob() && !revision.spec().hasSameTaskConfig(spec))
+        .max(Comparator.comparingLong(ServiceRevision::number))
+        .filter(last -> last.spec().restart().condition() == RestartPolicy.Condition.ANY)
+        .filter(last ->
+            last.spec().task().isolation().lease() == null
+                || spec.task().isolation().lease() != null)
+        .filter(last -> history.hasConvergedWith(last.spec()) && !history.hasConvergedWith(spec))
+        .filter(last -> SpecReferences.resolve(state, last.spec()).isPresent());
+  }
+
+  /** Returns the {@link #heldRevision} if the free slot existed in it and may be restarted. */
+  Optional<Id> revisionToRecover(Slot slot) {
+    return heldRevision
+        .filter(held -> held.spec().restart().maxAttempts() == 0 || !gaveUp(slot))
+        .filter(
+            held -> slot.key().isNode() || slot.key().number() <= held.spec().replicas().orElse(0))
+        .map(ServiceRevision::id);
+  }
+
   /**
    * Returns the revision for a new task in a free slot. If the slot's last task terminated on its
    * own, an earlier restart policy gave up on it, so that revision must not be tried again.
    */
   Id revisionToFill(Slot slot) {
-    boolean gaveUp =
-        slot.current().map(PlacedTask::task).filter(RestartRule::terminatedOnItsOwn).isPresent();
-    return workingRevision.filter(_ -> !gaveUp).orElse(service.revision());
+    return workingRevision
+        .filter(_ -> !gaveUp(slot))
+        .or(() -> revisionToRecover(slot))
+        .orElse(service.revision());
+  }
+
+  private static boolean gaveUp(Slot slot) {
+    return slot.current().map(PlacedTask::task).filter(RestartRule::terminatedOnItsOwn).isPresent();
   }
 
   /** Returns the service that a change affects, either directly or through one of its slots. */
@@ -174,6 +220,7 @@ public record ServiceSlots(
         fenced,
         oneTime,
         workingRevision,
+        heldRevision,
         waitReason,
         revision,
         taskIds);

@@ -116,12 +116,13 @@ public final class SlotChanges {
   /**
    * Creates a task in each free slot. The new task waits if an earlier task in the slot might still
    * be running, so that a slot never has two running tasks. All new tasks wait while the dependency
-   * gate is closed.
+   * gate is closed, except those that recover the previous revision.
    */
   public void fill(List<Slot> slots, String reason, String message) {
     Service service = view.service();
     for (Slot slot : slots) {
-      boolean mustWait = slot.hasPossiblyRunningTask() || !view.gate().isOpen() || view.fenced();
+      boolean gated = !view.gate().isOpen() && view.revisionToRecover(slot).isEmpty();
+      boolean mustWait = slot.hasPossiblyRunningTask() || gated || view.fenced();
       TaskState desired = mustWait ? TaskState.READY : view.spec().targetState();
       SlotKey key = slot.key();
       Id id = view.taskIds().forFreeSlot(service.id(), key, view.revision());

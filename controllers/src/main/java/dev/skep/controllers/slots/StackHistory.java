@@ -1,0 +1,58 @@
+package dev.skep.controllers.slots;
+
+import dev.skep.api.model.Service;
+import dev.skep.api.model.ServiceRevision;
+import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.Stack;
+import dev.skep.api.state.ClusterState;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * The revisions of a service's stack, which tell which specs belong together and which have run.
+ *
+ * @param revisions the stack revisions, oldest first; empty if the service has no stack
+ */
+record StackHistory(ClusterState state, List<Stack.Revision> revisions) {
+
+  static StackHistory of(ClusterState state, ServiceSpec spec) {
+    return new StackHistory(
+        state,
+        state.stackByName(Stack.nameIn(spec.labels())).map(Stack::revisions).orElse(List.of()));
+  }
+
+  /**
+   * Returns whether a dependency was rolled back from the spec that the latest apply requested
+   * together with a new spec of its dependent. That new spec was never meant to run with the
+   * restored one.
+   */
+  boolean isRolledBackUnder(Service dependency, ServiceSpec dependent) {
+    if (dependency.update() == null || !dependency.update().isRollback() || revisions.isEmpty()) {
+      return false;
+    }
+    ServiceSpec restored = state.spec(dependency.id()).orElseThrow();
+    Stack.Revision latest = revisions.getLast();
+    return latest.services().containsKey(restored.name())
+        && contains(latest, dependent)
+        && !hasConvergedWith(dependent)
+        && revisions.stream()
+            .noneMatch(applied -> contains(applied, dependent) && contains(applied, restored));
+  }
+
+  /** Returns whether the stack has converged with the task template of a spec. */
+  boolean hasConvergedWith(ServiceSpec spec) {
+    return revisions.stream()
+        .filter(Stack.Revision::hasConverged)
+        .anyMatch(
+            applied -> contains(applied, spec) && !applied.alreadyDegraded().contains(spec.name()));
+  }
+
+  /** Returns whether a stack revision has the task template of a spec, ignoring forced updates. */
+  private boolean contains(Stack.Revision applied, ServiceSpec spec) {
+    return Optional.ofNullable(applied.services().get(spec.name()))
+        .flatMap(state::serviceRevision)
+        .map(ServiceRevision::spec)
+        .filter(other -> other.withForceUpdateOf(spec).hasSameTaskConfig(spec))
+        .isPresent();
+  }
+}

@@ -1,0 +1,190 @@
+package dev.skep.controllers.slots;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.skep.api.Id;
+import dev.skep.api.model.Metadata;
+import dev.skep.api.model.Reason;
+import dev.skep.api.model.ReasonCode;
+import dev.skep.api.model.RolloutOutcome;
+import dev.skep.api.model.ServiceSpec.Dependency;
+import dev.skep.api.model.ServiceSpec.Dependency.Condition;
+import dev.skep.api.model.Stack;
+import dev.skep.api.model.TaskSpec.RestartPolicy;
+import dev.skep.api.model.UpdateStatus;
+import dev.skep.api.state.Change;
+import dev.skep.api.state.Mutation;
+import dev.skep.api.state.Samples;
+import dev.skep.api.state.SpecModifier;
+import dev.skep.controllers.ClusterFixture;
+import dev.skep.controllers.rollback.RollbackController;
+import dev.skep.controllers.service.ReplicatedServiceController;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests an apply that changes a service and its dependency, whose update then fails. */
+class HeldUpdateTest {
+  private static final Id DB = Samples.id("db");
+  private static final Id WEB = Samples.id("web");
+  private static final SpecModifier IN_SHOP =
+      SpecModifier.labels(Map.of(Stack.NAMESPACE_LABEL, "shop"));
+
+  private final ClusterFixture fixture = ClusterFixture.nodes("a");
+  private final List<Stack.Revision> history = new ArrayList<>();
+
+  private void deploy(Condition condition, RolloutOutcome outcome) {
+    fixture
+        .service("db", 1, IN_SHOP, SpecModifier.image("db:1"))
+        .tasks("db", "1 running@a")
+        .service(
+            "web",
+            1,
+            IN_SHOP,
+            SpecModifier.dependsOn(new Dependency("db", condition, true, false)));
+    recordApply(outcome);
+  }
+
+  private void updateBoth() {
+    fixture
+        .updateService("db", SpecModifier.image("db:2"))
+        .updateService("web", SpecModifier.image("web:2"));
+    recordApply(RolloutOutcome.PROGRESSING);
+  }
+
+  private void recordApply(RolloutOutcome outcome) {
+    Map<String, Id> services =
+        Map.of("db", fixture.service("db").revision(), "web", fixture.service("web").revision());
+    history.add(
+        new Stack.Revision(
+            history.size() + 1,
+            fixture.now(),
+            services,
+            List.of(),
+            List.of(),
+            List.of(),
+            "",
+            List.of(),
+            "",
+            "",
+            List.of(),
+            List.of(),
+            new Stack.RevisionStatus(outcome, "", null)));
+    Metadata meta = Metadata.of(Samples.id("shop"), "shop", Map.of());
+    fixture.put(
+        fixture
+            .state()
+            .stackByName("shop")
+            .orElse(Stack.of(meta, "{}", List.of()))
+            .withRevisions(history));
+  }
+
+  private void failDb() {
+    Reason failure = ReasonCode.TASK_FAILED.of("t", "");
+    UpdateStatus failed =
+        UpdateStatus.updating(fixture.service("db").revision(), fixture.now(), 1)
+            .awaitingRollback(failure);
+    fixture.apply(new Mutation.ReportUpdate(DB, failed)).reconcile(new RollbackController(), DB);
+  }
+
+  private String gate() {
+    return ServiceSlots.of(fixture.state(), WEB).orElseThrow().gate().message();
+  }
+
+  @ParameterizedTest
+  @EnumSource(Condition.class)
+  void rolledBackDependencyDoesNotReleaseNewSpec(Condition condition) {
+    deploy(condition, RolloutOutcome.CONVERGED);
+    updateBoth();
+    failDb();
+    assertThat(gate()).startsWith("waiting for service db, whose update was rolled back");
+
+    fixture.updateService("db", SpecModifier.image("db:2"));
+    recordApply(RolloutOutcome.PROGRESSING);
+    failDb();
+    fixture.updateService("web", SpecModifier.replicas(2));
+    assertThat(gate()).as("after a retry and scaling").contains("rolled back");
+  }
+
+  @Test
+  void applyThatAcceptsRestoredSpecReleasesDependent() {
+    deploy(Condition.SERVICE_HEALTHY, RolloutOutcome.CONVERGED);
+    updateBoth();
+    failDb();
+    Stack before = fixture.state().stackByName("shop").orElseThrow();
+    recordApply(RolloutOutcome.PROGRESSING);
+    Stack after = fixture.state().stackByName("shop").orElseThrow();
+
+    assertThat(gate()).isEmpty();
+    assertThat(Dependents.affectedBy(new Change.Updated(before, after), fixture.state()))
+        .containsExactly(fixture.service("web"));
+  }
+
+  @Test
+  void rolledBackDependencyDoesNotHoldUnchangedService() {
+    deploy(Condition.SERVICE_HEALTHY, RolloutOutcome.FAILED);
+    fixture.updateService("db", SpecModifier.image("db:2"));
+    recordApply(RolloutOutcome.PROGRESSING);
+    failDb();
+    assertThat(gate()).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void failedMigrationIsPausedInsteadOfRunningPreviousOne(boolean awaited) {
+    fixture
+        .service("db", 1, SpecModifier.restart(RestartPolicy.Condition.NONE))
+        .tasks("db", "1 complete@a -> shutdown")
+        .updateService("db", SpecModifier.image("db:2"));
+    if (awaited) {
+      fixture.service(
+          "web",
+          1,
+          SpecModifier.dependsOn(
+              new Dependency("db", Condition.SERVICE_COMPLETED_SUCCESSFULLY, true, false)));
+    }
+    failDb();
+    assertThat(fixture.service("db").hasPausedUpdate()).isTrue();
+    assertThat(fixture.events()).anyMatch(event -> event.contains("one-time task would run again"));
+    if (awaited) {
+      assertThat(gate()).contains("update paused").doesNotContain("state complete");
+    }
+  }
+
+  @Test
+  void slotWithoutTasksRecoversPreviousSpecAndAddedSlotWaits() {
+    deploy(Condition.SERVICE_HEALTHY, RolloutOutcome.CONVERGED);
+    Id previous = fixture.service("web").revision();
+    updateBoth();
+    fixture
+        .updateService("web", SpecModifier.replicas(2))
+        .reconcile(new ReplicatedServiceController(), WEB);
+
+    assertThat(fixture.tasks("web")).containsExactly("1 pending", "2 pending -> ready");
+    assertThat(fixture.newestTask("web", 1).revision()).isEqualTo(previous);
+    assertThat(gate()).isNotEmpty();
+  }
+
+  @Test
+  void slotWithHistoryOnAnotherNodeRecoversPreviousSpec() {
+    deploy(Condition.SERVICE_HEALTHY, RolloutOutcome.CONVERGED);
+    Id previous = fixture.service("web").revision();
+    fixture.tasks("web", "1 failed@a -> shutdown");
+    updateBoth();
+    fixture.reconcile(new ReplicatedServiceController(), WEB);
+    assertThat(fixture.tasks("web")).contains("1 pending");
+    assertThat(fixture.newestTask("web", 1).revision()).isEqualTo(previous);
+  }
+
+  @Test
+  void doesNotRecoverSpecThatNeverConverged() {
+    deploy(Condition.SERVICE_HEALTHY, RolloutOutcome.FAILED);
+    updateBoth();
+    fixture.reconcile(new ReplicatedServiceController(), WEB);
+    assertThat(fixture.tasks("web")).containsExactly("1 pending -> ready");
+  }
+}
