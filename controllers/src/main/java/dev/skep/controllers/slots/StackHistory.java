@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The revisions of a service's stack, which tell which specs belong together and which have run.
+ * The revisions of a service's stack, which show which specs belong together and which have run.
  *
  * @param revisions the stack revisions, oldest first; empty if the service has no stack
  */
