@@ -1,5 +1,7 @@
 package dev.skep.cli.text;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import dev.skep.api.value.ControlCharacters;
 import java.io.PrintStream;
 import java.time.Duration;
@@ -65,12 +67,14 @@ public final class TransferProgress implements AutoCloseable {
     } else if (now.time().isBefore(samples.getLast().time().plus(TERMINAL_INTERVAL))) {
       return;
     }
-    while (samples.size() > 1 && samples.getFirst().time().plus(SPEED_WINDOW).isBefore(now.time())) {
+    while (samples.size() > 1
+        && samples.getFirst().time().plus(SPEED_WINDOW).isBefore(now.time())) {
       samples.removeFirst();
     }
     samples.addLast(now);
     if (terminal) {
-      out.print(CLEAR_LINE + WRAP_OFF + line(label, now, totalBytes) + WRAP_ON);
+      out.writeBytes(
+          (CLEAR_LINE + WRAP_OFF + line(label, now, totalBytes) + WRAP_ON).getBytes(UTF_8));
       drawn = true;
     } else if (newStep
         || (doneBytes != shown.bytes() && !now.time().isBefore(shown.time().plus(PIPE_INTERVAL)))) {
@@ -112,7 +116,7 @@ public final class TransferProgress implements AutoCloseable {
   /** Erases the progress bar, so that other text can follow. A later update draws it again. */
   public synchronized void clear() {
     if (drawn) {
-      out.print(CLEAR_LINE);
+      out.writeBytes(CLEAR_LINE.getBytes(UTF_8));
       out.flush();
       drawn = false;
     }

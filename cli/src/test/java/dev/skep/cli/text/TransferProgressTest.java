@@ -3,8 +3,8 @@ package dev.skep.cli.text;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.skep.cli.command.base.StandardOutput;
 import java.io.ByteArrayOutputStream;
-import java.io.PrintStream;
 import java.time.Instant;
 import org.junit.jupiter.api.Test;
 
@@ -15,7 +15,7 @@ class TransferProgressTest {
   private Instant now = Instant.EPOCH;
 
   private TransferProgress progress(boolean terminal) {
-    return new TransferProgress(new PrintStream(output, false, UTF_8), terminal, () -> now);
+    return new TransferProgress(new StandardOutput(output), terminal, () -> now);
   }
 
   @Test
