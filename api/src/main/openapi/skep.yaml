@@ -4921,19 +4921,94 @@ components:
         key:
           type: string
           description: The private key of the client certificate in PEM format, or empty if none was requested.
-    PushedImageView:
-      description: An image that is stored on the nodes instead of in a registry.
+    ImageCheckRequest:
+      description: Asks which layers of an image must be uploaded.
       type: object
-      required: [image, nodes]
+      required: [architecture, layers, bytes]
       properties:
-        image:
+        architecture:
+          type: string
+          description: The image's CPU architecture, such as `amd64`.
+        layers:
+          type: array
+          items:
+            type: string
+          description: The diff IDs of the layers, each in the form `sha256:HEX`.
+        bytes:
+          type: integer
+          format: int64
+          description: The size of the whole image, or 0 if it is unknown.
+    ImageCheckView:
+      description: The layers that the cluster does not have.
+      type: object
+      required: [missing]
+      properties:
+        missing:
+          type: array
+          items:
+            type: string
+          description: The distinct diff IDs of the layers to upload, in the order of the request.
+    ImagePushRequest:
+      description: Completes the push of an image whose layers were uploaded.
+      type: object
+      required: [config]
+      properties:
+        config:
+          type: string
+          description: The exact bytes of the image configuration in Base64, or empty to use the one that the cluster has.
+    PushedImageView:
+      description: The result of a push.
+      type: object
+      required: [name, nodes, missing, warnings]
+      properties:
+        name:
           type: string
           description: The reference to use in a service.
         nodes:
           type: array
           items:
             type: string
-          description: The names of nodes that were found to have the image. It is empty if the image must be uploaded.
+          description: The names of the nodes that have the whole image on disk. It is empty if the image is not stored.
+        missing:
+          type: array
+          items:
+            type: string
+          description: The diff IDs of the layers to upload. It is empty if the configuration is unknown.
+        warnings:
+          type: array
+          items:
+            type: string
+          description: Messages for the user, for example that only one node has the image.
+    StoredImageView:
+      description: A pushed image in the cluster's layer store.
+      type: object
+      required: [name, bytes, uniqueBytes, pushedAt, nodes, usedBy]
+      properties:
+        name:
+          type: string
+          description: The reference to use in a service.
+        bytes:
+          type: integer
+          format: int64
+          description: The size of one copy of its layers, as stored.
+        uniqueBytes:
+          type: integer
+          format: int64
+          description: The part of that size that no other image shares.
+        pushedAt:
+          type: string
+          format: date-time
+          description: The time of the latest push.
+        nodes:
+          type: array
+          items:
+            type: string
+          description: The names of the reachable nodes that have the whole image.
+        usedBy:
+          type: array
+          items:
+            type: string
+          description: The names of the services that use the image, or that a rollback can return to it.
     RegistryView:
       description: A registry login stored in the cluster. The password is never included.
       type: object

@@ -45,7 +45,12 @@ public final class ImageOperations {
     ClusterImages images = images();
     PushedImage image = parse(reference);
     return CompletableFuture.supplyAsync(
-        () -> new PushedImageView(reference, images.find(image, upload(bytes)).stream().toList()),
+        () ->
+            new PushedImageView(
+                reference,
+                images.find(image, upload(bytes)).stream().toList(),
+                List.of(),
+                List.of()),
         Thread::startVirtualThread);
   }
 
@@ -78,7 +83,7 @@ public final class ImageOperations {
             uploads.release(client);
           }
         });
-    return nodes.thenApply(names -> new PushedImageView(reference, names));
+    return nodes.thenApply(names -> new PushedImageView(reference, names, List.of(), List.of()));
   }
 
   private ClusterImages.Upload upload(long bytes) {

@@ -4,13 +4,19 @@ import dev.skep.api.value.Immutable;
 import java.util.List;
 
 /**
- * An image that is stored on the nodes instead of in a registry.
+ * The result of a push.
  *
- * @param image the reference to use in a service
- * @param nodes the names of nodes that were found to have the image; empty if it must be uploaded
+ * @param name the reference to use in a service
+ * @param nodes the names of the nodes that have the whole image on disk; empty if the image is not
+ *     stored, because its configuration or some layers must be uploaded first
+ * @param missing the diff IDs of the layers to upload; empty if the configuration is unknown
+ * @param warnings messages for the user, for example that only one node has the image
  */
-public record PushedImageView(String image, List<String> nodes) {
+public record PushedImageView(
+    String name, List<String> nodes, List<String> missing, List<String> warnings) {
   public PushedImageView {
     nodes = Immutable.list(nodes);
+    missing = Immutable.list(missing);
+    warnings = Immutable.list(warnings);
   }
 }

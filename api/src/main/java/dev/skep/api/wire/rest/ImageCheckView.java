@@ -1,0 +1,15 @@
+package dev.skep.api.wire.rest;
+
+import dev.skep.api.value.Immutable;
+import java.util.List;
+
+/**
+ * The response to an {@link ImageCheckRequest}.
+ *
+ * @param missing the distinct diff IDs of the layers to upload, in the order of the request
+ */
+public record ImageCheckView(List<String> missing) {
+  public ImageCheckView {
+    missing = Immutable.list(missing);
+  }
+}
