@@ -3,11 +3,13 @@ package dev.skep.simulation;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Node.Availability;
+import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.Dependency;
 import dev.skep.api.model.ServiceSpec.Mode;
+import dev.skep.api.model.Stack;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.UpdateStatus;
 import dev.skep.api.state.Change;
@@ -203,11 +205,42 @@ final class DependencyInvariant implements Invariant {
    * Returns whether the service's dependencies are satisfied. Rollbacks do not wait for
    * dependencies.
    */
-  static boolean dependenciesSatisfied(ClusterState state, Service service, ServiceSpec spec) {
+  private static boolean dependenciesSatisfied(
+      ClusterState state, Service service, ServiceSpec spec) {
     @Nullable UpdateStatus update = service.update();
     boolean isRollback =
         update != null && update.isRollback() && update.revision().equals(service.revision());
     return isRollback || spec.dependencies().stream().allMatch(d -> isMet(state, d));
+  }
+
+  /**
+   * Returns whether a service must start its tasks. It may keep waiting, and say so, while a
+   * required dependency is rolled back from the spec in the latest revision of their stack.
+   */
+  static boolean mustStart(ClusterState state, Service service, ServiceSpec spec) {
+    boolean reportsRollback =
+        Stream.concat(Stream.of(service.id()), state.tasksOfService(service.id()).map(Task::id))
+            .flatMap(id -> state.waitReason(id).stream())
+            .anyMatch(reason -> reason.has(ReasonCode.DEPENDENCY_ROLLED_BACK));
+    return dependenciesSatisfied(state, service, spec)
+        && !(reportsRollback
+            && spec.dependencies().stream().anyMatch(d -> isRolledBack(state, spec, d)));
+  }
+
+  private static boolean isRolledBack(ClusterState state, ServiceSpec spec, Dependency dependency) {
+    Optional<ServiceRevision> applied =
+        state
+            .stackByName(Stack.nameIn(spec.labels()))
+            .flatMap(Stack::current)
+            .map(latest -> latest.services().get(dependency.service()))
+            .flatMap(state::serviceRevision);
+    return state
+        .serviceByName(dependency.service())
+        .filter(_ -> dependency.required())
+        .filter(found -> found.update() != null && found.update().isRollback())
+        .flatMap(found -> state.spec(found.id()))
+        .flatMap(restored -> applied.filter(it -> !it.spec().hasSameTaskConfig(restored)))
+        .isPresent();
   }
 
   private static boolean isMet(ClusterState state, Dependency dependency) {

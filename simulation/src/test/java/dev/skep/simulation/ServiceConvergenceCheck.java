@@ -75,7 +75,7 @@ final class ServiceConvergenceCheck {
               name,
               spec,
               slots,
-              spec.isJob() && !DependencyInvariant.dependenciesSatisfied(state, service, spec));
+              spec.isJob() && !DependencyInvariant.mustStart(state, service, spec));
     }
   }
 
@@ -89,7 +89,7 @@ final class ServiceConvergenceCheck {
         slots.stream().filter(tasks -> isComplete(tasks) || isAbandoned(spec, tasks)).count();
     long waiting = slots.stream().filter(tasks -> tasks.stream().anyMatch(Task::shouldRun)).count();
     long desired = Math.max(0, Math.min(job.maxConcurrent(), job.totalCompletions() - settled));
-    boolean ready = DependencyInvariant.dependenciesSatisfied(state, service, spec);
+    boolean ready = DependencyInvariant.mustStart(state, service, spec);
     if (ready && waiting != desired) {
       addProblem(
           service.meta().name()
@@ -160,7 +160,7 @@ final class ServiceConvergenceCheck {
     }
     Task task = desired.getFirst();
     Service service = state.service(task.service()).orElseThrow();
-    boolean ready = DependencyInvariant.dependenciesSatisfied(state, service, spec);
+    boolean ready = DependencyInvariant.mustStart(state, service, spec);
     boolean outdated =
         !state.serviceRevision(task.revision()).orElseThrow().spec().hasSameTaskConfig(spec);
     if (outdated
@@ -203,7 +203,7 @@ final class ServiceConvergenceCheck {
         && (tasks.isEmpty() || !isNewTaskAbandoned(spec, tasks))
         && state
             .serviceByName(spec.name())
-            .filter(service -> !DependencyInvariant.dependenciesSatisfied(state, service, spec))
+            .filter(service -> !DependencyInvariant.mustStart(state, service, spec))
             .flatMap(service -> state.waitReason(service.id()))
             .isPresent();
   }
