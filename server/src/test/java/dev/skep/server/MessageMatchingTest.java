@@ -45,6 +45,7 @@ class MessageMatchingTest {
           Map.entry("HAProxy", List.of("MasterSocket", "ServerSync")),
           Map.entry("nftables", List.of("HostFirewall", "KernelTable")),
           Map.entry("restic", List.of("ResticOutput")),
+          Map.entry("rsync and find", List.of("HostPrograms", "Sandbox", "VolumeSender")),
           Map.entry("JGit", List.of("GitConnection")),
           Map.entry("Git LFS", List.of("GitAttributes")),
           Map.entry("ssh and the commands that it runs", List.of("HostProvisioner", "RemoteHost")),
@@ -55,7 +56,7 @@ class MessageMatchingTest {
   private static final Map<String, List<String>> OTHER_USES =
       Map.of(
           "removes control characters",
-          List.of("BrowserTerminal", "RejectionLogger"),
+          List.of("BrowserTerminal", "RejectionLogger", "RsyncTransfer"),
           "makes file paths relative",
           List.of("SourceManifests"),
           "masks IDs, names and times to recognize a repeated error",

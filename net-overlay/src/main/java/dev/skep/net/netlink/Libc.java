@@ -192,6 +192,11 @@ public final class Libc {
         errno -> (int) SETNS.invokeExact(errno, fd, CLONE_NEWNET));
   }
 
+  /** Moves the calling thread into a copy of its mount namespace. */
+  static void unshareMountNamespace() {
+    call("create a mount namespace", errno -> (int) UNSHARE.invokeExact(errno, CLONE_NEWNS));
+  }
+
   /** Moves the calling thread into a new network namespace. */
   static void unshareNetworkNamespace() {
     call("create a network namespace", errno -> (int) UNSHARE.invokeExact(errno, CLONE_NEWNET));

@@ -1,8 +1,10 @@
 package dev.skep.server.daemon;
 
+import dev.skep.agent.docker.DockerVolumeLocator;
 import dev.skep.agent.docker.TaskSocket;
 import dev.skep.agent.runtime.ImageArchiveStore;
 import dev.skep.agent.runtime.VolumeStore;
+import dev.skep.agent.transfer.TransferServer;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.util.Futures;
@@ -21,6 +23,8 @@ import dev.skep.server.http.TokenAuthenticator;
 import dev.skep.server.http.UnixListener;
 import dev.skep.server.leader.StandardLeaderTasks;
 import dev.skep.server.leader.git.GitClient;
+import dev.skep.server.leader.volume.RsyncTransfer;
+import dev.skep.server.leader.volume.VolumeTransfer;
 import dev.skep.server.ops.ManifestSynchronizer;
 import dev.skep.server.ops.NodeEndpoints;
 import dev.skep.server.ops.Operations;
@@ -82,6 +86,7 @@ final class Daemon implements AutoCloseable {
   private final TokenAuthenticator api;
   private final NodeEndpoints endpoints;
   private final NodeDaemon node;
+  private final NodeSockets transfers;
 
   /** Resources to close on shutdown, in reverse order of creation. */
   private final Deque<AutoCloseable> resources = new ArrayDeque<>();
@@ -115,6 +120,8 @@ final class Daemon implements AutoCloseable {
       resources.push(runtime.images());
       EngineAddress daemonAddress =
           EngineAddress.parse("unix://" + settings.socket().toAbsolutePath());
+      Path transferSocket = settings.socket().toAbsolutePath().resolveSibling("transfer/sock");
+      EngineAddress transferAddress = EngineAddress.parse("unix://" + transferSocket);
       EngineMonitor engineMonitor =
           new EngineMonitor(runtime.probe(), networks, HostRuntime.unknownHost());
       resources.push(engineMonitor);
@@ -144,7 +151,7 @@ final class Daemon implements AutoCloseable {
                   settings.raftListen(),
                   engineMonitor,
                   runtime.agents(),
-                  new HostTunnelTarget(runtime.engineAddress(), daemonAddress),
+                  new HostTunnelTarget(runtime.engineAddress(), daemonAddress, transferAddress),
                   tasks,
                   this::serve,
                   rejections,
@@ -170,6 +177,14 @@ final class Daemon implements AutoCloseable {
               loops,
               NodeTunnels::toDaemon);
       resources.push(daemons);
+      this.transfers =
+          new NodeSockets(
+              node,
+              runtime.engineAddress().map(_ -> transferAddress),
+              settings.socket().resolveSibling("transfers"),
+              loops,
+              NodeTunnels::toTransfers);
+      resources.push(transfers);
 
       ClusterLogs logs = new ClusterLogs(vertx, engines, daemons, InstantSource.system());
       this.endpoints = new NodeEndpoints(engines, daemons, runtime.engineAddress());
@@ -201,6 +216,7 @@ final class Daemon implements AutoCloseable {
       // The agent can start a task that mounts this socket as soon as the node resumes.
       if (!settings.simulated()) {
         listenForTasks(vertx, settings.taskSocket().path());
+        listenForTransfers(settings, transferSocket);
       }
       resume(node);
       listen(vertx, settings.socket(), settings.socketGroup());
@@ -262,6 +278,19 @@ final class Daemon implements AutoCloseable {
     return endpoints.images(node);
   }
 
+  /** Returns the transfer that copies volumes between any two nodes. */
+  VolumeTransfer volumeTransfer() {
+    return new RsyncTransfer(
+        id -> transfers.addressOf(id).thenApply(EngineAddress::socket),
+        id ->
+            node.cluster()
+                .store()
+                .state()
+                .node(id)
+                .map(it -> it.meta().name())
+                .orElse(id.toString()));
+  }
+
   private NodeApiClient daemonClient(Vertx vertx) {
     return new NodeApiClient(vertx, endpoints.daemons());
   }
@@ -303,6 +332,16 @@ final class Daemon implements AutoCloseable {
               + "; run skepd as root, or use another path with --socket");
     }
     listen(vertx, socket, Optional.empty());
+  }
+
+  private void listenForTransfers(Settings settings, Path socket) throws StartupException {
+    try {
+      resources.push(
+          TransferServer.listen(
+              socket, new DockerVolumeLocator(settings.engine()), settings.diskLimit()));
+    } catch (IOException e) {
+      throw StartupException.failure("cannot listen on " + socket + ": " + e.getMessage());
+    }
   }
 
   private void remountInBackground(TaskSocket socket) {

@@ -83,7 +83,10 @@ class NodeSocketsTest {
     return new ReverseTunnelConnector(
         loops,
         authority.tls(id, Role.WORKER),
-        new HostTunnelTarget(engine, EngineAddress.parse("unix:///nonexistent")));
+        new HostTunnelTarget(
+            engine,
+            EngineAddress.parse("unix:///nonexistent"),
+            EngineAddress.parse("unix:///nonexistent")));
   }
 
   private boolean requestTunnel(TunnelRequest tunnelRequest) {

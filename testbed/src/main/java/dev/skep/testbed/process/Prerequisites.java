@@ -44,6 +44,7 @@ public final class Prerequisites {
           new Tool("nsenter", "util-linux"),
           new Tool("unshare", "util-linux"),
           new Tool("setsid", "util-linux"),
+          new Tool("rsync", "rsync"),
           new Tool("mount", "mount"));
   private static final Tool ENGINE = new Tool("dockerd", "docker.io");
   private static final Tool IPTABLES = new Tool("iptables", "iptables");
@@ -139,6 +140,16 @@ public final class Prerequisites {
           missing.addAll(findMissing(FILE_SYSTEMS));
           return missing;
         });
+  }
+
+  /** Checks for root, and installs the tools that tests of volume transfers require. */
+  public static void ensureForTransfers() {
+    requireRoot("a volume transfer");
+    ensure(
+        "the volume transfer",
+        () ->
+            findMissing(
+                List.of(new Tool("rsync", "rsync"), new Tool("/usr/bin/python3", "python3"))));
   }
 
   /** Installs {@code eatmydata}, which turns a process's fsync calls into no-ops. */

@@ -58,7 +58,9 @@ import org.jspecify.annotations.Nullable;
   @Type(value = SessionMessage.PortTunnelRequest.class, name = "port-tunnel-request"),
   @Type(value = SessionMessage.ConnectPort.class, name = "connect-port"),
   @Type(value = SessionMessage.DaemonTunnelRequest.class, name = "daemon-tunnel-request"),
-  @Type(value = SessionMessage.ConnectDaemon.class, name = "connect-daemon")
+  @Type(value = SessionMessage.ConnectDaemon.class, name = "connect-daemon"),
+  @Type(value = SessionMessage.TransferTunnelRequest.class, name = "transfer-tunnel-request"),
+  @Type(value = SessionMessage.ConnectTransfer.class, name = "connect-transfer")
 })
 public sealed interface SessionMessage {
   /**
@@ -486,6 +488,9 @@ public sealed interface SessionMessage {
   /** Requests a tunnel to the node's daemon API, as served on its local socket. */
   record DaemonTunnelRequest(String token, Id node) implements TunnelRequest {}
 
+  /** Requests a tunnel to the socket on which the node sends and receives volumes. */
+  record TransferTunnelRequest(String token, Id node) implements TunnelRequest {}
+
   /** A port inside a container. The listener may be bound to the container's loopback address. */
   record ContainerPort(String container, int port) {}
 
@@ -517,6 +522,9 @@ public sealed interface SessionMessage {
 
   /** Instructs the node to open a tunnel to its daemon API. */
   record ConnectDaemon(String token, ManagerAddress manager) implements TunnelCommand {}
+
+  /** Instructs the node to open a tunnel to its socket for volume transfers. */
+  record ConnectTransfer(String token, ManagerAddress manager) implements TunnelCommand {}
 
   /** Instructs the node to open a tunnel to a port in a container. */
   record ConnectPort(String token, ManagerAddress manager, ContainerPort port)

@@ -80,6 +80,7 @@ is_engine_stopped() { [ -z "$(setting engine '')" ] && has dockerd && ! systemct
 
 has_previous_files() { [ -s $config ] || [ -d /var/lib/skep ]; }
 
+has_rsync() { has rsync; }
 has_nftables() { ldconfig -p | grep -q 'libnftables\.so\.1 '; }
 
 has_module() { # Tests for the kernel module $1. If it is built in, the kernel has the symbol $2.
@@ -167,6 +168,7 @@ check() { # Prints one line for each requirement that this host does not meet. C
     has $program || echo "$program is missing; install it"
   done
   has_nftables || has apt-get || has dnf || echo 'libnftables.so.1 is missing; install nftables'
+  has_rsync || has apt-get || has dnf || echo 'rsync is missing; install it'
   check_engine
   check_package
   check_disk
@@ -189,6 +191,7 @@ install_dependencies() {
   # The engine is first, so that nothing has changed if the distribution has no package for it.
   has_engine || install_package docker.io moby-engine
   has_nftables || install_package libnftables1 nftables
+  has_rsync || install_package rsync rsync
   if [ -z "$(setting engine '')" ] && systemctl cat docker.service > /dev/null 2>&1; then
     quietly systemctl enable docker.service
     start_service start docker

@@ -34,6 +34,7 @@ class InstallScriptTest {
       is_container() { false; }
       has_systemd() { true; }
       has_nftables() { true; }
+      has_rsync() { true; }
       has_previous_files() { false; }
       check_disk() { true; }
       check_package() { true; }

@@ -5,10 +5,12 @@ import dev.skep.api.wire.agent.SessionMessage;
 import dev.skep.api.wire.agent.SessionMessage.ConnectDaemon;
 import dev.skep.api.wire.agent.SessionMessage.ConnectEngine;
 import dev.skep.api.wire.agent.SessionMessage.ConnectPort;
+import dev.skep.api.wire.agent.SessionMessage.ConnectTransfer;
 import dev.skep.api.wire.agent.SessionMessage.DaemonTunnelRequest;
 import dev.skep.api.wire.agent.SessionMessage.EngineTunnelRequest;
 import dev.skep.api.wire.agent.SessionMessage.ManagerAddress;
 import dev.skep.api.wire.agent.SessionMessage.PortTunnelRequest;
+import dev.skep.api.wire.agent.SessionMessage.TransferTunnelRequest;
 import dev.skep.api.wire.agent.SessionMessage.TunnelRejected;
 import dev.skep.api.wire.agent.SessionMessage.TunnelRequest;
 import java.util.Optional;
@@ -50,6 +52,7 @@ final class TunnelRelay {
     return switch (tunnelRequest) {
       case EngineTunnelRequest request -> new ConnectEngine(request.token(), manager);
       case DaemonTunnelRequest request -> new ConnectDaemon(request.token(), manager);
+      case TransferTunnelRequest request -> new ConnectTransfer(request.token(), manager);
       case PortTunnelRequest request -> new ConnectPort(request.token(), manager, request.port());
     };
   }

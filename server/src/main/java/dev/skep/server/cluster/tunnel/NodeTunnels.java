@@ -6,6 +6,7 @@ import dev.skep.api.wire.agent.SessionMessage.ContainerPort;
 import dev.skep.api.wire.agent.SessionMessage.DaemonTunnelRequest;
 import dev.skep.api.wire.agent.SessionMessage.EngineTunnelRequest;
 import dev.skep.api.wire.agent.SessionMessage.PortTunnelRequest;
+import dev.skep.api.wire.agent.SessionMessage.TransferTunnelRequest;
 import dev.skep.api.wire.agent.SessionMessage.TunnelRejected;
 import dev.skep.api.wire.agent.SessionMessage.TunnelRequest;
 import io.netty.channel.group.ChannelGroup;
@@ -123,6 +124,15 @@ public final class NodeTunnels implements AutoCloseable {
    */
   public CompletionStage<PendingTunnel> toDaemon(Id node) {
     return open(token -> new DaemonTunnelRequest(token, node));
+  }
+
+  /**
+   * Requests a tunnel to the socket on which a node sends and receives volumes.
+   *
+   * @return a stage that completes or fails as described for {@link #toEngine}
+   */
+  public CompletionStage<PendingTunnel> toTransfers(Id node) {
+    return open(token -> new TransferTunnelRequest(token, node));
   }
 
   /**

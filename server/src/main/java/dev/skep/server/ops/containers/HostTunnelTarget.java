@@ -3,6 +3,7 @@ package dev.skep.server.ops.containers;
 import dev.skep.api.wire.agent.SessionMessage.ConnectDaemon;
 import dev.skep.api.wire.agent.SessionMessage.ConnectEngine;
 import dev.skep.api.wire.agent.SessionMessage.ConnectPort;
+import dev.skep.api.wire.agent.SessionMessage.ConnectTransfer;
 import dev.skep.api.wire.agent.SessionMessage.ContainerPort;
 import dev.skep.api.wire.agent.SessionMessage.TunnelCommand;
 import dev.skep.net.netlink.KernelException;
@@ -33,14 +34,18 @@ public final class HostTunnelTarget implements TunnelTarget {
 
   private final Optional<EngineAddress> engine;
   private final EngineAddress daemon;
+  private final EngineAddress transfers;
 
   /**
    * Creates the tunnel target for this host.
    *
    * @param engine the engine's address, or empty if the node has no engine
    * @param daemon the address of this daemon's API
+   * @param transfers the address at which this daemon sends and receives volumes
    */
-  public HostTunnelTarget(Optional<EngineAddress> engine, EngineAddress daemon) {
+  public HostTunnelTarget(
+      Optional<EngineAddress> engine, EngineAddress daemon, EngineAddress transfers) {
+    this.transfers = transfers;
     this.engine = engine;
     this.daemon = daemon;
   }
@@ -52,6 +57,7 @@ public final class HostTunnelTarget implements TunnelTarget {
       case TunnelCommand _ when engine.isEmpty() ->
           CompletableFuture.failedStage(new UnreachableException("the node has no Docker Engine"));
       case ConnectEngine _ -> engine.get().connect(loop);
+      case ConnectTransfer _ -> transfers.connect(loop);
       case ConnectPort portOrder -> connect(portOrder.port(), loop);
     };
   }

@@ -1,0 +1,36 @@
+package dev.skep.agent.docker;
+
+import static dev.skep.agent.docker.EngineModel.orEmpty;
+
+import dev.skep.agent.runtime.RuntimeFailure;
+import dev.skep.agent.transfer.VolumeLocator;
+import dev.skep.api.value.StoredVolume;
+import java.nio.file.Path;
+import java.util.Optional;
+
+/**
+ * Finds the volumes of the Docker Engine on this host. It keeps no connection between calls.
+ *
+ * @param address the engine's address, such as {@code unix:///a.sock}
+ */
+public record DockerVolumeLocator(String address) implements VolumeLocator {
+  @Override
+  public Optional<StoredVolume> find(String name) throws RuntimeFailure {
+    try (DockerVolumeStore store = new DockerVolumeStore(address)) {
+      Optional<StoredVolume> volume = store.inspect(name);
+      if (volume.filter(StoredVolume::isMovable).isPresent()
+          && !volume.get().mountpoint().endsWith("/" + name + "/_data")) {
+        throw new RuntimeFailure.Rejected(
+            "the engine stores volume " + name + " in an unknown layout");
+      }
+      return volume;
+    }
+  }
+
+  @Override
+  public Path root() throws RuntimeFailure {
+    try (DockerEngine engine = new DockerEngine(address, DockerEngine.Timeouts.defaults())) {
+      return Path.of(orEmpty(EngineInfo.query(engine).getDockerRootDir()), "volumes");
+    }
+  }
+}

@@ -1,0 +1,129 @@
+package dev.skep.agent.transfer;
+
+import java.net.ProtocolException;
+
+/**
+ * A file of a volume, as find(1) describes it. Each character of a string is one byte, so names
+ * need no valid encoding, and compare like those that sort(1) has ordered.
+ *
+ * @param type the type, such as {@code f} for a regular file and {@code d} for a directory
+ * @param attributes the modification time, mode, owner, and group
+ * @param blocks the disk usage in blocks of 512 bytes
+ * @param changed the ctime in seconds, with a fraction
+ * @param path the path in the sandbox, which is {@link #ROOT} or below it
+ */
+record ListedFile(
+    char type,
+    long size,
+    String attributes,
+    long links,
+    long blocks,
+    String inode,
+    String changed,
+    String path) {
+  /** The path of the volume in the sandbox. */
+  static final String ROOT = "/volume";
+
+  /** The format for the option -printf of find(1). */
+  static final String FORMAT = "%y %s %T@,%m,%U,%G %n %b %i %C@ %p\\0";
+
+  /** The number of fields in the format. The path is the last one. */
+  static final int FIELDS = 8;
+
+  private static final int BLOCK_BYTES = 512;
+  private static final int MAX_PRINTED_CHARACTERS = 200;
+
+  /**
+   * Parses a line in {@link #FORMAT}, which may be from a compromised node.
+   *
+   * @throws ProtocolException if it is malformed, or if its path is outside the volume
+   */
+  static ListedFile parse(String line) throws ProtocolException {
+    String[] fields = line.split(" ", FIELDS);
+    try {
+      if (fields.length == FIELDS && fields[0].length() == 1) {
+        ListedFile file =
+            new ListedFile(
+                line.charAt(0),
+                Long.parseLong(fields[1]),
+                fields[2],
+                Long.parseLong(fields[3]),
+                Long.parseLong(fields[4]),
+                fields[5],
+                fields[6],
+                fields[7]);
+        if (!isInsideVolume(file.path)) {
+          throw new ProtocolException(
+              "the source listed a path outside the volume: " + printable(file.path));
+        }
+        return file;
+      }
+    } catch (NumberFormatException _) {
+      // Reported below.
+    }
+    throw new ProtocolException("the list of files has a malformed entry: " + printable(line));
+  }
+
+  private static boolean isInsideVolume(String path) {
+    String directory = path + "/";
+    return directory.startsWith(ROOT + "/")
+        && !directory.contains("/../")
+        && !directory.contains("/./")
+        && !directory.contains("//");
+  }
+
+  /** Returns a shortened string in which all but printable ASCII characters are replaced. */
+  static String printable(String text) {
+    return text.substring(0, Math.min(text.length(), MAX_PRINTED_CHARACTERS))
+        .replaceAll("[^ -~]", "?");
+  }
+
+  /** Returns the path relative to the volume, for messages. */
+  String name() {
+    return printable("." + path.substring(ROOT.length()));
+  }
+
+  /** Returns a string that changes with each change of the file, if its ctime is settled. */
+  String version() {
+    return inode + "@" + changed;
+  }
+
+  /** Returns whether the ctime is before an epoch second. */
+  boolean changedBefore(long seconds) {
+    try {
+      int point = changed.indexOf('.');
+      return Long.parseLong(changed, 0, point < 0 ? changed.length() : point, 10) < seconds;
+    } catch (NumberFormatException _) {
+      return false;
+    }
+  }
+
+  boolean isDirectory() {
+    return type == 'd';
+  }
+
+  boolean isRegular() {
+    return type == 'f';
+  }
+
+  boolean isLinked() {
+    return links > 1 && !isDirectory();
+  }
+
+  /** Returns the number of bytes that rsync reads. */
+  long contentBytes() {
+    return isRegular() ? size : 0;
+  }
+
+  /** Returns the disk usage, which the hard links of a file share. */
+  long usedBytes() {
+    return blocks * BLOCK_BYTES / (isLinked() ? links : 1);
+  }
+
+  /** Returns whether another file has the same type, size, modification time, mode, and owner. */
+  boolean resembles(ListedFile other) {
+    return type == other.type
+        && (isDirectory() || size == other.size)
+        && attributes.equals(other.attributes);
+  }
+}

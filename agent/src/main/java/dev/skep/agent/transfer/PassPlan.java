@@ -1,0 +1,229 @@
+package dev.skep.agent.transfer;
+
+import dev.skep.agent.transfer.TransferMessage.Listing;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.net.ProtocolException;
+import java.nio.file.Path;
+import java.util.BitSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Applies the rule for changed files to one pass. It merges sorted lists on disk, so its memory
+ * does not grow with the number of files.
+ */
+final class PassPlan {
+  /** The key that precedes those of all files. */
+  static final String NO_KEY = "";
+
+  /** The first character of the key of a file that has hard links on either node. */
+  static final char LINKED = '1';
+
+  private static final int INODE_DIGITS = 20;
+
+  /** With 2 MiB, a million changed inodes with hard links make 6% of the others be read again. */
+  private static final int FILTER_BITS = 1 << 24;
+
+  private final Listing listing;
+  private final Path originals;
+  private final Path copies;
+  private final Path checkpoint;
+
+  /** The hashes of the source's inodes that have hard links, one of which must be copied. */
+  private final BitSet changedInodes = new BitSet();
+
+  /**
+   * The work of a pass.
+   *
+   * @param files the number of files to copy
+   * @param changedBytes the total size of those files
+   * @param neededBytes the disk usage of the original minus that of the copy
+   */
+  record Totals(long files, long changedBytes, long neededBytes) {}
+
+  interface Visitor {
+    void visit(ListedFile original, @Nullable ListedFile copy, boolean unchanged)
+        throws IOException;
+
+    /** Visits a file that only the copy has. */
+    default void visitExtra(ListedFile copy) throws IOException {}
+  }
+
+  /**
+   * Creates a plan.
+   *
+   * @param originals the list of the source's files
+   * @param copies the list of the target's files before the pass
+   */
+  PassPlan(Listing listing, Path originals, Path copies, Path checkpoint) {
+    this.listing = listing;
+    this.originals = originals;
+    this.copies = copies;
+    this.checkpoint = checkpoint;
+  }
+
+  /**
+   * Selects the work. Must be called once, before the other methods.
+   *
+   * @param deletions receives the paths to delete first
+   * @param queue receives the key, size, and path of each file to copy. Files with the same key
+   *     must be in the same batch.
+   */
+  Totals select(OutputStream deletions, OutputStream queue) throws IOException {
+    try (FileCursor cursor = new FileCursor(originals)) {
+      ListedFile root = cursor.peek();
+      if (root == null || !root.isDirectory() || !root.path().equals(ListedFile.ROOT)) {
+        throw new ProtocolException("the source did not list the volume's directory");
+      }
+    }
+    var selection =
+        new Visitor() {
+          long files;
+          long changedBytes;
+          long neededBytes;
+
+          @Override
+          public void visit(ListedFile original, @Nullable ListedFile copy, boolean unchanged)
+              throws IOException {
+            neededBytes += original.usedBytes() - (copy == null ? 0 : copy.usedBytes());
+            if (unchanged) {
+              return;
+            }
+            // rsync keeps a matching symbolic link or special file, even with the wrong hard links.
+            if (copy != null
+                && (copy.type() != original.type() || !(copy.isRegular() || copy.isDirectory()))) {
+              NulLines.write(deletions, copy.path());
+            }
+            if (original.isLinked()) {
+              changedInodes.set(hash(original));
+            }
+            enqueue(original, copy);
+          }
+
+          @Override
+          public void visitExtra(ListedFile copy) throws IOException {
+            neededBytes -= copy.usedBytes();
+            NulLines.write(deletions, copy.path());
+          }
+
+          void enqueue(ListedFile original, @Nullable ListedFile copy) throws IOException {
+            files++;
+            changedBytes += original.contentBytes();
+            NulLines.write(
+                queue, key(original, copy) + " " + original.contentBytes() + " " + original.path());
+          }
+        };
+    merge(selection);
+    if (!changedInodes.isEmpty()) {
+      merge((original, copy, unchanged) -> {
+        if (unchanged && isLinkedToChange(original)) {
+          selection.enqueue(original, copy);
+        }
+      });
+    }
+    return new Totals(selection.files, selection.changedBytes, selection.neededBytes);
+  }
+
+  /**
+   * Writes the next checkpoint.
+   *
+   * @param results the list of the target's files after the pass
+   * @param lastKey the highest key of the batches that have succeeded, or {@link #NO_KEY}
+   */
+  void writeCheckpoint(Path results, String lastKey, OutputStream output) throws IOException {
+    Checkpoint.writeHeader(output, listing);
+    try (FileCursor cursor = new FileCursor(results)) {
+      merge((original, copy, unchanged) -> {
+        ListedFile result = cursor.seek(original.path());
+        if (result != null
+            && original.changedBefore(listing.settledSeconds())
+            && isCopied(original, copy, unchanged, result, lastKey)) {
+          Checkpoint.writeEntry(output, original, result);
+        }
+      });
+    }
+  }
+
+  /**
+   * Fails unless the copy has exactly the files of the original, after all batches have succeeded.
+   *
+   * @param results the list of the target's files after the pass
+   */
+  void verify(Path results, String lastKey) throws IOException {
+    try (FileCursor cursor = new FileCursor(results)) {
+      merge((original, copy, unchanged) -> {
+        rejectExtra(cursor.takeBefore(original.path()));
+        ListedFile result = cursor.seek(original.path());
+        if (result == null || !isCopied(original, copy, unchanged, result, lastKey)) {
+          throw difference(original);
+        }
+      });
+      rejectExtra(cursor.take());
+    }
+  }
+
+  private static void rejectExtra(@Nullable ListedFile extra) throws IOException {
+    if (extra != null) {
+      throw difference(extra);
+    }
+  }
+
+  private static IOException difference(ListedFile file) {
+    return new IOException(
+        ("the copy differs from the original at %s; make sure that no other process writes to the"
+                + " volume, and that the target's file system stores times with nanoseconds")
+            .formatted(file.name()));
+  }
+
+  private boolean isCopied(
+      ListedFile original,
+      @Nullable ListedFile copy,
+      boolean unchanged,
+      ListedFile result,
+      String lastKey) {
+    boolean touched = copy == null || !copy.version().equals(result.version());
+    if (!result.resembles(original)) {
+      return false;
+    } else if (unchanged && !isLinkedToChange(original)) {
+      // The pass changes the ctime of a directory or inode when it adds or removes another name.
+      return !touched || original.isDirectory() || (copy != null && copy.isLinked());
+    }
+    // rsync skips a file that has vanished, and it may have returned since.
+    return key(original, copy).compareTo(lastKey) <= 0 && (touched || !original.isRegular());
+  }
+
+  /** rsync recognizes hard links only among the files of one run, so it needs all their names. */
+  private boolean isLinkedToChange(ListedFile original) {
+    return original.isLinked() && changedInodes.get(hash(original));
+  }
+
+  private static int hash(ListedFile file) {
+    return Math.floorMod(file.inode().hashCode() * 0x9E3779B1 >>> 8, FILTER_BITS);
+  }
+
+  private static String key(ListedFile original, @Nullable ListedFile copy) {
+    boolean linked = original.isLinked() || (copy != null && copy.isLinked());
+    return (linked ? LINKED : '0')
+        + "0".repeat(Math.max(0, INODE_DIGITS - original.inode().length()))
+        + original.inode();
+  }
+
+  private void merge(Visitor visitor) throws IOException {
+    try (FileCursor source = new FileCursor(originals);
+        FileCursor target = new FileCursor(copies);
+        Checkpoint copied = Checkpoint.open(checkpoint, listing)) {
+      for (ListedFile original = source.take(); original != null; original = source.take()) {
+        for (ListedFile extra = target.takeBefore(original.path());
+            extra != null;
+            extra = target.takeBefore(original.path())) {
+          visitor.visitExtra(extra);
+        }
+        ListedFile copy = target.seek(original.path());
+        visitor.visit(original, copy, copy != null && copied.contains(original, copy));
+      }
+      for (ListedFile extra = target.take(); extra != null; extra = target.take()) {
+        visitor.visitExtra(extra);
+      }
+    }
+  }
+}

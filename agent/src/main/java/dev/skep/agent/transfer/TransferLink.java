@@ -1,0 +1,206 @@
+package dev.skep.agent.transfer;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.skep.api.wire.codec.ApiCodec;
+import java.io.BufferedInputStream;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.net.ConnectException;
+import java.net.ProtocolException;
+import java.net.SocketAddress;
+import java.nio.ByteBuffer;
+import java.nio.channels.Channels;
+import java.nio.channels.SocketChannel;
+import java.util.List;
+import java.util.concurrent.locks.ReentrantLock;
+
+/**
+ * A blocking connection between a manager and a node's {@link TransferServer}. One thread may read
+ * while any number of threads write.
+ *
+ * <p>A frame consists of a type byte, a length of four bytes, and the payload. It contains a {@link
+ * TransferMessage} or a part of a stream. An empty part ends the stream.
+ */
+public final class TransferLink implements AutoCloseable {
+  /** Limits the memory that a peer can make this process allocate. */
+  private static final int MAX_PAYLOAD_BYTES = 64 * 1024;
+
+  private static final int HEADER_BYTES = 5;
+
+  /** The type of a part of a stream. The type of a message is its index plus one. */
+  private static final int STREAM = 0;
+
+  /** New messages must be appended, because nodes can run different versions. */
+  private static final List<Class<? extends Record>> MESSAGES =
+      List.of(
+          TransferMessage.Heartbeat.class,
+          TransferMessage.Failure.class,
+          TransferMessage.Measure.class,
+          TransferMessage.Usage.class,
+          TransferMessage.Send.class,
+          TransferMessage.Receive.class,
+          TransferMessage.Listing.class,
+          TransferMessage.Batch.class,
+          TransferMessage.BatchDone.class,
+          TransferMessage.Copied.class,
+          TransferMessage.PassDone.class);
+
+  private final SocketChannel channel;
+  private final DataInputStream input;
+  private final ReentrantLock writing = new ReentrantLock();
+
+  /** A frame as it is transmitted. */
+  public static final class Frame {
+    private final int type;
+    private final byte[] payload;
+
+    Frame(int type, byte[] payload) {
+      this.type = type;
+      this.payload = payload;
+    }
+
+    /** Returns whether the frame is a part of a stream, as opposed to a message. */
+    public boolean isStream() {
+      return type == STREAM;
+    }
+
+    /** Returns the size of the payload in bytes. */
+    public int size() {
+      return payload.length;
+    }
+
+    /**
+     * Returns the frame's message.
+     *
+     * @throws ProtocolException if it has no valid message
+     */
+    public TransferMessage message() throws ProtocolException {
+      if (type < 1 || type > MESSAGES.size()) {
+        throw new ProtocolException("received an unexpected frame of type " + type);
+      }
+      try {
+        return (TransferMessage)
+            ApiCodec.decodeUntrusted(new String(payload, UTF_8), MESSAGES.get(type - 1));
+      } catch (IllegalArgumentException e) {
+        throw new ProtocolException("received a malformed message of type " + type);
+      }
+    }
+  }
+
+  private record HttpError(String message) {}
+
+  TransferLink(SocketChannel channel) {
+    this.channel = channel;
+    this.input = new DataInputStream(new BufferedInputStream(Channels.newInputStream(channel)));
+  }
+
+  /** Connects to a server, or to the local end of a tunnel to one. */
+  public static TransferLink connect(SocketAddress address) throws IOException {
+    return new TransferLink(SocketChannel.open(address));
+  }
+
+  /**
+   * Returns the next frame.
+   *
+   * @throws ProtocolException if it is malformed
+   * @throws ConnectException if the tunnel could not be opened; the message names the node
+   */
+  public Frame read() throws IOException {
+    return read(input);
+  }
+
+  static Frame read(DataInputStream input) throws IOException {
+    int type = input.readUnsignedByte();
+    if (type == 'H') {
+      throw new ConnectException(tunnelError(input));
+    }
+    int length = input.readInt();
+    if (length < 0 || length > MAX_PAYLOAD_BYTES) {
+      throw new ProtocolException("received a frame with the invalid length " + length);
+    }
+    byte[] payload = new byte[length];
+    input.readFully(payload);
+    return new Frame(type, payload);
+  }
+
+  /** The local end of a tunnel reports a failure as an HTTP response. */
+  private static String tunnelError(InputStream input) throws IOException {
+    String response = new String(input.readNBytes(MAX_PAYLOAD_BYTES), UTF_8);
+    try {
+      return ApiCodec.decodeUntrusted(
+              response.substring(response.indexOf("\r\n\r\n") + 1), HttpError.class)
+          .message();
+    } catch (IllegalArgumentException e) {
+      throw new ProtocolException("received a malformed response");
+    }
+  }
+
+  /** Returns the next message, which must have the given type. */
+  public <T extends TransferMessage> T receive(Class<T> type) throws IOException {
+    TransferMessage message = read().message();
+    if (!type.isInstance(message)) {
+      throw new ProtocolException(
+          "expected the message %s, but received %s"
+              .formatted(type.getSimpleName(), message.getClass().getSimpleName()));
+    }
+    return type.cast(message);
+  }
+
+  /** Copies the next stream to an output, and flushes the output after each part. */
+  public void receiveStream(OutputStream output) throws IOException {
+    for (Frame frame = read(); !frame.isStream() || frame.size() > 0; frame = read()) {
+      if (!frame.isStream()) {
+        throw new ProtocolException("received a message inside a stream");
+      }
+      output.write(frame.payload);
+      output.flush();
+    }
+  }
+
+  /** Sends a frame that another link has received. */
+  public void send(Frame frame) throws IOException {
+    write(frame.type, frame.payload, frame.size());
+  }
+
+  /** Sends a message. */
+  public void send(TransferMessage message) throws IOException {
+    byte[] json = ApiCodec.encode(message).getBytes(UTF_8);
+    write(MESSAGES.indexOf(message.getClass()) + 1, json, json.length);
+  }
+
+  /** Sends the rest of an input as a stream. */
+  public void sendStream(InputStream stream) throws IOException {
+    byte[] buffer = new byte[MAX_PAYLOAD_BYTES];
+    for (int length = stream.read(buffer); length > 0; length = stream.read(buffer)) {
+      write(STREAM, buffer, length);
+    }
+    write(STREAM, buffer, 0);
+  }
+
+  private void write(int type, byte[] payload, int length) throws IOException {
+    ByteBuffer header = ByteBuffer.allocate(HEADER_BYTES).put((byte) type).putInt(length).flip();
+    ByteBuffer body = ByteBuffer.wrap(payload, 0, length);
+    ByteBuffer[] frame = {header, body};
+    writing.lock();
+    try {
+      while (header.hasRemaining() || body.hasRemaining()) {
+        channel.write(frame);
+      }
+    } finally {
+      writing.unlock();
+    }
+  }
+
+  /** Closes the connection, which makes all blocked calls fail. */
+  @Override
+  public void close() {
+    try {
+      channel.close();
+    } catch (IOException _) {
+      // The descriptor is released in any case.
+    }
+  }
+}

@@ -1,0 +1,141 @@
+package dev.skep.agent.transfer;
+
+import java.io.IOException;
+import java.net.StandardProtocolFamily;
+import java.net.UnixDomainSocketAddress;
+import java.nio.channels.ServerSocketChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Sends and receives this node's volumes. It listens on a Unix socket that only the daemon's user
+ * can open, and that managers reach through a tunnel. Each connection has its own threads.
+ */
+public final class TransferServer implements AutoCloseable {
+  /** Far above the number of moves that a node takes part in at the same time. */
+  private static final int MAX_SESSIONS = 64;
+
+  private static final Duration ACCEPT_RETRY_DELAY = Duration.ofSeconds(1);
+  private static final Logger LOG = LoggerFactory.getLogger(TransferServer.class);
+
+  private final ServerSocketChannel listener;
+  private final Path directory;
+  private final VolumeLocator volumes;
+  private final int diskLimit;
+  private final Set<TransferSession> sessions = ConcurrentHashMap.newKeySet();
+
+  /** The session that writes to each volume, by the volume's name. */
+  private final Map<String, TransferSession> writers = new ConcurrentHashMap<>();
+
+  private volatile @Nullable HostPrograms programs;
+
+  private TransferServer(
+      ServerSocketChannel listener, Path directory, VolumeLocator volumes, int diskLimit) {
+    this.listener = listener;
+    this.directory = directory;
+    this.volumes = volumes;
+    this.diskLimit = diskLimit;
+  }
+
+  /**
+   * Starts listening, and replaces the socket of a previous process.
+   *
+   * @param socket a path in a directory that has no other use, and that is created if necessary
+   * @param diskLimit the usage in percent at which disk pressure begins, or 0 if it is disabled
+   */
+  public static TransferServer listen(Path socket, VolumeLocator volumes, int diskLimit)
+      throws IOException {
+    Path directory = Files.createDirectories(socket.resolveSibling(""));
+    Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwx------"));
+    Files.deleteIfExists(socket);
+    ServerSocketChannel listener = ServerSocketChannel.open(StandardProtocolFamily.UNIX);
+    try {
+      listener.bind(UnixDomainSocketAddress.of(socket));
+    } catch (IOException e) {
+      listener.close();
+      throw e;
+    }
+    TransferServer server = new TransferServer(listener, directory, volumes, diskLimit);
+    Thread.startVirtualThread(server::accept);
+    return server;
+  }
+
+  private void accept() {
+    while (listener.isOpen()) {
+      try {
+        start(new TransferLink(listener.accept()));
+      } catch (IOException e) {
+        if (listener.isOpen()) {
+          LOG.warn("cannot accept a volume transfer: {}", e.toString());
+          try {
+            Thread.sleep(ACCEPT_RETRY_DELAY);
+          } catch (InterruptedException _) {
+            return;
+          }
+        }
+      }
+    }
+  }
+
+  private void start(TransferLink link) {
+    if (sessions.size() >= MAX_SESSIONS) {
+      LOG.warn("rejected a volume transfer, because {} are running", MAX_SESSIONS);
+      link.close();
+      return;
+    }
+    TransferSession session = new TransferSession(this, link);
+    sessions.add(session);
+    // The thread makes long native calls, and its programs must not outlive it.
+    Thread.ofPlatform()
+        .daemon()
+        .name("skep-transfer")
+        .start(() -> {
+          try {
+            session.run();
+          } finally {
+            sessions.remove(session);
+          }
+        });
+  }
+
+  VolumeLocator volumes() {
+    return volumes;
+  }
+
+  Map<String, TransferSession> writers() {
+    return writers;
+  }
+
+  DiskBudget budget(Path path) {
+    return new DiskBudget(path, diskLimit);
+  }
+
+  HostPrograms programs() throws IOException {
+    HostPrograms current = programs;
+    if (current == null || !current.isCurrent()) {
+      current = new HostPrograms(HostPrograms.SEARCH_PATH);
+      programs = current;
+    }
+    return current;
+  }
+
+  Sandbox sandbox(Path volume, boolean writable, boolean live)
+      throws IOException, InterruptedException {
+    return new Sandbox(programs(), directory, volume, writable, live);
+  }
+
+  /** Stops listening, and stops all passes. */
+  @Override
+  public void close() throws IOException {
+    listener.close();
+    sessions.forEach(TransferSession::abort);
+  }
+}

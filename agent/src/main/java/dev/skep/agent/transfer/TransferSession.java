@@ -1,0 +1,244 @@
+package dev.skep.agent.transfer;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import dev.skep.agent.runtime.RuntimeFailure;
+import dev.skep.agent.transfer.TransferMessage.Copied;
+import dev.skep.agent.transfer.TransferMessage.Failure;
+import dev.skep.agent.transfer.TransferMessage.Heartbeat;
+import dev.skep.agent.transfer.TransferMessage.Measure;
+import dev.skep.agent.transfer.TransferMessage.PassDone;
+import dev.skep.agent.transfer.TransferMessage.Receive;
+import dev.skep.agent.transfer.TransferMessage.Send;
+import dev.skep.agent.transfer.TransferMessage.Usage;
+import dev.skep.api.util.AtomicFile;
+import dev.skep.api.value.StoredVolume;
+import dev.skep.net.netlink.KernelException;
+import java.io.IOException;
+import java.net.ProtocolException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Serves one connection of a {@link TransferServer}, which carries one request of a manager. */
+final class TransferSession {
+  /** The directory next to a copy's data that has the checkpoint and the highest term. */
+  private static final String STATE_DIRECTORY = "skep-transfer";
+
+  /** How soon a pass notices that the manager has disconnected, or that the disk is too full. */
+  private static final Duration CHECK_INTERVAL = Duration.ofMillis(100);
+
+  /** How long the manager has to read the last message and disconnect. */
+  private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(30);
+
+  private static final Logger LOG = LoggerFactory.getLogger(TransferSession.class);
+
+  private final TransferServer server;
+  private final TransferLink link;
+  private final CountDownLatch finished = new CountDownLatch(1);
+  private volatile TransferMessage status = new Heartbeat();
+  private volatile @Nullable Sandbox sandbox;
+  private volatile @Nullable String cancelReason;
+  private volatile long term;
+  private boolean cancelled;
+
+  TransferSession(TransferServer server, TransferLink link) {
+    this.server = server;
+    this.link = link;
+  }
+
+  /** Serves the request, and closes the connection. */
+  void run() {
+    Thread.startVirtualThread(this::sendHeartbeats);
+    try (link) {
+      TransferMessage response = respond();
+      link.send(response);
+      while (true) {
+        // Closing the connection first could make a tunnel drop the response.
+        link.read();
+      }
+    } catch (IOException _) {
+      // The manager has disconnected, which is how every session ends.
+    }
+  }
+
+  private TransferMessage respond() {
+    try {
+      return switch (link.read().message()) {
+        case Measure request -> measure(request);
+        case Send request -> send(request);
+        case Receive request -> receive(request);
+        default -> throw new ProtocolException("received an unexpected request");
+      };
+    } catch (IOException | RuntimeFailure | KernelException e) {
+      String reason = cancelReason;
+      return new Failure(
+          reason != null ? reason : e.getMessage() != null ? e.getMessage() : e.toString());
+    } catch (InterruptedException | RuntimeException e) {
+      LOG.error("a volume transfer failed", e);
+      return new Failure("internal error; see its daemon log for details");
+    } finally {
+      finished.countDown();
+    }
+  }
+
+  /** A failed write shows that the manager is gone, even while the pass does not read. */
+  private void sendHeartbeats() {
+    try {
+      do {
+        link.send(status);
+      } while (!finished.await(CHECK_INTERVAL.toMillis(), TimeUnit.MILLISECONDS));
+      Thread.sleep(CLOSE_TIMEOUT);
+      link.close();
+    } catch (IOException | InterruptedException _) {
+      abort();
+    }
+  }
+
+  /** Has its own thread, because a heartbeat blocks while the manager does not read. */
+  private void watchDisk(DiskBudget disk) {
+    try {
+      while (!finished.await(CHECK_INTERVAL.toMillis(), TimeUnit.MILLISECONDS)) {
+        disk.require(0);
+      }
+    } catch (IOException | KernelException | InterruptedException e) {
+      String reason = String.valueOf(e.getMessage());
+      cancelReason = reason;
+      status = new Failure(reason);
+      stopPrograms();
+    }
+  }
+
+  /** Ends the pass from any thread. */
+  void abort() {
+    link.close();
+    stopPrograms();
+  }
+
+  /** Has an effect only once, so that a failed pass can still run programs to save its progress. */
+  private synchronized void stopPrograms() {
+    Sandbox current = sandbox;
+    if (!cancelled && current != null) {
+      cancelled = true;
+      current.stopPrograms();
+    }
+  }
+
+  private Sandbox open(StoredVolume volume, boolean writable, boolean live)
+      throws IOException, InterruptedException {
+    Sandbox opened = server.sandbox(Path.of(volume.mountpoint()), writable, live);
+    sandbox = opened;
+    return opened;
+  }
+
+  private StoredVolume original(String name) throws IOException, RuntimeFailure {
+    return server
+        .volumes()
+        .find(name)
+        .filter(volume -> volume.isMovable() && !volume.incomplete())
+        .orElseThrow(() -> new IOException("it has no complete local volume " + name));
+  }
+
+  private Usage measure(Measure request) throws IOException, RuntimeFailure, InterruptedException {
+    server.programs();
+    Optional<StoredVolume> volume =
+        request.original()
+            ? Optional.of(original(request.volume()))
+            : server
+                .volumes()
+                .find(request.volume())
+                .filter(copy -> copy.isMovable() && copy.incomplete());
+    if (volume.isEmpty()) {
+      return new Usage(0, server.budget(server.volumes().root()).availableBytes());
+    }
+    AtomicLong used = new AtomicLong();
+    try (Sandbox opened = open(volume.get(), false, true)) {
+      opened.list(output -> {
+        NulLines lines = new NulLines(output);
+        for (String line = lines.next(); line != null; line = lines.next()) {
+          used.addAndGet(ListedFile.parse(line).usedBytes());
+        }
+      });
+    }
+    return new Usage(
+        used.get(), server.budget(Path.of(volume.get().mountpoint())).availableBytes());
+  }
+
+  private TransferMessage send(Send request)
+      throws IOException, RuntimeFailure, InterruptedException {
+    StoredVolume volume = original(request.volume());
+    try (Sandbox opened = open(volume, false, request.live())) {
+      new VolumeSender(link, opened, request, this::setProgress).run(Path.of(volume.mountpoint()));
+    }
+    return status;
+  }
+
+  private void setProgress(Copied progress) {
+    status = progress;
+  }
+
+  private PassDone receive(Receive request)
+      throws IOException, RuntimeFailure, InterruptedException {
+    term = request.term();
+    try {
+      StoredVolume volume = acquire(request);
+      Path state = Path.of(volume.mountpoint()).resolveSibling(STATE_DIRECTORY);
+      DiskBudget disk = server.budget(Path.of(volume.mountpoint()));
+      disk.require(0);
+      recordTerm(AtomicFile.directory(state).resolve("term"));
+      Thread.startVirtualThread(() -> watchDisk(disk));
+      try (Sandbox opened = open(volume, true, request.live())) {
+        return new PassDone(
+            new VolumeReceiver(link, opened, state, disk, request.live()).run(this::stopPrograms));
+      }
+    } finally {
+      server.writers().remove(request.volume(), this);
+    }
+  }
+
+  /** Replaces the pass that is writing to the copy, whose manager may have failed unnoticed. */
+  private StoredVolume acquire(Receive request)
+      throws IOException, RuntimeFailure, InterruptedException {
+    while (true) {
+      TransferSession writer = server.writers().putIfAbsent(request.volume(), this);
+      StoredVolume volume =
+          server
+              .volumes()
+              .find(request.volume())
+              .filter(it -> it.isMovable() && it.incomplete() && it.copy().equals(request.copy()))
+              .orElseThrow(() ->
+                  new IOException(
+                      "it has no incomplete copy %s of volume %s"
+                          .formatted(request.copy(), request.volume())));
+      if (writer == null) {
+        return volume;
+      }
+      requireTerm(writer.term);
+      writer.abort();
+      writer.finished.await();
+    }
+  }
+
+  private void recordTerm(Path file) throws IOException {
+    long highest = Files.exists(file) ? Long.parseLong(Files.readString(file)) : -1;
+    requireTerm(highest);
+    if (term > highest) {
+      AtomicFile.write(file, Long.toString(term).getBytes(UTF_8));
+    }
+  }
+
+  private void requireTerm(long highest) throws IOException {
+    if (term < highest) {
+      throw new IOException(
+          "a newer leader has taken over the copy (term %d, this leader has %d)"
+              .formatted(highest, term));
+    }
+  }
+}

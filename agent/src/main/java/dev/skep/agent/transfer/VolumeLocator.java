@@ -1,0 +1,18 @@
+package dev.skep.agent.transfer;
+
+import dev.skep.agent.runtime.RuntimeFailure;
+import dev.skep.api.value.StoredVolume;
+import java.nio.file.Path;
+import java.util.Optional;
+
+/** Finds the directories of this host's volumes. Calls block. */
+public interface VolumeLocator {
+  /**
+   * Returns a volume, or empty if it does not exist. The parent of its mount point must belong to
+   * the volume, and be deleted with it.
+   */
+  Optional<StoredVolume> find(String name) throws RuntimeFailure;
+
+  /** Returns a directory on the file system in which new volumes are created. */
+  Path root() throws RuntimeFailure;
+}

@@ -1,0 +1,192 @@
+package dev.skep.agent.transfer;
+
+import dev.skep.agent.transfer.TransferMessage.Batch;
+import dev.skep.agent.transfer.TransferMessage.BatchDone;
+import dev.skep.agent.transfer.TransferMessage.Listing;
+import dev.skep.api.util.AtomicFile;
+import dev.skep.net.netlink.Libc;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.List;
+
+/** The target's side of a pass. It decides which files are copied, and keeps the checkpoint. */
+final class VolumeReceiver {
+  /** Limits the memory of rsync, which holds the names of a batch. */
+  private static final int MAX_BATCH_FILES = 20_000;
+
+  private static final int MAX_BATCH_NAME_BYTES = 4 << 20;
+
+  /** Limits the files that are read again after an interruption. */
+  private static final long MAX_BATCH_BYTES = 1L << 30;
+
+  private static final String ORIGINALS = "originals";
+  private static final String COPIES = "copies";
+  private static final String RESULTS = "results";
+  private static final String DELETIONS = "deletions";
+  private static final String QUEUE = "queue";
+  private static final String BATCH = "batch";
+  private static final String NEXT_CHECKPOINT = "checkpoint.next";
+  private static final String CHECKPOINT = "checkpoint";
+
+  private final TransferLink link;
+  private final Sandbox sandbox;
+  private final Path state;
+  private final DiskBudget disk;
+  private final boolean live;
+
+  /** The highest key of the batches that have succeeded. */
+  private String lastKey = PassPlan.NO_KEY;
+
+  /**
+   * Creates the receiver.
+   *
+   * @param state a directory next to the volume's data, on the same file system
+   */
+  VolumeReceiver(TransferLink link, Sandbox sandbox, Path state, DiskBudget disk, boolean live) {
+    this.link = link;
+    this.sandbox = sandbox;
+    this.state = state;
+    this.disk = disk;
+    this.live = live;
+  }
+
+  /**
+   * Runs the pass, and returns the size of the files that it had to read.
+   *
+   * @param onFailure ends the pass, before the progress of a failed pass is saved
+   */
+  long run(Runnable onFailure) throws IOException, InterruptedException {
+    try {
+      // The source lists its files at the same time.
+      list(COPIES);
+      Listing listing = link.receive(Listing.class);
+      try (OutputStream originals = Files.newOutputStream(state.resolve(ORIGINALS))) {
+        link.receiveStream(originals);
+      }
+      link.receive(BatchDone.class);
+      return run(listing, onFailure);
+    } finally {
+      for (String name :
+          List.of(ORIGINALS, COPIES, RESULTS, DELETIONS, QUEUE, BATCH, NEXT_CHECKPOINT)) {
+        Files.deleteIfExists(state.resolve(name));
+      }
+    }
+  }
+
+  private long run(Listing listing, Runnable onFailure) throws IOException, InterruptedException {
+    PassPlan plan =
+        new PassPlan(
+            listing, state.resolve(ORIGINALS), state.resolve(COPIES), state.resolve(CHECKPOINT));
+    PassPlan.Totals totals;
+    try (OutputStream deletions = NulLines.create(state.resolve(DELETIONS));
+        OutputStream queue = NulLines.create(state.resolve(QUEUE))) {
+      totals = plan.select(deletions, queue);
+    }
+    disk.require(totals.neededBytes());
+    boolean deletes = Files.size(state.resolve(DELETIONS)) > 0;
+    if (deletes) {
+      sandbox.delete(state.resolve(DELETIONS));
+    }
+    try {
+      if (totals.files() > 0) {
+        receiveBatches(listing, totals.changedBytes());
+      }
+    } catch (IOException e) {
+      onFailure.run();
+      if (live && !lastKey.equals(PassPlan.NO_KEY)) {
+        try {
+          saveCheckpoint(plan, list(RESULTS));
+        } catch (IOException second) {
+          e.addSuppressed(second);
+        }
+      }
+      throw e;
+    }
+    Path results = deletes || totals.files() > 0 ? list(RESULTS) : state.resolve(COPIES);
+    if (live) {
+      saveCheckpoint(plan, results);
+    } else {
+      // The previous checkpoint stays valid, because it does not match the files that have changed.
+      plan.verify(results, lastKey);
+      Libc.syncFileSystem(state.toString());
+    }
+    return totals.changedBytes();
+  }
+
+  private Path list(String name) throws IOException, InterruptedException {
+    Path file = state.resolve(name);
+    sandbox.list(files -> Files.copy(files, file, StandardCopyOption.REPLACE_EXISTING));
+    return file;
+  }
+
+  /** The flush precedes the rename, so a checkpoint never lists data that a power loss can undo. */
+  private void saveCheckpoint(PassPlan plan, Path results) throws IOException {
+    try (OutputStream next = NulLines.create(state.resolve(NEXT_CHECKPOINT))) {
+      plan.writeCheckpoint(results, lastKey, next);
+    }
+    Libc.syncFileSystem(state.toString());
+    AtomicFile.rename(state.resolve(NEXT_CHECKPOINT), state.resolve(CHECKPOINT));
+  }
+
+  private void receiveBatches(Listing listing, long totalBytes)
+      throws IOException, InterruptedException {
+    sandbox.sort(state.resolve(QUEUE));
+    long doneBytes = 0;
+    try (NulLines queue = new NulLines(state.resolve(QUEUE))) {
+      String line = queue.next();
+      while (line != null) {
+        char kind = line.charAt(0);
+        String key = PassPlan.NO_KEY;
+        long bytes = 0;
+        try (OutputStream names = NulLines.create(state.resolve(BATCH))) {
+          for (int files = 0, nameBytes = 0; line != null; line = queue.next(), files++) {
+            String[] fields = line.split(" ", 3);
+            boolean full =
+                files >= MAX_BATCH_FILES
+                    || nameBytes >= MAX_BATCH_NAME_BYTES
+                    || bytes >= MAX_BATCH_BYTES;
+            if (line.charAt(0) != kind || (full && !fields[0].equals(key))) {
+              break;
+            }
+            key = fields[0];
+            bytes += Long.parseLong(fields[1]);
+            nameBytes += fields[2].length();
+            NulLines.write(names, fields[2]);
+          }
+        }
+        receive(new Batch(kind == PassPlan.LINKED, doneBytes, totalBytes), listing);
+        lastKey = key;
+        doneBytes += bytes;
+      }
+    }
+  }
+
+  private void receive(Batch batch, Listing listing) throws IOException, InterruptedException {
+    link.send(batch);
+    try (InputStream names = Files.newInputStream(state.resolve(BATCH))) {
+      link.sendStream(names);
+    }
+    try (ChildProcess rsync =
+        sandbox.start(
+            Rsync.server(sandbox.programs(), batch.linked(), listing.negotiates()), _ -> true)) {
+      int code = Rsync.exchange(rsync, link);
+      boolean failed = code != 0 && !(live && (code == Rsync.PARTIAL || code == Rsync.VANISHED));
+      if (code != 0) {
+        disk.require(0);
+      }
+      // The server sends most of its errors to the client, so the source reports them.
+      link.send(new BatchDone());
+      if (failed && !rsync.errors().isEmpty()) {
+        throw rsync.failure("receive the files");
+      }
+      link.receive(BatchDone.class);
+      if (failed) {
+        throw rsync.failure("receive the files");
+      }
+    }
+  }
+}

@@ -1,0 +1,121 @@
+package dev.skep.agent.transfer;
+
+import dev.skep.agent.transfer.TransferMessage.Batch;
+import dev.skep.agent.transfer.TransferMessage.BatchDone;
+import dev.skep.agent.transfer.TransferMessage.Copied;
+import dev.skep.agent.transfer.TransferMessage.Listing;
+import dev.skep.agent.transfer.TransferMessage.Send;
+import dev.skep.net.netlink.Libc;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** The source's side of a pass. It keeps no state, and writes nothing to the volume. */
+final class VolumeSender {
+  /**
+   * The file systems on which a flush makes the next write through mmap(2) update the ctime. On
+   * tmpfs, for example, it does not.
+   */
+  private static final Set<String> TRACKING_FILE_SYSTEMS =
+      Set.of("ext2", "ext3", "ext4", "xfs", "btrfs", "f2fs", "bcachefs", "zfs");
+
+  /** Covers coarse file times and small steps of the clock. */
+  private static final long MARGIN_MILLIS = 1_000;
+
+  private static final Pattern PROGRESS = Pattern.compile("\\s*(\\d{1,18})\\s+\\d+%.*");
+
+  /** Matches an error of a system call, which ends with the error number. */
+  private static final Pattern SYSTEM_ERROR = Pattern.compile(".* \\((\\d+)\\)");
+
+  /** ENOENT, ENXIO, ENOTDIR, EISDIR, ELOOP, and ENODATA: the file was replaced or truncated. */
+  private static final Set<String> RACE_ERRORS = Set.of("2", "6", "20", "21", "40", "61");
+
+  private final TransferLink link;
+  private final Sandbox sandbox;
+  private final Send request;
+  private final Consumer<Copied> onProgress;
+  private volatile boolean systemError;
+
+  VolumeSender(TransferLink link, Sandbox sandbox, Send request, Consumer<Copied> onProgress) {
+    this.link = link;
+    this.sandbox = sandbox;
+    this.request = request;
+    this.onProgress = onProgress;
+  }
+
+  /** Lists the files, and then sends batches until the manager closes the connection. */
+  void run(Path volume) throws IOException, InterruptedException {
+    link.send(flush(volume));
+    sandbox.list(link::sendStream);
+    // The stream ends before the exit codes are known.
+    link.send(new BatchDone());
+    // The shell opens this file for a background command.
+    Files.createFile(Files.createDirectory(sandbox.root().resolve("dev")).resolve("null"));
+    while (true) {
+      send(link.receive(Batch.class));
+    }
+  }
+
+  /**
+   * A write to a dirty page of a mapping changes no time. After a flush, the first write does, so
+   * only a file with an earlier ctime can be recognized as unchanged later.
+   */
+  private Listing flush(Path volume) throws IOException {
+    long now = System.currentTimeMillis();
+    long offset = now - TimeUnit.NANOSECONDS.toMillis(System.nanoTime());
+    long settled = 0;
+    if (request.live() && TRACKING_FILE_SYSTEMS.contains(Files.getFileStore(volume).type())) {
+      Libc.syncFileSystem(volume.toString());
+      settled = TimeUnit.MILLISECONDS.toSeconds(now - MARGIN_MILLIS);
+    }
+    String bootId = Files.readString(Path.of("/proc/sys/kernel/random/boot_id")).strip();
+    return new Listing(bootId, offset, settled, sandbox.programs().negotiates());
+  }
+
+  private void send(Batch batch) throws IOException, InterruptedException {
+    try (OutputStream names = Files.newOutputStream(sandbox.root().resolve(Rsync.NAMES))) {
+      link.receiveStream(names);
+    }
+    onProgress.accept(new Copied(batch.doneBytes(), batch.totalBytes()));
+    try (ChildProcess rsync =
+        sandbox.start(
+            Rsync.client(sandbox.programs(), batch.linked(), request.bytesPerSecond()),
+            line -> isError(line, batch))) {
+      int code = Rsync.exchange(rsync, link);
+      // The target reports its failure first, because it is more likely the cause.
+      link.receive(BatchDone.class);
+      boolean raced = (code == Rsync.PARTIAL || code == Rsync.VANISHED) && !systemError;
+      if (code != 0 && !(request.live() && raced)) {
+        throw rsync.failure("copy the files");
+      }
+      link.send(new BatchDone());
+    }
+  }
+
+  private boolean isError(String line, Batch batch) {
+    Matcher progress = PROGRESS.matcher(line);
+    if (progress.matches()) {
+      long done = batch.doneBytes() + Long.parseLong(progress.group(1));
+      onProgress.accept(new Copied(Math.min(done, batch.totalBytes()), batch.totalBytes()));
+      return false;
+    }
+    Matcher error = SYSTEM_ERROR.matcher(line);
+    if (error.matches()) {
+      // EINVAL from readlink(2) means that the link was replaced.
+      boolean race =
+          RACE_ERRORS.contains(error.group(1))
+              || (error.group(1).equals("22") && line.contains(" readlink"));
+      if (!race) {
+        systemError = true;
+      }
+      return !race || !request.live();
+    }
+    return !request.live() || !line.startsWith("file has vanished");
+  }
+}

@@ -1,0 +1,234 @@
+package dev.skep.server.leader.volume;
+
+import dev.skep.agent.transfer.TransferLink;
+import dev.skep.agent.transfer.TransferMessage;
+import dev.skep.agent.transfer.TransferMessage.Copied;
+import dev.skep.agent.transfer.TransferMessage.Failure;
+import dev.skep.agent.transfer.TransferMessage.Heartbeat;
+import dev.skep.agent.transfer.TransferMessage.Measure;
+import dev.skep.agent.transfer.TransferMessage.PassDone;
+import dev.skep.agent.transfer.TransferMessage.Receive;
+import dev.skep.agent.transfer.TransferMessage.Send;
+import dev.skep.agent.transfer.TransferMessage.Usage;
+import dev.skep.api.Id;
+import dev.skep.api.util.Futures;
+import java.io.IOException;
+import java.net.ConnectException;
+import java.net.ProtocolException;
+import java.net.SocketAddress;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Copies volumes with the nodes' rsync. It connects to both nodes, gives each one its role, and
+ * relays the frames between them on its own threads. It does not trust either node.
+ */
+public final class RsyncTransfer implements VolumeTransfer {
+  /** A node sends several heartbeats a second. Opening a tunnel can take up to 15 seconds. */
+  private static final Duration SILENCE_TIMEOUT = Duration.ofSeconds(30);
+
+  private static final int MAX_MESSAGE_CHARACTERS = 1_000;
+
+  private final Function<Id, CompletionStage<SocketAddress>> addresses;
+  private final Function<Id, String> names;
+
+  /**
+   * Creates the transfer.
+   *
+   * @param addresses returns the local socket that leads to a node's transfer server
+   * @param names returns the name of a node for messages
+   */
+  public RsyncTransfer(
+      Function<Id, CompletionStage<SocketAddress>> addresses, Function<Id, String> names) {
+    this.addresses = addresses;
+    this.names = names;
+  }
+
+  @Override
+  public Result copy(Request request, Consumer<Progress> onProgress) throws InterruptedException {
+    long start = System.nanoTime();
+    boolean live = request.pass() == Pass.LIVE;
+    CompletableFuture<PassDone> done = new CompletableFuture<>();
+    try (Peer source = new Peer(request.source(), done);
+        Peer target = new Peer(request.target(), done)) {
+      // The requests precede all relayed frames, and a node accepts only one request.
+      source.send(new Send(request.volume(), live, request.bytesPerSecond()));
+      target.send(new Receive(request.volume(), request.copy(), request.term(), live));
+      source.read((frame, message) -> {
+        if (message instanceof Copied(long doneBytes, long totalBytes)) {
+          onProgress.accept(new Progress(Math.max(0, doneBytes), Math.max(0, totalBytes)));
+        } else {
+          target.forward(frame);
+        }
+      });
+      target.read((frame, message) -> {
+        if (message instanceof PassDone result) {
+          done.complete(result);
+        } else {
+          source.forward(frame);
+        }
+      });
+      long changedBytes = Math.max(0, await(done, source, target).changedBytes());
+      source.stop(target);
+      onProgress.accept(new Progress(changedBytes, changedBytes));
+      return new Result(
+          changedBytes, source.streamedBytes.get(), Duration.ofNanos(System.nanoTime() - start));
+    }
+  }
+
+  @Override
+  public Space measure(String volume, Id source, Id target) throws InterruptedException {
+    // The target responds faster, so it reports a missing rsync early.
+    Usage copy = measure(target, new Measure(volume, false));
+    Usage original = measure(source, new Measure(volume, true));
+    return new Space(
+        Math.max(0, original.usedBytes() - Math.max(0, copy.usedBytes())),
+        Math.max(0, copy.availableBytes()));
+  }
+
+  private Usage measure(Id node, Measure request) throws InterruptedException {
+    CompletableFuture<Usage> usage = new CompletableFuture<>();
+    try (Peer peer = new Peer(node, usage)) {
+      peer.send(request);
+      peer.read((_, message) -> {
+        if (!(message instanceof Usage response)) {
+          throw new ProtocolException("received an unexpected response");
+        }
+        usage.complete(response);
+      });
+      return await(usage, peer);
+    }
+  }
+
+  private static <T> T await(CompletableFuture<T> outcome, Peer... peers)
+      throws InterruptedException {
+    while (true) {
+      try {
+        return outcome.get(1, TimeUnit.SECONDS);
+      } catch (ExecutionException e) {
+        throw e.getCause() instanceof RuntimeException cause ? cause : new IllegalStateException(e);
+      } catch (TimeoutException _) {
+        for (Peer peer : peers) {
+          peer.checkSilence();
+        }
+      }
+    }
+  }
+
+  private interface FrameHandler {
+    /** Handles a frame, whose message is null if it is a part of a stream. */
+    void handle(TransferLink.Frame frame, @Nullable TransferMessage message)
+        throws ProtocolException;
+  }
+
+  /** The connection to one node. Its first failure completes the outcome. */
+  private final class Peer implements AutoCloseable {
+    private final String name;
+    private final CompletableFuture<?> outcome;
+    private final TransferLink link;
+    private final AtomicLong streamedBytes = new AtomicLong();
+    private @Nullable Thread reader;
+
+    /** The time at which the current read began, or null while the other node delays this one. */
+    private volatile @Nullable Long readingSince;
+
+    Peer(Id node, CompletableFuture<?> outcome) throws InterruptedException {
+      this.name = names.apply(node);
+      this.outcome = outcome;
+      try {
+        this.link = TransferLink.connect(addresses.apply(node).toCompletableFuture().get());
+      } catch (ExecutionException e) {
+        throw new VolumeException(String.valueOf(Futures.unwrap(e).getMessage()), true);
+      } catch (IOException e) {
+        if (Thread.interrupted()) {
+          throw new InterruptedException();
+        }
+        throw failure("cannot connect to its daemon: " + e.getMessage(), true);
+      }
+    }
+
+    void send(TransferMessage request) {
+      try {
+        link.send(request);
+      } catch (IOException _) {
+        // The reader reports the failure, along with any reason that the node has sent.
+      }
+    }
+
+    void forward(TransferLink.Frame frame) {
+      try {
+        link.send(frame);
+      } catch (IOException _) {
+        // The reader reports the failure, along with any reason that the node has sent.
+      }
+    }
+
+    void read(FrameHandler handler) {
+      reader = Thread.startVirtualThread(() -> outcome.completeExceptionally(readAll(handler)));
+    }
+
+    private RuntimeException readAll(FrameHandler handler) {
+      try {
+        while (true) {
+          readingSince = System.nanoTime();
+          TransferLink.Frame frame = link.read();
+          readingSince = null;
+          TransferMessage message = frame.isStream() ? null : frame.message();
+          if (message instanceof Failure(String problem)) {
+            return failure(problem, false);
+          } else if (!(message instanceof Heartbeat)) {
+            streamedBytes.addAndGet(frame.size());
+            handler.handle(frame, message);
+          }
+        }
+      } catch (ConnectException e) {
+        return new VolumeException(sanitize(String.valueOf(e.getMessage())), true);
+      } catch (ProtocolException e) {
+        return failure(String.valueOf(e.getMessage()), false);
+      } catch (IOException _) {
+        return failure("the connection was lost during the copy", true);
+      } catch (RuntimeException e) {
+        return e;
+      }
+    }
+
+    void checkSilence() {
+      Long since = readingSince;
+      if (since != null && System.nanoTime() - since > SILENCE_TIMEOUT.toNanos()) {
+        throw failure("it has not responded for " + SILENCE_TIMEOUT.toSeconds() + " s", true);
+      }
+    }
+
+    private VolumeException failure(String problem, boolean unreachable) {
+      return new VolumeException("node " + name + ": " + sanitize(problem), unreachable);
+    }
+
+    /** Closes both connections, and waits until this node's handler has returned. */
+    void stop(Peer other) throws InterruptedException {
+      other.link.close();
+      link.close();
+      if (reader != null) {
+        reader.join();
+      }
+    }
+
+    @Override
+    public void close() {
+      link.close();
+    }
+  }
+
+  private static String sanitize(String message) {
+    return message
+        .substring(0, Math.min(message.length(), MAX_MESSAGE_CHARACTERS))
+        .replaceAll("\\p{Cc}", "?");
+  }
+}

@@ -1,0 +1,410 @@
+package dev.skep.server.leader.volume;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import dev.skep.agent.transfer.TransferServer;
+import dev.skep.agent.transfer.VolumeLocator;
+import dev.skep.api.Id;
+import dev.skep.api.value.StoredVolume;
+import dev.skep.net.netlink.Libc;
+import dev.skep.server.leader.volume.VolumeTransfer.Pass;
+import dev.skep.server.leader.volume.VolumeTransfer.Request;
+import dev.skep.server.leader.volume.VolumeTransfer.Result;
+import dev.skep.testbed.process.Prerequisites;
+import java.io.IOException;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
+import java.net.SocketAddress;
+import java.net.UnixDomainSocketAddress;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Copies local directories between two transfer servers, with the host's rsync. */
+@Tag("soak")
+@Tag("scenario")
+class RsyncTransferIT {
+  private static final Id SOURCE = new Id(0, 1);
+  private static final Id TARGET = new Id(0, 2);
+  private static final Duration TIMEOUT = Duration.ofMinutes(2);
+  private static final long MIB = 1 << 20;
+
+  /** Prints everything about the files below the working directory that a copy must keep. */
+  private static final String DESCRIBE =
+      """
+      import hashlib, os, stat
+      first = {}
+      def visit(path):
+          s = os.lstat(path)
+          content = (hashlib.sha256(open(path, 'rb').read()).hexdigest() if stat.S_ISREG(s.st_mode)
+                     else os.readlink(path) if stat.S_ISLNK(s.st_mode) else s.st_rdev)
+          names = sorted(os.listxattr(path, follow_symlinks=False))
+          print(path, oct(s.st_mode), s.st_uid, s.st_gid, s.st_mtime_ns, content,
+                first.setdefault(s.st_ino, path),
+                [(name, os.getxattr(path, name, follow_symlinks=False)) for name in names])
+          if stat.S_ISDIR(s.st_mode):
+              for name in sorted(os.listdir(path)): visit(path + b'/' + name)
+      visit(b'.')
+      """;
+
+  @TempDir private Path directory;
+  private final List<AutoCloseable> resources = new ArrayList<>();
+  private Path original;
+  private Path copy;
+  private VolumeTransfer transfer;
+  private volatile boolean incomplete = true;
+
+  @BeforeAll
+  static void installTools() {
+    Prerequisites.ensureForTransfers();
+  }
+
+  @BeforeEach
+  void startServers() throws IOException {
+    original = Files.createDirectories(directory.resolve("source/data/_data"));
+    copy = Files.createDirectories(directory.resolve("target/data/_data"));
+    Map<Id, SocketAddress> addresses =
+        Map.of(SOURCE, listen("a", original), TARGET, listen("b", copy));
+    transfer =
+        new RsyncTransfer(
+            node -> CompletableFuture.completedStage(addresses.get(node)),
+            node -> node.equals(SOURCE) ? "a" : "b");
+  }
+
+  private SocketAddress listen(String node, Path data) throws IOException {
+    Path socket = directory.resolve(node).resolve("sock");
+    boolean isCopy = node.equals("b");
+    VolumeLocator volumes =
+        new VolumeLocator() {
+          @Override
+          public Optional<StoredVolume> find(String name) {
+            return Optional.of(
+                    new StoredVolume(
+                        name,
+                        Map.of(),
+                        Map.of(),
+                        true,
+                        isCopy ? "c1" : "",
+                        isCopy && incomplete,
+                        data.toString()))
+                .filter(_ -> Files.exists(data));
+          }
+
+          @Override
+          public Path root() {
+            return directory;
+          }
+        };
+    resources.add(TransferServer.listen(socket, volumes, 0));
+    return UnixDomainSocketAddress.of(socket);
+  }
+
+  @AfterEach
+  void stopServers() throws Exception {
+    awaitNoPrograms();
+    for (AutoCloseable resource : resources.reversed()) {
+      resource.close();
+    }
+  }
+
+  @Test
+  void copyKeepsAllKindsOfFilesAndAttributes() throws Exception {
+    python(
+        original,
+        """
+        import os, socket, stat, struct
+        def write(name, data=b'x'): open(name, 'wb').write(data)
+        def acl(user):
+            entries = [(1, 6, -1), (2, 6, user), (4, 0, -1), (16, 6, -1), (32, 0, -1)]
+            return struct.pack('<I', 2) + b''.join(struct.pack('<HHi', *e) for e in entries)
+        os.makedirs('dir/empty')
+        for name in [b'\\xff\\xfe', b'a\\nb', b' a  b ', b'-rf', b'#x', b'*[\\\\', b'dir-', b'dir/f']: write(name)
+        write('acl'); os.setxattr('acl', 'system.posix_acl_access', acl(1234))
+        os.setxattr('dir', 'system.posix_acl_default', acl(77))
+        write('attrs')
+        for name in ['user.a', 'user.rsync.%stat', 'trusted.overlay.opaque']: os.setxattr('attrs', name, b'v' * 99)
+        write('program'); os.chown('program', 70000, 70001); os.chmod('program', 0o6755)
+        os.setxattr('program', 'security.capability', struct.pack('<5I', 0x2000001, 1 << 13, 0, 0, 0))
+        write('one'); os.link('one', 'dir/two')
+        with open('sparse', 'wb') as f: f.seek(32 << 20); f.write(b'x'); f.truncate(64 << 20)
+        os.symlink('/etc/passwd', 'link'); os.lchown('link', 5, 6)
+        os.mkfifo('fifo'); os.link('fifo', 'fifo2'); socket.socket(socket.AF_UNIX).bind('socket')
+        os.mknod('null', stat.S_IFCHR | 0o666, os.makedev(1, 3))
+        os.utime('one', ns=(0, 1234567890123456789))
+        os.chown('.', 999, 998); os.chmod('.', 0o2750); os.setxattr('.', 'user.top', b'1')
+        """);
+
+    pass(Pass.FINAL);
+    assertIdentical();
+    assertThat(Long.parseLong(shell(copy, "stat -c %b sparse").strip())).isLessThan(1_000);
+
+    // A write in place clears file capabilities.
+    pass(Pass.FINAL);
+    assertIdentical();
+  }
+
+  @Test
+  void finalPassFindsWritesThatKeepSizeAndTimes() throws Exception {
+    shell(original, "head -c 8192 /dev/urandom | tee mapped reset idle > /dev/null");
+    try (FileChannel file =
+            FileChannel.open(
+                original.resolve("mapped"), StandardOpenOption.READ, StandardOpenOption.WRITE);
+        Arena arena = Arena.ofConfined()) {
+      MemorySegment page = file.map(FileChannel.MapMode.READ_WRITE, 0, 8192, arena);
+      page.set(ValueLayout.JAVA_LONG, 0, 1);
+      settle();
+      // Unless a pass has flushed the page, this write changes no time.
+      page.set(ValueLayout.JAVA_LONG, 0, 2);
+    }
+    shell(original, "cp -p reset ../old; echo x | dd of=reset conv=notrunc; touch -r ../old reset");
+    shell(original, "echo 1 > fast");
+    pass(Pass.LIVE);
+    assertIdentical();
+    shell(original, "echo 2 > fast");
+
+    assertThat(pass(Pass.FINAL).changedBytes()).isLessThan(3 * 8192);
+    assertIdentical();
+  }
+
+  @Test
+  void writesThroughAMappingOnTmpfsAreFound() throws Exception {
+    mountTmpfs(original, "8m");
+    shell(original, "head -c 8192 /dev/urandom > mapped");
+    try (FileChannel file =
+            FileChannel.open(
+                original.resolve("mapped"), StandardOpenOption.READ, StandardOpenOption.WRITE);
+        Arena arena = Arena.ofConfined()) {
+      MemorySegment page = file.map(FileChannel.MapMode.READ_WRITE, 0, 8192, arena);
+      page.set(ValueLayout.JAVA_LONG, 0, 1);
+      long written = System.currentTimeMillis();
+      await().atMost(TIMEOUT).until(() -> System.currentTimeMillis() > written + 2_000);
+      pass(Pass.LIVE);
+      page.set(ValueLayout.JAVA_LONG, 0, 2);
+    }
+
+    pass(Pass.FINAL);
+
+    assertIdentical();
+  }
+
+  @Test
+  void finalPassAppliesRenamesDeletionsLinksAndAttributes() throws Exception {
+    shell(
+        original,
+        """
+        mkdir a b gone moved kind; echo 1 > a/f; echo 2 > b/f; touch -r a/f b/f gone/f kind/f
+        echo 3 | tee single mode moved/link shared type; ln moved/link stays; ln shared split
+        ln -s a link; ln link link2; head -c 1M /dev/urandom | tee holes > idle
+        """);
+    settle();
+    shell(
+        original,
+        """
+        mv a c; mv b a; mv c b; rm -r gone kind type; ln -s /etc kind; mkdir type; touch type/f
+        ln single a/new; chmod 600 mode; mv moved renamed; rm split link2; echo 4 > split
+        ln -s a link2; fallocate --punch-hole --offset 4096 --length 512K holes
+        """);
+
+    assertThat(pass(Pass.FINAL).changedBytes()).isBetween(MIB, MIB + 100);
+    assertIdentical();
+  }
+
+  @Test
+  void damageToTheCopyIsRepaired() throws Exception {
+    shell(original, "mkdir dir; echo 1 | tee changed deleted dir/mode; echo 22222 > idle");
+    settle();
+    shell(
+        copy,
+        """
+        echo 2 > changed; touch -r deleted changed; rm deleted; chmod 0 dir/mode; touch dir/extra
+        touch -r ../../../source/data/_data/changed changed
+        """);
+
+    assertThat(pass(Pass.FINAL).changedBytes()).isEqualTo(6);
+    assertIdentical();
+  }
+
+  @Test
+  void livePassesTolerateFilesThatVanishOrChangeTheirType() throws Exception {
+    Process writer =
+        new ProcessBuilder(
+                "/usr/bin/python3",
+                "-c",
+                """
+                import os, shutil
+                while not os.path.exists('../stop'):
+                    os.makedirs('d/e')
+                    for i in range(50): open('d/e/%d' % i, 'w').write('x' * 9999)
+                    for i in range(50): os.truncate('d/e/%d' % i, 1)
+                    shutil.rmtree('d'); os.symlink('/usr', 'd'); os.unlink('d')
+                """)
+            .directory(original.toFile())
+            .start();
+    try {
+      for (int round = 0; round < 20; round++) {
+        pass(Pass.LIVE);
+      }
+    } finally {
+      Files.createFile(original.resolveSibling("stop"));
+      assertThat(writer.waitFor()).isZero();
+    }
+
+    pass(Pass.FINAL);
+    assertIdentical();
+  }
+
+  @Test
+  void interruptedPassContinuesInTheMiddleOfAFile() throws Exception {
+    shell(original, "head -c 32M /dev/urandom > big");
+    AtomicLong done = new AtomicLong();
+    FutureTask<Result> slow =
+        new FutureTask<>(
+            () -> transfer.copy(request(Pass.LIVE, 1, 2 * MIB), it -> done.set(it.doneBytes())));
+    Thread.startVirtualThread(slow);
+    await()
+        .atMost(TIMEOUT)
+        .until(() -> done.get() > 4 * MIB && copy.resolve("big").toFile().length() > 4 * MIB);
+    assertThat(shell(directory, "cut -d ' ' -f 19 /proc/" + rsyncs().getFirst().pid() + "/stat"))
+        .isNotEqualTo(shell(directory, "nice"));
+
+    slow.cancel(true);
+    awaitNoPrograms();
+
+    assertThat(Files.size(copy.resolve("big"))).isLessThan(32 * MIB);
+    assertThat(pass(Pass.FINAL).sentBytes()).isLessThan(29 * MIB);
+    assertIdentical();
+  }
+
+  @Test
+  void newLeaderReplacesARunningPassAndKeepsItsFinishedBatches() throws Exception {
+    // Files with hard links are in a later batch.
+    shell(original, "head -c 1000 /dev/urandom > first; head -c 8M /dev/urandom > a; ln a b");
+    long written = System.currentTimeMillis();
+    await().atMost(TIMEOUT).until(() -> System.currentTimeMillis() > written + 2_000);
+    AtomicLong done = new AtomicLong();
+    FutureTask<Result> old =
+        new FutureTask<>(
+            () -> transfer.copy(request(Pass.LIVE, 1, MIB / 8), it -> done.set(it.doneBytes())));
+    Thread.startVirtualThread(old);
+    await().atMost(TIMEOUT).until(() -> done.get() > 1_000);
+
+    assertThat(transfer.copy(request(Pass.FINAL, 2, 0), _ -> {}).changedBytes())
+        .isEqualTo(16 * MIB);
+
+    assertIdentical();
+    assertThatThrownBy(old::get).hasCauseInstanceOf(VolumeException.class);
+    assertThatThrownBy(() -> pass(Pass.LIVE)).hasMessageContaining("a newer leader");
+  }
+
+  @Test
+  void targetWritesOnlyToTheIncompleteCopy() throws Exception {
+    shell(original, "touch new");
+    assertThatThrownBy(() ->
+            transfer.copy(new Request("data", SOURCE, TARGET, "c2", 1, Pass.LIVE, 0), _ -> {}))
+        .hasMessage("node b: it has no incomplete copy c2 of volume data");
+    incomplete = false;
+    assertThatThrownBy(() -> pass(Pass.FINAL)).hasMessageContaining("no incomplete copy c1");
+    assertThat(copy).isEmptyDirectory();
+  }
+
+  @Test
+  void targetWithoutEnoughSpaceIsRejectedBeforeTheCopy() throws Exception {
+    mountTmpfs(copy.resolveSibling(""), "8m");
+    shell(original, "head -c 9M /dev/urandom > big; ln big link");
+
+    VolumeTransfer.Space space = transfer.measure("data", SOURCE, TARGET);
+    assertThat(space.neededBytes()).isBetween(9 * MIB, 10 * MIB);
+
+    Files.createDirectory(copy);
+    assertThat(transfer.measure("data", SOURCE, TARGET).availableBytes()).isLessThan(8 * MIB);
+    assertThatThrownBy(() -> pass(Pass.LIVE))
+        .hasMessageContainingAll("node b: not enough disk space", "10 MiB needed, 7 MiB available");
+    assertThat(copy).isEmptyDirectory();
+  }
+
+  @Test
+  void passStopsWhenTheTargetFillsUpAndContinuesLater() throws Exception {
+    mountTmpfs(copy.resolveSibling(""), "16m");
+    Files.createDirectory(copy);
+    shell(original, "head -c 8M /dev/urandom > big");
+    FutureTask<Result> slow =
+        new FutureTask<>(() -> transfer.copy(request(Pass.LIVE, 1, MIB / 2), _ -> {}));
+    Thread.startVirtualThread(slow);
+    await().atMost(TIMEOUT).until(() -> Files.exists(copy.resolve("big")));
+
+    shell(copy, "cat /dev/zero > ../other || true");
+
+    assertThatThrownBy(slow::get).hasMessageContaining("node b: not enough disk space");
+    shell(copy, "rm ../other");
+    pass(Pass.FINAL);
+    assertIdentical();
+  }
+
+  private static Request request(Pass pass, long term, long bytesPerSecond) {
+    return new Request("data", SOURCE, TARGET, "c1", term, pass, bytesPerSecond);
+  }
+
+  private Result pass(Pass pass) throws InterruptedException {
+    return transfer.copy(request(pass, 1, 0), _ -> {});
+  }
+
+  /** Runs live passes until the checkpoint has all files. */
+  private void settle() {
+    await().atMost(TIMEOUT).until(() -> pass(Pass.LIVE).changedBytes() == 0);
+  }
+
+  private void assertIdentical() throws Exception {
+    assertThat(python(copy, DESCRIBE)).isEqualTo(python(original, DESCRIBE));
+  }
+
+  private void mountTmpfs(Path path, String size) {
+    Libc.mount("tmpfs", path.toString(), "tmpfs", 0, "size=" + size);
+    resources.add(() -> Libc.unmountIfMounted(path.toString()));
+  }
+
+  private static List<ProcessHandle> rsyncs() {
+    return ProcessHandle.current()
+        .descendants()
+        .filter(process -> process.info().command().orElse("").endsWith("/rsync"))
+        .toList();
+  }
+
+  private static void awaitNoPrograms() {
+    await().atMost(TIMEOUT).until(() -> rsyncs().isEmpty());
+  }
+
+  private static String python(Path directory, String script) throws Exception {
+    return run(directory, "/usr/bin/python3", "-c", script);
+  }
+
+  private static String shell(Path directory, String script) throws Exception {
+    return run(directory, "sh", "-ec", script);
+  }
+
+  private static String run(Path directory, String... command) throws Exception {
+    Process process =
+        new ProcessBuilder(command).directory(directory.toFile()).redirectErrorStream(true).start();
+    String output = new String(process.getInputStream().readAllBytes(), UTF_8);
+    assertThat(process.waitFor()).as(output).isZero();
+    return output;
+  }
+}
