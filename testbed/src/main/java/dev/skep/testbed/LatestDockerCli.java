@@ -1,5 +1,6 @@
 package dev.skep.testbed;
 
+import dev.skep.testbed.process.Command;
 import dev.skep.testbed.process.ExecResult;
 import dev.skep.testbed.process.TestBedException;
 import java.io.IOException;
@@ -9,6 +10,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * The latest Docker CLI from Debian sid, with the {@code compose} and {@code buildx} plugins. It
@@ -52,11 +55,21 @@ public final class LatestDockerCli {
    * @param environment environment variables that Compose files may reference
    */
   public ExecResult run(Path socket, Map<String, String> environment, String... arguments) {
+    return runProgram(directory.resolve("bin/docker"), socket, environment, arguments);
+  }
+
+  /** Runs another program like {@link #run}. It finds this CLI as the {@code docker} command. */
+  public ExecResult runProgram(
+      Path program, Path socket, Map<String, String> environment, String... arguments) {
     List<String> command = new ArrayList<>(List.of("env"));
+    command.add(
+        Stream.concat(Stream.of(directory.resolve("bin")), Command.searchPath().stream())
+            .map(Path::toString)
+            .collect(Collectors.joining(":", "PATH=", "")));
     environment.forEach((name, value) -> command.add(name + "=" + value));
     command.add("DOCKER_HOST=unix://" + socket);
     command.add("DOCKER_CONFIG=" + host.directory().resolve("newest-cli"));
-    command.add(directory.resolve("bin/docker").toString());
+    command.add(program.toString());
     command.addAll(List.of(arguments));
     return host.exec(command, TIMEOUT);
   }

@@ -78,21 +78,25 @@ public final class RealCluster implements AutoCloseable {
   }
 
   private void form() {
-    bed.hosts().forEach(host -> launchDaemon(host));
-    bed.hosts().forEach(this::awaitDaemon);
-    Host first = bed.host(1);
+    form(bed.hosts());
+  }
+
+  /** Forms a cluster in which the given hosts are ready managers. The others run no daemon. */
+  void form(List<Host> hosts) {
+    hosts.forEach(host -> launchDaemon(host));
+    hosts.forEach(this::awaitDaemon);
+    Host first = hosts.getFirst();
     skep(first, "swarm", "init").orThrow();
     String joinInstructions = skep(first, "swarm", "join-token", "manager").orThrow().stdout();
     String[] command =
         joinInstructions.substring(joinInstructions.indexOf("swarm join")).strip().split(" ");
-    for (Host host : bed.hosts().subList(1, bed.hosts().size())) {
+    for (Host host : hosts.subList(1, hosts.size())) {
       join(host, command);
     }
     // A manager that has not caught up rejects the query and does not count toward the quorum yet.
     await(
         "every manager to report every host as ready",
-        () ->
-            bed.hosts().stream().allMatch(host -> countNodes(host, "Ready") == bed.hosts().size()));
+        () -> hosts.stream().allMatch(host -> countNodes(host, "Ready") == hosts.size()));
   }
 
   /**
