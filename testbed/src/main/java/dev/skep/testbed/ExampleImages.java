@@ -123,6 +123,14 @@ public record ExampleImages(
           List.of(),
           Map.of("RESTIC_IMAGE", Image.of("skep/backup:restic", "restic")));
 
+  /** An image with the SQLite shell. */
+  public static final ExampleImages SQLITE =
+      new ExampleImages(
+          "sqlite",
+          List.of("sqlite3"),
+          List.of(),
+          Map.of("SQLITE_IMAGE", Image.of("skep/sqlite:3", "sqlite3")));
+
   public ExampleImages {
     packages = List.copyOf(packages);
     files = List.copyOf(files);
