@@ -45,7 +45,7 @@ class MessageMatchingTest {
           Map.entry("HAProxy", List.of("MasterSocket", "ServerSync")),
           Map.entry("nftables", List.of("HostFirewall", "KernelTable")),
           Map.entry("restic", List.of("ResticOutput")),
-          Map.entry("rsync and find", List.of("HostPrograms", "Sandbox", "VolumeSender")),
+          Map.entry("rsync and find", List.of("HostPrograms", "RsyncErrors", "Sandbox")),
           Map.entry("JGit", List.of("GitConnection")),
           Map.entry("Git LFS", List.of("GitAttributes")),
           Map.entry("ssh and the commands that it runs", List.of("HostProvisioner", "RemoteHost")),

@@ -31,6 +31,10 @@ record ListedFile(
   static final int FIELDS = 8;
 
   private static final int BLOCK_BYTES = 512;
+
+  /** Sending the zeros of a smaller file takes less time than a separate run of rsync. */
+  private static final long MIN_SPARSE_BYTES = 32L << 20;
+
   private static final int MAX_PRINTED_CHARACTERS = 200;
 
   /**
@@ -108,6 +112,11 @@ record ListedFile(
 
   boolean isLinked() {
     return links > 1 && !isDirectory();
+  }
+
+  /** Returns whether the file is large, and more than half of it consists of holes. */
+  boolean isSparse() {
+    return contentBytes() >= MIN_SPARSE_BYTES && blocks < size / BLOCK_BYTES / 2;
   }
 
   /** Returns the number of bytes that rsync reads. */

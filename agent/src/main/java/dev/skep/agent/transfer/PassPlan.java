@@ -16,8 +16,11 @@ final class PassPlan {
   /** The key that precedes those of all files. */
   static final String NO_KEY = "";
 
-  /** The first character of the key of a file that has hard links on either node. */
-  static final char LINKED = '1';
+  /** A bit in the first character of the key of a file that has hard links on either node. */
+  static final int LINKED = 1;
+
+  /** A bit in the first character of the key of a sparse file. */
+  static final int SPARSE = 2;
 
   private static final int INODE_DIGITS = 20;
 
@@ -203,7 +206,7 @@ final class PassPlan {
 
   private static String key(ListedFile original, @Nullable ListedFile copy) {
     boolean linked = original.isLinked() || (copy != null && copy.isLinked());
-    return (linked ? LINKED : '0')
+    return (char) ('0' | (linked ? LINKED : 0) | (original.isSparse() ? SPARSE : 0))
         + "0".repeat(Math.max(0, INODE_DIGITS - original.inode().length()))
         + original.inode();
   }

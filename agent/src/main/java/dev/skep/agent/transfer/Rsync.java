@@ -1,5 +1,6 @@
 package dev.skep.agent.transfer;
 
+import dev.skep.agent.transfer.TransferMessage.Batch;
 import java.io.FilterOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -14,12 +15,6 @@ final class Rsync {
   /** The file in the source's sandbox that has the names of the batch. */
   static final String NAMES = "names";
 
-  /** The exit code if some files could not be transferred. */
-  static final int PARTIAL = 23;
-
-  /** The exit code if some files have vanished. */
-  static final int VANISHED = 24;
-
   /** Ends a run that makes no progress, such as one that opened a file that had become a FIFO. */
   private static final int TIMEOUT_SECONDS = 600;
 
@@ -31,12 +26,12 @@ final class Rsync {
    * Returns the command of the source. It speaks the protocol on its standard input and output, and
    * writes progress and errors to its error output.
    */
-  static List<String> client(HostPrograms programs, boolean linked, long bytesPerSecond) {
+  static List<String> client(HostPrograms programs, Batch batch, long bytesPerSecond) {
     String shell = programs.path("sh");
     List<String> command =
         new ArrayList<>(
             List.of(shell, "-c", "exec \"$@\" 3<&0 4>&1 >&2", shell, programs.path("rsync")));
-    command.addAll(common(linked));
+    command.addAll(common(batch));
     // The client needs a remote shell. This one ignores its arguments, and relays the descriptors.
     command.add(
         "--rsh=%1$s -c 'exec 5<&0; %2$s <&5 >&4 & exec %2$s <&3 4>&- 5<&-'"
@@ -55,16 +50,16 @@ final class Rsync {
    *
    * @param negotiates see {@link HostPrograms#negotiates}, for the client
    */
-  static List<String> server(HostPrograms programs, boolean linked, boolean negotiates) {
+  static List<String> server(HostPrograms programs, Batch batch, boolean negotiates) {
     List<String> command = new ArrayList<>(List.of(programs.path("rsync"), "--server"));
-    command.addAll(common(linked));
+    command.addAll(common(batch));
     // A client announces its capabilities in this option. These are the ones of rsync 3.1.3.
     command.add("-e.LsfxC" + (negotiates ? "v" : ""));
     command.addAll(List.of(".", "/"));
     return command;
   }
 
-  private static List<String> common(boolean linked) {
+  private static List<String> common(Batch batch) {
     List<String> options = new ArrayList<>();
     options.addAll(List.of("--dirs", "--relative", "--links", "--perms", "--times", "--owner"));
     options.addAll(List.of("--group", "--numeric-ids", "--devices", "--specials", "--sparse"));
@@ -76,7 +71,11 @@ final class Rsync {
     options.addAll(List.of("--ignore-times", "--modify-window=-1"));
     options.add("--timeout=" + TIMEOUT_SECONDS);
     // A write in place would also change the names that are no longer links to the original.
-    options.addAll(linked ? List.of("--hard-links", "--partial") : List.of("--inplace"));
+    options.addAll(batch.linked() ? List.of("--hard-links", "--partial") : List.of("--inplace"));
+    if (batch.sparse()) {
+      // rsync sends a hole as zeros.
+      options.addAll(List.of("--compress", "--compress-level=1"));
+    }
     return options;
   }
 

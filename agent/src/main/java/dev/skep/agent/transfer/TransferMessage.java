@@ -50,10 +50,12 @@ public sealed interface TransferMessage {
    * Sent by the target before a stream of file names. Both nodes then run rsync for those files.
    *
    * @param linked whether the files have hard links
+   * @param sparse whether the files consist mostly of holes
    * @param doneBytes the size of the files in the earlier batches
    * @param totalBytes the size of the files in all batches
    */
-  record Batch(boolean linked, long doneBytes, long totalBytes) implements TransferMessage {}
+  record Batch(boolean linked, boolean sparse, long doneBytes, long totalBytes)
+      implements TransferMessage {}
 
   /** Sent after a batch by the target and then by the source, if its rsync has succeeded. */
   record BatchDone() implements TransferMessage {}

@@ -158,7 +158,13 @@ final class VolumeReceiver {
             NulLines.write(names, fields[2]);
           }
         }
-        receive(new Batch(kind == PassPlan.LINKED, doneBytes, totalBytes), listing);
+        receive(
+            new Batch(
+                (kind & PassPlan.LINKED) != 0,
+                (kind & PassPlan.SPARSE) != 0,
+                doneBytes,
+                totalBytes),
+            listing);
         lastKey = key;
         doneBytes += bytes;
       }
@@ -170,19 +176,18 @@ final class VolumeReceiver {
     try (InputStream names = Files.newInputStream(state.resolve(BATCH))) {
       link.sendStream(names);
     }
+    RsyncErrors errors = new RsyncErrors(live);
     try (ChildProcess rsync =
-        sandbox.start(
-            Rsync.server(sandbox.programs(), batch.linked(), listing.negotiates()), _ -> true)) {
-      int code = Rsync.exchange(rsync, link);
-      boolean failed = code != 0 && !(live && (code == Rsync.PARTIAL || code == Rsync.VANISHED));
-      if (code != 0) {
+        sandbox.start(Rsync.server(sandbox.programs(), batch, listing.negotiates()), errors)) {
+      boolean failed = errors.isFailure(Rsync.exchange(rsync, link));
+      if (failed) {
         disk.require(0);
       }
-      // The server sends most of its errors to the client, so the source reports them.
-      link.send(new BatchDone());
-      if (failed && !rsync.errors().isEmpty()) {
+      if (errors.hasSystemError()) {
         throw rsync.failure("receive the files");
       }
+      // Any other failure is more likely caused by the source, which then reports it.
+      link.send(new BatchDone());
       link.receive(BatchDone.class);
       if (failed) {
         throw rsync.failure("receive the files");

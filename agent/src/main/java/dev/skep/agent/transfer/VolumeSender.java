@@ -30,17 +30,10 @@ final class VolumeSender {
 
   private static final Pattern PROGRESS = Pattern.compile("\\s*(\\d{1,18})\\s+\\d+%.*");
 
-  /** Matches an error of a system call, which ends with the error number. */
-  private static final Pattern SYSTEM_ERROR = Pattern.compile(".* \\((\\d+)\\)");
-
-  /** ENOENT, ENXIO, ENOTDIR, EISDIR, ELOOP, and ENODATA: the file was replaced or truncated. */
-  private static final Set<String> RACE_ERRORS = Set.of("2", "6", "20", "21", "40", "61");
-
   private final TransferLink link;
   private final Sandbox sandbox;
   private final Send request;
   private final Consumer<Copied> onProgress;
-  private volatile boolean systemError;
 
   VolumeSender(TransferLink link, Sandbox sandbox, Send request, Consumer<Copied> onProgress) {
     this.link = link;
@@ -83,39 +76,28 @@ final class VolumeSender {
       link.receiveStream(names);
     }
     onProgress.accept(new Copied(batch.doneBytes(), batch.totalBytes()));
+    RsyncErrors errors = new RsyncErrors(request.live());
     try (ChildProcess rsync =
         sandbox.start(
-            Rsync.client(sandbox.programs(), batch.linked(), request.bytesPerSecond()),
-            line -> isError(line, batch))) {
+            Rsync.client(sandbox.programs(), batch, request.bytesPerSecond()),
+            line -> !isProgress(line, batch) && errors.test(line))) {
       int code = Rsync.exchange(rsync, link);
-      // The target reports its failure first, because it is more likely the cause.
+      // A failure of the target makes this side fail too, so the target reports first.
       link.receive(BatchDone.class);
-      boolean raced = (code == Rsync.PARTIAL || code == Rsync.VANISHED) && !systemError;
-      if (code != 0 && !(request.live() && raced)) {
+      if (errors.isFailure(code)) {
         throw rsync.failure("copy the files");
       }
       link.send(new BatchDone());
     }
   }
 
-  private boolean isError(String line, Batch batch) {
+  private boolean isProgress(String line, Batch batch) {
     Matcher progress = PROGRESS.matcher(line);
-    if (progress.matches()) {
-      long done = batch.doneBytes() + Long.parseLong(progress.group(1));
-      onProgress.accept(new Copied(Math.min(done, batch.totalBytes()), batch.totalBytes()));
+    if (!progress.matches()) {
       return false;
     }
-    Matcher error = SYSTEM_ERROR.matcher(line);
-    if (error.matches()) {
-      // EINVAL from readlink(2) means that the link was replaced.
-      boolean race =
-          RACE_ERRORS.contains(error.group(1))
-              || (error.group(1).equals("22") && line.contains(" readlink"));
-      if (!race) {
-        systemError = true;
-      }
-      return !race || !request.live();
-    }
-    return !request.live() || !line.startsWith("file has vanished");
+    long done = batch.doneBytes() + Long.parseLong(progress.group(1));
+    onProgress.accept(new Copied(Math.min(done, batch.totalBytes()), batch.totalBytes()));
+    return true;
   }
 }

@@ -153,7 +153,7 @@ class RsyncTransferIT {
         os.chown('.', 999, 998); os.chmod('.', 0o2750); os.setxattr('.', 'user.top', b'1')
         """);
 
-    pass(Pass.FINAL);
+    assertThat(pass(Pass.FINAL).sentBytes()).isLessThan(MIB);
     assertIdentical();
     assertThat(Long.parseLong(shell(copy, "stat -c %b sparse").strip())).isLessThan(1_000);
 
@@ -164,6 +164,9 @@ class RsyncTransferIT {
 
   @Test
   void finalPassFindsWritesThatKeepSizeAndTimes() throws Exception {
+    // On a shared file system, the target's flush would hide a missing flush of the source.
+    mountTmpfs(copy.resolveSibling(""), "8m");
+    Files.createDirectory(copy);
     shell(original, "head -c 8192 /dev/urandom | tee mapped reset idle > /dev/null");
     try (FileChannel file =
             FileChannel.open(
@@ -176,12 +179,14 @@ class RsyncTransferIT {
       page.set(ValueLayout.JAVA_LONG, 0, 2);
     }
     shell(original, "cp -p reset ../old; echo x | dd of=reset conv=notrunc; touch -r ../old reset");
+
+    assertThat(pass(Pass.FINAL).changedBytes()).isEqualTo(2 * 8192);
+    assertIdentical();
+
     shell(original, "echo 1 > fast");
     pass(Pass.LIVE);
-    assertIdentical();
     shell(original, "echo 2 > fast");
-
-    assertThat(pass(Pass.FINAL).changedBytes()).isLessThan(3 * 8192);
+    pass(Pass.FINAL);
     assertIdentical();
   }
 
@@ -235,7 +240,7 @@ class RsyncTransferIT {
     shell(
         copy,
         """
-        echo 2 > changed; touch -r deleted changed; rm deleted; chmod 0 dir/mode; touch dir/extra
+        echo 2 > changed; rm deleted; chmod 0 dir/mode; touch dir/extra
         touch -r ../../../source/data/_data/changed changed
         """);
 
@@ -313,6 +318,16 @@ class RsyncTransferIT {
     assertIdentical();
     assertThatThrownBy(old::get).hasCauseInstanceOf(VolumeException.class);
     assertThatThrownBy(() -> pass(Pass.LIVE)).hasMessageContaining("a newer leader");
+  }
+
+  @Test
+  void errorOnTheTargetFailsALivePass() throws Exception {
+    shell(original, "echo 1 > file");
+    shell(copy, "touch file; chattr +i file");
+    resources.add(() -> shell(copy, "chattr -i file"));
+
+    assertThatThrownBy(() -> pass(Pass.LIVE))
+        .hasMessageContainingAll("node b: cannot receive the files", "Operation not permitted");
   }
 
   @Test
