@@ -69,15 +69,20 @@ public final class ChrootDirectory implements AutoCloseable {
     for (Path file : files) {
       Path target = Path.of(root + file.toString());
       Files.createDirectories(target.getParent());
-      bind(file, Files.createFile(target), MS_RDONLY);
+      Files.createFile(target);
+    }
+    Path directory = Files.createDirectory(root.resolve(content.name()));
+    if (content.writable()) {
+      // The first mount cannot become read-only while a starting process has one of its files open.
+      bind(root, root, MS_RDONLY | MS_NODEV);
+    }
+    for (Path file : files) {
+      bind(file, Path.of(root + file.toString()), MS_RDONLY);
     }
     bind(
         content.directory(),
-        Files.createDirectory(root.resolve(content.name())),
+        directory,
         MS_NOEXEC | MS_NODEV | (content.writable() ? 0 : MS_RDONLY));
-    if (content.writable()) {
-      restrict(root, MS_RDONLY | MS_NODEV);
-    }
     int namespace = Libc.open("/proc/thread-self/ns/mnt");
     try {
       return new ChrootDirectory(namespace, Libc.open(root.toString()));
@@ -89,11 +94,7 @@ public final class ChrootDirectory implements AutoCloseable {
 
   private static void bind(Path source, Path target, int flags) {
     Libc.bindMount(source.toString(), target.toString());
-    restrict(target, flags);
-  }
-
-  private static void restrict(Path mount, int flags) {
-    Libc.mount("none", mount.toString(), "none", MS_REMOUNT | MS_BIND | MS_NOSUID | flags, "");
+    Libc.mount("none", target.toString(), "none", MS_REMOUNT | MS_BIND | MS_NOSUID | flags, "");
   }
 
   /** Returns the path at which this process and its children reach the root until it is closed. */
