@@ -2226,60 +2226,257 @@ paths:
   /images:
     get:
       tags: [images]
-      operationId: findImage
-      summary: Check whether an image must be uploaded
-      parameters:
-        - name: name
-          in: query
-          required: true
-          description: >-
-            The reference `skep.invalid/PATH:ARCHITECTURE-DIGEST`, where `DIGEST` is the hexadecimal SHA-256 of the
-            image configuration.
-          schema: { type: string }
-        - name: size
-          in: query
-          description: The expected size of the image in bytes. It selects a node with enough space, or fails the request.
-          schema: { type: integer, format: int64 }
+      operationId: listImages
+      summary: List the pushed images that reachable nodes store
       responses:
         "200":
-          description: The image and nodes that have it.
+          description: The images, most recently pushed first.
           content:
             application/json:
-              schema: { $ref: "#/components/schemas/PushedImageView" }
+              schema: { type: array, items: { $ref: "#/components/schemas/StoredImageView" } }
         default: { $ref: "#/components/responses/Error" }
     put:
       tags: [images]
       operationId: pushImage
-      summary: Store an image on the nodes
-      description: Verifies the archive against the reference, and ignores all tags and other images in it.
+      summary: Store an image whose layers were uploaded
+      description: >-
+        Responds when two nodes have the whole image on disk, or one node if all others are down. If the configuration
+        or a layer is missing, the response has no nodes.
       parameters:
         - name: name
           in: query
           required: true
-          description: >-
-            The reference `skep.invalid/PATH:ARCHITECTURE-DIGEST`, where `DIGEST` is the hexadecimal SHA-256 of the
-            image configuration.
+          description: The reference `skep.invalid/PATH:ARCHITECTURE-DIGEST`, with the SHA-256 of the configuration.
           schema: { type: string }
-        - name: size
-          in: query
-          description: The expected size of the image in bytes. It selects a node with enough space, or fails the request.
-          schema: { type: integer, format: int64 }
-        - name: deflate
-          in: query
-          description: Whether the body is compressed in the zlib format (RFC 1950).
-          schema: { type: boolean }
       requestBody:
         required: true
-        description: The output of `docker save`.
+        content:
+          application/json:
+            schema: { $ref: "#/components/schemas/ImagePushRequest" }
+      responses:
+        "200":
+          description: The nodes that have the image, or the missing layers.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/PushedImageView" }
+        default: { $ref: "#/components/responses/Error" }
+    delete:
+      tags: [images]
+      operationId: removeImage
+      summary: Remove a pushed image
+      description: >-
+        Fails if a service or a rollback needs the image. A deployer can remove only an image that no other client has
+        pushed.
+      parameters:
+        - name: name
+          in: query
+          required: true
+          description: The reference `skep.invalid/PATH:ARCHITECTURE-DIGEST`, with the SHA-256 of the configuration.
+          schema: { type: string }
+      responses:
+        "200":
+          description: The image before its removal.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/StoredImageView" }
+        default: { $ref: "#/components/responses/Error" }
+  /images/check:
+    post:
+      tags: [images]
+      operationId: checkImage
+      summary: Find the layers that must be uploaded
+      description: >-
+        Keeps the other layers for an hour. Fails if too few nodes are reachable and have space.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: { $ref: "#/components/schemas/ImageCheckRequest" }
+      responses:
+        "200":
+          description: The missing layers.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/ImageCheckView" }
+        default: { $ref: "#/components/responses/Error" }
+  /images/layers/{diffId}:
+    put:
+      tags: [images]
+      operationId: uploadLayer
+      summary: Upload a layer
+      description: >-
+        The body is a plain or gzipped tar archive. The layer is kept for an hour unless an image uses it. A manager
+        receives four layers of a client at a time, and further ones wait.
+      parameters:
+        - name: diffId
+          in: path
+          required: true
+          description: The digest of the uncompressed content, as `sha256:HEX`.
+          schema: { type: string }
+      requestBody:
+        required: true
         content:
           application/octet-stream:
             schema: { type: string, format: binary }
       responses:
         "200":
-          description: The image and nodes that have it.
+          description: The layer is verified and on the disk of one node.
           content:
             application/json:
-              schema: { $ref: "#/components/schemas/PushedImageView" }
+              schema: { $ref: "#/components/schemas/LayerStoreViewBlob" }
+        default: { $ref: "#/components/responses/Error" }
+  /node/images:
+    put:
+      tags: [images]
+      operationId: commitNodeImage
+      summary: Record an image in this node's layer store
+      description: >-
+        Managers send this request to a node. It requires the `admin` role. It fails if a blob is missing.
+      parameters:
+        - name: client
+          in: query
+          description: The client to which the space is charged, or empty for the cluster itself.
+          schema: { type: string }
+        - name: administrator
+          in: query
+          description: Whether that client is an administrator.
+          schema: { type: boolean }
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: { $ref: "#/components/schemas/LayerStoreViewImage" }
+      responses:
+        "200":
+          description: The record is on disk.
+          content:
+            application/json:
+              schema: { type: object }
+        default: { $ref: "#/components/responses/Error" }
+  /node/images/query:
+    post:
+      tags: [images]
+      operationId: queryNodeImages
+      summary: Query this node's layer store
+      description: >-
+        Managers send this request to a node. It requires the `admin` role.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: { $ref: "#/components/schemas/LayerQuery" }
+      responses:
+        "200":
+          description: The selected blobs and images.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/LayerStoreView" }
+        default: { $ref: "#/components/responses/Error" }
+  /node/images/remove:
+    post:
+      tags: [images]
+      operationId: removeNodeImage
+      summary: Remove an image from this node's layer store
+      description: >-
+        Managers send this request to a node. It requires the `admin` role. It has no effect if `pushedAt` has
+        changed.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: { $ref: "#/components/schemas/LayerStoreViewImage" }
+      responses:
+        "200":
+          description: The node no longer has this version of the record.
+          content:
+            application/json:
+              schema: { type: object }
+        default: { $ref: "#/components/responses/Error" }
+  /node/images/maintain:
+    post:
+      tags: [images]
+      operationId: maintainNodeImages
+      summary: Delete this node's unused blobs, and start to verify the others
+      description: >-
+        Managers send this request to a node. It requires the `admin` role.
+      responses:
+        "200":
+          description: The unused blobs were deleted.
+          content:
+            application/json:
+              schema: { type: object }
+        default: { $ref: "#/components/responses/Error" }
+  /node/images/blobs/{digest}:
+    get:
+      tags: [images]
+      operationId: readNodeBlob
+      summary: Download a blob from this node's layer store
+      description: >-
+        Managers send this request to a node. It requires the `admin` role.
+      parameters:
+        - name: digest
+          in: path
+          required: true
+          description: The digest of the uncompressed content, as `sha256:HEX`.
+          schema: { type: string }
+      responses:
+        "200":
+          description: The blob as stored.
+          content:
+            application/octet-stream:
+              schema: { type: string, format: binary }
+        default: { $ref: "#/components/responses/Error" }
+    put:
+      tags: [images]
+      operationId: writeNodeBlob
+      summary: Store a blob in this node's layer store
+      description: >-
+        Managers send this request to a node. It requires the `admin` role.
+      parameters:
+        - name: digest
+          in: path
+          required: true
+          description: The digest of the uncompressed content, as `sha256:HEX`.
+          schema: { type: string }
+        - name: client
+          in: query
+          description: The client to which the space is charged, or empty for the cluster itself.
+          schema: { type: string }
+        - name: administrator
+          in: query
+          description: Whether that client is an administrator.
+          schema: { type: boolean }
+      requestBody:
+        required: true
+        content:
+          application/octet-stream:
+            schema: { type: string, format: binary }
+      responses:
+        "200":
+          description: The blob is verified and on disk.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/LayerStoreViewBlob" }
+        default: { $ref: "#/components/responses/Error" }
+  /node/images/blobs/{digest}/verify:
+    post:
+      tags: [images]
+      operationId: verifyNodeBlob
+      summary: Read a blob, and delete it if it is corrupt
+      description: >-
+        Managers send this request to a node. It requires the `admin` role.
+      parameters:
+        - name: digest
+          in: path
+          required: true
+          description: The digest of the uncompressed content, as `sha256:HEX`.
+          schema: { type: string }
+      responses:
+        "200":
+          description: The blob was checked.
+          content:
+            application/json:
+              schema: { type: object }
         default: { $ref: "#/components/responses/Error" }
   /registries:
     get:
@@ -4956,6 +5153,93 @@ components:
         config:
           type: string
           description: The exact bytes of the image configuration in Base64, or empty to use the one that the cluster has.
+    LayerQuery:
+      description: A manager's query of one node's layer store.
+      type: object
+      required: [client, administrator, digests, all, keep, release]
+      properties:
+        client:
+          type: string
+          description: The client that pushes, or empty if the cluster itself asks.
+        administrator:
+          type: boolean
+          description: Whether the client may use all space before the disk's margin.
+        digests:
+          type: array
+          items:
+            type: string
+          description: Selects these blobs, and the images that have one of them as their configuration.
+        all:
+          type: boolean
+          description: Whether to select everything instead.
+        keep:
+          type: boolean
+          description: Whether to keep the selected blobs for an hour, or until the client's push ends.
+        release:
+          type: boolean
+          description: Whether the client no longer needs the selected blobs on this node.
+    LayerStoreView:
+      description: The selected part of a node's layer store.
+      type: object
+      required: [roomBytes, spareBytes, blobs, images]
+      properties:
+        roomBytes:
+          type: integer
+          format: int64
+          description: How many more bytes the client may store.
+        spareBytes:
+          type: integer
+          format: int64
+          description: How many more bytes fit without approaching disk pressure.
+        blobs:
+          type: array
+          items: { $ref: "#/components/schemas/LayerStoreViewBlob" }
+          description: The selected blobs, and those of the selected images.
+        images:
+          type: array
+          items: { $ref: "#/components/schemas/LayerStoreViewImage" }
+          description: The selected images.
+    LayerStoreViewBlob:
+      description: A layer or an image configuration.
+      type: object
+      required: [digest, storedDigest, bytes, unpackedBytes]
+      properties:
+        digest:
+          type: string
+          description: The digest of the uncompressed content, which is a layer's diff ID.
+        storedDigest:
+          type: string
+          description: The digest of the file, which differs if it is compressed with gzip.
+        bytes:
+          type: integer
+          format: int64
+          description: The size of the file.
+        unpackedBytes:
+          type: integer
+          format: int64
+          description: The size of the uncompressed content.
+    LayerStoreViewImage:
+      description: The record of an image, which keeps its blobs from being collected.
+      type: object
+      required: [name, layers, pushedAt, pushedBy]
+      properties:
+        name:
+          type: string
+          description: The reference of the image.
+        layers:
+          type: array
+          items:
+            type: string
+          description: The diff IDs, from the base to the top.
+        pushedAt:
+          type: string
+          format: date-time
+          description: The time of the latest push, which also serves as the record's version.
+        pushedBy:
+          type: array
+          items:
+            type: string
+          description: The first clients that pushed the image.
     PushedImageView:
       description: The result of a push.
       type: object

@@ -17,10 +17,10 @@ import org.slf4j.LoggerFactory;
  * thread-safe.
  */
 final class PushedImageExpiry {
-  /** Minimum time that an image without a container is kept, so that users can deploy it. */
+  /** Minimum time that an image without a container is kept, so that a rollback is fast. */
   static final Duration GRACE_PERIOD = Duration.ofHours(1);
 
-  /** The grace period while the node needs space. A deployment follows its push within minutes. */
+  /** The grace period while the node needs space. It covers an update that pulls in advance. */
   static final Duration SHORT_GRACE_PERIOD = Duration.ofMinutes(10);
 
   /** Time for which a need for space lasts. It is renewed while disk pressure lasts. */

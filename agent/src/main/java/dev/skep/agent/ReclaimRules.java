@@ -61,9 +61,7 @@ record ReclaimRules(
         .anyMatch(it -> it.image().equals(image.id()) && !whyKept(it).isEmpty())) {
       return "a container uses it";
     } else if (image.names().stream().anyMatch(PushedImage::matches)) {
-      return removesImages
-          ? "it was pushed recently, or a service or a rollback needs it"
-          : "image-limit is 0";
+      return removesImages ? "it was used recently, or a service needs it" : "image-limit is 0";
     } else if (!ImageGcPlan.hasOnlyPulledNames(image, pulled.keySet())) {
       return "skep did not pull it, or it has another tag";
     } else if (tasks.stream().anyMatch(task -> needs(task, image))) {

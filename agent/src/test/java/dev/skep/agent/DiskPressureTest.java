@@ -255,7 +255,7 @@ class DiskPressureTest {
                 "image",
                 ImageName.of(pushed).displayName(),
                 100,
-                "it was pushed recently, or a service or a rollback needs it"));
+                "it was used recently, or a service needs it"));
   }
 
   @Test

@@ -191,7 +191,7 @@ public final class DockerEngine implements AutoCloseable {
    * Sends a GET request for a URL-encoded path and query, and returns the response body. Reading
    * has no timeout and no size limit. The caller must close the stream.
    */
-  InputStream open(String uri) throws RuntimeFailure {
+  public InputStream open(String uri) throws RuntimeFailure {
     return open(uri, timeouts.read());
   }
 
@@ -229,6 +229,24 @@ public final class DockerEngine implements AutoCloseable {
       if (item.getErrorDetail() != null) {
         throw new RuntimeFailure.Rejected(String.valueOf(item.getErrorDetail().getMessage()));
       }
+      // The containerd store reports this failure as ordinary output.
+      if (item.getStream() != null && item.getStream().startsWith("Error unpacking image")) {
+        throw new RuntimeFailure.Rejected(item.getStream().strip());
+      }
+    }
+  }
+
+  /**
+   * Sends a request with a body of any length, and returns the response body.
+   *
+   * @param method {@code POST} or {@code PUT}
+   * @param uri the URL-encoded path and query
+   * @param maxBytes the maximum size of the response
+   */
+  public byte[] send(String method, String uri, InputStream body, Duration timeout, int maxBytes)
+      throws RuntimeFailure {
+    try (EngineExchange exchange = new EngineExchange(config, http, versions, maxBytes)) {
+      return await(timeout, exchange.start(() -> exchange.send(method, uri, body)));
     }
   }
 

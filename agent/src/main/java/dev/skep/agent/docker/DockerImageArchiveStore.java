@@ -5,15 +5,15 @@ import com.github.dockerjava.api.command.InspectImageResponse;
 import com.github.dockerjava.api.model.Image;
 import dev.skep.agent.runtime.ImageArchiveStore;
 import dev.skep.agent.runtime.RuntimeFailure;
-import dev.skep.api.value.PushedImage;
 import dev.skep.api.wire.rest.ImageSpaceView;
 import java.io.InputStream;
-import java.util.HashMap;
-import java.util.Map;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Supplier;
 
-/** Saves and loads the images of a Docker Engine. */
+/** Loads images into a Docker Engine. */
 public final class DockerImageArchiveStore implements ImageArchiveStore {
   private final DockerEngine engine;
   private final Supplier<Optional<ImageSpaceView>> space;
@@ -30,36 +30,26 @@ public final class DockerImageArchiveStore implements ImageArchiveStore {
   }
 
   @Override
-  public boolean contains(PushedImage image) throws RuntimeFailure {
+  public Optional<List<String>> layers(String image) throws RuntimeFailure {
     return engine
-        .find(
-            "/images/" + EnginePaths.image(image.toString()) + "/json", InspectImageResponse.class)
-        .isPresent();
+        .find("/images/" + EnginePaths.image(image) + "/json", InspectImageResponse.class)
+        .filter(DockerImageStore::isRunnable)
+        .map(InspectImageResponse::getRootFS)
+        .map(root -> root.getLayers() == null ? List.of() : root.getLayers());
   }
 
   @Override
-  public Map<PushedImage, Long> sizes() throws RuntimeFailure {
-    Map<PushedImage, Long> sizes = new HashMap<>();
-    for (Image image : engine.query(DockerClient::listImagesCmd)) {
-      for (String name : EngineModel.orEmpty(image.getRepoTags())) {
-        PushedImage.parse(name)
-            .ifPresent(pushed -> sizes.put(pushed, EngineModel.orZero(image.getSize())));
-      }
-    }
-    return sizes;
+  public List<String> list() throws RuntimeFailure {
+    return engine.query(DockerClient::listImagesCmd).stream()
+        .sorted(Comparator.comparingLong(image -> -EngineModel.orZero(image.getCreated())))
+        .map(Image::getId)
+        .filter(Objects::nonNull)
+        .toList();
   }
 
   @Override
   public Optional<ImageSpaceView> space() {
     return space.get();
-  }
-
-  @Override
-  public InputStream save(PushedImage image) throws RuntimeFailure {
-    // The classic image store writes all layers to disk before it sends the response headers.
-    return engine.open(
-        "/images/" + EnginePaths.image(image.toString()) + "/get",
-        DockerEngine.Timeouts.defaults().write());
   }
 
   @Override

@@ -129,4 +129,9 @@ record DockerImageStore(DockerEngine engine, @Nullable Path directory) implement
     String image = ImageName.of(name).withDefaultTag();
     return engine.find("/images/" + EnginePaths.image(image) + "/json", InspectImageResponse.class);
   }
+
+  /** The containerd store keeps an image whose load lacked a layer, and reports no OS for it. */
+  static boolean isRunnable(InspectImageResponse image) {
+    return image.getOs() != null && !image.getOs().isEmpty();
+  }
 }

@@ -38,6 +38,7 @@ import dev.skep.api.model.Node;
 import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.value.ImageName;
+import dev.skep.api.value.PushedImage;
 import dev.skep.api.wire.agent.AssignedTask;
 import dev.skep.api.wire.agent.NodeNetworks.Overlay;
 import dev.skep.net.Bridges;
@@ -289,7 +290,10 @@ public final class DockerRuntime implements ContainerRuntime {
 
   @Override
   public boolean hasImage(AssignedTask task) throws RuntimeFailure {
-    return DockerImageStore.find(engine, task.spec().container().image()).isPresent();
+    String name = task.spec().container().image();
+    return DockerImageStore.find(engine, name)
+        .filter(image -> !PushedImage.matches(name) || DockerImageStore.isRunnable(image))
+        .isPresent();
   }
 
   @Override

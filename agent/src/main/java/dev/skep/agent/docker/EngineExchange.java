@@ -98,6 +98,17 @@ final class EngineExchange implements DockerHttpClient {
     }
   }
 
+  /** Sends a request with a body, and returns the response body. */
+  byte[] send(String method, String uri, InputStream body) {
+    var request = Request.builder().method(Request.Method.valueOf(method)).path(uri).body(body);
+    request.putHeader("Content-Type", "application/octet-stream");
+    try (Response response = execute(request.build())) {
+      return response.getBody().readAllBytes();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
   /** Returns a response body. Closing it closes this transport and discards the unread rest. */
   InputStream openBody(String uri) {
     Response response = execute(Request.builder().method(Request.Method.GET).path(uri).build());

@@ -1,30 +1,25 @@
 package dev.skep.agent.runtime;
 
-import dev.skep.api.value.PushedImage;
 import dev.skep.api.wire.rest.ImageSpaceView;
 import java.io.InputStream;
-import java.util.Map;
+import java.util.List;
 import java.util.Optional;
 
-/** Transfers images to and from one engine as tar archives. Calls block, and can be interrupted. */
+/** Loads images into one engine as tar archives. Calls block, and can be interrupted. */
 public interface ImageArchiveStore extends AutoCloseable {
-  /** Returns whether the engine has an image. */
-  boolean contains(PushedImage image) throws RuntimeFailure;
+  /**
+   * Returns the diff IDs of an image's layers, from the base to the top. Returns empty if the
+   * engine lacks the image or cannot run it.
+   *
+   * @param image a reference or an image ID
+   */
+  Optional<List<String>> layers(String image) throws RuntimeFailure;
 
-  /** Returns the size in bytes that the engine reports for each of its pushed images. */
-  default Map<PushedImage, Long> sizes() throws RuntimeFailure {
-    return Map.of();
-  }
+  /** Returns the IDs of the engine's images, newest first. */
+  List<String> list() throws RuntimeFailure;
 
   /** Measures the space for further images. Returns empty if it is unknown or not limited. */
-  default Optional<ImageSpaceView> space() {
-    return Optional.empty();
-  }
-
-  /**
-   * Returns the archive of an image. Reads have no timeout, and the caller must close the stream.
-   */
-  InputStream save(PushedImage image) throws RuntimeFailure;
+  Optional<ImageSpaceView> space();
 
   /**
    * Loads an archive without a timeout. The engine applies all tags in it, so it must be trusted.

@@ -2,8 +2,12 @@ package dev.skep.api.state;
 
 import dev.skep.api.model.RemovedStack;
 import dev.skep.api.model.ServiceRevision;
+import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.PushedImage;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Determines which images the cluster must keep. */
@@ -12,16 +16,27 @@ public final class RetainedImages {
 
   /** Returns the distinct images that services use, or that a rollback can restore. */
   public static Stream<String> of(ClusterState state) {
+    return specs(state).map(spec -> spec.task().container().image()).distinct();
+  }
+
+  /** Returns the sorted names of the services that need each of those images. */
+  public static Map<String, List<String>> servicesByImage(ClusterState state) {
+    return specs(state)
+        .collect(
+            Collectors.groupingBy(
+                spec -> spec.task().container().image(),
+                Collectors.collectingAndThen(
+                    Collectors.mapping(ServiceSpec::name, Collectors.toList()),
+                    names -> names.stream().distinct().sorted().toList())));
+  }
+
+  private static Stream<ServiceSpec> specs(ClusterState state) {
     return Stream.concat(
-            state
-                .resources(Kind.SERVICE_REVISION)
-                .map(revision -> ((ServiceRevision) revision).spec()),
-            state
-                .resources(Kind.REMOVED_STACK)
-                .flatMap(stack -> ((RemovedStack) stack).services().stream())
-                // Other images can be pulled again if the stack is restored.
-                .filter(spec -> PushedImage.matches(spec.task().container().image())))
-        .map(spec -> spec.task().container().image())
-        .distinct();
+        state.resources(Kind.SERVICE_REVISION).map(revision -> ((ServiceRevision) revision).spec()),
+        state
+            .resources(Kind.REMOVED_STACK)
+            .flatMap(stack -> ((RemovedStack) stack).services().stream())
+            // Other images can be pulled again if the stack is restored.
+            .filter(spec -> PushedImage.matches(spec.task().container().image())));
   }
 }

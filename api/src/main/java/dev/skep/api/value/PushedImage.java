@@ -49,6 +49,11 @@ public record PushedImage(String path, String architecture, String digest) {
     return parse(reference).isPresent();
   }
 
+  /** Returns the digest of the configuration in the form {@code sha256:HEX}. */
+  public String configDigest() {
+    return "sha256:" + digest;
+  }
+
   /** Returns the reference with an abbreviated digest, for lists and messages. */
   public String displayName() {
     return new PushedImage(path, architecture, digest.substring(0, SHORT_DIGEST_LENGTH)).toString();

@@ -23,6 +23,7 @@ public final class AuditRules {
   private static final Pattern CONTINUATION =
       Pattern.compile(
           "/skep/v1/(?:node|tasks/\\w+)/exec/\\w+/(?:start|resize)"
+              + "|/skep/v1/node/images/(?:query|maintain)"
               + "|(?:/v[0-9.]+)?/(?:exec|containers)/\\w[\\w.-]*/(?:resize|wait)");
 
   /** The query parameters to record. Others, such as build arguments, can contain secrets. */

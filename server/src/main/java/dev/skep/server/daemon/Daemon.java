@@ -1,14 +1,17 @@
 package dev.skep.server.daemon;
 
+import dev.skep.agent.ImageSpace;
 import dev.skep.agent.docker.DockerVolumeLocator;
 import dev.skep.agent.docker.TaskSocket;
 import dev.skep.agent.runtime.ImageArchiveStore;
+import dev.skep.agent.runtime.ImageStore.DiskUsage;
 import dev.skep.agent.runtime.VolumeStore;
 import dev.skep.agent.transfer.TransferServer;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.util.Futures;
 import dev.skep.api.value.SkepVersion;
+import dev.skep.api.wire.rest.ImageSpaceView;
 import dev.skep.server.audit.FileAuditLog;
 import dev.skep.server.cluster.membership.MemberFiles;
 import dev.skep.server.cluster.membership.NodeEnvironment;
@@ -23,6 +26,10 @@ import dev.skep.server.http.TokenAuthenticator;
 import dev.skep.server.http.UnixListener;
 import dev.skep.server.leader.StandardLeaderTasks;
 import dev.skep.server.leader.git.GitClient;
+import dev.skep.server.leader.image.FileLayerStore;
+import dev.skep.server.leader.image.ImageConnector;
+import dev.skep.server.leader.image.LayerStore;
+import dev.skep.server.leader.image.LocalLayers;
 import dev.skep.server.leader.volume.RsyncTransfer;
 import dev.skep.server.leader.volume.VolumeTransfer;
 import dev.skep.server.ops.ManifestSynchronizer;
@@ -133,11 +140,13 @@ final class Daemon implements AutoCloseable {
       }
       GitClient git = new GitClient();
       SecureRandom random = new SecureRandom();
+      Optional<LocalLayers> layers =
+          Optional.of(new LocalLayers(layerStore(settings), this::isSelf));
       StandardLeaderTasks tasks =
           new StandardLeaderTasks(
               vertx,
               this::volumesOf,
-              this::imagesOf,
+              new ImageConnector(this::layersOf, this::imagesOf, layers),
               cluster -> new ManifestSynchronizer(cluster, git, runtime.images(), auditLog),
               new NodeLoadSource(() -> daemonClient(vertx)),
               metrics,
@@ -187,7 +196,7 @@ final class Daemon implements AutoCloseable {
       resources.push(transfers);
 
       ClusterLogs logs = new ClusterLogs(vertx, engines, daemons, InstantSource.system());
-      this.endpoints = new NodeEndpoints(engines, daemons, runtime.engineAddress());
+      this.endpoints = new NodeEndpoints(engines, daemons, runtime.engineAddress(), layers);
       Operations.Factory ops =
           Operations.factory(
               vertx, node, runtime.images(), git, logs, endpoints, InstantSource.system());
@@ -275,7 +284,29 @@ final class Daemon implements AutoCloseable {
   }
 
   private ImageArchiveStore imagesOf(Id node) {
-    return endpoints.images(node);
+    return endpoints.engineImages(node);
+  }
+
+  private LayerStore layersOf(Id node) {
+    return endpoints.remoteLayers(node);
+  }
+
+  private boolean isSelf(Id id) {
+    return node.info().node().equals(Optional.of(id));
+  }
+
+  /**
+   * The store is outside the membership files, so a host keeps its layers for a restored cluster.
+   */
+  private static FileLayerStore layerStore(Settings settings) {
+    return new FileLayerStore(
+        settings.dataDir().resolve("images"),
+        () ->
+            DiskUsage.of(settings.dataDir())
+                .map(disk -> ImageSpace.of(disk, settings.diskLimit()))
+                .orElse(new ImageSpaceView(0, 0)),
+        System::nanoTime,
+        Thread::startVirtualThread);
   }
 
   /** Returns the transfer that copies volumes between any two nodes. */

@@ -13,7 +13,7 @@ import dev.skep.server.leader.backup.BackupTask;
 import dev.skep.server.leader.certificate.CertificateTask;
 import dev.skep.server.leader.git.GitSyncTask;
 import dev.skep.server.leader.git.SourceSynchronizer;
-import dev.skep.server.leader.image.ClusterImages;
+import dev.skep.server.leader.image.ImageConnector;
 import dev.skep.server.leader.image.ImageReplicationTask;
 import dev.skep.server.leader.image.ImageTransferTask;
 import dev.skep.server.leader.runtime.LeaderTaskRunner;
@@ -43,7 +43,7 @@ import java.util.random.RandomGenerator;
 public record StandardLeaderTasks(
     Vertx vertx,
     NodeVolumes.Connector volumes,
-    ClusterImages.Connector images,
+    ImageConnector images,
     SourceSynchronizer.Factory gitSync,
     LoadSource load,
     PrometheusRegistry metrics,
@@ -64,7 +64,7 @@ public record StandardLeaderTasks(
                 new BackupTask(volumes, new BackupTask.Manager(node, clock, export)),
                 new CertificateTask(clock, random),
                 new GitSyncTask(gitSync, clock),
-                new ImageReplicationTask(images),
+                new ImageReplicationTask(images, clock),
                 transfers,
                 notifications,
                 new VolumeCleanupTask(volumes),

@@ -1,98 +1,230 @@
 package dev.skep.server.ops;
 
 import dev.skep.admission.decision.Rejection;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.RetainedImages;
 import dev.skep.api.util.FairSemaphore;
 import dev.skep.api.value.PushedImage;
+import dev.skep.api.wire.rest.ImageCheckRequest;
+import dev.skep.api.wire.rest.ImageCheckView;
+import dev.skep.api.wire.rest.ImagePushRequest;
+import dev.skep.api.wire.rest.LayerStoreView;
+import dev.skep.api.wire.rest.LayerStoreView.Blob;
 import dev.skep.api.wire.rest.PushedImageView;
+import dev.skep.api.wire.rest.StoredImageView;
 import dev.skep.server.leader.image.ClusterImages;
+import dev.skep.server.leader.image.ImageConnector;
+import dev.skep.server.leader.image.LayerStore;
+import dev.skep.server.leader.image.LayerStore.Client;
+import java.io.IOException;
 import java.io.InputStream;
 import java.time.Duration;
+import java.time.InstantSource;
+import java.util.Base64;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * Stores images on the nodes. Every deployer may push, because a {@link PushedImage} cannot replace
- * another image and has no effect until a service refers to it.
+ * another image and has no effect until a service refers to it. No method blocks.
  */
 public final class ImageOperations {
   /**
-   * Maximum number of one client's concurrent uploads to a manager. All clients together can have
+   * Maximum number of one client's concurrent transfers on a manager. All clients together can have
    * twice as many, which limits the memory for them.
    */
-  static final int MAX_UPLOADS = 4;
+  private static final int MAX_TRANSFERS = 4;
 
-  /** Time after which an upload is confirmed although its spare copy is still being created. */
-  private static final Duration REPLICATION_WAIT = Duration.ofSeconds(30);
+  /** Maximum number of one client's running and waiting requests. */
+  private static final int MAX_REQUESTS = 16;
+
+  /** Maximum time for which a request waits for one of the transfers to end. */
+  private static final Duration QUEUE_TIMEOUT = Duration.ofMinutes(10);
 
   private final Authorizer authorizer;
-  private final NodeEndpoints endpoints;
-  private final FairSemaphore uploads;
+  private final ImageConnector connector;
+  private final Limits limits;
+  private final InstantSource clock;
 
-  ImageOperations(Authorizer authorizer, NodeEndpoints endpoints, FairSemaphore uploads) {
+  /** The limits that all clients of a manager share. Queries do not wait for transfers. */
+  static final class Limits {
+    private final Map<String, Integer> requests = new ConcurrentHashMap<>();
+    private final FairSemaphore transfers = new FairSemaphore(MAX_TRANSFERS);
+    private final FairSemaphore queries = new FairSemaphore(2);
+  }
+
+  @FunctionalInterface
+  private interface ClusterCall<T> {
+    T run(ClusterImages images) throws InterruptedException;
+  }
+
+  /** A blocking call of this node's layer store. */
+  @FunctionalInterface
+  public interface LocalCall<T> {
+    T run(LayerStore store) throws IOException;
+  }
+
+  ImageOperations(
+      Authorizer authorizer, ImageConnector connector, Limits limits, InstantSource clock) {
     this.authorizer = authorizer;
-    this.endpoints = endpoints;
-    this.uploads = uploads;
+    this.connector = connector;
+    this.limits = limits;
+    this.clock = clock;
+  }
+
+  /** Returns the layers that must be uploaded. Fails if too few nodes have space for them. */
+  public CompletionStage<ImageCheckView> check(ImageCheckRequest request) {
+    ClusterState state = state(Permission.STACK_WRITE);
+    if (request.layers().size() > LayerStoreView.MAX_LAYERS) {
+      throw Rejection.invalid(
+          "the image has more than " + LayerStoreView.MAX_LAYERS + " layers; merge some of them");
+    }
+    request.layers().forEach(ImageOperations::checkDigest);
+    return run(
+        state, limits.queries, images -> new ImageCheckView(images.check(request, client())));
   }
 
   /**
-   * Checks whether an image must be uploaded, in which case the result has no nodes.
+   * Verifies a layer and stores it on one node.
    *
-   * @param bytes the expected size, or 0 if unknown; the check fails if no node has space for it
+   * @param content a plain or gzipped tar archive, which the caller must close afterward
    */
-  public CompletionStage<PushedImageView> find(String reference, long bytes) {
-    ClusterImages images = images();
+  public CompletionStage<Blob> upload(String digest, InputStream content) {
+    ClusterState state = state(Permission.STACK_WRITE);
+    checkDigest(digest);
+    return run(state, limits.transfers, images -> images.upload(digest, client(), content));
+  }
+
+  /** Records an image whose layers were uploaded, and creates its copies. */
+  public CompletionStage<PushedImageView> push(String reference, ImagePushRequest request) {
+    ClusterState state = state(Permission.STACK_WRITE);
     PushedImage image = parse(reference);
+    byte[] config;
+    try {
+      config = Base64.getDecoder().decode(request.config());
+    } catch (IllegalArgumentException e) {
+      throw Rejection.invalid("invalid config: must be encoded in Base64");
+    }
+    return run(
+        state, limits.transfers, images -> images.push(image, config, client(), clock.instant()));
+  }
+
+  /** Lists the images that reachable nodes store. */
+  public CompletionStage<List<StoredImageView>> list() {
+    return run(state(Permission.CLUSTER_READ), limits.queries, ClusterImages::list);
+  }
+
+  /**
+   * Removes an image that no service or rollback needs. A deployer can remove only an image that no
+   * other client has pushed.
+   */
+  public CompletionStage<StoredImageView> remove(String reference) {
+    ClusterState state = state(Permission.STACK_WRITE);
+    PushedImage image = parse(reference);
+    return run(
+        state,
+        limits.queries,
+        images ->
+            images
+                .remove(image, pushedBy -> checkRemoval(image, pushedBy))
+                .orElseThrow(() ->
+                    Rejection.notFound(
+                        "no reachable node has image "
+                            + image.displayName()
+                            + "; see 'skep image ls'")));
+  }
+
+  private void checkRemoval(PushedImage image, Set<String> pushedBy) {
+    if (!client().administrator() && !pushedBy.equals(Set.of(client().name()))) {
+      throw Rejection.denied(
+          "another client has pushed image %s, so only an administrator can remove it"
+              .formatted(image.displayName()));
+    }
+    ClusterState latest =
+        authorizer.cluster(Permission.STACK_WRITE).store().latest().toCompletableFuture().join();
+    List<String> services =
+        RetainedImages.servicesByImage(latest).getOrDefault(image.toString(), List.of());
+    if (!services.isEmpty()) {
+      throw Rejection.failedPrecondition(
+          "image %s is in use by %s, or a rollback needs it; skep removes it when it is no longer needed"
+              .formatted(image.displayName(), String.join(", ", services)));
+    }
+  }
+
+  /** Calls this node's layer store on another thread. Managers do so through a tunnel. */
+  public <T> CompletionStage<T> onLocalStore(LocalCall<T> call) {
+    authorizer.node(Permission.NODE_ENGINE);
+    LayerStore store =
+        connector
+            .local()
+            .orElseThrow(() -> Rejection.unsupported("this node has no layer store"))
+            .store();
     return CompletableFuture.supplyAsync(
-        () ->
-            new PushedImageView(
-                reference,
-                images.find(image, upload(bytes)).stream().toList(),
-                List.of(),
-                List.of()),
+        () -> {
+          try {
+            return call.run(store);
+          } catch (IOException e) {
+            throw Rejection.failedPrecondition(String.valueOf(e.getMessage()));
+          }
+        },
         Thread::startVirtualThread);
   }
 
-  /**
-   * Stores an image without blocking the caller.
-   *
-   * @param bytes the expected size, or 0 if unknown
-   * @param archive the output of {@code docker save}, which the caller must close afterward
-   */
-  public CompletionStage<PushedImageView> push(String reference, long bytes, InputStream archive) {
-    ClusterImages images = images();
-    PushedImage image = parse(reference);
-    String client = authorizer.principal().name();
-    if (!uploads.tryAcquire(client)) {
-      throw Rejection.temporary(
-          "this manager is already receiving images from %s, and has no free upload for you; try again later"
-              .formatted(String.join(", ", uploads.holders())));
+  private <T> CompletionStage<T> run(
+      ClusterState state, FairSemaphore permits, ClusterCall<T> call) {
+    String client = client().name();
+    if (limits.requests.merge(client, 1, Integer::sum) > MAX_REQUESTS) {
+      endRequest(client);
+      throw busy(permits);
     }
-    CompletableFuture<List<String>> nodes = new CompletableFuture<>();
-    Thread.ofVirtual()
-        .name("skep-image-upload")
-        .start(() -> {
+    return CompletableFuture.supplyAsync(
+        () -> {
           try {
-            List<String> first = List.of(images.store(image, upload(bytes), archive));
-            var _ = nodes.completeOnTimeout(first, REPLICATION_WAIT.toSeconds(), TimeUnit.SECONDS);
-            nodes.complete(images.replicate(image));
-          } catch (RuntimeException | InterruptedException e) {
-            nodes.completeExceptionally(e);
+            if (!permits.tryAcquire(client, QUEUE_TIMEOUT)) {
+              throw busy(permits);
+            }
+            try (ClusterImages images = new ClusterImages(state, connector)) {
+              return call.run(images);
+            } finally {
+              permits.release(client);
+            }
+          } catch (InterruptedException e) {
+            throw new CompletionException(e);
           } finally {
-            uploads.release(client);
+            endRequest(client);
           }
-        });
-    return nodes.thenApply(names -> new PushedImageView(reference, names, List.of(), List.of()));
+        },
+        Thread::startVirtualThread);
   }
 
-  private ClusterImages.Upload upload(long bytes) {
-    return new ClusterImages.Upload(bytes, authorizer.allows(Permission.CLUSTER_WRITE));
+  private void endRequest(String client) {
+    limits.requests.computeIfPresent(client, (_, count) -> count == 1 ? null : count - 1);
   }
 
-  private ClusterImages images() {
-    return new ClusterImages(
-        authorizer.cluster(Permission.STACK_WRITE).store().state(), endpoints::images);
+  private static RuntimeException busy(FairSemaphore permits) {
+    return Rejection.temporary(
+        "this manager is busy with the images of %s, and has no free upload for you; try again later"
+            .formatted(String.join(", ", permits.holders())));
+  }
+
+  private Client client() {
+    return new Client(authorizer.principal().name(), authorizer.allows(Permission.CLUSTER_WRITE));
+  }
+
+  private ClusterState state(Permission permission) {
+    return authorizer.cluster(permission).store().state();
+  }
+
+  private static void checkDigest(String digest) {
+    if (!LayerStoreView.isDigest(digest)) {
+      throw Rejection.invalid(
+          "invalid diff ID '%s': must have the form sha256:HEX".formatted(digest));
+    }
   }
 
   private static PushedImage parse(String reference) {

@@ -15,6 +15,10 @@ import dev.skep.api.wire.rest.NodeStatusView;
 import dev.skep.server.cluster.tunnel.UnreachableException;
 import dev.skep.server.engineproxy.EngineAddress;
 import dev.skep.server.engineproxy.EngineAddressResolver;
+import dev.skep.server.leader.image.ImageConnector;
+import dev.skep.server.leader.image.LayerStore;
+import dev.skep.server.leader.image.LocalLayers;
+import dev.skep.server.leader.image.RemoteLayerStore;
 import dev.skep.server.leader.volume.NodeVolumes;
 import java.io.ByteArrayOutputStream;
 import java.time.Duration;
@@ -30,21 +34,32 @@ import org.slf4j.LoggerFactory;
  * @param daemons resolves the address of each node's daemon API
  * @param localEngine the address of this host's engine, or empty if it has none
  * @param volumes connects to the volumes of each node
+ * @param localLayers this node's layer store, or empty if it has none
  */
 public record NodeEndpoints(
     EngineAddressResolver engines,
     EngineAddressResolver daemons,
     Optional<EngineAddress> localEngine,
-    NodeVolumes.Connector volumes) {
+    NodeVolumes.Connector volumes,
+    Optional<LocalLayers> localLayers) {
   private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(10);
   private static final int MAX_STATUS_BYTES = 64 * 1024;
   private static final Logger LOG = LoggerFactory.getLogger(NodeEndpoints.class);
+
+  /** Creates the endpoints of a node without a layer store. */
+  public NodeEndpoints(
+      EngineAddressResolver engines,
+      EngineAddressResolver daemons,
+      Optional<EngineAddress> localEngine) {
+    this(engines, daemons, localEngine, Optional.empty());
+  }
 
   /** Creates endpoints that reach each node's volumes through its engine. */
   public NodeEndpoints(
       EngineAddressResolver engines,
       EngineAddressResolver daemons,
-      Optional<EngineAddress> localEngine) {
+      Optional<EngineAddress> localEngine,
+      Optional<LocalLayers> localLayers) {
     this(
         engines,
         daemons,
@@ -52,16 +67,30 @@ public record NodeEndpoints(
         node ->
             new DockerVolumeStore(
                 engineUri(engines, node),
-                () ->
-                    imageSpace(daemons, node).filter(space -> space.maxBytes() == 0).isPresent()));
+                () -> imageSpace(daemons, node).filter(space -> space.maxBytes() == 0).isPresent()),
+        localLayers);
+  }
+
+  /** Returns the connector for the layer stores and the engines' images. */
+  public ImageConnector images() {
+    return new ImageConnector(this::remoteLayers, this::engineImages, localLayers);
   }
 
   /**
-   * Connects to the images of a node. May block.
+   * Connects to the layer store of a node. May block.
+   *
+   * @throws UnreachableException if the node is unknown or down
+   */
+  public LayerStore remoteLayers(Id node) {
+    return new RemoteLayerStore(engineUri(daemons, node));
+  }
+
+  /**
+   * Connects to the images in a node's engine. May block.
    *
    * @throws UnreachableException if the node is unknown, is down, or has no engine
    */
-  public ImageArchiveStore images(Id node) {
+  public ImageArchiveStore engineImages(Id node) {
     return new DockerImageArchiveStore(engineUri(engines, node), () -> imageSpace(daemons, node));
   }
 

@@ -1,6 +1,5 @@
 package dev.skep.server.ops;
 
-import dev.skep.api.util.FairSemaphore;
 import dev.skep.server.cluster.membership.NodeLifecycle;
 import dev.skep.server.leader.git.GitClient;
 import dev.skep.server.ops.containers.TerminalHangup;
@@ -67,9 +66,9 @@ public record Operations(
     ClusterUsage usage = new ClusterUsage(daemons, clock);
     NetworkChecker networkChecker = new NetworkChecker(daemons);
     NodeChecker nodeChecker = new NodeChecker(daemons, clock);
-    LostImageChecker lostImages = new LostImageChecker(endpoints::images, clock);
-    RollbackImageCheck rollbackImages = new RollbackImageCheck(endpoints::images);
-    FairSemaphore uploads = new FairSemaphore(ImageOperations.MAX_UPLOADS);
+    LostImageChecker lostImages = new LostImageChecker(endpoints.images(), clock);
+    RollbackImageCheck rollbackImages = new RollbackImageCheck(endpoints.images());
+    ImageOperations.Limits imageLimits = new ImageOperations.Limits();
     return principal -> {
       Authorizer authorizer = new Authorizer(lifecycle, principal);
       return new Operations(
@@ -82,7 +81,7 @@ public record Operations(
           new StackOperations(authorizer, images, rollbackImages, logs),
           new ResourceOperations(authorizer),
           new VolumeOperations(authorizer, endpoints.volumes()),
-          new ImageOperations(authorizer, endpoints, uploads),
+          new ImageOperations(authorizer, endpoints.images(), imageLimits, clock),
           new BackupOperations(authorizer, endpoints.volumes()),
           new ContainerOperations(authorizer, endpoints, terminalHangup),
           new UsageOperations(authorizer, usage),

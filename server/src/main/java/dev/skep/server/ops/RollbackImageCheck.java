@@ -13,6 +13,7 @@ import dev.skep.api.store.Store;
 import dev.skep.api.value.PushedImage;
 import dev.skep.server.cluster.store.AdmissionFunction;
 import dev.skep.server.leader.image.ClusterImages;
+import dev.skep.server.leader.image.ImageConnector;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
@@ -28,7 +29,7 @@ import org.slf4j.LoggerFactory;
  * Requires force for a rollback to a pushed image that no node has. A rollback does not wait for a
  * pull, so it would stop working tasks and then fail to replace them.
  */
-record RollbackImageCheck(ClusterImages.Connector connector) {
+record RollbackImageCheck(ImageConnector connector) {
   /** Time after which a rollback continues unchecked, because it is often urgent. */
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
@@ -56,11 +57,13 @@ record RollbackImageCheck(ClusterImages.Connector connector) {
     } catch (RejectedException reportedByTheCommit) {
       return Set.of();
     }
-    return specsWithAnotherImage(state, admitted)
-        .flatMap(spec -> pushedImage(spec).stream())
-        .distinct()
-        .filter(new ClusterImages(state, connector)::isLost)
-        .collect(Collectors.toUnmodifiableSet());
+    try (ClusterImages images = new ClusterImages(state, connector)) {
+      return specsWithAnotherImage(state, admitted)
+          .flatMap(spec -> pushedImage(spec).stream())
+          .distinct()
+          .filter(images::isLost)
+          .collect(Collectors.toUnmodifiableSet());
+    }
   }
 
   /** Adds the warnings to a rollback. An empty {@code lost} means that the check failed. */

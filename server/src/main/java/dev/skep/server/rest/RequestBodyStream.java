@@ -14,7 +14,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets a virtual thread read a request body of any length. It requests one chunk at a time, so a
+ * Lets a virtual thread read a request body of any length. It requests a few chunks ahead, so a
  * fast client causes no backlog. If the client disconnects or stalls, the stream ends early, so the
  * body must have a format that reveals truncation.
  */
@@ -23,12 +23,16 @@ final class RequestBodyStream extends InputStream {
   /** Time after which the body of a client that has stopped sending is considered truncated. */
   private static final Duration READ_TIMEOUT = Duration.ofMinutes(1);
 
+  /** Number of chunks that are received while the reader processes earlier ones. */
+  private static final int READ_AHEAD = 16;
+
   private static final byte[] END = {};
 
   private final HttpServerRequest request;
   private final Context context = Vertx.currentContext();
   private final BlockingQueue<byte[]> chunks = new LinkedBlockingQueue<>();
   private ByteArrayInputStream chunk = new ByteArrayInputStream(END);
+  private boolean started;
   private boolean ended;
 
   private RequestBodyStream(HttpServerRequest request) {
@@ -60,7 +64,9 @@ final class RequestBodyStream extends InputStream {
   @SuppressWarnings("ReferenceEquality") // END is a sentinel.
   private boolean fill() throws IOException {
     while (!ended && chunk.available() == 0) {
-      context.runOnContext(_ -> request.fetch(1));
+      int demand = started ? 1 : READ_AHEAD;
+      started = true;
+      context.runOnContext(_ -> request.fetch(demand));
       try {
         byte @Nullable [] next = chunks.poll(READ_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
         ended = next == null || next == END;

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.pki.ClusterTrustManager;
 import dev.skep.api.value.AccessToken;
-import dev.skep.api.value.Architectures;
 import dev.skep.api.wire.codec.ApiCodec;
 import dev.skep.server.InProcessCli;
 import dev.skep.server.RawHttp;
@@ -50,8 +49,8 @@ final class HostileDeployer {
 
   private static final Duration TIMEOUT = Duration.ofMinutes(10);
 
-  /** One more than a client's share of a manager's uploads. */
-  private static final int UPLOADS = 5;
+  /** One more than a client's running and waiting uploads. */
+  private static final int UPLOADS = 17;
 
   private static final int INGRESS_REPLICAS = 244;
   private static final Pattern INGRESS_SHARE =
@@ -252,14 +251,13 @@ final class HostileDeployer {
   private boolean uploadSlowly(Attacks attacks) throws IOException {
     String head =
         """
-        PUT /skep/v1/images?name=skep.invalid/slow:%s-%s HTTP/1.1\r
+        PUT /skep/v1/images/layers/sha256:%s HTTP/1.1\r
         Host: skep\r
         Authorization: Bearer %s\r
         Content-Length: 1000000000\r
         \r
         """
-            .formatted(
-                Architectures.normalize(System.getProperty("os.arch")), "0".repeat(64), token);
+            .formatted("0".repeat(64), token);
     try (RawHttp connection = connect()) {
       OutputStream out = connection.socket().getOutputStream();
       out.write(head.getBytes(StandardCharsets.US_ASCII));

@@ -63,6 +63,16 @@ class PushedImagesIT {
         .toList();
   }
 
+  /** Returns the file of an image's configuration on a host, or an empty string. */
+  private static String configFile(int host, String image) {
+    String digest = PushedImage.parse(image).orElseThrow().digest();
+    return host(host).exec("find", layerStore(host), "-name", digest + ".*").stdout().strip();
+  }
+
+  private static String layerStore(int host) {
+    return host(host).directory().resolve("skep/images").toString();
+  }
+
   private static void awaitVersion(String service, String version, int... hosts) {
     for (int host : hosts) {
       CLUSTER
@@ -148,42 +158,47 @@ class PushedImagesIT {
     apply("--build", "--wait").orThrow();
     awaitVersion("app_web", "two", 1, 2, 3);
 
-    // Only the containerd image store keeps the first image.
-    for (int host : List.of(1, 3)) {
-      host(host).docker("container", "prune", "-f").orThrow();
-      host(host).docker("image", "prune", "-af").orThrow();
-      assertThat(pushedImages(host)).hasSize(1);
-    }
+    pruneAllButTheRunningImage();
     skep(1, "service", "rollback", "app_web").orThrow();
     awaitVersion("app_web", "one", 1, 2, 3);
 
+    StringBuilder logs = new StringBuilder();
+    for (int host : List.of(1, 2, 3)) {
+      logs.append(Files.readString(CLUSTER.get().daemon(host(host)).log()));
+    }
+    assertThat(logs).doesNotContain("loading all layers");
+    for (int host : List.of(1, 2, 3)) {
+      assertThat(logs).containsPattern("on node " + host(host).name() + ", which had [1-9]");
+    }
+  }
+
+  private static void pruneAllButTheRunningImage() {
     for (int host : List.of(1, 2, 3)) {
       CLUSTER
           .get()
           .await(
-              "a prune to remove the second image",
+              "a prune to remove the unused images",
               () -> {
                 host(host).docker("container", "prune", "-f").orThrow();
                 host(host).docker("image", "prune", "-af").orThrow();
                 return pushedImages(host).size() == 1;
               });
     }
-    assertThat(skep(2, "service", "rollback", "app_web").stderr())
-        .contains("which no reachable node has", "Nothing was changed");
   }
 
   @Test
   @Order(3)
-  void taskReportsForgedAndLostImageAndRecoversAfterPush() throws IOException {
+  void taskReportsCorruptImageAndRecoversAfterPush() throws IOException {
     String image = push("lost");
-    List.of(1, 2, 3).forEach(host -> host(host).docker("rmi", image));
-    host(1).docker("tag", pushedImages(1).getFirst(), image).orThrow();
+    for (int host : List.of(1, 2, 3)) {
+      if (!configFile(host, image).isEmpty()) {
+        host(host).exec("truncate", "-s", "10", configFile(host, image)).orThrow();
+      }
+    }
     createService("lost", image, 3);
-    awaitError("contains a different image");
-    assertThat(pushedImages(3)).doesNotContain(image);
 
-    host(1).docker("rmi", image).orThrow();
     awaitError("no reachable node has the image");
+    assertThat(pushedImages(3)).doesNotContain(image);
     CLUSTER
         .get()
         .await(
@@ -259,18 +274,24 @@ class PushedImagesIT {
 
   @Test
   @Order(7)
-  void spareCopyIsReplacedWhenItsNodeFails() throws IOException {
+  void imageSurvivesAPruneOfAllNodesAndTheLossOfOne() throws IOException {
     String image = push("spare");
     List<Integer> holders =
-        Stream.of(1, 2, 3).filter(host -> pushedImages(host).contains(image)).toList();
+        Stream.of(1, 2, 3).filter(host -> !configFile(host, image).isEmpty()).toList();
     assertThat(holders).hasSize(2);
     int other =
         Stream.of(1, 2, 3).filter(host -> !holders.contains(host)).findFirst().orElseThrow();
     skep(other, "service", "create", "-d", "--name", "idle", "--replicas", "0", image).orThrow();
     CLUSTER.get().setMissedHeartbeats(RealCluster.DEFAULT_MISSED_HEARTBEATS);
 
+    for (int host : List.of(1, 2, 3)) {
+      host(host).docker("system", "prune", "-af").orThrow();
+      assertThat(pushedImages(host)).doesNotContain(image);
+    }
     host(holders.getFirst()).killHard();
 
-    CLUSTER.get().await("a new copy", () -> pushedImages(other).contains(image));
+    CLUSTER.get().await("a new copy", () -> !configFile(other, image).isEmpty());
+    createService("survivor", image, other);
+    awaitVersion("survivor", "spare", other);
   }
 }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.fail;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
 import dev.skep.server.cluster.membership.BackgroundTasks;
+import dev.skep.server.leader.image.ImageConnector;
 import dev.skep.server.leader.runtime.TestLeader;
 import dev.skep.server.ops.usage.NodeLoadSource;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
@@ -16,6 +17,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.InstantSource;
+import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
@@ -39,7 +41,7 @@ class StandardLeaderTasksTest {
         new StandardLeaderTasks(
             vertx,
             _ -> fail(UNUSED),
-            _ -> fail(UNUSED),
+            new ImageConnector(_ -> fail(UNUSED), _ -> fail(UNUSED), Optional.empty()),
             _ -> fail(UNUSED),
             new NodeLoadSource(() -> fail(UNUSED)),
             registry,

@@ -201,7 +201,7 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
         images,
         new GitClient(),
         logs,
-        new NodeEndpoints(UNREACHABLE, daemons, localEngine, this::volumes),
+        new NodeEndpoints(UNREACHABLE, daemons, localEngine, this::volumes, Optional.empty()),
         clock);
   }
 

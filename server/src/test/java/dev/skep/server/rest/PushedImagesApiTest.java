@@ -1,18 +1,33 @@
 package dev.skep.server.rest;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.Access;
 import dev.skep.api.value.PushedImage;
+import dev.skep.api.wire.codec.ApiCodec;
+import dev.skep.api.wire.rest.ImagePushRequest;
+import dev.skep.api.wire.rest.ImageSpaceView;
+import dev.skep.api.wire.rest.LayerQuery;
+import dev.skep.api.wire.rest.PushedImageView;
 import dev.skep.server.InProcessCli;
 import dev.skep.server.cluster.membership.InitRequest;
 import dev.skep.server.cluster.tunnel.UnreachableException;
 import dev.skep.server.engineproxy.EngineAddress;
 import dev.skep.server.http.UnixListener;
 import dev.skep.server.leader.git.GitClient;
+import dev.skep.server.leader.image.FileLayerStore;
+import dev.skep.server.leader.image.LayerStore;
+import dev.skep.server.leader.image.LocalLayers;
+import dev.skep.server.leader.image.RemoteLayerStore;
+import dev.skep.server.leader.image.TestImage;
+import dev.skep.server.ops.ImageOperations;
 import dev.skep.server.ops.NodeEndpoints;
 import dev.skep.server.ops.Operations;
+import dev.skep.server.ops.Principal;
 import dev.skep.server.ops.images.ImageLookup;
 import dev.skep.testbed.process.ExecResult;
 import io.vertx.core.Vertx;
@@ -25,16 +40,18 @@ import io.vertx.core.http.RequestOptions;
 import io.vertx.core.net.SocketAddress;
 import io.vertx.ext.web.Router;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Base64;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
@@ -43,10 +60,12 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests pushed images with engines that have lost them, are unreachable, or respond slowly. */
+/** Tests pushed images with nodes that have lost them, are unreachable, or respond slowly. */
 class PushedImagesApiTest {
-  private static final PushedImage OLD = new PushedImage("web", "amd64", "a".repeat(64));
-  private static final PushedImage NEW = new PushedImage("web", "amd64", "b".repeat(64));
+  private static final TestImage OLD_IMAGE = TestImage.of("web", TestImage.layer(1, 100));
+  private static final TestImage NEW_IMAGE = TestImage.of("web", TestImage.layer(2, 600_000));
+  private static final PushedImage OLD = OLD_IMAGE.reference();
+  private static final PushedImage NEW = NEW_IMAGE.reference();
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   private final Vertx vertx = Vertx.vertx();
@@ -55,18 +74,30 @@ class PushedImagesApiTest {
   private final HttpClientAgent client = vertx.createHttpClient();
 
   private final InMemoryManager manager = new InMemoryManager();
-  private final Set<PushedImage> stored = ConcurrentHashMap.newKeySet();
+  private final FileLayerStore stored;
   private final AtomicInteger connections = new AtomicInteger();
   private final Path directory;
+  private final Operations.Factory operations;
   private final Router api;
-  private volatile Function<Id, CompletionStage<EngineAddress>> engines = this::workingEngine;
+  private volatile Function<Id, CompletionStage<EngineAddress>> daemons = this::workingDaemon;
   private volatile Instant now = Instant.now();
 
   PushedImagesApiTest(@TempDir Path directory) {
     this.directory = directory;
+    this.stored =
+        new FileLayerStore(
+            directory.resolve("images"),
+            () -> new ImageSpaceView(1L << 40, 1L << 40),
+            System::nanoTime,
+            Runnable::run);
+    // All nodes share this store, and are reached through this daemon's own API.
     NodeEndpoints endpoints =
-        new NodeEndpoints(this::connect, PushedImagesApiTest::unreachable, Optional.empty());
-    Operations.Factory operations =
+        new NodeEndpoints(
+            PushedImagesApiTest::unreachable,
+            this::connect,
+            Optional.empty(),
+            Optional.of(new LocalLayers(stored, _ -> false)));
+    operations =
         Operations.factory(
             vertx,
             manager,
@@ -80,17 +111,6 @@ class PushedImagesApiTest {
 
   @BeforeEach
   void start() {
-    Router engine = Router.router(vertx);
-    engine
-        .route()
-        .handler(context -> {
-          String path = context.request().path();
-          boolean missing =
-              path.contains("/images/")
-                  && stored.stream().noneMatch(image -> path.contains(image.digest()));
-          context.response().setStatusCode(missing ? 404 : 200).end("{\"ApiVersion\": \"1.44\"}");
-        });
-    UnixListener.listen(vertx, directory.resolve("engine.sock"), engine).await();
     UnixListener.listen(vertx, directory.resolve("skep.sock"), api).await();
     manager.init(InitRequest.defaults()).toCompletableFuture().join();
   }
@@ -102,13 +122,17 @@ class PushedImagesApiTest {
   }
 
   private CompletionStage<EngineAddress> connect(Id node) {
+    if (!Thread.currentThread().isVirtual()) {
+      // The other checks of the status do not block, and are not the subject of these tests.
+      return unreachable(node);
+    }
     connections.incrementAndGet();
-    return engines.apply(node);
+    return daemons.apply(node);
   }
 
-  private CompletionStage<EngineAddress> workingEngine(Id node) {
+  private CompletionStage<EngineAddress> workingDaemon(Id node) {
     return CompletableFuture.completedStage(
-        EngineAddress.parse("unix://" + directory.resolve("engine.sock")));
+        EngineAddress.parse("unix://" + directory.resolve("skep.sock")));
   }
 
   private static CompletionStage<EngineAddress> unreachable(Id node) {
@@ -145,9 +169,74 @@ class PushedImagesApiTest {
     await().atMost(TIMEOUT).until(() -> freshStatus().contains("(ImageLost)"));
   }
 
+  private String send(HttpMethod method, String path, byte[] body) {
+    RequestOptions options =
+        new RequestOptions()
+            .setServer(SocketAddress.domainSocketAddress(directory + "/skep.sock"))
+            .setHost("skep")
+            .setMethod(method)
+            .setURI(NativeApi.PREFIX + path);
+    return client
+        .request(options)
+        .compose(request -> request.send(Buffer.buffer(body)).compose(HttpClientResponse::body))
+        .await()
+        .toString();
+  }
+
+  private PushedImageView push(byte[] config) {
+    String body = ApiCodec.encode(new ImagePushRequest(Base64.getEncoder().encodeToString(config)));
+    return ApiCodec.decode(
+        send(HttpMethod.PUT, "/images?name=" + NEW, body.getBytes(UTF_8)), PushedImageView.class);
+  }
+
+  @Test
+  void layersTravelThroughTheNodeApi() throws IOException {
+    byte[] layer = NEW_IMAGE.contents().getFirst();
+    String digest = TestImage.digest(layer);
+    assertThat(push(NEW_IMAGE.config()).missing()).containsExactly(digest);
+    assertThat(send(HttpMethod.PUT, "/images/layers/" + digest, new byte[9]))
+        .contains("does not match its digest");
+    assertThat(send(HttpMethod.PUT, "/images/layers/sha256:..", layer)).contains("invalid diff ID");
+    assertThat(send(HttpMethod.PUT, "/images/layers/" + digest, layer)).contains("unpackedBytes");
+    assertThat(push(NEW_IMAGE.config()).nodes()).hasSize(2);
+    assertThat(push(new byte[0]).nodes()).hasSize(2);
+
+    try (LayerStore remote = new RemoteLayerStore("unix://" + directory + "/skep.sock");
+        InputStream content = remote.read(digest)) {
+      assertThat(content).hasBinaryContent(layer);
+      remote.verify(digest);
+      remote.maintain();
+      assertThatThrownBy(() -> remote.read(OLD.configDigest()))
+          .hasMessageContaining("no longer has");
+    }
+    assertThat(send(HttpMethod.DELETE, "/images?name=" + NEW, new byte[0])).contains("uniqueBytes");
+    assertThat(send(HttpMethod.GET, "/images", new byte[0]).strip()).isEqualTo("[]");
+  }
+
+  @Test
+  void deployerRemovesOnlyItsOwnImagesAndNobodyRemovesOneThatARollbackNeeds() throws IOException {
+    Access deployer = new Access(Access.Role.DEPLOYER, List.of("shop"), Set.of(), List.of());
+    ImageOperations ann = operations.forPrincipal(new Principal("ann", deployer, "")).images();
+    OLD_IMAGE.storeIn(stored, new LayerStore.Client("ann", false));
+    NEW_IMAGE.storeIn(stored, new LayerStore.Client("ann", false));
+    NEW_IMAGE.storeIn(stored, new LayerStore.Client("bob", false));
+
+    assertThatThrownBy(() -> ann.remove(NEW.toString()).toCompletableFuture().join())
+        .hasMessageContaining("only an administrator");
+    assertThatThrownBy(() -> ann.onLocalStore(store -> store.query(LayerQuery.ALL)))
+        .hasMessageContaining("permission denied");
+    ann.remove(OLD.toString()).toCompletableFuture().join();
+
+    deploy(NEW, "web:1");
+    assertThat(send(HttpMethod.DELETE, "/images?name=" + NEW, new byte[0])).contains("shop_web");
+    assertThat(ann.list().toCompletableFuture().join())
+        .singleElement()
+        .satisfies(image -> assertThat(image.usedBy()).containsExactly("shop_web"));
+  }
+
   @Test
   void rollbackToLostImageRequiresForce() throws IOException {
-    stored.add(NEW);
+    NEW_IMAGE.storeIn(stored, LayerStore.Client.CLUSTER);
     deploy(OLD);
     // Loading the engine client can take longer than the timeout of the rollback check.
     awaitLostImage();
@@ -173,15 +262,15 @@ class PushedImagesApiTest {
     await().atMost(TIMEOUT).until(() -> manager.store().state().stackByName("shop").isEmpty());
     assertThat(skep("rollback", "stack", "shop").stderr()).contains("no reachable node has");
 
-    stored.add(OLD);
+    OLD_IMAGE.storeIn(stored, LayerStore.Client.CLUSTER);
 
     skep("rollback", "stack", "shop").orThrow();
   }
 
   @Test
-  void rollbackContinuesIfNoEngineIsReachable() throws IOException {
+  void rollbackContinuesIfNoNodeIsReachable() throws IOException {
     deploy(OLD, NEW);
-    engines = PushedImagesApiTest::unreachable;
+    daemons = PushedImagesApiTest::unreachable;
 
     skep("service", "rollback", "shop_web").orThrow();
   }
@@ -189,7 +278,7 @@ class PushedImagesApiTest {
   @Test
   void rollbackContinuesWithAWarningIfTheCheckFailsOrHangs() throws IOException {
     deploy(OLD, NEW);
-    engines =
+    daemons =
         _ -> {
           throw new IllegalStateException("injected failure");
         };
@@ -199,14 +288,14 @@ class PushedImagesApiTest {
 
     deploy(NEW);
     CompletableFuture<EngineAddress> hanging = new CompletableFuture<>();
-    engines = _ -> hanging;
+    daemons = _ -> hanging;
     assertThat(skep("rollback", "stack", "shop", "--to", "1").stderr()).contains("cannot check");
     assertThat(currentImage()).isEqualTo(OLD.toString());
     hanging.cancel(true);
   }
 
   @Test
-  void registryImagesCauseNoEngineRequests() throws IOException {
+  void registryImagesCauseNoNodeRequests() throws IOException {
     deploy("web:1", "web:2");
 
     skep("service", "rollback", "shop_web").orThrow();
@@ -216,8 +305,8 @@ class PushedImagesApiTest {
   }
 
   @Test
-  void statusReportsLostImageAlthoughOneEngineIsUnreachable() throws IOException {
-    engines = node -> node.equals(InMemoryManager.SELF) ? workingEngine(node) : unreachable(node);
+  void statusReportsLostImageAlthoughOneNodeIsUnreachable() throws IOException {
+    daemons = node -> node.equals(InMemoryManager.SELF) ? workingDaemon(node) : unreachable(node);
     deploy(OLD);
     awaitLostImage();
 
@@ -227,7 +316,7 @@ class PushedImagesApiTest {
         .contains("image push web'");
 
     // The clock does not advance, so only a result without problems is reused.
-    stored.add(OLD);
+    OLD_IMAGE.storeIn(stored, LayerStore.Client.CLUSTER);
     await().atMost(TIMEOUT).until(() -> !skep("status").stdout().contains("ImageLost"));
     connections.set(0);
     skep("status");
@@ -239,21 +328,21 @@ class PushedImagesApiTest {
     deploy(OLD);
     awaitLostImage();
 
-    engines =
+    daemons =
         _ -> {
           throw new IllegalStateException("injected failure");
         };
     assertThat(freshStatus()).contains("(ImageLost)");
 
     CompletableFuture<EngineAddress> hanging = new CompletableFuture<>();
-    engines = _ -> hanging;
+    daemons = _ -> hanging;
     assertThat(freshStatus()).contains("(ImageLost)");
     hanging.cancel(true);
   }
 
   @Test
   void uploadOutlastsTheIdleTimeoutOfItsConnection() {
-    engines =
+    daemons =
         node ->
             CompletableFuture.runAsync(
                     () -> {}, CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS))
@@ -269,7 +358,7 @@ class PushedImagesApiTest {
             .setServer(socket)
             .setHost("skep")
             .setMethod(HttpMethod.PUT)
-            .setURI(NativeApi.PREFIX + "/images?name=" + OLD);
+            .setURI(NativeApi.PREFIX + "/images/layers/" + OLD_IMAGE.layers().getFirst());
 
     Buffer response =
         client
@@ -277,6 +366,6 @@ class PushedImagesApiTest {
             .compose(request -> request.send("archive").compose(HttpClientResponse::body))
             .await();
 
-    assertThat(response.toString()).contains("no reachable node has a Docker Engine");
+    assertThat(response.toString()).contains("is unreachable");
   }
 }

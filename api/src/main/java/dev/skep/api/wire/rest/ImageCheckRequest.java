@@ -12,6 +12,7 @@ import java.util.List;
  */
 public record ImageCheckRequest(String architecture, List<String> layers, long bytes) {
   public ImageCheckRequest {
+    architecture = Immutable.string(architecture);
     layers = Immutable.list(layers);
   }
 }

@@ -23,6 +23,7 @@ import dev.skep.api.state.VolumeUse;
 import dev.skep.api.value.ImageName;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.PayloadVersion;
+import dev.skep.api.value.PushedImage;
 import dev.skep.api.value.RegistryLogin;
 import dev.skep.api.value.TaskState;
 import dev.skep.api.wire.agent.AssignedTask;
@@ -216,11 +217,19 @@ final class AssignmentView {
 
   /**
    * Returns the given images that are not referenced by any service, rollback target or earlier
-   * stack revision.
+   * stack revision. A pushed image counts only while it is a service's current image, because the
+   * layer store keeps it for rollbacks.
    */
   static List<String> unusedImages(ClusterState state, List<String> images) {
     Set<String> needed =
-        RetainedImages.of(state).map(AssignmentView::digestOf).collect(Collectors.toSet());
+        Stream.concat(
+                RetainedImages.of(state).filter(image -> !PushedImage.matches(image)),
+                state
+                    .activeServices()
+                    .flatMap(service -> state.spec(service.id()).stream())
+                    .map(spec -> spec.task().container().image()))
+            .map(AssignmentView::digestOf)
+            .collect(Collectors.toSet());
     return images.stream().filter(image -> !needed.contains(digestOf(image))).toList();
   }
 

@@ -1,113 +1,78 @@
 package dev.skep.server.leader.image;
 
-import dev.skep.agent.runtime.ImageArchiveStore;
-import dev.skep.agent.runtime.RuntimeFailure;
-import dev.skep.api.Id;
-import dev.skep.api.model.Node;
-import dev.skep.api.model.Task;
+import dev.skep.agent.task.ConfigErrorClassifier;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.RetainedImages;
 import dev.skep.api.value.Architectures;
 import dev.skep.api.value.PushedImage;
-import dev.skep.api.wire.rest.ImageSpaceView;
-import dev.skep.server.cluster.tunnel.UnreachableException;
+import dev.skep.api.value.Strings;
+import dev.skep.api.wire.rest.ImageCheckRequest;
+import dev.skep.api.wire.rest.LayerQuery;
+import dev.skep.api.wire.rest.LayerStoreView.Blob;
+import dev.skep.api.wire.rest.LayerStoreView.Image;
+import dev.skep.api.wire.rest.PushedImageView;
+import dev.skep.api.wire.rest.StoredImageView;
+import dev.skep.server.leader.image.LayerStore.Client;
+import dev.skep.server.leader.image.LayerSurvey.Reply;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.time.Instant;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashSet;
+import java.util.Deque;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.LongSupplier;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds, stores and copies pushed images. Use an instance for one operation on one thread, because
- * it does not query a node again that was unreachable. All methods block, and report failures as
- * {@link ImageTransferException}.
+ * Stores, finds and removes pushed images in the nodes' layer stores. Use an instance for one
+ * operation, because it does not query a node again that was unreachable. All methods block, and
+ * report failures as {@link ImageTransferException}.
  */
-public final class ClusterImages {
-  /** Number of nodes that keep each image even if they do not run it, so that one can fail. */
-  private static final int COPIES = 2;
+public final class ClusterImages implements AutoCloseable {
+  /** Maximum number of nodes that are tried for an image's copies. */
+  private static final int MAX_TARGETS = LayerStores.COPIES + 2;
 
-  /** Maximum number of nodes that are tried for those copies. */
-  private static final int MAX_TARGETS = COPIES + 2;
+  /** The size of an upload is unknown. With less room than this, all nodes are considered. */
+  private static final long SCARCE_BYTES = 1L << 30;
+
+  /** With this much room, the manager that receives an upload stores it itself. */
+  private static final long AMPLE_BYTES = 8L << 30;
+
+  /** An engine can report a size that is this many times that of the compressed layers. */
+  private static final int SIZE_UNCERTAINTY = 4;
+
+  private static final String SPACE_HINT =
+      "; free disk space, or remove images that you find with 'skep image ls'";
 
   private static final Logger LOG = LoggerFactory.getLogger(ClusterImages.class);
 
   private final ClusterState state;
-  private final Connector connector;
-  private final Set<Id> unreachable = new HashSet<>();
+  private final LayerStores stores;
 
-  /** Gives a manager access to the images of the cluster's nodes. */
-  @FunctionalInterface
-  public interface Connector {
-    /**
-     * Returns the images of a node. May block.
-     *
-     * @throws UnreachableException if the node is unknown, is down, or has no engine
-     */
-    ImageArchiveStore connect(Id node);
-  }
-
-  /**
-   * The properties of an upload.
-   *
-   * @param bytes the size that the client expects, or 0 if unknown; it only selects the node
-   * @param administrator whether the image may use as much space as one that a task waits for
-   */
-  public record Upload(long bytes, boolean administrator) {}
-
-  private enum Presence {
-    PRESENT,
-    ABSENT,
-    UNKNOWN
-  }
+  /** The nodes that have an image after a replication, and why the others do not. */
+  private record Copies(List<Reply> holders, List<String> problems) {}
 
   /** Creates an instance that uses the nodes in the given state. */
-  public ClusterImages(ClusterState state, Connector connector) {
+  public ClusterImages(ClusterState state, ImageConnector connector) {
     this.state = state;
-    this.connector = connector;
-  }
-
-  /**
-   * Returns the name of the node that would receive an upload, if it already has the image. Fails
-   * if no node can receive it.
-   */
-  public Optional<String> find(PushedImage image, Upload upload) {
-    Node node = uploadTarget(image, upload);
-    return check(node, image) == Presence.PRESENT
-        ? Optional.of(node.meta().name())
-        : Optional.empty();
-  }
-
-  /** Returns whether no reachable node has the image. Returns false if no node is reachable. */
-  public boolean isLost(PushedImage image) {
-    List<Node> nodes = candidates(image);
-    return nodes.stream().noneMatch(node -> check(node, image) == Presence.PRESENT)
-        && nodes.stream().anyMatch(node -> !unreachable.contains(node.id()));
-  }
-
-  /**
-   * Returns the name of the only reachable node that has the image, if another reachable node could
-   * keep a spare copy. Otherwise, returns empty.
-   */
-  public Optional<String> findOnlyHolder(PushedImage image) {
-    List<Node> nodes = candidates(image);
-    List<Node> holders =
-        nodes.stream()
-            .filter(node -> check(node, image) == Presence.PRESENT)
-            .limit(COPIES)
-            .toList();
-    return holders.size() == 1
-            && nodes.stream().filter(node -> !unreachable.contains(node.id())).count() > 1
-        ? Optional.of(holders.getFirst().meta().name())
-        : Optional.empty();
+    this.stores = new LayerStores(state, connector);
   }
 
   /** Returns the instructions for restoring a lost image. The local name must match its path. */
@@ -116,222 +81,443 @@ public final class ClusterImages {
         .formatted(image.path());
   }
 
-  /** Verifies an untrusted archive and loads it on one node. Returns the node's name. */
-  public String store(PushedImage image, Upload upload, InputStream archive)
-      throws InterruptedException {
-    Node node = uploadTarget(image, upload);
+  /** Returns whether no reachable node has the image. Returns false if no node is reachable. */
+  public boolean isLost(PushedImage image) {
+    LayerSurvey survey = find(image, found -> found.isAvailable(image));
+    return !survey.replies().isEmpty() && !survey.isAvailable(image);
+  }
+
+  /**
+   * Returns the name of the only reachable node that has the image, if another reachable node could
+   * keep a second copy. Otherwise, returns empty.
+   */
+  public Optional<String> findOnlyHolder(PushedImage image) {
+    String name = image.toString();
+    LayerSurvey survey = find(image, found -> found.holders(name).size() >= LayerStores.COPIES);
+    return survey.holders(name).size() == 1 && survey.replies().size() > 1
+        ? Optional.of(survey.holders(name).getFirst().name())
+        : Optional.empty();
+  }
+
+  private LayerSurvey find(PushedImage image, Predicate<LayerSurvey> complete) {
     try {
-      load(image, archive, node, isNeeded(image, upload));
-      return node.meta().name();
-    } catch (IOException e) {
+      return stores.survey(LayerQuery.of(List.of(image.configDigest())), complete, complete);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
       throw new ImageTransferException(
-          "cannot push image " + image.displayName() + ": " + e.getMessage());
+          "the search for image " + image.displayName() + " was interrupted");
     }
   }
 
   /**
-   * Creates the missing spare copies, and returns the names of their nodes. Failures are logged.
+   * Returns the layers that must be uploaded, and keeps the others for the client's push. Fails if
+   * too few nodes have room for them.
    */
-  public List<String> replicate(PushedImage image) throws InterruptedException {
-    List<String> holders = new ArrayList<>();
-    List<Node> nodes = candidates(image);
-    Optional<Node> source =
-        nodes.stream().filter(node -> check(node, image) == Presence.PRESENT).findFirst();
-    if (source.isEmpty()) {
-      // The tasks that need the image report that it is lost.
-      return holders;
+  public List<String> check(ImageCheckRequest request, Client client) throws InterruptedException {
+    requirePlatform(request.architecture());
+    List<String> layers = request.layers();
+    Predicate<Reply> usable =
+        reply -> reply.hasAll(layers) || reply.view().roomBytes() > minBytes(request, reply);
+    int required = stores.requiredCopies();
+    LayerSurvey survey =
+        stores.survey(
+            client.keep(layers),
+            found -> found.count(reply -> reply.hasAll(layers)) >= required,
+            found -> found.count(usable) >= required);
+    if (survey.count(usable) < required) {
+      throw tooFewCopies(
+          "the image",
+          survey,
+          survey.replies().stream()
+              .filter(usable.negate())
+              .map(reply -> noSpace(reply, minBytes(request, reply) + 1))
+              .toList());
     }
-    int attempts = 0;
-    for (Node node : targets(image)) {
-      if (holders.size() == COPIES || attempts == MAX_TARGETS) {
-        break;
-      }
-      Presence presence = check(node, image);
-      if (presence == Presence.ABSENT && room(node, false) / 2 < size(source.get(), image)) {
-        LOG.info("node {} has no space for a spare copy of image {}", node.meta().name(), image);
-        continue;
-      }
-      attempts++;
-      try {
-        if (presence != Presence.PRESENT) {
-          copy(node, image, false);
-        }
-        holders.add(node.meta().name());
-      } catch (ImageTransferException e) {
-        LOG.warn("cannot create a spare copy of image {}: {}", image, e.getMessage());
-      }
-    }
-    return holders;
+    return survey.missing(layers);
   }
 
-  /** Copies an image from the first node with an intact copy, unless the target already has it. */
-  void copyTo(Node target, PushedImage image) throws InterruptedException {
-    copy(target, image, true);
+  /** Returns a lower bound of the space that an image needs, whose layers' sizes are unknown. */
+  private static long minBytes(ImageCheckRequest request, Reply reply) {
+    return reply.blobs().isEmpty() ? Math.max(0, request.bytes()) / SIZE_UNCERTAINTY : 0;
   }
 
-  private void copy(Node target, PushedImage image, boolean needed) throws InterruptedException {
-    switch (check(target, image)) {
-      case PRESENT -> {
-        return;
-      }
-      case UNKNOWN ->
-          throw new ImageTransferException(
-              "the Docker Engine of node " + target.meta().name() + " is unreachable");
-      case ABSENT -> {}
+  private void requirePlatform(String architecture) {
+    if (state.nodesById().stream()
+        .noneMatch(node ->
+            Architectures.normalize(node.description().architecture()).equals(architecture))) {
+      throw new ImageTransferException(
+          "the image is for linux/%s, but no node has a Docker Engine for that platform; check 'skep node ls', or rebuild the image with --platform"
+              .formatted(architecture));
     }
-    String problem = "no reachable node has the image";
-    for (Node source : sources(image)) {
-      if (check(source, image) != Presence.PRESENT) {
-        continue;
-      }
-      try (ImageArchiveStore store = connector.connect(source.id());
-          InputStream archive = store.save(image)) {
-        load(image, archive, target, needed);
-        LOG.info(
-            "copied image {} from {} to {}", image, source.meta().name(), target.meta().name());
-        return;
-      } catch (IOException | RuntimeFailure | UnreachableException e) {
-        problem =
-            "cannot copy the image from node %s: %s"
-                .formatted(
-                    source.meta().name(), Task.Status.sanitize(String.valueOf(e.getMessage())));
-        LOG.warn("image {}: {}", image, problem);
-      }
+  }
+
+  /** Verifies an untrusted layer, and stores it on one node. {@link #push} creates the copies. */
+  public Blob upload(String digest, Client client, InputStream content)
+      throws InterruptedException {
+    LayerSurvey survey =
+        stores.survey(
+            client.keep(List.of()),
+            found ->
+                found.count(reply -> stores.isSelf(reply) && comfortableRoom(reply) >= AMPLE_BYTES)
+                    > 0,
+            found -> found.count(reply -> comfortableRoom(reply) >= SCARCE_BYTES) > 0);
+    String subject = "layer " + FileLayerStore.abbreviate(digest);
+    Reply target =
+        survey.replies().stream()
+            .min(
+                Comparator.comparingLong(
+                        (Reply reply) -> -Math.min(comfortableRoom(reply), SCARCE_BYTES))
+                    .thenComparing(reply -> !reply.isManager())
+                    .thenComparingLong(reply -> -Math.min(reply.view().roomBytes(), AMPLE_BYTES)))
+            .orElseThrow(() -> tooFewCopies(subject, survey, List.of()));
+    try {
+      return StallDetector.run(
+          content, watched -> stores.of(target.node()).write(digest, client, watched));
+    } catch (IOException e) {
+      throw new ImageTransferException(
+          "cannot store %s on node %s: %s%s"
+              .formatted(subject, target.name(), e.getMessage(), hint(e.getMessage())));
     }
-    throw new ImageTransferException(problem + "; " + restoreHint(image));
   }
 
-  /** The classic image store exports through its disk, so nodes under pressure come last. */
-  private List<Node> sources(PushedImage image) {
-    return candidates(image).stream().sorted(Comparator.comparing(Node::hasDiskPressure)).toList();
+  private static long comfortableRoom(Reply reply) {
+    return Math.min(reply.view().roomBytes(), reply.view().spareBytes());
   }
 
-  private void load(PushedImage image, InputStream archive, Node target, boolean needed)
+  /**
+   * Records an image whose layers were uploaded, and returns when the required copies are on disk.
+   * The result has no nodes if the configuration or a layer is missing.
+   *
+   * @param configBytes the untrusted configuration, or an empty array to use a stored one
+   */
+  public PushedImageView push(PushedImage image, byte[] configBytes, Client client, Instant now)
+      throws InterruptedException {
+    requirePlatform(image.architecture());
+    String name = image.toString();
+    Optional<ImageConfig> found;
+    try {
+      found =
+          configBytes.length > 0
+              ? Optional.of(new ImageConfig(image, configBytes))
+              : storedConfig(image);
+    } catch (IOException e) {
+      throw new ImageTransferException(
+          "cannot push image " + image.displayName() + ": " + e.getMessage());
+    }
+    if (found.isEmpty()) {
+      return new PushedImageView(name, List.of(), List.of(), List.of());
+    }
+    ImageConfig config = found.get();
+    LayerSurvey survey = surveyTargets(config, client);
+    if (!survey.missing(config.layers()).isEmpty()) {
+      return new PushedImageView(name, List.of(), survey.missing(config.layers()), List.of());
+    }
+    List<String> clients =
+        Stream.concat(
+                survey.records(name).stream()
+                    .limit(1)
+                    .flatMap(record -> record.pushedBy().stream()),
+                Stream.of(client.name()))
+            .toList();
+    Copies copies =
+        replicate(config, new Image(name, config.layers(), now, clients), client, survey);
+    if (copies.holders().size() < stores.requiredCopies()) {
+      // A copy may have revealed that the only file of a layer is corrupt.
+      List<String> missing = surveyTargets(config, client).missing(config.layers());
+      if (!missing.isEmpty()) {
+        return new PushedImageView(name, List.of(), missing, List.of());
+      }
+      throw tooFewCopies("image " + image.displayName(), survey, copies.problems());
+    }
+    release(config, client, survey, copies);
+    List<String> nodes = copies.holders().stream().map(Reply::name).sorted().toList();
+    return new PushedImageView(name, nodes, List.of(), warnings(nodes));
+  }
+
+  private List<String> warnings(List<String> holders) {
+    return holders.size() < LayerStores.COPIES && state.nodesById().size() > 1
+        ? List.of(
+            "only node %s stores the image, because all other nodes are down; skep creates a second copy when a node returns, if a service uses the image"
+                .formatted(holders.getFirst()))
+        : List.of();
+  }
+
+  private Optional<ImageConfig> storedConfig(PushedImage image)
       throws IOException, InterruptedException {
-    try (ImageArchiveStore store = connector.connect(target.id());
-        LoadBudget budget = new LoadBudget(target.id(), room(store, needed))) {
-      ImageLoad.run(image, archive, store, budget);
-    } catch (LoadBudget.NoSpaceException e) {
-      throw doesNotFit(target, e, needed);
-    } catch (RuntimeFailure | UnreachableException e) {
-      throw new ImageTransferException(
-          "node %s cannot load the image: %s; check that it is reachable and has enough free disk space"
-              .formatted(
-                  target.meta().name(), Task.Status.sanitize(String.valueOf(e.getMessage()))));
+    LayerSurvey survey =
+        stores.survey(
+            LayerQuery.of(List.of(image.configDigest())),
+            found -> found.blob(image.configDigest()).isPresent(),
+            found -> found.replies().size() >= stores.requiredCopies());
+    return stores.config(survey, image);
+  }
+
+  private LayerSurvey surveyTargets(ImageConfig config, Client client) throws InterruptedException {
+    int required = stores.requiredCopies();
+    return stores.survey(
+        client.keep(config.digests()),
+        found -> found.count(reply -> reply.hasAll(config.digests())) >= required,
+        found ->
+            found.missing(config.layers()).isEmpty()
+                && found.count(reply -> bytesToCopy(config, found, reply) <= comfortableRoom(reply))
+                    >= required);
+  }
+
+  private static long bytesToCopy(ImageConfig config, LayerSurvey survey, Reply target) {
+    return config.digests().stream()
+        .filter(digest -> !target.blobs().containsKey(digest))
+        .mapToLong(digest -> survey.blob(digest).map(Blob::bytes).orElse(1L))
+        .sum();
+  }
+
+  /** Copies an image to the best nodes in parallel, and replaces those that fail. */
+  private Copies replicate(ImageConfig config, Image record, Client client, LayerSurvey survey)
+      throws InterruptedException {
+    List<Reply> holders = new ArrayList<>();
+    List<String> problems = new ArrayList<>();
+    List<Reply> ranked = new ArrayList<>();
+    for (Reply reply : survey.replies()) {
+      long bytes = bytesToCopy(config, survey, reply);
+      if (bytes > reply.view().roomBytes()) {
+        problems.add(noSpace(reply, bytes));
+      } else {
+        ranked.add(reply);
+      }
+    }
+    List<Reply> present = survey.holders(record.name());
+    ranked.sort(
+        Comparator.comparing((Reply reply) ->
+                bytesToCopy(config, survey, reply) > 0
+                    && (reply.node().hasDiskPressure()
+                        || bytesToCopy(config, survey, reply) > reply.view().spareBytes()))
+            .thenComparing(reply -> !reply.isManager())
+            .thenComparing(reply -> !present.contains(reply))
+            .thenComparingLong(reply -> bytesToCopy(config, survey, reply)));
+    Deque<Reply> candidates =
+        new ArrayDeque<>(ranked.subList(0, Math.min(MAX_TARGETS, ranked.size())));
+    while (holders.size() < stores.requiredCopies() && !candidates.isEmpty()) {
+      List<Reply> targets = new ArrayList<>();
+      while (holders.size() + targets.size() < stores.requiredCopies() && !candidates.isEmpty()) {
+        targets.add(candidates.remove());
+      }
+      List<Future<Optional<String>>> results;
+      try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+        results =
+            threads.invokeAll(
+                targets.stream()
+                    .<Callable<Optional<String>>>map(
+                        target -> () -> store(config, record, client, survey, target))
+                    .toList());
+      }
+      for (int i = 0; i < targets.size(); i++) {
+        Reply target = targets.get(i);
+        results.get(i).resultNow().ifPresentOrElse(problems::add, () -> holders.add(target));
+      }
+    }
+    return new Copies(holders, problems);
+  }
+
+  /** Completes an image on one node. Returns the problem if that fails. */
+  private Optional<String> store(
+      ImageConfig config, Image record, Client client, LayerSurvey survey, Reply target)
+      throws InterruptedException {
+    try {
+      LayerStore store = stores.of(target.node());
+      for (String digest : config.digests()) {
+        if (target.blobs().containsKey(digest)) {
+          continue;
+        }
+        if (digest.equals(record.config())) {
+          StallDetector.run(
+              new ByteArrayInputStream(config.bytes()),
+              content -> store.write(digest, client, content));
+        } else {
+          copy(digest, survey, store, client);
+        }
+      }
+      store.commit(record, client);
+      return Optional.empty();
+    } catch (IOException e) {
+      return Optional.of("node " + target.name() + ": " + e.getMessage());
     }
   }
 
-  private static ImageTransferException doesNotFit(
-      Node node, LoadBudget.NoSpaceException cause, boolean needed) {
-    return new ImageTransferException(
-        "node %1$s cannot load the image: %2$s; run 'skep describe node %1$s' to see what uses the disk%3$s"
-            .formatted(
-                node.meta().name(),
-                cause.getMessage(),
-                needed ? "" : ", or wait up to an hour for unused pushed images to expire"));
+  private void copy(String digest, LayerSurvey survey, LayerStore target, Client client)
+      throws IOException, InterruptedException {
+    IOException failure = new IOException("no reachable node has the layer");
+    for (Reply source : stores.sources(survey, digest)) {
+      try (InputStream content = stores.of(source.node()).read(digest)) {
+        StallDetector.run(content, watched -> target.write(digest, client, watched));
+        return;
+      } catch (IOException e) {
+        stores.onReadFailure(source.node(), digest, e);
+        failure =
+            new IOException(
+                "cannot copy layer %s from node %s: %s"
+                    .formatted(FileLayerStore.abbreviate(digest), source.name(), e.getMessage()),
+                e);
+      }
+    }
+    throw failure;
   }
 
-  /** Returns the first node with room for twice the size, or else the one with the most room. */
-  private Node uploadTarget(PushedImage image, Upload upload) {
-    boolean needed = isNeeded(image, upload);
-    @Nullable Node best = null;
-    long bestRoom = -1;
-    for (Node node : targets(image)) {
-      Presence presence = check(node, image);
-      if (presence == Presence.PRESENT) {
-        return node;
-      } else if (presence == Presence.ABSENT) {
-        long room = room(node, needed);
-        if (room / 2 > upload.bytes()) {
-          return node;
-        } else if (room > bestRoom) {
-          best = node;
-          bestRoom = room;
+  /** Ends the client's leases on the nodes that do not store the image. */
+  private void release(ImageConfig config, Client client, LayerSurvey survey, Copies copies) {
+    for (Reply reply : survey.replies()) {
+      if (!reply.blobs().isEmpty() && !copies.holders().contains(reply)) {
+        try {
+          stores.of(reply.node()).query(client.release(config.digests()));
+        } catch (IOException e) {
+          LOG.debug("the leases on node {} will expire: {}", reply.name(), e.getMessage());
         }
       }
     }
-    if (best == null) {
-      throw new ImageTransferException(
-          "the image is for linux/%s, but no reachable node has a Docker Engine for that platform; check 'skep node ls', or rebuild the image with --platform"
-              .formatted(image.architecture()));
-    }
-    // The size from a containerd store may already include both the archive and the layers.
-    if (bestRoom < upload.bytes()) {
-      throw doesNotFit(best, new LoadBudget.NoSpaceException(upload.bytes(), bestRoom), needed);
-    }
-    return best;
   }
 
-  private boolean isNeeded(PushedImage image, Upload upload) {
-    return upload.administrator() || RetainedImages.of(state).anyMatch(image.toString()::equals);
+  private static String noSpace(Reply reply, long bytes) {
+    return "node "
+        + reply.name()
+        + ": "
+        + new LoadBudget.NoSpaceException(bytes, reply.view().roomBytes()).getMessage();
   }
 
-  /** Returns how many bytes an image may use on a node, which is 0 if it is unreachable. */
-  private long room(Node node, boolean needed) {
-    try (ImageArchiveStore store = connector.connect(node.id())) {
-      return room(store, needed).getAsLong();
-    } catch (RuntimeFailure | UnreachableException e) {
-      LOG.debug("cannot list the images of node {}: {}", node.meta().name(), e.getMessage());
-      return 0;
+  private ImageTransferException tooFewCopies(
+      String subject, LayerSurvey survey, List<String> problems) {
+    String reasons =
+        Stream.concat(
+                problems.stream(),
+                survey.unreachable().stream()
+                    .map(node -> "node " + node.meta().name() + " is unreachable"))
+            .limit(MAX_TARGETS)
+            .collect(Collectors.joining("; "));
+    return new ImageTransferException(
+        "cannot store %s on %s: %s%s"
+            .formatted(
+                subject,
+                Strings.pluralize(stores.requiredCopies(), "node"),
+                reasons.isEmpty() ? "all nodes are down" : reasons,
+                hint(reasons)));
+  }
+
+  private static String hint(@Nullable String problem) {
+    return ConfigErrorClassifier.isOutOfSpace(String.valueOf(problem))
+        ? SPACE_HINT
+        : "; the uploaded layers are kept for an hour, so you can push again";
+  }
+
+  /** Replaces the lost copies of an image. Failures are logged. */
+  void repair(PushedImage image, LayerSurvey all, Instant now) throws InterruptedException {
+    String name = image.toString();
+    if (all.holders(name).size() >= stores.requiredCopies()) {
+      return;
+    }
+    try {
+      // The tasks that need a lost image report it, and so does the cluster's status.
+      Optional<ImageConfig> config = stores.config(all, image);
+      if (config.isEmpty() || !all.missing(config.get().layers()).isEmpty()) {
+        return;
+      }
+      Optional<Image> known = all.records(name).stream().findFirst();
+      Image record =
+          new Image(
+              name,
+              config.get().layers(),
+              known.map(Image::pushedAt).orElse(now),
+              known.map(Image::pushedBy).orElse(List.of()));
+      LayerSurvey survey = surveyTargets(config.get(), Client.CLUSTER);
+      Copies copies = replicate(config.get(), record, Client.CLUSTER, survey);
+      release(config.get(), Client.CLUSTER, survey, copies);
+      if (copies.holders().size() < stores.requiredCopies()) {
+        LOG.warn(
+            "cannot replace a copy of image {}: {}", image, String.join("; ", copies.problems()));
+      } else {
+        LOG.info("replaced a lost copy of image {}", image);
+      }
+    } catch (IOException e) {
+      LOG.warn("cannot replace a copy of image {}: {}", image, e.getMessage());
     }
   }
 
-  private LongSupplier room(ImageArchiveStore store, boolean needed) throws RuntimeFailure {
-    if (needed) {
-      return () -> store.space().map(ImageSpaceView::maxBytes).orElse(Long.MAX_VALUE);
-    }
-    Set<String> retained = RetainedImages.of(state).collect(Collectors.toSet());
-    long unused =
-        store.sizes().entrySet().stream()
-            .filter(stored -> !retained.contains(stored.getKey().toString()))
-            .mapToLong(Map.Entry::getValue)
-            .sum();
-    return () ->
-        store.space().map(space -> LoadBudget.optionalRoom(space, unused)).orElse(Long.MAX_VALUE);
+  /** Returns the images that reachable nodes store, most recently pushed first. */
+  public List<StoredImageView> list() throws InterruptedException {
+    return views(stores.survey(LayerQuery.ALL));
   }
 
-  /** Returns the size in bytes of an image on a node, or 0 if it is unknown. */
-  private long size(Node node, PushedImage image) {
-    try (ImageArchiveStore store = connector.connect(node.id())) {
-      return store.sizes().getOrDefault(image, 0L);
-    } catch (RuntimeFailure | UnreachableException e) {
-      LOG.debug("cannot list the images of node {}: {}", node.meta().name(), e.getMessage());
-      return 0;
-    }
-  }
-
-  /** Returns the candidates, with those last that would need more space on a nearly full disk. */
-  private List<Node> targets(PushedImage image) {
-    List<Node> preferred = new ArrayList<>();
-    List<Node> full = new ArrayList<>();
-    for (Node node : candidates(image)) {
-      boolean avoided = node.hasDiskPressure() && check(node, image) != Presence.PRESENT;
-      (avoided ? full : preferred).add(node);
-    }
-    preferred.addAll(full);
-    return preferred;
-  }
-
-  /** Returns the nodes that can store an image, in a stable order that starts with the managers. */
-  private List<Node> candidates(PushedImage image) {
-    return state.nodesById().stream()
-        .filter(node -> !node.isDown())
-        .filter(node ->
-            Architectures.normalize(node.description().architecture()).equals(image.architecture()))
-        .sorted(Comparator.comparing(node -> node.manager() == null))
+  private List<StoredImageView> views(LayerSurvey survey) {
+    Map<String, Image> images = new HashMap<>();
+    survey
+        .replies()
+        .forEach(reply ->
+            reply.view().images().forEach(image -> images.putIfAbsent(image.name(), image)));
+    Map<String, Long> users =
+        images.values().stream()
+            .flatMap(image -> image.digests().stream())
+            .collect(Collectors.groupingBy(digest -> digest, Collectors.counting()));
+    Map<String, List<String>> services = RetainedImages.servicesByImage(state);
+    ToLongFunction<String> size = digest -> survey.blob(digest).map(Blob::bytes).orElse(0L);
+    return images.values().stream()
+        .sorted(Comparator.comparing(Image::pushedAt).reversed().thenComparing(Image::name))
+        .map(image ->
+            new StoredImageView(
+                image.name(),
+                image.digests().stream().mapToLong(size).sum(),
+                image.digests().stream()
+                    .filter(digest -> users.getOrDefault(digest, 0L) == 1)
+                    .mapToLong(size)
+                    .sum(),
+                image.pushedAt(),
+                survey.holders(image.name()).stream().map(Reply::name).sorted().toList(),
+                services.getOrDefault(image.name(), List.of())))
         .toList();
   }
 
-  private Presence check(Node node, PushedImage image) {
-    if (unreachable.contains(node.id())) {
-      return Presence.UNKNOWN;
+  /**
+   * Removes an image from the reachable nodes. Other copies expire when their nodes return.
+   *
+   * @param check throws if the image must stay; it receives the clients that pushed the image, and
+   *     runs immediately before the removal
+   * @return the image before its removal, or empty if no reachable node has it
+   */
+  public Optional<StoredImageView> remove(PushedImage image, Consumer<Set<String>> check)
+      throws InterruptedException {
+    String name = image.toString();
+    LayerSurvey survey = stores.survey(LayerQuery.ALL);
+    Optional<StoredImageView> view =
+        views(survey).stream().filter(it -> it.name().equals(name)).findFirst();
+    if (view.isPresent()) {
+      check.accept(
+          survey.records(name).stream()
+              .flatMap(it -> it.pushedBy().stream())
+              .collect(Collectors.toSet()));
+      // A service can use the same content under a name that has not been recorded yet.
+      for (PushedImage alias :
+          RetainedImages.of(state).flatMap(it -> PushedImage.parse(it).stream()).toList()) {
+        if (alias.digest().equals(image.digest())) {
+          repair(alias, survey, view.get().pushedAt());
+        }
+      }
     }
-    try (ImageArchiveStore store = connector.connect(node.id())) {
-      return store.contains(image) ? Presence.PRESENT : Presence.ABSENT;
-    } catch (RuntimeFailure | UnreachableException e) {
-      LOG.debug("cannot inspect the images of node {}: {}", node.meta().name(), e.getMessage());
-      unreachable.add(node.id());
-      return Presence.UNKNOWN;
+    for (Reply reply : survey.replies()) {
+      Optional<Image> record = reply.image(name);
+      try {
+        if (record.isPresent()) {
+          stores.of(reply.node()).remove(record.get());
+        }
+      } catch (IOException e) {
+        throw new ImageTransferException(
+            "cannot remove image %s from node %s: %s; try again"
+                .formatted(image.displayName(), reply.name(), e.getMessage()));
+      }
     }
+    return view;
+  }
+
+  LayerStores stores() {
+    return stores;
+  }
+
+  @Override
+  public void close() {
+    stores.close();
   }
 }

@@ -8,18 +8,26 @@ import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.RetainedImages;
 import dev.skep.api.value.PushedImage;
+import dev.skep.api.wire.rest.LayerQuery;
 import dev.skep.server.leader.runtime.LeaderTask;
 import dev.skep.server.leader.runtime.NextStep;
 import dev.skep.server.leader.runtime.TermContext;
+import java.io.IOException;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
-/** Replaces lost spare copies of pushed images while the cluster retains such an image. */
+/**
+ * Replaces lost copies of pushed images, and removes unused ones. It runs if the cluster retains
+ * such an image, or if this manager has seen one.
+ */
 public final class ImageReplicationTask implements LeaderTask<ImageReplicationTask.Scope> {
-  /** Interval between checks of the spare copies, which detect images that users removed. */
+  /** Interval between checks, which detect files that were deleted or are corrupt. */
   private static final Duration CHECK_INTERVAL = Duration.ofMinutes(5);
 
   /** The single key, because one check does not query an unreachable node twice. */
@@ -27,9 +35,13 @@ public final class ImageReplicationTask implements LeaderTask<ImageReplicationTa
     IMAGES
   }
 
-  private final ClusterImages.Connector connector;
+  private static final Logger LOG = LoggerFactory.getLogger(ImageReplicationTask.class);
 
-  public ImageReplicationTask(ClusterImages.Connector connector) {
+  private final ImageConnector connector;
+  private final InstantSource clock;
+
+  public ImageReplicationTask(ImageConnector connector, InstantSource clock) {
+    this.clock = clock;
     this.connector = connector;
   }
 
@@ -40,7 +52,15 @@ public final class ImageReplicationTask implements LeaderTask<ImageReplicationTa
 
   @Override
   public Set<Scope> keys(ClusterState state) {
-    return imagesToKeep(state).findAny().isPresent() ? Set.of(Scope.IMAGES) : Set.of();
+    return connector.local().filter(local -> local.store().isUsed()).isPresent()
+            || imagesToKeep(state).findAny().isPresent()
+        ? Set.of(Scope.IMAGES)
+        : Set.of();
+  }
+
+  @Override
+  public void onKeysChanged(Runnable callback) {
+    connector.local().ifPresent(local -> local.store().onFirstUse(callback));
   }
 
   @Override
@@ -64,12 +84,42 @@ public final class ImageReplicationTask implements LeaderTask<ImageReplicationTa
         .collect(Collectors.toMap(Node::id, node -> node.status().state()));
   }
 
+  private static Set<String> retained(TermContext context) throws InterruptedException {
+    return imagesToKeep(context.confirmedState())
+        .map(PushedImage::toString)
+        .collect(Collectors.toSet());
+  }
+
+  private static void collect(
+      LayerStores stores, LayerSurvey survey, ImageExpiry expiry, TermContext context)
+      throws InterruptedException {
+    for (LayerSurvey.Reply reply : survey.replies()) {
+      try {
+        LayerStore store = stores.of(reply.node());
+        for (ImageExpiry.Copy copy : expiry.expired()) {
+          // A slow node can delay this loop, so each removal needs a current state.
+          if (copy.node().equals(reply.node().id())
+              && !retained(context).contains(copy.image().name())) {
+            store.remove(copy.image());
+            LOG.info("removed unused image {} from node {}", copy.image().name(), reply.name());
+          }
+        }
+        if (reply.isManager() || !reply.blobs().isEmpty()) {
+          store.maintain();
+        }
+      } catch (IOException e) {
+        LOG.warn("cannot collect the unused layers of node {}: {}", reply.name(), e.getMessage());
+      }
+    }
+  }
+
   @Override
   public Activity start(Scope key, TermContext context) {
     return new Activity() {
-      // A push creates its own spare copies, and the nodes need time to connect to a new leader.
+      // A push creates its own copies, and the nodes need time to connect to a new leader.
       private Map<Id, Node.State> checkedNodes = nodeStates(context.state());
       private long checkedNanos = System.nanoTime();
+      private ImageExpiry expiry = ImageExpiry.INITIAL;
 
       @Override
       public NextStep step() throws InterruptedException {
@@ -78,9 +128,13 @@ public final class ImageReplicationTask implements LeaderTask<ImageReplicationTa
         if (remaining.isPositive() && nodeStates(state).equals(checkedNodes)) {
           return NextStep.after(remaining);
         }
-        ClusterImages images = new ClusterImages(state, connector);
-        for (PushedImage image : imagesToKeep(state).toList()) {
-          images.replicate(image);
+        try (ClusterImages images = new ClusterImages(state, connector)) {
+          LayerSurvey survey = images.stores().survey(LayerQuery.ALL);
+          for (PushedImage image : imagesToKeep(state).toList()) {
+            images.repair(image, survey, clock.instant());
+          }
+          expiry = expiry.next(survey, retained(context), System.nanoTime());
+          collect(images.stores(), survey, expiry, context);
         }
         checkedNodes = nodeStates(state);
         checkedNanos = System.nanoTime();

@@ -29,7 +29,7 @@ public final class ImageTransferTask
   /** Maximum number of transfers to one node, so that a slow node cannot delay the other nodes. */
   private static final int MAX_PER_NODE = 2;
 
-  private final ClusterImages.Connector connector;
+  private final ImageConnector connector;
 
   private final FairSemaphore permits = new FairSemaphore(MAX_TRANSFERS);
 
@@ -58,7 +58,7 @@ public final class ImageTransferTask
     }
   }
 
-  public ImageTransferTask(ClusterImages.Connector connector) {
+  public ImageTransferTask(ImageConnector connector) {
     this.connector = connector;
   }
 
@@ -112,7 +112,7 @@ public final class ImageTransferTask
       }
       String error = "internal error; see the leader's daemon log";
       try {
-        new ClusterImages(context.state(), connector).copyTo(request.node, request.image);
+        ImageLoader.load(context.state(), connector, request.node, request.image);
         error = "";
       } catch (ImageTransferException e) {
         error = String.valueOf(e.getMessage());

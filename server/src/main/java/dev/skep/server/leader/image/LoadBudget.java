@@ -44,22 +44,20 @@ final class LoadBudget implements AutoCloseable {
   }
 
   /**
-   * Returns the room in bytes for an image that no task on the node waits for. It must not bring a
-   * node near disk pressure. A node that is already there must still receive the next release, so
-   * unused images can together have a quarter of the remaining space.
+   * Returns the room in bytes for layers that no task on the node waits for. They must not bring a
+   * node near disk pressure. A node that is already there must still receive the next release, so a
+   * client can add a quarter of the remaining space in an hour.
    *
-   * @param unusedBytes the size of the node's pushed images that nothing needs
+   * @param recentBytes the size of the layers that the client has added in the last hour
    */
-  static long optionalRoom(ImageSpaceView space, long unusedBytes) {
-    return Math.max(space.spareBytes(), space.maxBytes() / 4 - unusedBytes);
+  static long optionalRoom(ImageSpaceView space, long recentBytes) {
+    return Math.max(space.spareBytes(), space.maxBytes() / 4 - recentBytes);
   }
 
-  /** Checks that the engine can still write this many bytes. */
-  void require(long bytes) throws NoSpaceException {
-    check(bytes, room.getAsLong());
-  }
-
-  /** Like {@link #require}, and withholds the bytes from other loads until this one is closed. */
+  /**
+   * Checks that the engine can still write this many bytes, and withholds them from other loads
+   * until this one is closed. It replaces an earlier reservation.
+   */
   void reserve(long bytes) throws NoSpaceException {
     long measured = room.getAsLong();
     synchronized (UNPACKING) {
@@ -74,7 +72,8 @@ final class LoadBudget implements AutoCloseable {
     long left = measured;
     synchronized (UNPACKING) {
       for (Map.Entry<LoadBudget, Long> other : UNPACKING.entrySet()) {
-        left -= other.getKey().node.equals(node) ? other.getValue() : 0;
+        left -=
+            !other.getKey().equals(this) && other.getKey().node.equals(node) ? other.getValue() : 0;
       }
     }
     if (bytes > left) {

@@ -1,7 +1,7 @@
 /**
- * Stores pushed images in the engines of the nodes, and copies them between nodes. Every archive
- * passes through a manager, which verifies it against the image reference. The cluster state does
- * not record which node has which image, because users can remove images at any time.
+ * Stores the layers of pushed images as files on the nodes, and loads them into the nodes' engines.
+ * The cluster state does not record which node has which layer, so managers query the nodes. See
+ * docs/internals/images.md.
  */
 @NullMarked
 package dev.skep.server.leader.image;

@@ -7,6 +7,7 @@ import dev.skep.api.wire.rest.HealthView;
 import dev.skep.api.wire.rest.StatusView.Problem;
 import dev.skep.api.wire.rest.StatusView.Warning;
 import dev.skep.server.leader.image.ClusterImages;
+import dev.skep.server.leader.image.ImageConnector;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -22,14 +23,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds services whose pushed image is on no node, for example after {@code docker image prune
- * --all}, and such images without a spare copy. Thread-safe and non-blocking.
+ * Finds services whose pushed image is on no node, for example after the loss of two nodes, and
+ * such images without a spare copy. Thread-safe and non-blocking.
  */
 public final class LostImageChecker {
   static final String REASON = "ImageLost";
 
   /**
-   * Time after which a caller gets the previous result, so that a slow engine cannot delay the
+   * Time after which a caller gets the previous result, so that a slow node cannot delay the
    * status.
    */
   private static final Duration TIMEOUT = Duration.ofSeconds(2);
@@ -39,7 +40,7 @@ public final class LostImageChecker {
 
   private static final Logger LOG = LoggerFactory.getLogger(LostImageChecker.class);
 
-  private final ClusterImages.Connector connector;
+  private final ImageConnector connector;
   private final InstantSource clock;
   private Instant checkedAt = Instant.EPOCH;
   private Findings previous = new Findings(List.of(), List.of());
@@ -53,8 +54,8 @@ public final class LostImageChecker {
    */
   public record Findings(List<Problem> problems, List<Warning> warnings) {}
 
-  /** Creates a checker. It connects to engines only if a service uses a pushed image. */
-  public LostImageChecker(ClusterImages.Connector connector, InstantSource clock) {
+  /** Creates a checker. It connects to nodes only if a service uses a pushed image. */
+  public LostImageChecker(ImageConnector connector, InstantSource clock) {
     this.connector = connector;
     this.clock = clock;
   }
@@ -67,13 +68,15 @@ public final class LostImageChecker {
       checkedAt = now;
       Findings known = scan.resultNow();
       previous = known;
-      ClusterImages images = new ClusterImages(state, connector);
       scan =
           CompletableFuture.supplyAsync(
-                  () ->
-                      new Findings(
+                  () -> {
+                    try (ClusterImages images = new ClusterImages(state, connector)) {
+                      return new Findings(
                           problems(state, images::isLost, known.problems(), now),
-                          warnings(state, images::findOnlyHolder)),
+                          warnings(state, images::findOnlyHolder));
+                    }
+                  },
                   Thread::startVirtualThread)
               .exceptionally(failure -> {
                 LOG.warn("cannot check the pushed images", failure);
@@ -123,7 +126,7 @@ public final class LostImageChecker {
   private static Warning noSpareCopy(PushedImage image, String node) {
     return new Warning(
         "NoSpareImageCopy",
-        ("only node %s has image %s, so no task can start with it if that node fails; skep"
+        ("only node %s has image %s, so it is lost if that node fails; skep"
                 + " creates a spare copy within 5 minutes if another node has enough free disk space")
             .formatted(node, image.displayName()));
   }

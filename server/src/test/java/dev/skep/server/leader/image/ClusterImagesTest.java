@@ -1,75 +1,158 @@
 package dev.skep.server.leader.image;
 
+import static dev.skep.server.leader.image.TestImage.digest;
+import static dev.skep.server.leader.image.TestImage.layer;
+import static dev.skep.server.leader.image.TestNodes.ANN;
+import static dev.skep.server.leader.image.TestNodes.BOB;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.skep.agent.runtime.ImageArchiveStore;
 import dev.skep.api.model.DiskPressure;
 import dev.skep.api.model.Node;
-import dev.skep.api.state.ClusterState;
-import dev.skep.api.state.LogEntry;
-import dev.skep.api.state.Mutation;
-import dev.skep.api.state.Samples;
-import dev.skep.api.state.Transaction;
+import dev.skep.api.util.AtomicFile;
 import dev.skep.api.value.PushedImage;
-import java.io.InputStream;
+import dev.skep.api.wire.rest.PushedImageView;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Instant;
-import java.util.Comparator;
 import java.util.List;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 class ClusterImagesTest {
-  private static final PushedImage IMAGE = new PushedImage("web", "amd64", "a".repeat(64));
+  private static final byte[] BASE = layer(1, 20_000);
+  private static final byte[] TOP = layer(2, 1_000);
+  private static final TestImage OLD = TestImage.of("web", BASE, layer(3, 1_000));
+  private static final TestImage NEW = TestImage.of("web", BASE, TOP);
 
-  /** The images of a node, which must not send or receive a copy. */
-  private record Images(boolean present) implements ImageArchiveStore {
-    @Override
-    public boolean contains(PushedImage image) {
-      return present;
-    }
+  private final Path directory;
+  private final TestNodes nodes;
 
-    @Override
-    public InputStream save(PushedImage image) {
-      throw new AssertionError("unexpected copy");
-    }
-
-    @Override
-    public void load(InputStream archive) {
-      throw new AssertionError("unexpected copy");
-    }
-
-    @Override
-    public void close() {}
+  ClusterImagesTest(@TempDir Path directory) {
+    this.directory = directory;
+    this.nodes = new TestNodes(directory, 3, 1);
   }
 
-  /** Returns three nodes, of which the first in the order of preference has disk pressure. */
-  private static ClusterImages images(boolean firstHasImage) {
-    List<Node> nodes =
-        Stream.of("a", "b", "c").map(Samples::node).sorted(Comparator.comparing(Node::id)).toList();
-    Node first = nodes.getFirst();
+  private PushedImageView pushWithoutUpload(TestImage image, byte[] config) throws Exception {
+    return nodes.cluster().push(image.reference(), config, ANN, Instant.EPOCH);
+  }
+
+  private void setDiskPressure(int index) {
+    Node node = nodes.host(index).node;
     DiskPressure pressure = new DiskPressure(DiskPressure.Content.IMAGES, false, 90);
-    List<Mutation> puts =
-        List.of(
-            new Mutation.Put(first.withDescription(first.description().withDiskPressure(pressure))),
-            new Mutation.Put(nodes.get(1)),
-            new Mutation.Put(nodes.get(2)));
-    ClusterState state =
-        ClusterState.EMPTY
-            .apply(new LogEntry(Transaction.of(Samples.id("tx"), puts), Instant.EPOCH))
-            .state();
-    // If the first node has the image, the last one lacks it.
-    Node without = firstHasImage ? nodes.getLast() : first;
-    return new ClusterImages(state, node -> new Images(!node.equals(without.id())));
+    nodes.host(index).node = node.withDescription(node.description().withDiskPressure(pressure));
   }
 
   @Test
-  void nodeUnderDiskPressureGetsNeitherAnUploadNorASpareCopy() throws Exception {
-    assertThat(images(false).find(IMAGE, new ClusterImages.Upload(0, false))).isPresent();
-    assertThat(images(false).replicate(IMAGE)).hasSize(2);
+  void twoManagersStoreEachImageAndOnlyNewLayersAreMissing() throws Exception {
+    assertThat(nodes.push(OLD, ANN).nodes()).isEqualTo(nodes.names(0, 1));
+
+    assertThat(nodes.check(NEW, BOB)).containsExactly(digest(TOP));
+    assertThat(pushWithoutUpload(NEW, new byte[0]))
+        .isEqualTo(new PushedImageView(NEW.name(), List.of(), List.of(), List.of()));
+    assertThat(pushWithoutUpload(NEW, NEW.config()).missing()).containsExactly(digest(TOP));
+    assertThat(nodes.push(NEW, BOB).nodes()).isEqualTo(nodes.names(0, 1));
+
+    assertThat(nodes.host(2).files("blobs")).isEmpty();
+    assertThat(nodes.cluster().list())
+        .hasSize(2)
+        .allSatisfy(
+            image -> assertThat(image.bytes() - image.uniqueBytes()).isEqualTo(BASE.length));
+  }
+
+  @Test
+  void knownImageNeedsNoUploadUnderAnotherName() throws Exception {
+    nodes.push(NEW, ANN);
+
+    assertThat(pushWithoutUpload(TestImage.of("staging", BASE, TOP), new byte[0]).nodes())
+        .hasSize(2);
+  }
+
+  @Test
+  void rejectsConfigurationThatDoesNotMatchTheReference() {
+    assertThatThrownBy(() -> pushWithoutUpload(NEW, OLD.config()))
+        .hasMessageContaining("different image");
+    PushedImage arm = new PushedImage("web", "arm64", NEW.reference().digest());
+    assertThatThrownBy(() -> new ImageConfig(arm, NEW.config()))
+        .hasMessageContaining("linux/arm64");
+    assertThatThrownBy(() -> nodes.cluster().push(arm, NEW.config(), ANN, Instant.EPOCH))
+        .hasMessageContaining("--platform");
+  }
+
+  @Test
+  void oneCopyIsConfirmedOnlyIfNoOtherNodeIsUp() throws Exception {
+    TestNodes pair = new TestNodes(directory, 1, 1);
+    pair.host(1).reachable = false;
+    NEW.storeIn(pair.host(0).store, ANN);
+    assertThatThrownBy(() -> pair.cluster().push(NEW.reference(), new byte[0], ANN, Instant.EPOCH))
+        .hasMessageContainingAll("on 2 nodes", pair.host(1).name() + " is unreachable");
+
+    pair.host(1).markDown();
+    PushedImageView pushed = pair.push(NEW, ANN);
+
+    assertThat(pushed.nodes()).isEqualTo(pair.names(0));
+    assertThat(pushed.warnings()).singleElement().asString().contains("all other nodes are down");
+    assertThat(new TestNodes(directory, 1, 0).push(NEW, ANN).warnings()).isEmpty();
+  }
+
+  @Test
+  void nodeUnderDiskPressureGetsNoCopy() throws Exception {
+    setDiskPressure(1);
+
+    assertThat(nodes.push(NEW, ANN).nodes()).isEqualTo(nodes.names(0, 2));
   }
 
   @Test
   void copyOnANodeUnderDiskPressureStillCounts() throws Exception {
-    assertThat(images(true).replicate(IMAGE)).hasSize(2);
+    nodes.push(NEW, ANN);
+    setDiskPressure(1);
+
+    assertThat(nodes.push(NEW, ANN).nodes()).isEqualTo(nodes.names(0, 1));
+  }
+
+  @Test
+  void copiesAreReplacedAfterTheLossOfNodesAndFiles() throws Exception {
+    nodes.push(NEW, ANN);
+    Files.delete(nodes.host(0).fileOf(BASE));
+    Files.delete(nodes.host(1).fileOf(TOP));
+    assertThat(nodes.cluster().isLost(NEW.reference())).isFalse();
+    assertThat(nodes.repair(NEW)).isEqualTo(nodes.names(0, 1));
+
+    AtomicFile.deleteTree(nodes.host(0).directory);
+    Files.delete(nodes.host(1).files("refs").getFirst());
+    assertThat(nodes.repair(NEW)).isEqualTo(nodes.names(0, 1));
+
+    nodes.host(0).markDown();
+    assertThat(nodes.repair(NEW)).isEqualTo(nodes.names(1, 2));
+    nodes.host(1).markDown();
+    assertThat(nodes.repair(NEW)).isEqualTo(nodes.names(2, 3));
+  }
+
+  @Test
+  void pushAsksAgainForALayerWhoseOnlyCopyIsCorrupt() throws Exception {
+    NEW.storeIn(nodes.host(0).store, ANN);
+    nodes.host(0).corrupt(BASE);
+
+    assertThat(nodes.push(NEW, ANN).missing()).containsExactly(digest(BASE));
+    assertThat(nodes.push(NEW, ANN).nodes()).hasSize(2);
+  }
+
+  @Test
+  void removalFreesAllCopiesUnlessTheCheckObjects() throws Exception {
+    nodes.push(NEW, ANN);
+    assertThatThrownBy(() ->
+            nodes
+                .cluster()
+                .remove(
+                    NEW.reference(),
+                    pushedBy -> {
+                      throw new IllegalStateException(pushedBy.toString());
+                    }))
+        .hasMessageContaining(ANN.name());
+    assertThat(nodes.cluster().isLost(NEW.reference())).isFalse();
+
+    assertThat(nodes.cluster().remove(NEW.reference(), _ -> {})).isPresent();
+
+    assertThat(nodes.hosts).allMatch(host -> host.files("blobs").isEmpty());
   }
 }

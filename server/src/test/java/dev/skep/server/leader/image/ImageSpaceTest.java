@@ -1,162 +1,119 @@
 package dev.skep.server.leader.image;
 
-import static dev.skep.server.leader.image.ImageArchiveFilterTest.IMAGE;
-import static dev.skep.server.leader.image.ImageArchiveFilterTest.LAYER;
-import static java.nio.charset.StandardCharsets.UTF_8;
+import static dev.skep.server.leader.image.TestImage.digest;
+import static dev.skep.server.leader.image.TestImage.gzip;
+import static dev.skep.server.leader.image.TestImage.layer;
+import static dev.skep.server.leader.image.TestNodes.ADMIN;
+import static dev.skep.server.leader.image.TestNodes.ANN;
+import static dev.skep.server.leader.image.TestNodes.BOB;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.skep.agent.runtime.ImageArchiveStore;
-import dev.skep.agent.runtime.RuntimeFailure;
-import dev.skep.agent.task.ConfigErrorClassifier;
-import dev.skep.api.model.Node;
-import dev.skep.api.state.ClusterState;
-import dev.skep.api.state.LogEntry;
-import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
-import dev.skep.api.state.Transaction;
-import dev.skep.api.value.PushedImage;
-import dev.skep.api.wire.rest.ImageSpaceView;
-import dev.skep.server.leader.image.ClusterImages.Upload;
+import dev.skep.api.wire.rest.ImageCheckRequest;
 import java.io.ByteArrayInputStream;
-import java.io.IOException;
-import java.io.InputStream;
-import java.io.UncheckedIOException;
-import java.time.Instant;
-import java.util.Comparator;
-import java.util.List;
-import java.util.Map;
-import java.util.Optional;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.stream.Stream;
+import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Tests where pushed images go if disks are small. */
 class ImageSpaceTest {
-  private static final long SIZE = LAYER.length;
-  private static final Upload DEPLOYER = new Upload(SIZE, false);
+  private static final int SIZE = 10_000;
+  private static final TestImage IMAGE = image(0);
 
-  private final List<Node> nodes =
-      Stream.of("a", "b", "c").map(Samples::node).sorted(Comparator.comparing(Node::id)).toList();
-  private final List<Store> stores = List.of(new Store(), new Store(), new Store());
+  private final TestNodes nodes;
 
-  private static final class Store implements ImageArchiveStore {
-    final Map<PushedImage, Long> images = new ConcurrentHashMap<>();
-    volatile ImageSpaceView space = new ImageSpaceView(100 * SIZE, 100 * SIZE);
-    volatile boolean received;
+  ImageSpaceTest(@TempDir Path directory) {
+    nodes = new TestNodes(directory, 3, 0);
+  }
 
-    @Override
-    public boolean contains(PushedImage image) {
-      return images.containsKey(image);
-    }
+  private static TestImage image(int seed) {
+    return TestImage.of("web", layer(seed, SIZE));
+  }
 
-    @Override
-    public Map<PushedImage, Long> sizes() {
-      return images;
-    }
-
-    @Override
-    public Optional<ImageSpaceView> space() {
-      return Optional.of(space);
-    }
-
-    @Override
-    public InputStream save(PushedImage image) {
-      return archive();
-    }
-
-    @Override
-    public void load(InputStream archive) throws RuntimeFailure {
-      received = true;
+  /** Pushes images until that fails, and returns their number. */
+  private int fill(LayerStore.Client client, int firstSeed) throws InterruptedException {
+    for (int count = 0; ; count++) {
       try {
-        if (!new String(archive.readAllBytes(), UTF_8).contains(IMAGE.toString())) {
-          throw new RuntimeFailure.Rejected("no manifest");
-        }
-      } catch (IOException e) {
-        throw new UncheckedIOException(e);
+        nodes.push(image(firstSeed + count), client);
+      } catch (ImageTransferException e) {
+        assertThat(e).hasMessageContainingAll("no space left", "skep image ls");
+        return count;
       }
-      images.put(IMAGE, SIZE);
-    }
-
-    @Override
-    public void close() {}
-  }
-
-  private static InputStream archive() {
-    try {
-      return new ByteArrayInputStream(ImageArchiveFilterTest.archive(LAYER));
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
     }
   }
 
-  private ClusterImages cluster() {
-    List<Mutation> puts = nodes.stream().<Mutation>map(Mutation.Put::new).toList();
-    ClusterState state =
-        ClusterState.EMPTY
-            .apply(new LogEntry(Transaction.of(Samples.id("tx"), puts), Instant.EPOCH))
-            .state();
-    return new ClusterImages(
-        state, id -> stores.get(nodes.stream().map(Node::id).toList().indexOf(id)));
-  }
+  @Test
+  void uploadAndCopySkipANodeOnWhichTheImageDoesNotFit() throws Exception {
+    nodes.host(0).capacity = SIZE / 2;
 
-  private String name(int node) {
-    return nodes.get(node).meta().name();
+    assertThat(nodes.push(IMAGE, ANN).nodes()).isEqualTo(nodes.names(1, 2));
+    assertThat(nodes.host(0).files("blobs")).isEmpty();
   }
 
   @Test
-  void uploadAndSpareCopySkipANodeOnWhichTheImageDoesNotFitTwice() throws Exception {
-    stores.getFirst().space = new ImageSpaceView(3 * SIZE, SIZE * 3 / 2);
-
-    assertThat(cluster().store(IMAGE, DEPLOYER, archive())).isEqualTo(name(1));
-    assertThat(cluster().replicate(IMAGE)).containsExactly(name(1), name(2));
-    assertThat(stores.getFirst().received).isFalse();
-  }
-
-  @Test
-  void unusedImagesBlockFurtherUploadsOfDeployersOnly() throws Exception {
-    stores.forEach(store -> store.space = new ImageSpaceView(20 * SIZE, 0));
-    assertThat(cluster().find(IMAGE, DEPLOYER)).isEmpty();
-
-    PushedImage unused = new PushedImage("unused", "amd64", "0".repeat(64));
-    stores.forEach(store -> store.images.put(unused, 5 * SIZE));
-    assertThatThrownBy(() -> cluster().find(IMAGE, DEPLOYER))
-        .hasMessageContainingAll("no space left", "skep describe node", "expire");
-    // The client's size is not trusted.
-    assertThatThrownBy(() -> cluster().store(IMAGE, new Upload(0, false), archive()))
+  void pushFailsButKeepsItsLayersIfOnlyOneNodeHasSpace() throws Exception {
+    nodes.host(0).capacity = SIZE / 2;
+    nodes.host(1).capacity = SIZE / 2;
+    assertThatThrownBy(() ->
+            nodes
+                .cluster()
+                .check(new ImageCheckRequest("amd64", IMAGE.layers(), 10L * SIZE), ADMIN))
         .hasMessageContaining("no space left");
-    assertThat(stores).noneMatch(store -> store.contains(IMAGE));
+    // The client's size is not trusted.
+    assertThatThrownBy(() -> nodes.push(IMAGE, ADMIN))
+        .hasMessageContainingAll("on 2 nodes", "no space left", nodes.host(1).name());
 
-    assertThat(cluster().store(IMAGE, new Upload(SIZE, true), archive())).isEqualTo(name(0));
-    assertThat(cluster().replicate(IMAGE)).containsExactly(name(0));
+    nodes.host(1).capacity = 2 * SIZE;
+
+    assertThat(nodes.check(IMAGE, ADMIN)).isEmpty();
+    assertThat(nodes.push(IMAGE, ADMIN).nodes()).isEqualTo(nodes.names(1, 2));
+  }
+
+  @Test
+  void oneDeployerLeavesSpaceForAnother() throws Exception {
+    nodes.host(2).markDown();
+    nodes.hosts.forEach(host -> host.capacity = 9 * SIZE);
+
+    assertThat(fill(ANN, 0)).isEqualTo(4);
+    assertThat(fill(BOB, 100)).isEqualTo(2);
+  }
+
+  @Test
+  void nearlyFullDiskStillReceivesADeployersNextRelease() throws Exception {
+    nodes.host(2).markDown();
+    nodes.hosts.forEach(host -> {
+      host.capacity = 8 * SIZE;
+      host.sparePercent = 0;
+    });
+
+    assertThat(fill(ANN, 0)).isOne();
+    assertThat(nodes.push(image(100), ADMIN).nodes()).hasSize(2);
+    nodes.nanos.addAndGet(FileLayerStore.LEASE.toNanos());
+    assertThat(fill(ANN, 200)).isOne();
+  }
+
+  @Test
+  void decompressionBombIsRejected() {
+    nodes.hosts.forEach(host -> host.capacity = 10 * SIZE);
+    byte[] bomb = new byte[1 << 20];
+
+    assertThatThrownBy(
+            () -> nodes.cluster().upload(digest(bomb), ANN, new ByteArrayInputStream(gzip(bomb))))
+        .hasMessageContaining("after decompression");
   }
 
   @Test
   void imageHasOnlyOneHolderUntilAnotherNodeHasSpace() throws Exception {
-    assertThat(cluster().findOnlyHolder(IMAGE)).isEmpty();
-    stores.get(2).images.put(IMAGE, SIZE);
-    stores.forEach(store -> store.space = new ImageSpaceView(SIZE, 0));
-    cluster().replicate(IMAGE);
-    assertThat(cluster().findOnlyHolder(IMAGE)).contains(name(2));
+    assertThat(nodes.cluster().findOnlyHolder(IMAGE.reference())).isEmpty();
+    IMAGE.storeIn(nodes.host(2).store, ANN);
+    nodes.hosts.forEach(host -> host.capacity = SIZE / 2);
+    nodes.repair(IMAGE);
+    assertThat(nodes.cluster().findOnlyHolder(IMAGE.reference())).contains(nodes.host(2).name());
 
-    stores.get(1).space = new ImageSpaceView(100 * SIZE, 100 * SIZE);
-    cluster().replicate(IMAGE);
-    assertThat(cluster().findOnlyHolder(IMAGE)).isEmpty();
-  }
-
-  @Test
-  void imageThatATaskWaitsForMayUseAllButTheMargin() throws Exception {
-    stores.get(0).images.put(IMAGE, SIZE);
-    stores.get(1).space = new ImageSpaceView(2 * SIZE, 0);
-    stores.get(2).space = new ImageSpaceView(SIZE / 2, 0);
-
-    cluster().copyTo(nodes.get(1), IMAGE);
-    assertThatThrownBy(() -> cluster().copyTo(nodes.get(2), IMAGE))
-        .matches(e -> ConfigErrorClassifier.isOutOfSpace(String.valueOf(e.getMessage())))
-        .hasMessageNotContaining("skep image push");
-    assertThat(stores)
-        .extracting(store -> store.contains(IMAGE))
-        .containsExactly(true, true, false);
+    nodes.host(1).capacity = 100 * SIZE;
+    nodes.repair(IMAGE);
+    assertThat(nodes.cluster().findOnlyHolder(IMAGE.reference())).isEmpty();
   }
 
   @Test
@@ -165,7 +122,7 @@ class ImageSpaceTest {
         LoadBudget elsewhere = new LoadBudget(Samples.id("other"), () -> 100)) {
       try (LoadBudget first = new LoadBudget(Samples.id("shared"), () -> 100)) {
         first.reserve(60);
-        elsewhere.require(60);
+        elsewhere.reserve(60);
         assertThatThrownBy(() -> second.reserve(60))
             .isInstanceOf(LoadBudget.NoSpaceException.class);
       }

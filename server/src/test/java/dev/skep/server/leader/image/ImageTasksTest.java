@@ -12,16 +12,23 @@ import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.PushedImage;
+import dev.skep.api.wire.rest.ImageSpaceView;
+import dev.skep.api.wire.rest.LayerQuery;
 import dev.skep.server.leader.runtime.TestLeader;
 import java.io.InputStream;
+import java.nio.file.Path;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Tests when images are copied. The nodes of these tests already have the image. */
 class ImageTasksTest {
@@ -40,12 +47,17 @@ class ImageTasksTest {
     }
     return new ImageArchiveStore() {
       @Override
-      public boolean contains(PushedImage image) {
-        return true;
+      public Optional<List<String>> layers(String image) {
+        return Optional.of(List.of());
       }
 
       @Override
-      public InputStream save(PushedImage image) {
+      public List<String> list() {
+        throw new AssertionError();
+      }
+
+      @Override
+      public Optional<ImageSpaceView> space() {
         throw new AssertionError();
       }
 
@@ -59,13 +71,22 @@ class ImageTasksTest {
     };
   }
 
+  private static ImageConnector connector(Function<Id, ImageArchiveStore> engines) {
+    return new ImageConnector(
+        _ -> {
+          throw new AssertionError();
+        },
+        engines,
+        Optional.empty());
+  }
+
   private void awaitActive(int count) {
     await().atMost(Duration.ofMinutes(1)).until(() -> leader.metric("active") == count);
   }
 
   @Test
   void transfersAreLimitedForEachNodeAndInTotal() {
-    ImageTransferTask task = new ImageTransferTask(this::connect);
+    ImageTransferTask task = new ImageTransferTask(connector(this::connect));
     leader.run(task);
     List<String> results = new CopyOnWriteArrayList<>();
     for (int i = 0; i < 4 * ImageTransferTask.MAX_TRANSFERS; i++) {
@@ -81,7 +102,7 @@ class ImageTasksTest {
 
   @Test
   void oneStackCannotTakeAllTransfersOfTheLeaderOrOfANode() {
-    ImageTransferTask task = new ImageTransferTask(this::connect);
+    ImageTransferTask task = new ImageTransferTask(connector(this::connect));
     for (int i = 0; i < ImageTransferTask.MAX_TRANSFERS; i++) {
       assertThat(task.provide(Samples.node("n" + i), IMAGE, "big", _ -> {})).isEmpty();
     }
@@ -106,7 +127,7 @@ class ImageTasksTest {
 
   @Test
   void transferThatAnElectionInterruptsReportsNothingAndCanBeRequestedAgain() throws Exception {
-    ImageTransferTask task = new ImageTransferTask(this::connect);
+    ImageTransferTask task = new ImageTransferTask(connector(this::connect));
     leader.run(task);
     CompletableFuture<String> result = new CompletableFuture<>();
     task.provide(Samples.node("n"), IMAGE, "shop", result::complete);
@@ -125,9 +146,10 @@ class ImageTasksTest {
   @Test
   void unexpectedExceptionIsReportedToTheNode() throws Exception {
     ImageTransferTask task =
-        new ImageTransferTask(_ -> {
-          throw new IllegalStateException("injected");
-        });
+        new ImageTransferTask(
+            connector(_ -> {
+              throw new IllegalStateException("injected");
+            }));
     leader.run(task);
     CompletableFuture<String> result = new CompletableFuture<>();
 
@@ -139,21 +161,39 @@ class ImageTasksTest {
   }
 
   @Test
-  void spareCopiesAreCheckedWhenANodeLeaves() {
-    leader.commit(new Mutation.Put(Samples.node("a")), new Mutation.Put(Samples.node("b")));
+  void copyIsReplacedWhenANodeLeaves(@TempDir Path directory) throws Exception {
+    TestNodes nodes = new TestNodes(directory, 3, 0);
+    TestImage image = TestImage.of("web", TestImage.layer(1, 100));
+    nodes.push(image, TestNodes.ANN);
+    leader.commit(nodes.puts().toArray(Mutation[]::new));
     leader.commit(Samples.create(Samples.spec("pulled", 1)));
-    leader.run(new ImageReplicationTask(this::connect));
+    leader.run(new ImageReplicationTask(nodes.connector(), InstantSource.system()));
     assertThat(leader.metric("active")).isZero();
+
     ServiceSpec spec = Samples.spec("web", 1);
     leader.commit(
         Samples.create(
             spec.withTask(
-                spec.task().withContainer(spec.task().container().withImage(IMAGE.toString())))));
+                spec.task().withContainer(spec.task().container().withImage(image.name())))));
     await().atMost(Duration.ofMinutes(1)).until(() -> leader.metric("step_duration_seconds") > 0);
-    assertThat(queried).isEmpty();
+    leader.commit(new Mutation.Delete(Kind.NODE, nodes.host(0).node.id()));
 
-    leader.commit(new Mutation.Delete(Kind.NODE, Samples.id("b")));
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .until(() -> !nodes.host(2).store.query(LayerQuery.ALL).images().isEmpty());
+  }
 
-    await().atMost(Duration.ofMinutes(1)).until(() -> queried.contains(Samples.id("a")));
+  @Test
+  void collectionStartsWithAPushThatNoServiceUses(@TempDir Path directory) throws Exception {
+    FileLayerStore store = new TestNodes(directory, 1, 0).host(0).open();
+    ImageConnector local =
+        new ImageConnector(
+            _ -> store, this::connect, Optional.of(new LocalLayers(store, _ -> true)));
+    leader.run(new ImageReplicationTask(local, InstantSource.system()));
+    assertThat(leader.metric("active")).isZero();
+
+    store.query(TestNodes.ANN.keep(List.of()));
+
+    awaitActive(1);
   }
 }

@@ -20,6 +20,7 @@ import dev.skep.server.cluster.membership.NodeInfo;
 import dev.skep.server.cluster.membership.enrollment.MemberAddresses;
 import dev.skep.server.cluster.tunnel.UnreachableException;
 import dev.skep.server.leader.StandardLeaderTasks;
+import dev.skep.server.leader.image.ImageConnector;
 import dev.skep.server.ops.usage.NodeLoadSource;
 import dev.skep.store.atomix.transport.RejectionLogger;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
@@ -76,9 +77,14 @@ final class TestNode implements AutoCloseable {
                     _ -> {
                       throw new UnreachableException("test nodes have no volumes");
                     },
-                    _ -> {
-                      throw new UnreachableException("test nodes have no images");
-                    },
+                    new ImageConnector(
+                        _ -> {
+                          throw new UnreachableException("test nodes have no layers");
+                        },
+                        _ -> {
+                          throw new UnreachableException("test nodes have no images");
+                        },
+                        Optional.empty()),
                     _ -> {
                       throw new IllegalStateException("test nodes have no Git sources");
                     },
