@@ -43,9 +43,9 @@ public final class Skep {
     return new Invocation(
         System.in,
         new StandardOutput(new FileOutputStream(FileDescriptor.out)),
-        new StandardOutput(new FileOutputStream(FileDescriptor.err)),
+        new StandardOutput(new FileOutputStream(FileDescriptor.err), Skep::isErrorTerminal),
         ClientPlatform.current() == ClientPlatform.LINUX
-            ? isLinuxTerminal()
+            ? isLinuxTerminal("/proc/self/fd/1")
             : InteractiveTerminal.prepareOutput(),
         ClientPlatform.current().normalize(System.getenv()),
         Path.of("").toAbsolutePath(),
@@ -54,13 +54,19 @@ public final class Skep {
         Skep::onInterrupt);
   }
 
+  private static boolean isErrorTerminal() {
+    return ClientPlatform.current() == ClientPlatform.LINUX
+        ? isLinuxTerminal("/proc/self/fd/2")
+        : InteractiveTerminal.prepareError();
+  }
+
   /**
-   * Returns whether standard output is a terminal. Reads {@code /proc}, which saves every command
+   * Returns whether a file descriptor is a terminal. Reads {@code /proc}, which saves every command
    * the time to load JLine.
    */
-  private static boolean isLinuxTerminal() {
+  private static boolean isLinuxTerminal(String descriptor) {
     try {
-      String target = Files.readSymbolicLink(Path.of("/proc/self/fd/1")).toString();
+      String target = Files.readSymbolicLink(Path.of(descriptor)).toString();
       return target.startsWith("/dev/pts/")
           || target.startsWith("/dev/tty")
           || target.equals("/dev/console");

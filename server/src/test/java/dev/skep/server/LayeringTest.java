@@ -253,16 +253,16 @@ class LayeringTest {
   }
 
   @Test
-  void onlyPortableTarUsesApacheCommonsInCli() {
+  void onlyArchiveReadersUseApacheCommonsInCli() {
     noClasses()
         .that()
         .resideInAPackage("dev.skep.cli..")
         .and()
-        .doNotHaveSimpleName("PortableTar")
+        .haveNameNotMatching(".*\\.(PortableTar|SavedArchive)")
         .should()
         .dependOnClassesThat()
         .resideInAPackage("org.apache.commons..")
-        .because("the Linux distribution omits these JARs from the classpath of the CLI")
+        .because("on Linux, these JARs are on the classpath only for commands that export images")
         .check(SKEP);
   }
 

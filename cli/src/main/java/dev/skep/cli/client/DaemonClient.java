@@ -197,6 +197,11 @@ public final class DaemonClient {
     return RecordMapper.read(post(path, body), type);
   }
 
+  /** Sends a PUT request with a record as its JSON body and maps the response to a record. */
+  public <T extends Record> T put(String path, Record body, Class<T> type) {
+    return RecordMapper.read(requests.json("PUT", path, body), type);
+  }
+
   /** Sends a PATCH request with a record as its JSON body. */
   public Tree patch(String path, Record body) {
     return requests.json("PATCH", path, body);
@@ -278,12 +283,12 @@ public final class DaemonClient {
   }
 
   /** Sends a PUT request with a binary body, and waits without a timeout for the response. */
-  public <T extends Record> T upload(String path, InputStream content, Class<T> type) {
+  public Tree upload(String path, InputStream content) {
     return requests.call(channel -> {
       channel.disableTimeout();
       HttpResponse response =
           HttpRequestSender.upload(channel, PREFIX + path, "application/octet-stream", content);
-      return RecordMapper.read(response.requireSuccess().json(), type);
+      return response.requireSuccess().json();
     });
   }
 

@@ -1,11 +1,11 @@
 package dev.skep.cli.client;
 
 import dev.skep.cli.platform.PrivateFiles;
+import dev.skep.cli.platform.UserDirectories;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
-import java.nio.file.InvalidPathException;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
@@ -45,22 +45,12 @@ final class LastHostCache {
     String name =
         "skep-host-"
             + Integer.toHexString(List.of(System.getProperty("user.name"), urls).hashCode());
-    directory(environment.getOrDefault("XDG_CACHE_HOME", ""))
-        .or(() -> directory(environment.getOrDefault("HOME", "")).map(it -> it.resolve(".cache")))
-        .ifPresent(cache -> files.add(cache.resolve("skep", name)));
+    UserDirectories.cache(environment).ifPresent(cache -> files.add(cache.resolve(name)));
     sharedFile =
-        directory(environment.getOrDefault("TMPDIR", ""))
-            .or(() -> directory(System.getProperty("java.io.tmpdir")))
+        UserDirectories.absolute(environment.getOrDefault("TMPDIR", ""))
+            .or(() -> UserDirectories.absolute(System.getProperty("java.io.tmpdir")))
             .map(temporary -> temporary.resolve(name));
     sharedFile.ifPresent(files::add);
-  }
-
-  private static Optional<Path> directory(String value) {
-    try {
-      return Optional.of(Path.of(value)).filter(Path::isAbsolute);
-    } catch (InvalidPathException e) {
-      return Optional.empty();
-    }
   }
 
   /**

@@ -1,10 +1,12 @@
 package dev.skep.cli.text;
 
+import dev.skep.api.value.PushedImage;
 import dev.skep.api.wire.rest.ApplySetView;
 import dev.skep.api.wire.rest.ClusterView;
 import dev.skep.api.wire.rest.NotificationView;
 import dev.skep.api.wire.rest.PolicyView;
 import dev.skep.api.wire.rest.RegistryView;
+import dev.skep.api.wire.rest.StoredImageView;
 import dev.skep.api.wire.rest.TokenView;
 import java.time.Duration;
 import java.time.Instant;
@@ -75,6 +77,25 @@ public final class ObjectTables {
                 : login.service() + " (" + login.repository() + ")",
             HumanDuration.since(login.storedAt(), now)));
     return table;
+  }
+
+  /** Builds the table of pushed images. A wide table has their whole digests. */
+  public static TextTable images(List<StoredImageView> images, boolean wide, Instant now) {
+    TextTable table = TextTable.of("IMAGE", "SIZE", "UNIQUE SIZE", "PUSHED", "NODES", "USED BY");
+    images.forEach(image ->
+        table.addRow(
+            wide ? image.name() : abbreviateImage(image.name()),
+            DockerFormat.bytes(image.bytes()),
+            DockerFormat.bytes(image.uniqueBytes()),
+            HumanDuration.since(image.pushedAt(), now),
+            String.join(", ", image.nodes()),
+            String.join(", ", image.usedBy())));
+    return table;
+  }
+
+  /** Returns the reference of a pushed image as {@link #images} shows it. */
+  public static String abbreviateImage(String reference) {
+    return PushedImage.parse(reference).map(PushedImage::displayName).orElse(reference);
   }
 
   /** Builds the table of access tokens. */

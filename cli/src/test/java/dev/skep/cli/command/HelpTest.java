@@ -178,7 +178,7 @@ public class HelpTest {
           stack describe shop | unknown command 'describe' for 'skep stack'; did you mean 'skep describe stack NAME'?
           cluster unlock      | unknown command 'unlock' for 'skep cluster'; did you mean 'skep swarm unlock'?
           swarm upgrade       | unknown command 'upgrade' for 'skep swarm'; did you mean 'skep cluster upgrade'?
-          image ls            | unknown command 'ls' for 'skep image'; did you mean 'docker image ls'?
+          image build         | unknown command 'build' for 'skep image'; did you mean 'skep apply --build'?
           image frobnicate    | unknown command 'frobnicate' for 'skep image'
           -H ssh://a aply     | unknown command 'aply' for 'skep'; did you mean 'apply'?
           frobnicate          | unknown command 'frobnicate' for 'skep'

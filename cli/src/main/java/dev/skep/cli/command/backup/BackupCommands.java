@@ -3,6 +3,7 @@ package dev.skep.cli.command.backup;
 import com.exceptionfactory.jagged.x25519.X25519KeyPairGenerator;
 import dev.skep.api.util.AtomicFile;
 import dev.skep.api.wire.codec.BackupCodec;
+import dev.skep.api.wire.json.RecordMapper;
 import dev.skep.api.wire.rest.RestoreView;
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.command.base.CliException;
@@ -243,7 +244,7 @@ public final class BackupCommands extends CommandGroup {
                   reconnectTimeout.toSeconds(),
                   force);
       try (InputStream content = file.open(invocation())) {
-        printResult(nodeClient().upload(path, content, RestoreView.class));
+        printResult(RecordMapper.read(nodeClient().upload(path, content), RestoreView.class));
       }
       return ok();
     }

@@ -65,7 +65,7 @@ public final class CommandHints {
       cluster swarm | info inspect describe | skep describe cluster
       cluster swarm | ls list nodes | skep node ls
       cluster | init | skep cluster create USER@HOST, skep swarm init
-      image | ls list | docker image ls
+      image | prune delete | skep image rm IMAGE
       image | build | skep apply --build
       context | show current inspect | skep context ls
       context | switch set | skep context use CONTEXT

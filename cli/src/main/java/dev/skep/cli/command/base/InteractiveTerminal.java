@@ -34,6 +34,14 @@ public final class InteractiveTerminal {
     return new FfmTerminalProvider().isSystemStream(SystemStream.Output);
   }
 
+  /** Prepares standard error for escape sequences, and returns whether it is a terminal. */
+  public static boolean prepareError() {
+    if (ClientPlatform.current() == ClientPlatform.WINDOWS) {
+      return WindowsConsole.prepareError();
+    }
+    return new FfmTerminalProvider().isSystemStream(SystemStream.Error);
+  }
+
   /** Returns whether standard input is a terminal. */
   public static boolean isStdinTerminal() {
     if (ClientPlatform.current() == ClientPlatform.WINDOWS) {

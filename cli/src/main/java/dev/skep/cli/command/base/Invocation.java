@@ -108,6 +108,11 @@ public record Invocation(
     return terminal && environment.getOrDefault("NO_COLOR", "").isEmpty();
   }
 
+  /** Returns whether standard error is a terminal, which it can be while the output is captured. */
+  public boolean isErrorTerminal() {
+    return StandardOutput.isTerminal(err);
+  }
+
   /** Returns the progress display for standard output, depending on whether it is a terminal. */
   public ProgressDisplay progressDisplay() {
     return terminal ? new TerminalDisplay(out) : new PlainDisplay(out);

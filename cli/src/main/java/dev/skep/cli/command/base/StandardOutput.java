@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,15 +22,26 @@ public final class StandardOutput extends PrintStream {
   private static final int BUFFER_BYTES = 16 * 1024;
 
   private final ErrorRecorder recorder;
+  private final BooleanSupplier terminal;
 
   /** Creates a stream that writes to an unbuffered target. */
   public StandardOutput(OutputStream target) {
-    this(new ErrorRecorder(target));
+    this(target, () -> false);
   }
 
-  private StandardOutput(ErrorRecorder recorder) {
+  /**
+   * Creates a stream that writes to an unbuffered target, which can be a terminal.
+   *
+   * @param terminal returns whether it is one. Few commands need to know, so it is called on demand
+   */
+  public StandardOutput(OutputStream target, BooleanSupplier terminal) {
+    this(new ErrorRecorder(target), terminal);
+  }
+
+  private StandardOutput(ErrorRecorder recorder, BooleanSupplier terminal) {
     super(new BufferedOutputStream(recorder, BUFFER_BYTES), false, StandardCharsets.UTF_8);
     this.recorder = recorder;
+    this.terminal = terminal;
   }
 
   @Override
@@ -55,6 +67,11 @@ public final class StandardOutput extends PrintStream {
   @Override
   public void println(@Nullable Object line) {
     println(String.valueOf(line));
+  }
+
+  /** Returns whether a stream is known to be a terminal. */
+  static boolean isTerminal(PrintStream stream) {
+    return stream instanceof StandardOutput output && output.terminal.getAsBoolean();
   }
 
   /** Returns the reason for a stream's last failed write, such as {@code Broken pipe}. */

@@ -46,6 +46,13 @@ final class WindowsConsole {
     return changeMode(STDOUT, PROCESSED_OUTPUT | VIRTUAL_TERMINAL_OUTPUT, 0).isPresent();
   }
 
+  /** Returns whether standard error is a console that now interprets escape sequences. */
+  static boolean prepareError() {
+    int flags = PROCESSED_OUTPUT | VIRTUAL_TERMINAL_OUTPUT;
+    // Both streams usually share one console, whose mode must be restored only once.
+    return (mode(STDERR).orElse(0) & flags) == flags || changeMode(STDERR, flags, 0).isPresent();
+  }
+
   static boolean isStdinConsole() {
     return mode(STDIN).isPresent();
   }

@@ -3,7 +3,6 @@ package dev.skep.cli.command.image;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.skep.api.value.ImageName;
-import dev.skep.api.value.PushedImage;
 import dev.skep.api.wire.json.JsonReader;
 import dev.skep.api.wire.json.Scalar;
 import dev.skep.api.wire.json.Tree;
@@ -11,15 +10,17 @@ import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.Invocation;
 import dev.skep.cli.platform.Executables;
 import java.io.BufferedReader;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
+import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * Runs the {@code docker} command of this machine. Failures are reported as {@link CliException}.
@@ -28,24 +29,12 @@ record LocalDocker(Invocation invocation) {
   /** Maximum size of an image's description, far more than any image needs. */
   private static final int MAX_OUTPUT_BYTES = 1024 * 1024;
 
-  private static final int TAR_BLOCK_BYTES = 512;
-  private static final Pattern CONFIG_PATH = Pattern.compile("\"Config\":\"([^\"]+)\"");
-  private static final Pattern DIGEST = Pattern.compile("[a-f0-9]{64}");
-
   /** Reads the standard output of a command. */
   @FunctionalInterface
-  interface OutputReader<T> {
-    T read(InputStream output) throws IOException;
+  private interface OutputReader {
+    /** Returns false if the rest of the output is not needed, which ends the command. */
+    boolean read(InputStream output) throws IOException;
   }
-
-  /**
-   * An image in the local engine.
-   *
-   * @param id the local image ID, which stays valid if a tag moves
-   * @param reference the name under which the cluster stores the image
-   * @param bytes the size that the engine reports
-   */
-  record Export(String id, PushedImage reference, long bytes) {}
 
   /** Runs a build and prints its output to standard error. */
   void build(String service, BuildPlan plan, String tag) {
@@ -55,107 +44,221 @@ record LocalDocker(Invocation invocation) {
       arguments.add("--load");
     }
     arguments.addAll(plan.arguments());
-    run(
-        "build service " + service,
-        arguments,
-        plan.input(),
-        output -> output.transferTo(invocation.err()));
+    try {
+      ProcessBuilder command = command(arguments, true);
+      // Attestations are not pushed, and would give an unchanged image a new ID.
+      command.environment().putIfAbsent("BUILDX_NO_DEFAULT_ATTESTATIONS", "1");
+      run(
+          command,
+          plan.input(),
+          output -> {
+            output.transferTo(invocation.err());
+            return true;
+          });
+    } catch (IOException e) {
+      throw failure("build service " + service, e);
+    }
   }
 
   /** Looks up an image by name or ID. */
-  Export inspect(String name) {
-    Tree image =
-        run(
-            "inspect image " + name,
-            List.of("image", "inspect", "--", name),
-            "",
-            LocalDocker::firstItem);
-    String id = image.at("Id").text();
-    // Only the classic image store uses the digest of the configuration as the ID.
-    Matcher digest =
-        DIGEST.matcher(
-            image.at("GraphDriver").at("Name").text().equals("overlay2")
-                ? id
-                : save(id, LocalDocker::configPath));
-    if (!digest.find() || !image.at("Os").text().equals("linux")) {
-      throw CliException.failed(
-          "cannot push %s: it is not a complete Linux image; build or pull it again"
-              .formatted(name));
+  LocalImage inspect(String name) {
+    Tree image;
+    try {
+      image = describe(List.of("--", name), true);
+    } catch (IOException e) {
+      throw failure("inspect image " + name, e);
     }
-    return new Export(
+    String id = image.at("Id").text();
+    String architecture = image.at("Architecture").text();
+    List<String> layers = image.at("RootFS").at("Layers").strings();
+    String os = image.at("Os").text();
+    if (os.isEmpty() || !Digests.isValid(id) || !layers.stream().allMatch(Digests::isValid)) {
+      throw incomplete(name);
+    } else if (!os.equals("linux")) {
+      throw CliException.failed(
+          "cannot push %s: it is an image for %s, and nodes run only Linux images"
+              .formatted(name, os));
+    }
+    long bytes = image.at("Size").number();
+    if (image.at("GraphDriver").at("Name").text().equals("overlay2")) {
+      return new LocalImage(name, id, architecture, bytes, layers, true, id, Optional.empty());
+    }
+    String variant = image.at("Variant").text();
+    String platform = "linux/" + architecture + (variant.isEmpty() ? "" : "/" + variant);
+    Tree descriptor = manifestOf(image, platform);
+    String type = descriptor.at("mediaType").text();
+    // Only BuildKit's own images survive a build unchanged, and a build would run ONBUILD steps.
+    boolean reproducible =
+        image.at("Comment").text().startsWith("buildkit.")
+            && image.at("Config").at("OnBuild").items().isEmpty()
+            && !isIndex(descriptor);
+    return new LocalImage(
+        name,
         id,
-        new PushedImage(ImageName.of(name).path(), image.at("Architecture").text(), digest.group()),
-        image.at("Size").number());
-  }
-
-  /** Passes the archive of an image to a reader. */
-  <T> T save(String id, OutputReader<T> reader) {
-    return run("export image " + id, List.of("save", id), "", reader);
+        architecture,
+        bytes,
+        layers,
+        false,
+        descriptor.isNull() ? id : descriptor.at("digest").text(),
+        image.at("RepoTags").strings().stream()
+            .filter(_ -> reproducible)
+            .findFirst()
+            .map(tag ->
+                new LocalImage.BuildSource(
+                    ImageName.of(tag).withDigest(id).toString(),
+                    platform,
+                    type.contains(".oci."))));
   }
 
   /**
-   * Returns the path of the configuration from the start of the archive's manifest, or an empty
-   * string. The CLI has no tar library on Linux. The manifest follows all layers, so the last
-   * matching header cannot belong to a file in a layer.
+   * Returns the error for an image that lacks some of its files. The containerd store does not
+   * download a layer that it has unpacked for another image, not even for a second pull. It can
+   * then run the image, but neither describe nor export it. A build downloads such layers.
    */
-  private static String configPath(InputStream archive) throws IOException {
-    String manifest = "";
-    byte[] name = "manifest.json\0".getBytes(UTF_8);
-    byte[] block = new byte[TAR_BLOCK_BYTES];
-    while (archive.readNBytes(block, 0, block.length) == block.length) {
-      if (Arrays.equals(block, 0, name.length, name, 0, name.length)) {
-        manifest = new String(archive.readNBytes(TAR_BLOCK_BYTES), UTF_8);
-      }
-    }
-    Matcher path = CONFIG_PATH.matcher(manifest);
-    return path.find() ? path.group(1) : "";
+  static CliException incomplete(String name) {
+    return CliException.failed(
+        ("cannot push %1$s: the local engine does not have all of its layers in a form that it can"
+                + " export. Run 'echo FROM %1$s | docker build -t NAME -', and then push NAME")
+            .formatted(name));
   }
 
-  private static Tree firstItem(InputStream json) throws IOException {
-    String text = new String(json.readNBytes(MAX_OUTPUT_BYTES), UTF_8);
+  /** Returns the descriptor of an image's manifest, or that of its index before Engine 28.1. */
+  private Tree manifestOf(Tree image, String platform) {
+    Tree descriptor = image.at("Descriptor");
     try {
-      return JsonReader.read(text.isBlank() ? "[]" : text).items().stream()
-          .findFirst()
-          .orElse(Scalar.NULL_VALUE);
+      return isIndex(descriptor)
+          ? describe(List.of("--platform=" + platform, image.at("Id").text()), false)
+              .at("Descriptor")
+          : descriptor;
+    } catch (IOException e) {
+      return descriptor;
+    }
+  }
+
+  private static boolean isIndex(Tree descriptor) {
+    return descriptor.at("mediaType").text().matches(".*\\.(index|list)\\..*");
+  }
+
+  private Tree describe(List<String> arguments, boolean showErrors) throws IOException {
+    ByteArrayOutputStream json = new ByteArrayOutputStream();
+    run(
+        command(
+            Stream.concat(Stream.of("image", "inspect"), arguments.stream()).toList(), showErrors),
+        "",
+        output -> {
+          json.writeBytes(output.readNBytes(MAX_OUTPUT_BYTES));
+          return true;
+        });
+    return parse(json.toString(UTF_8)).items().stream().findFirst().orElse(Scalar.NULL_VALUE);
+  }
+
+  /** Passes the files in the archive of an image to a visitor. */
+  void save(LocalImage image, SavedArchive.Visitor visitor) {
+    try {
+      run(
+          command(List.of("save", image.id()), true),
+          "",
+          output -> SavedArchive.read(output, visitor));
+    } catch (IOException e) {
+      throw failure("export image " + image.name(), e);
+    }
+  }
+
+  /**
+   * Tries to write the blobs of an image that an OCI layout lacks. The caller must check that the
+   * layout then has the image's manifest, because BuildKit can fail or produce another image.
+   */
+  void exportLayout(LocalImage image, Path directory) {
+    rebuild(image, "type=oci,tar=false,dest=" + directory, List.of());
+  }
+
+  /**
+   * Returns the digest of an image's configuration without exporting anything, or empty if BuildKit
+   * does not reproduce the image's manifest.
+   *
+   * @param report a file that this method can overwrite
+   */
+  Optional<String> configDigest(LocalImage image, Path report) throws IOException {
+    if (!rebuild(
+        image, "type=image,store=false,unpack=false", List.of("--metadata-file=" + report))) {
+      return Optional.empty();
+    }
+    Tree result = parse(Files.readString(report));
+    return Optional.of(result.at("containerimage.config.digest").text())
+        .filter(Digests::isValid)
+        .filter(_ -> result.at("containerimage.digest").text().equals(image.root()));
+  }
+
+  /** Builds a Dockerfile that has only a {@code FROM} line, and returns whether that succeeded. */
+  private boolean rebuild(LocalImage image, String output, List<String> options) {
+    if (image.source().isEmpty()) {
+      return false;
+    }
+    LocalImage.BuildSource source = image.source().get();
+    List<String> arguments = new ArrayList<>(List.of("build", "--quiet", "--provenance=false"));
+    arguments.add("--platform=" + source.platform());
+    arguments.add("--output=" + output + ",oci-mediatypes=" + source.oci());
+    arguments.addAll(options);
+    arguments.add("-");
+    try {
+      ProcessBuilder command = command(arguments, false);
+      // Only the engine's own builder can read its images.
+      command.environment().remove("BUILDX_BUILDER");
+      run(command, "FROM " + source.reference() + "\n", _ -> true);
+      return true;
+    } catch (IOException e) {
+      return false; // Buildx is missing or too old. Other causes also make 'docker save' fail.
+    }
+  }
+
+  private static Tree parse(String json) throws IOException {
+    try {
+      return JsonReader.read(json.isBlank() ? "[]" : json);
     } catch (IllegalArgumentException e) {
       throw new IOException("the output of docker is not valid JSON", e);
     }
   }
 
-  private <T> T run(String action, List<String> arguments, String input, OutputReader<T> reader) {
-    try {
-      Process process = start(arguments);
-      try (var _ = invocation.interrupts().register(process::destroy);
-          InputStream output = process.getInputStream()) {
-        Thread errors = Thread.ofPlatform().daemon().start(() -> printErrors(process));
-        try (OutputStream stdin = process.getOutputStream()) {
-          stdin.write(input.getBytes(UTF_8));
+  private static CliException failure(String action, IOException cause) {
+    return CliException.failed("cannot " + action + ": " + cause.getMessage());
+  }
+
+  private ProcessBuilder command(List<String> arguments, boolean showErrors) throws IOException {
+    List<String> command = new ArrayList<>(arguments);
+    command.addFirst(Executables.find("docker", invocation.environment()));
+    ProcessBuilder builder = new ProcessBuilder(command);
+    builder.environment().putAll(invocation.environment());
+    return showErrors ? builder : builder.redirectError(ProcessBuilder.Redirect.DISCARD);
+  }
+
+  private void run(ProcessBuilder command, String input, OutputReader reader) throws IOException {
+    Process process = command.start();
+    try (var _ = invocation.interrupts().register(process::destroy);
+        InputStream output = process.getInputStream()) {
+      Thread errors = Thread.ofPlatform().daemon().start(() -> printErrors(process));
+      try (OutputStream stdin = process.getOutputStream()) {
+        stdin.write(input.getBytes(UTF_8));
+      }
+      try {
+        if (!reader.read(output)) {
+          return;
         }
-        T result = reader.read(output);
         output.transferTo(OutputStream.nullOutputStream());
         int exitCode = process.waitFor();
         errors.join();
         if (exitCode != 0) {
           throw new IOException("docker exited with code " + exitCode + "; see its output above");
         }
-        return result;
       } finally {
+        // The process would report a broken pipe if its output were closed first.
         process.destroy();
       }
-    } catch (IOException e) {
-      throw CliException.failed("cannot " + action + ": " + e.getMessage());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw CliException.failed("cannot " + action + ": interrupted");
+      throw CliException.failed("interrupted");
+    } finally {
+      process.destroy();
     }
-  }
-
-  private Process start(List<String> arguments) throws IOException {
-    List<String> command = new ArrayList<>(arguments);
-    command.addFirst(Executables.find("docker", invocation.environment()));
-    ProcessBuilder builder = new ProcessBuilder(command);
-    builder.environment().putAll(invocation.environment());
-    return builder.start();
   }
 
   private void printErrors(Process process) {

@@ -22,9 +22,9 @@ import java.util.stream.Collectors;
 /** The images that were built on this machine for the services in some manifests. */
 public final class ServiceBuilds {
   private final ImageUploader uploader;
-  private final Map<String, LocalDocker.Export> images;
+  private final Map<String, ImageUploader.Image> images;
 
-  private ServiceBuilds(ImageUploader uploader, Map<String, LocalDocker.Export> images) {
+  private ServiceBuilds(ImageUploader uploader, Map<String, ImageUploader.Image> images) {
     this.uploader = uploader;
     this.images = images;
   }
@@ -60,13 +60,14 @@ public final class ServiceBuilds {
           plans.put(service, planner.plan(definition));
         });
 
-    Map<BuildPlan, LocalDocker.Export> built = new HashMap<>();
-    plans.forEach(
-        (service, plan) -> built.computeIfAbsent(plan, _ -> build(invocation, service, plan)));
-    Map<String, LocalDocker.Export> images = new TreeMap<>();
+    ImageUploader uploader = new ImageUploader(invocation, daemon);
+    Map<BuildPlan, ImageUploader.Image> built = new HashMap<>();
+    plans.forEach((service, plan) ->
+        built.computeIfAbsent(plan, _ -> uploader.identify(build(invocation, service, plan))));
+    Map<String, ImageUploader.Image> images = new TreeMap<>();
     builders.forEach((service, builder) ->
         images.put(service, Objects.requireNonNull(built.get(plans.get(builder)))));
-    return new ServiceBuilds(new ImageUploader(invocation, daemon), images);
+    return new ServiceBuilds(uploader, images);
   }
 
   private static Set<String> architectures(DaemonClient daemon) {
@@ -77,7 +78,7 @@ public final class ServiceBuilds {
         .collect(Collectors.toSet());
   }
 
-  private static LocalDocker.Export build(Invocation invocation, String service, BuildPlan plan) {
+  private static LocalImage build(Invocation invocation, String service, BuildPlan plan) {
     // Using the service's 'image' as the tag would change other services if this host is a node.
     String path =
         service.toLowerCase(Locale.ROOT).replaceAll("[^a-z0-9]+", "-").replaceAll("^-|-$", "");
@@ -87,11 +88,11 @@ public final class ServiceBuilds {
     invocation.printNotice("Building service " + service + " for linux/" + plan.architecture());
     LocalDocker docker = new LocalDocker(invocation);
     docker.build(service, plan, tag);
-    LocalDocker.Export image = docker.inspect(tag);
-    if (!image.reference().architecture().equals(plan.architecture())) {
+    LocalImage image = docker.inspect(tag);
+    if (!image.architecture().equals(plan.architecture())) {
       throw CliException.failed(
           "docker built service %s for %s instead of %s; install Docker Buildx, and check the platforms of the base image"
-              .formatted(service, image.reference().architecture(), plan.architecture()));
+              .formatted(service, image.architecture(), plan.architecture()));
     }
     return image;
   }

@@ -22,6 +22,7 @@ import dev.skep.api.wire.rest.RegistryView;
 import dev.skep.api.wire.rest.RouteView;
 import dev.skep.api.wire.rest.ServiceView;
 import dev.skep.api.wire.rest.StackView;
+import dev.skep.api.wire.rest.StoredImageView;
 import dev.skep.api.wire.rest.TaskView;
 import dev.skep.api.wire.rest.TokenView;
 import dev.skep.api.wire.rest.VolumeView;
@@ -204,6 +205,14 @@ public record Listing<T extends Record>(
           RegistryView::registry,
           RegistryView::registry);
 
+  public static final Listing<StoredImageView> IMAGES =
+      ofTable(
+          "image",
+          StoredImageView.class,
+          ObjectTables::images,
+          StoredImageView::name,
+          StoredImageView::name);
+
   public static final Listing<TokenView> TOKENS =
       ofTable(
           "token",
@@ -335,7 +344,16 @@ public record Listing<T extends Record>(
     return Stream.concat(
         ManifestKind.all().map(Listing::of),
         Stream.of(
-            SETS, SERVICES, TASKS, ROUTES, JOBS, VOLUMES, TOKENS, REGISTRIES, DECRYPTION_KEYS));
+            SETS,
+            SERVICES,
+            TASKS,
+            ROUTES,
+            JOBS,
+            VOLUMES,
+            IMAGES,
+            TOKENS,
+            REGISTRIES,
+            DECRYPTION_KEYS));
   }
 
   /** Returns the manifest kind of the listed objects, or empty if they have no manifest. */
@@ -350,7 +368,7 @@ public record Listing<T extends Record>(
 
   /** Returns whether the API serves single objects of this kind, and not only their list. */
   public boolean hasObjectPath() {
-    return !List.of(ROUTES, TOKENS, REGISTRIES, DECRYPTION_KEYS).contains(this);
+    return !List.of(ROUTES, IMAGES, TOKENS, REGISTRIES, DECRYPTION_KEYS).contains(this);
   }
 
   /** Returns the part of the response for one object that has the same form as a list item. */
