@@ -36,10 +36,9 @@ final class HostPrograms {
           "setpriv", "util-linux",
           "ionice", "util-linux");
 
-  /** The first version that combines --sparse with --inplace, and compares nanoseconds. */
-  private static final int[] MIN_VERSION = {3, 1, 3};
+  /** Version 3.1.3 does not always set the nanoseconds of a symbolic link's time. */
+  private static final int[] MIN_VERSION = {3, 2, 3};
 
-  private static final int[] NEGOTIATING_VERSION = {3, 2, 0};
   private static final Pattern VERSION =
       Pattern.compile("version v?(\\d{1,4})\\.(\\d{1,4})\\.(\\d{1,4})");
   private static final Pattern LIBRARY = Pattern.compile("(/\\S+) \\(0x");
@@ -47,7 +46,6 @@ final class HostPrograms {
   private final Map<String, Path> paths = new HashMap<>();
   private final Set<Path> files = new TreeSet<>();
   private final List<FileTime> changeTimes;
-  private final boolean negotiates;
 
   /**
    * Finds the programs.
@@ -61,7 +59,7 @@ final class HostPrograms {
     for (String name : UNCONFINED) {
       paths.put(name, find(searchPath, name));
     }
-    this.negotiates = checkRsync(output(new ProcessBuilder(path("rsync"), "--version")));
+    checkRsync(output(new ProcessBuilder(path("rsync"), "--version")));
     for (String name : CONFINED) {
       files.add(Path.of(path(name)));
       // The dynamic loader then lists the libraries instead of running the program (ld.so(8)).
@@ -100,8 +98,8 @@ final class HostPrograms {
     }
   }
 
-  /** Checks the output of {@code rsync --version}, and returns {@link #negotiates}. */
-  static boolean checkRsync(String output) throws IOException {
+  /** Checks the output of {@code rsync --version}. */
+  static void checkRsync(String output) throws IOException {
     Matcher matcher = VERSION.matcher(output);
     int[] version = new int[MIN_VERSION.length];
     if (matcher.find()) {
@@ -111,10 +109,9 @@ final class HostPrograms {
         || output.contains("no ACLs")
         || output.contains("no xattrs")) {
       throw new IOException(
-          "its rsync is not usable (%s); install rsync 3.1.3 or later, with support for ACLs and extended attributes"
+          "its rsync is not usable (%s); install rsync 3.2.3 or later, with support for ACLs and extended attributes"
               .formatted(ListedFile.printable(output.lines().findFirst().orElse("no output"))));
     }
-    return Arrays.compare(version, NEGOTIATING_VERSION) >= 0;
   }
 
   private List<FileTime> changeTimes() throws IOException {
@@ -150,10 +147,5 @@ final class HostPrograms {
         .map(file -> String.valueOf(file.getParent()))
         .distinct()
         .collect(Collectors.joining(":"));
-  }
-
-  /** Returns whether rsync can negotiate a faster checksum than MD5. */
-  boolean negotiates() {
-    return negotiates;
   }
 }

@@ -45,16 +45,12 @@ final class Rsync {
     return command;
   }
 
-  /**
-   * Returns the command of the target.
-   *
-   * @param negotiates see {@link HostPrograms#negotiates}, for the client
-   */
-  static List<String> server(HostPrograms programs, Batch batch, boolean negotiates) {
+  /** Returns the command of the target. */
+  static List<String> server(HostPrograms programs, Batch batch) {
     List<String> command = new ArrayList<>(List.of(programs.path("rsync"), "--server"));
     command.addAll(common(batch));
-    // A client announces its capabilities in this option. These are the ones of rsync 3.1.3.
-    command.add("-e.LsfxC" + (negotiates ? "v" : ""));
+    // A client announces its capabilities in this option. All supported versions have these.
+    command.add("-e.LsfxCv");
     command.addAll(List.of(".", "/"));
     return command;
   }
@@ -69,6 +65,9 @@ final class Rsync {
     options.add("--filter=-x security.selinux");
     // The batch has only files that must be read, whatever their size and time.
     options.addAll(List.of("--ignore-times", "--modify-window=-1"));
+    // This is the default, but rsync 3.2.3 writes wrong data with --inplace and --sparse without
+    // it.
+    options.add("--no-whole-file");
     options.add("--timeout=" + TIMEOUT_SECONDS);
     // A write in place would also change the names that are no longer links to the original.
     options.addAll(batch.linked() ? List.of("--hard-links", "--partial") : List.of("--inplace"));

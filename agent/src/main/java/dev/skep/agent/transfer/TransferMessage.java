@@ -41,9 +41,8 @@ public sealed interface TransferMessage {
    * @param clockOffsetMillis the wall clock minus the monotonic clock, which only a step changes
    * @param settledSeconds the epoch second before which a ctime proves that any later write changes
    *     it, or 0 if no ctime does
-   * @param negotiates whether the source's rsync can negotiate the checksum algorithm
    */
-  record Listing(String bootId, long clockOffsetMillis, long settledSeconds, boolean negotiates)
+  record Listing(String bootId, long clockOffsetMillis, long settledSeconds)
       implements TransferMessage {}
 
   /**

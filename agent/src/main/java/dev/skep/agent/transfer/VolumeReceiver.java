@@ -93,7 +93,7 @@ final class VolumeReceiver {
     }
     try {
       if (totals.files() > 0) {
-        receiveBatches(listing, totals.changedBytes());
+        receiveBatches(totals.changedBytes());
       }
     } catch (IOException e) {
       onFailure.run();
@@ -132,8 +132,7 @@ final class VolumeReceiver {
     AtomicFile.rename(state.resolve(NEXT_CHECKPOINT), state.resolve(CHECKPOINT));
   }
 
-  private void receiveBatches(Listing listing, long totalBytes)
-      throws IOException, InterruptedException {
+  private void receiveBatches(long totalBytes) throws IOException, InterruptedException {
     sandbox.sort(state.resolve(QUEUE));
     long doneBytes = 0;
     try (NulLines queue = new NulLines(state.resolve(QUEUE))) {
@@ -163,22 +162,20 @@ final class VolumeReceiver {
                 (kind & PassPlan.LINKED) != 0,
                 (kind & PassPlan.SPARSE) != 0,
                 doneBytes,
-                totalBytes),
-            listing);
+                totalBytes));
         lastKey = key;
         doneBytes += bytes;
       }
     }
   }
 
-  private void receive(Batch batch, Listing listing) throws IOException, InterruptedException {
+  private void receive(Batch batch) throws IOException, InterruptedException {
     link.send(batch);
     try (InputStream names = Files.newInputStream(state.resolve(BATCH))) {
       link.sendStream(names);
     }
     RsyncErrors errors = new RsyncErrors(live);
-    try (ChildProcess rsync =
-        sandbox.start(Rsync.server(sandbox.programs(), batch, listing.negotiates()), errors)) {
+    try (ChildProcess rsync = sandbox.start(Rsync.server(sandbox.programs(), batch), errors)) {
       boolean failed = errors.isFailure(Rsync.exchange(rsync, link));
       if (failed) {
         disk.require(0);

@@ -68,7 +68,7 @@ final class VolumeSender {
       settled = TimeUnit.MILLISECONDS.toSeconds(now - MARGIN_MILLIS);
     }
     String bootId = Files.readString(Path.of("/proc/sys/kernel/random/boot_id")).strip();
-    return new Listing(bootId, offset, settled, sandbox.programs().negotiates());
+    return new Listing(bootId, offset, settled);
   }
 
   private void send(Batch batch) throws IOException, InterruptedException {

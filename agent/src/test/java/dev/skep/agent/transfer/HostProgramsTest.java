@@ -1,6 +1,5 @@
 package dev.skep.agent.transfer;
 
-import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
@@ -18,15 +17,15 @@ class HostProgramsTest {
 
   @ParameterizedTest
   @ValueSource(
-      strings = {"rsync  version 3.1.2  protocol version 31", "version 3.2.7\nno ACLs, xattrs", ""})
+      strings = {"rsync  version 3.1.3  protocol version 31", "version 3.2.7\nno ACLs, xattrs", ""})
   void unusableRsyncIsRejected(String output) {
     assertThatThrownBy(() -> HostPrograms.checkRsync(output))
-        .hasMessageContaining("install rsync 3.1.3 or later");
+        .hasMessageContaining("install rsync 3.2.3 or later");
   }
 
-  @Test
-  void onlyNewerVersionsNegotiate() throws IOException {
-    assertThat(HostPrograms.checkRsync("rsync  version 3.1.3  protocol version 31")).isFalse();
-    assertThat(HostPrograms.checkRsync("rsync  version v3.2.3  protocol version 31")).isTrue();
+  @ParameterizedTest
+  @ValueSource(strings = {"rsync  version v3.2.3  protocol version 31", "rsync  version 3.10.0"})
+  void newerRsyncIsAccepted(String output) throws IOException {
+    HostPrograms.checkRsync(output);
   }
 }

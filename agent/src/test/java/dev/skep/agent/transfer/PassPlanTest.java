@@ -19,7 +19,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class PassPlanTest {
-  private static final Listing SOURCE = new Listing("boot", 5_000, 100, true);
+  private static final Listing SOURCE = new Listing("boot", 5_000, 100);
   private static final String ALL_KEYS = "9";
   private static final String ROOT = "d 4096 1.0,755,0,0 2 8 1 1.0 /volume";
 
@@ -107,9 +107,9 @@ class PassPlanTest {
     List<String> files = List.of(file("a", 2, 9));
     copy(files);
 
-    assertThat(queued(new Listing("boot", 5_001, 200, true), files, files)).isEmpty();
-    assertThat(queued(new Listing("other", 5_000, 200, true), files, files)).containsExactly("a");
-    assertThat(queued(new Listing("boot", 4_000, 200, true), files, files)).containsExactly("a");
+    assertThat(queued(new Listing("boot", 5_001, 200), files, files)).isEmpty();
+    assertThat(queued(new Listing("other", 5_000, 200), files, files)).containsExactly("a");
+    assertThat(queued(new Listing("boot", 4_000, 200), files, files)).containsExactly("a");
   }
 
   @Test
