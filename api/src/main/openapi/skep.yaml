@@ -1353,14 +1353,33 @@ paths:
               schema: { $ref: "#/components/schemas/VolumeViewOutcome" }
         default: { $ref: "#/components/responses/Error" }
   /volumes/{name}/move:
+    get:
+      tags: [volumes]
+      operationId: getVolumeMoveStatus
+      summary: Get the progress of a volume's move
+      description: The leader keeps the progress in memory, so the passes are counted again after an election.
+      parameters:
+        - $ref: "#/components/parameters/VolumeName"
+        - name: local
+          in: query
+          description: Whether to read this manager's memory instead of the leader's.
+          schema: { type: boolean, default: false }
+      responses:
+        "200":
+          description: The progress. All fields are 0 or empty if there is no move, or if the leader is unreachable.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/VolumeViewMoveStatus" }
+        default: { $ref: "#/components/responses/Error" }
     post:
       tags: [volumes]
       operationId: moveVolume
       summary: Move a volume to another node
       description: >-
         Starts a move, which the leader performs in the background. Inspect the volume until `move` is null, and then
-        compare `nodeId` with the target. Repeating the request has no further effect. If the volume is not bound and
-        the node already has it, the volume is bound to that node without a copy.
+        compare `nodeId` with the target. The other pinned volumes of the same tasks move along with it. Repeating the
+        request changes only the bandwidth limit. If the volume is not bound and the node already has it, the volume is
+        bound to that node without a copy.
       parameters:
         - $ref: "#/components/parameters/VolumeName"
         - $ref: "#/components/parameters/Force"
@@ -1381,7 +1400,7 @@ paths:
       operationId: cancelVolumeMove
       summary: Cancel the move of a volume
       description: >-
-        The volume stays on its node, and its tasks start again.
+        The volume and those that move with it stay on their node. Tasks that the move has stopped start again.
       parameters:
         - $ref: "#/components/parameters/VolumeName"
       responses:
@@ -4848,6 +4867,12 @@ components:
         startError:
           description: Why one of those services last failed on the bound node, or empty.
           type: string
+        pauseMillis:
+          description: >-
+            The longest time from the request to stop a task until its replacement was running, among the running tasks
+            that were replaced for a reason such as a move; or null.
+          type: [integer, "null"]
+          format: int64
         copies:
           description: The copies, starting with the bound one.
           type: array
@@ -4876,7 +4901,7 @@ components:
     VolumeViewMove:
       type: object
       description: A move in progress.
-      required: [nodeId, node, phase]
+      required: [nodeId, node, phase, volumes, bytesPerSecond]
       properties:
         nodeId:
           description: The ID of the node that receives the data.
@@ -4885,9 +4910,37 @@ components:
           description: The hostname of that node.
           type: string
         phase:
-          description: Whether the tasks are still stopping, or the data is being copied and verified.
+          description: The tasks run while the move is `copying`. It is `finishing` once they have stopped.
           type: string
-          enum: [stopping, copying]
+          enum: [copying, stopping, finishing]
+        volumes:
+          description: The names of all volumes that move together, sorted.
+          type: array
+          items: { type: string }
+        bytesPerSecond:
+          description: The bandwidth limit while the tasks run, or 0 for none.
+          type: integer
+          format: int64
+    VolumeViewMoveStatus:
+      type: object
+      description: What the leader is doing for a move.
+      required: [pass, doneBytes, totalBytes, waitingFor]
+      properties:
+        pass:
+          description: The number of the latest pass under this leader, or 0 before the first pass and during a wait.
+          type: integer
+          format: int32
+        doneBytes:
+          description: The total size of the files that the pass has copied.
+          type: integer
+          format: int64
+        totalBytes:
+          description: The total size of the files that the pass is known to need.
+          type: integer
+          format: int64
+        waitingFor:
+          description: One of `backup`, `image`, `nodes`, `tasks`, and `inventory`, or empty.
+          type: string
     VolumeViewCopy:
       type: object
       description: The volume on one node.
@@ -4929,6 +4982,10 @@ components:
         replace:
           description: Delete a volume with the same name on that node.
           type: boolean
+        bytesPerSecond:
+          description: The bandwidth limit while the tasks run, at least 1024. The default of 0 sets no limit.
+          type: integer
+          format: int64
     VolumeViewOutcome:
       type: object
       description: The result of a request that changes a volume.

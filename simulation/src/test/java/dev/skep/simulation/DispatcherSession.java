@@ -11,6 +11,7 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.FeatureLevel;
 import dev.skep.api.state.OneTimeWork;
 import dev.skep.api.state.OwnedVolumes;
+import dev.skep.api.state.VolumeMoves;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.api.value.TaskState;
 import dev.skep.api.wire.agent.AssignedTask;
@@ -102,6 +103,12 @@ final class DispatcherSession {
         Task task = Task.pending(pull.id(), service.id(), service.revision(), 0, TaskState.READY);
         assigned(state, node, task.withNode(node)).ifPresent(templates::add);
       }
+    }
+    for (VolumeMoves.Pull pull : VolumeMoves.pulls(state, node)) {
+      Task task =
+          Task.pending(
+              pull.id(), pull.service().id(), pull.service().revision(), 0, TaskState.READY);
+      assigned(state, node, task.withNode(node)).ifPresent(templates::add);
     }
     templates.sort(Comparator.comparing(AssignedTask::id));
     return templates;

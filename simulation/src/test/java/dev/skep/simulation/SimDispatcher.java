@@ -6,6 +6,7 @@ import dev.skep.api.model.Node;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.Change;
+import dev.skep.api.state.VolumeMoves;
 import dev.skep.api.store.CommitResult;
 import dev.skep.api.store.Leadership;
 import dev.skep.api.wire.agent.SessionMessage;
@@ -20,6 +21,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -398,6 +400,9 @@ final class SimDispatcher {
       sessions.values().forEach(DispatcherSession::sendVolumesIfChanged);
     }
     for (Change change : committed.changes()) {
+      VolumeMoves.pullsAffectedBy(change, committed.state())
+          .flatMap(node -> Stream.ofNullable(sessions.get(node)))
+          .forEach(DispatcherSession::sendPullsIfChanged);
       switch (change) {
         case Change.Deleted(Node node) ->
             Optional.ofNullable(sessions.remove(node.id())).ifPresent(DispatcherSession::end);

@@ -226,11 +226,11 @@ final class SimEngine {
     return volume;
   }
 
-  /** Marks the volume with the given copy ID as complete or incomplete. */
-  void markCopy(String copy, boolean complete) {
+  /** Marks the volume with the given copy ID as complete. */
+  void markComplete(String copy) {
     volumes.values().stream()
         .filter(volume -> volume.copy.equals(copy))
-        .forEach(volume -> volume.incomplete = !complete);
+        .forEach(volume -> volume.incomplete = false);
     updateInventory();
   }
 
@@ -415,6 +415,10 @@ final class SimEngine {
           world.random().between(5, MAX_STOP_TIME),
           () -> {
             if (container.phase == Phase.RUNNING) {
+              // A database writes until the end of its shutdown.
+              volumeOf(container.task)
+                  .flatMap(this::volume)
+                  .ifPresent(volume -> volume.content = volume.content.modified());
               exit(container, 143);
             }
           });

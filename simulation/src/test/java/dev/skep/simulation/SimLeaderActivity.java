@@ -21,7 +21,7 @@ abstract class SimLeaderActivity {
   static final long RETRY_DELAY = 2_000;
 
   /** Maximum duration of a slow step in milliseconds, which exceeds the allowed downtime. */
-  private static final long SLOW_STEP = 40_000;
+  static final long SLOW_STEP = 40_000;
 
   final SimWorld world;
   final SimManager manager;
@@ -164,7 +164,7 @@ abstract class SimLeaderActivity {
     return world.network().areConnected(manager.host(), host);
   }
 
-  final long stepTime() {
+  long stepTime() {
     return world.random().between(10, isUnlucky(0.15) ? SLOW_STEP : 1_500);
   }
 

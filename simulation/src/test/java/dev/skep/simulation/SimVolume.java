@@ -23,6 +23,9 @@ final class SimVolume {
 
   boolean incomplete;
 
+  /** The highest leader term of a pass that has written to the volume, or 0. */
+  long term;
+
   /** The owner label, which the engine sets only when it creates the volume. */
   Map<String, String> labels = Map.of();
 

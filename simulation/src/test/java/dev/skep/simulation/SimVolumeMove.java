@@ -1,15 +1,21 @@
 package dev.skep.simulation;
 
+import dev.skep.admission.decision.AdmittedRequest;
+import dev.skep.admission.decision.Request;
 import dev.skep.admission.volume.MoveAdmission;
 import dev.skep.api.Id;
+import dev.skep.api.model.Reason;
 import dev.skep.api.model.Volume;
+import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.StoredVolume;
+import dev.skep.controllers.Observations;
 import dev.skep.controllers.volume.MovePlanner;
 import dev.skep.controllers.volume.MoveProgress;
 import dev.skep.controllers.volume.MoveStep;
 import dev.skep.controllers.volume.StepFailure;
 import java.time.Instant;
-import java.util.Optional;
+import java.util.List;
+import java.util.function.BiFunction;
 
 /** Performs the steps that {@link MovePlanner} chooses on simulated volumes. */
 final class SimVolumeMove extends SimLeaderActivity {
@@ -27,8 +33,8 @@ final class SimVolumeMove extends SimLeaderActivity {
   SimVolumeMove(SimWorld world, SimManager manager, VolumeDataInvariant invariant, Volume volume) {
     super(world, manager, MoveAdmission.OPERATION);
     this.invariant = invariant;
-    progress = MoveProgress.start(volume, term, now()).orElseThrow();
-    name = progress.volume();
+    progress = MoveProgress.start(state(), volume, now()).orElseThrow();
+    name = volume.name();
     move = progress.move();
     source = progress.source();
   }
@@ -43,11 +49,17 @@ final class SimVolumeMove extends SimLeaderActivity {
     MoveStep step =
         ended
             ? MovePlanner.cleanUp(state(), progress, now())
-            : MovePlanner.next(state(), progress, now());
-    if (!(step instanceof MoveStep.Wait || step instanceof MoveStep.Done)) {
+            : MovePlanner.next(
+                state(),
+                manager.dispatcher().map(SimDispatcher::observations).orElse(Observations.none()),
+                progress,
+                now());
+    if (!(step instanceof MoveStep.Wait
+        || step instanceof MoveStep.Retry
+        || step instanceof MoveStep.Done)) {
       note((ended ? "cleans up " : "moves ") + name + ": " + step);
       invariant.observe((ended ? "move cleanup " : "move ") + step.getClass().getSimpleName());
-      disturb(step instanceof MoveStep.Delete ? 0.6 : 0.06);
+      disturb(step instanceof MoveStep.Delete ? 0.6 : 0.03);
     }
     switch (step) {
       case MoveStep.Done _ -> {
@@ -60,40 +72,63 @@ final class SimVolumeMove extends SimLeaderActivity {
       }
       case MoveStep.Wait _ -> schedule(POLL_INTERVAL, () -> succeed(step));
       case MoveStep.Retry _ -> schedule(RETRY_DELAY, () -> succeed(step));
-      case MoveStep.Abort abort ->
-          submit(
-              "abort the move of " + name,
-              (state, request) -> MoveAdmission.abort(state, request, name, move, abort.cause()));
+      case MoveStep.Stop _ ->
+          commit(step, (state, request) -> MoveAdmission.stop(state, request, move.attempt()));
+      case MoveStep.RecordVerified _ ->
+          commit(
+              step,
+              (state, request) ->
+                  MoveAdmission.recordVerified(state, request, move.attempt(), progress.copies()));
+      case MoveStep.Abort(Reason cause) ->
+          commit(
+              step, (state, request) -> MoveAdmission.abort(state, request, move.attempt(), cause));
       case MoveStep.Complete _ ->
-          submit(
-              "complete the move of " + name,
-              (state, request) -> MoveAdmission.complete(state, request, name, move));
-      case MoveStep.Inspect _ -> inspect(step);
+          commit(step, (state, request) -> MoveAdmission.complete(state, request, move.attempt()));
+      case MoveStep.Inspect inspect -> inspect(inspect);
+      case MoveStep.Measure _ ->
+          perform(
+              step,
+              () ->
+                  progress =
+                      progress.withSpace(new MoveProgress.Space(1, isUnlucky(0.03) ? 0 : 1)));
       // A pause gives another leader time to work on the volume.
       case MoveStep.Delete delete ->
           schedule(
               isUnlucky(0.5) ? PAUSE : 0, () -> perform(step, () -> delete(delete.observed())));
-      case MoveStep.Copy copy -> copy(copy);
-      case MoveStep.Verify verify -> perform(step, () -> verify(verify.copy()));
-      case MoveStep.MarkComplete mark ->
-          perform(step, () -> connect(move.target()).engine().markCopy(mark.copy(), true));
-      case MoveStep.Detach _ -> perform(step, () -> connect(move.target()));
+      case MoveStep.Create(_, String copy) -> perform(step, () -> create(copy));
+      case MoveStep.LivePass _, MoveStep.FinalPass _ -> pass(step);
+      case MoveStep.MarkComplete(List<String> copies) ->
+          perform(
+              step,
+              () -> copies.forEach(copy -> connect(move.target()).engine().markComplete(copy)));
     }
   }
 
-  private void inspect(MoveStep step) {
+  /** A move has many steps, so most must be short for it to finish before a user cancels it. */
+  @Override
+  long stepTime() {
+    return world.random().between(10, isUnlucky(0.04) ? SLOW_STEP : 500);
+  }
+
+  private void commit(MoveStep step, BiFunction<ClusterState, Request, AdmittedRequest> admission) {
+    progress = progress.after(step, now());
+    submit("move " + name + ": " + step, admission);
+  }
+
+  private void inspect(MoveStep.Inspect step) {
     call(
         () -> {
           inspectedAt = world.eventQueue().millis();
           MoveProgress.Observation observed =
               new MoveProgress.Observation(
+                  name,
                   inspect(source, name),
                   connect(source).engine().volume(name).map(it -> it.stamp).orElse(null),
                   inspect(move.target(), name),
-                  containers(source, name));
+                  step.stopped() ? containers(source, name) : List.of());
           confirm(
               () -> {
-                progress = progress.after(step, now()).withObserved(observed);
+                progress = progress.afterInspection(List.of(observed));
                 step();
               },
               failure -> fail(step, failure));
@@ -109,55 +144,59 @@ final class SimVolumeMove extends SimLeaderActivity {
         move.target(), observed, volume -> invariant.checkMoveDeletes(volume, move, inspectedAt));
   }
 
-  /** The transfer writes through a helper container, which a deletion or an exchange removes. */
-  private void copy(MoveStep.Copy step) {
+  private void create(String id) {
+    SimVolume original = original();
+    SimVolume copy = createCopy(move.target(), name, id);
+    copy.labels = original.labels;
+    copy.creator = original.creator;
+  }
+
+  /** A pass delivers the content from its start, and a running task writes in the meantime. */
+  private void pass(MoveStep step) {
     call(
         () -> {
-          SimVolume.Content content = original().content;
           SimVolume original = original();
-          SimVolume copy = createCopy(move.target(), name, step.copy());
-          copy.labels = original.labels;
-          copy.creator = original.creator;
-          respond();
-          perform(
-              step,
+          SimVolume.Content content = original.content;
+          SimVolume copy = writableCopy();
+          if (copy.term != 0 && copy.term < term) {
+            invariant.observe("move continues the copy of an earlier leader");
+          }
+          copy.term = term;
+          if (connect(source).engine().hasWriter(name)) {
+            invariant.observe("write during a pass");
+            original.content = content.modified();
+          }
+          call(
               () -> {
-                if (connect(move.target()).engine().volume(name).equals(Optional.of(copy))
-                    && copy.exchanges.isEmpty()) {
-                  copy.content = content;
+                writableCopy().content = content;
+                respond();
+                if (step instanceof MoveStep.LivePass) {
+                  long bytes = world.random().between(0, 12) << 20;
+                  progress = progress.afterLivePass(new MoveProgress.Pass(bytes, bytes, now()));
                 }
-                verify(step.copy());
-              });
+                succeed(step);
+              },
+              failure -> fail(step, failure));
         },
         failure -> fail(step, failure));
   }
 
-  private void verify(String copy) {
-    SimVolume.Content content = original().content;
-    if (connect(move.target())
+  /** Returns the copy under the conditions of the target's transfer server. */
+  private SimVolume writableCopy() {
+    return connect(move.target())
         .engine()
         .volume(name)
-        .filter(volume -> volume.copy.equals(copy) && volume.content == content)
-        .isEmpty()) {
-      if (!isDeposed()) {
-        connect(move.target()).engine().markCopy(copy, false);
-      }
-      throw new EngineException("verification failed", false);
-    }
+        .filter(it -> it.incomplete && it.copy.equals(progress.copies().get(name)))
+        .filter(it -> it.term <= term && it.exchanges.isEmpty())
+        .orElseThrow(() -> new EngineException("the copy has changed", false));
   }
 
+  /** The transfer reads whichever volume has the name. */
   private SimVolume original() {
     return connect(source)
         .engine()
         .volume(name)
-        .filter(_ -> containers(source, name).isEmpty())
-        .filter(found ->
-            state()
-                .volumeByName(name)
-                .filter(it -> !it.isMissingOrOutdated() && it.matches(found.stamp))
-                .isPresent())
-        .orElseThrow(
-            () -> new EngineException("the original is missing, re-created or in use", false));
+        .orElseThrow(() -> new EngineException("the original is missing", false));
   }
 
   private void perform(MoveStep step, Runnable calls) {

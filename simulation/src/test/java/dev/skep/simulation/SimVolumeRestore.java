@@ -132,7 +132,7 @@ final class SimVolumeRestore extends SimLeaderActivity {
   }
 
   private void markComplete(RestoreStep step, String copy) {
-    perform(step, () -> connect(node).engine().markCopy(copy, true));
+    perform(step, () -> connect(node).engine().markComplete(copy));
   }
 
   private SimVolume require(String volume) {

@@ -87,7 +87,7 @@ final class StackExpiryInvariant implements Invariant {
     if (state.activeSpecs().anyMatch(spec -> mounts(spec, volume))) {
       throw new InvariantViolation(DELETION, "a service mounts volume " + volume.name);
     }
-    if (state.volumeByName(volume.name).filter(Volume::blocksTasks).isPresent()) {
+    if (state.volumeByName(volume.name).filter(Volume::isBusy).isPresent()) {
       throw new InvariantViolation(DELETION, "volume " + volume.name + " is being moved or held");
     }
   }

@@ -124,7 +124,7 @@ class StackExpirySimulationTest implements FeatureSimulation {
     private void recreate(String stack, String name) {
       ClusterState state = world.consensus().state();
       if (state.activeStackNames().contains(stack)
-          || state.volumeByName(name).filter(Volume::blocksTasks).isPresent()) {
+          || state.volumeByName(name).filter(Volume::isBusy).isPresent()) {
         return;
       }
       for (SimHost host : world.hosts()) {

@@ -7,7 +7,9 @@ import dev.skep.api.model.VolumeRestore;
 import dev.skep.api.state.Change;
 import dev.skep.simulation.SimVolume.Content;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -24,6 +26,9 @@ final class VolumeDataInvariant implements Invariant {
   private final SimWorld world;
   private final List<Deletion> deletedByUsers = new ArrayList<>();
   private final Set<String> observed = new TreeSet<>();
+
+  /** The original of each move by its attempt, even if a user has deleted it since. */
+  private final Map<Id, SimVolume> originals = new HashMap<>();
 
   private record Deletion(SimVolume volume, long millis) {}
 
@@ -95,6 +100,12 @@ final class VolumeDataInvariant implements Invariant {
         case Change.Updated(Volume before, Volume after)
             when before.move() != null && before.move().target().equals(after.node()) ->
             checkMoved(before, before.move().target());
+        case Change.Updated(Volume _, Volume after)
+            when after.move() != null && !after.move().stopsTasks() ->
+            find(Objects.requireNonNull(after.node()), after.name())
+                .filter(original -> after.stamped() && after.matches(original.stamp))
+                .ifPresent(original ->
+                    originals.put(Objects.requireNonNull(after.move()).attempt(), original));
         case Change.Updated(ScheduledBackup before, ScheduledBackup after) ->
             before
                 .activeRestores()
@@ -109,12 +120,15 @@ final class VolumeDataInvariant implements Invariant {
   /** A user can delete either volume just before the commit. */
   private void checkMoved(Volume volume, Id target) {
     observe("move succeeded");
-    Optional<SimVolume> original = find(Objects.requireNonNull(volume.node()), volume.name());
+    Optional<SimVolume> original =
+        Optional.ofNullable(originals.remove(Objects.requireNonNull(volume.move()).attempt()))
+            .or(() -> find(Objects.requireNonNull(volume.node()), volume.name()));
     if (find(target, volume.name())
         .filter(copy ->
             copy.incomplete || original.filter(it -> it.content != copy.content).isPresent())
         .isPresent()) {
-      throw new InvariantViolation("a move binds a volume to a copy of its data", volume.name());
+      throw new InvariantViolation(
+          "the copy that a move binds has every acknowledged write", volume.name());
     }
   }
 

@@ -199,7 +199,7 @@ final class VolumeInvariant implements Invariant {
       if ((writes || bound.isPresent()) && !isPinnedToItsNode(task, state)) {
         problem.accept("the volume is not bound to the node of " + TraceFormatter.describe(task));
       }
-      if (bound.map(Volume::move).isPresent()) {
+      if (bound.map(Volume::move).filter(Volume.Move::stopsTasks).isPresent()) {
         problem.accept("a volume that is being moved is used by " + TraceFormatter.describe(task));
       }
     }

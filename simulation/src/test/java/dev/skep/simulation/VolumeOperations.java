@@ -11,6 +11,7 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.VolumeUse;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Predicate;
@@ -61,21 +62,24 @@ final class VolumeOperations {
         expected -> {});
   }
 
-  /** Completes or cancels a move immediately. {@link VolumeSimulationTest} simulates its steps. */
+  /** Advances or cancels a move immediately. {@link VolumeSimulationTest} simulates its steps. */
   private Operation endMove(Volume volume) {
     Volume.Move move = Objects.requireNonNull(volume.move());
     if (world.random().withProbability(0.2)) {
       return cancelMove(volume.name());
     }
     return Operation.of(
-        "complete the move of volume " + volume.name(),
-        (state, request) -> completeIfUnused(state, request, volume, move),
+        "advance the move of volume " + volume.name(),
+        (state, request) -> advance(state, request, volume, move),
         expected -> {});
   }
 
-  private AdmittedRequest completeIfUnused(
+  private AdmittedRequest advance(
       ClusterState state, Request request, Volume volume, Volume.Move move) {
-    if (!VolumeUse.usersOn(state, Objects.requireNonNull(volume.node()), volume.name()).isEmpty()) {
+    if (!move.stopsTasks()) {
+      return MoveAdmission.stop(state, request, move.attempt());
+    } else if (!VolumeUse.usersOn(state, Objects.requireNonNull(volume.node()), volume.name())
+        .isEmpty()) {
       return new TransactionBuilder(request, MoveAdmission.OPERATION).build();
     }
     if (world
@@ -85,12 +89,15 @@ final class VolumeOperations {
       return MoveAdmission.abort(
           state,
           request,
-          volume.name(),
-          move,
+          move.attempt(),
           ReasonCode.VOLUME_NOT_ON_NODE.of(volume.name(), volume.hostname()));
     }
+    if (move.phase() == Volume.Move.Phase.STOPPING) {
+      return MoveAdmission.recordVerified(
+          state, request, move.attempt(), Map.of(volume.name(), "copy"));
+    }
     world.hostOf(move.target()).ifPresent(host -> host.engine().createVolume(volume.name()));
-    return MoveAdmission.complete(state, request, volume.name(), move);
+    return MoveAdmission.complete(state, request, move.attempt());
   }
 
   static Operation release(String name) {

@@ -35,6 +35,8 @@ class VolumeSimulationTest implements FeatureSimulation {
         0,
         3,
         "move succeeded",
+        "write during a pass",
+        "move continues the copy of an earlier leader",
         "move Delete",
         "move cleanup Delete",
         "deposed leader deletes",
@@ -83,7 +85,7 @@ class VolumeSimulationTest implements FeatureSimulation {
       assertThat(state().backups().flatMap(ScheduledBackup::activeRestores))
           .as("every restore ends")
           .isEmpty();
-      assertThat(state().volumes()).as("every move and hold ends").noneMatch(Volume::blocksTasks);
+      assertThat(state().volumes()).as("every move and hold ends").noneMatch(Volume::isBusy);
     }
 
     private void act() {

@@ -123,8 +123,7 @@ public final class RestoreAdmission {
       Volume.@Nullable Move move = volume.move();
       if (move != null) {
         apply((current, step) ->
-            MoveAdmission.abort(
-                current, step, volume.name(), move, ReasonCode.CLUSTER_RESTORED.of()));
+            MoveAdmission.abort(current, step, move.attempt(), ReasonCode.CLUSTER_RESTORED.of()));
       }
     }
   }

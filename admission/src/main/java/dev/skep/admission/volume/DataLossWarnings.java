@@ -154,6 +154,25 @@ public final class DataLossWarnings {
             "With --replace, its data is lost.");
   }
 
+  /**
+   * Returns a warning if a move replaces a volume that the user has not named, and that is not a
+   * previous copy of the bound one.
+   */
+  static Optional<AdmissionWarning> ofCompanionReplacement(
+      Volume companion, String named, Node target) {
+    String name = companion.name();
+    boolean isPreviousCopy =
+        Optional.ofNullable(target.description().volumeStamp(name))
+            .filter(stamp -> stamp.volume().equals(companion.id()))
+            .isPresent();
+    return !target.description().hasLocalVolume(name) || isPreviousCopy
+        ? Optional.empty()
+        : harm(
+            "volume %s moves together with volume %s, and node %s has another volume with that name."
+                .formatted(name, named, target.meta().name()),
+            "With --replace, its data is lost.");
+  }
+
   /** Returns a warning for each running job that a move or restore of a volume may interrupt. */
   static List<AdmissionWarning> ofRunningJobs(ClusterState state, String name) {
     return BackupTargets.locate(state, name).stream()

@@ -11,36 +11,61 @@ import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.Volume;
+import dev.skep.api.model.Volume.Move.Phase;
 import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.VolumeMoves;
 import dev.skep.api.state.VolumeRecovery;
 import dev.skep.api.state.VolumeUse;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Starts and ends the moves of volumes. While a move is recorded, the controllers stop the volume's
- * tasks and the leader copies its data. Only {@link #complete} changes the binding.
+ * Starts, advances and ends the moves of volumes. The leader copies the data while the tasks run,
+ * and the controllers stop them after {@link #stop}. Only {@link #complete} changes the bindings.
  */
 public final class MoveAdmission {
   /** The source of the events of a move. */
   public static final String OPERATION = "volume move";
 
+  /** The lowest bandwidth limit, which is the unit of rsync's. */
+  private static final long MIN_BYTES_PER_SECOND = 1024;
+
   private MoveAdmission() {}
 
+  /** Starts a move without a bandwidth limit. */
+  public static AdmittedRequest start(
+      ClusterState state, Request request, String name, String node, boolean replace) {
+    return start(state, request, name, node, replace, 0);
+  }
+
   /**
-   * Starts moving a volume to a node. Nothing changes if the volume is already on that node or is
-   * being moved there. Nothing is copied if the node has an unbound volume, or the newer copy of an
-   * outdated one.
+   * Starts moving a volume and its {@linkplain VolumeMoves#companions companions} to a node.
+   * Nothing changes if the volume is already on that node. If it is being moved there, only a new
+   * bandwidth limit applies. Nothing is copied if the node has an unbound volume, or the newer copy
+   * of an outdated one.
    *
-   * @param replace whether to delete a volume with the same name on that node
+   * @param replace whether to delete volumes with the same names on that node
+   * @param bytesPerSecond the bandwidth limit while the tasks run, or 0 for none
    * @throws dev.skep.admission.decision.RejectedException if the move cannot succeed
    */
   public static AdmittedRequest start(
-      ClusterState state, Request request, String name, String node, boolean replace) {
+      ClusterState state,
+      Request request,
+      String name,
+      String node,
+      boolean replace,
+      long bytesPerSecond) {
+    if (bytesPerSecond != 0 && bytesPerSecond < MIN_BYTES_PER_SECOND) {
+      throw Rejection.invalid(
+          "invalid bandwidth limit of %d bytes per second: it must be at least %d, or 0 for no limit"
+              .formatted(bytesPerSecond, MIN_BYTES_PER_SECOND));
+    }
     TransactionBuilder tx = new TransactionBuilder(request, OPERATION);
     Node target = ObjectLookup.node(state, node);
     Volume volume = VolumeLookup.storedOrNew(state, tx, name);
@@ -53,6 +78,14 @@ public final class MoveAdmission {
           .build();
     }
     if (target.id().equals(volume.move() == null ? volume.node() : volume.move().target())) {
+      if (bytesPerSecond > 0
+          && volume.move() != null
+          && !volume.move().stopsTasks()
+          && bytesPerSecond != volume.move().bytesPerSecond()) {
+        for (Volume member : VolumeMoves.of(state, volume.move().attempt())) {
+          tx.update(member, member.withMove(volume.move().withBytesPerSecond(bytesPerSecond)));
+        }
+      }
       return tx.build();
     }
     VolumeLookup.requireIdle(state, volume);
@@ -70,11 +103,30 @@ public final class MoveAdmission {
           .build();
     }
     Node source = source(state, volume, others);
-    requireStoppable(state, source, name);
-    requireVacant(state, target, name, replace);
+    Volume.Move move =
+        new Volume.Move(
+            target.id(), request.transaction(), replace, bytesPerSecond, Phase.COPYING, "");
+    begin(state, tx, volume, source, target, move);
+    for (Volume companion : VolumeMoves.companions(state, name, source)) {
+      VolumeLookup.requireIdle(state, companion);
+      VolumeRestoreAdmission.requireNone(state, companion.name());
+      begin(state, tx, companion, source, target, move);
+      DataLossWarnings.ofCompanionReplacement(companion, name, target).ifPresent(tx::warn);
+    }
+    return tx.build();
+  }
+
+  private static void begin(
+      ClusterState state,
+      TransactionBuilder tx,
+      Volume volume,
+      Node source,
+      Node target,
+      Volume.Move move) {
+    requireStoppable(state, source, volume.name());
+    requireVacant(state, target, volume.name(), move.replace());
     DataLossWarnings.ofReplacement(volume, target).ifPresent(tx::warn);
-    DataLossWarnings.ofRunningJobs(state, name).forEach(tx::warn);
-    Volume.Move move = new Volume.Move(target.id(), request.transaction(), replace);
+    DataLossWarnings.ofRunningJobs(state, volume.name()).forEach(tx::warn);
     VolumeLookup.store(
         state,
         tx,
@@ -82,9 +134,10 @@ public final class MoveAdmission {
                 ? volume.boundTo(source)
                 : volume.withProvisional(false).withMoveFailure(null))
             .withMove(move));
-    String message =
-        "moving from node %s to node %s".formatted(source.meta().name(), target.meta().name());
-    return tx.event(volume, "VolumeMoveStarted", message).build();
+    tx.event(
+        volume,
+        "VolumeMoveStarted",
+        "moving from node %s to node %s".formatted(source.meta().name(), target.meta().name()));
   }
 
   private static void requireNewerCopy(
@@ -185,7 +238,7 @@ public final class MoveAdmission {
   }
 
   /**
-   * Cancels the move of a volume, which stays on its current node.
+   * Cancels the move of a volume and of those that move with it. They stay on their node.
    *
    * @throws dev.skep.admission.decision.RejectedException if the volume is not being moved
    */
@@ -196,57 +249,86 @@ public final class MoveAdmission {
             .map(Volume::move)
             .orElseThrow(
                 () -> Rejection.failedPrecondition("volume " + name + " is not being moved"));
-    return abort(state, request, name, move, ReasonCode.VOLUME_OPERATION_CANCELED.of());
+    return abort(state, request, move.attempt(), ReasonCode.VOLUME_OPERATION_CANCELED.of());
   }
 
-  /** Ends a move without changing the binding. Does nothing if the move has already ended. */
-  public static AdmittedRequest abort(
-      ClusterState state, Request request, String name, Volume.Move move, Reason cause) {
+  /**
+   * Ends the copying phase, so that the controllers stop the tasks. Does nothing in any other
+   * phase, or while a backup uses one of the volumes.
+   */
+  public static AdmittedRequest stop(ClusterState state, Request request, Id attempt) {
     TransactionBuilder tx = new TransactionBuilder(request, OPERATION);
-    moving(state, name, move)
-        .ifPresent(volume -> {
-          Reason failure =
-              ReasonCode.VOLUME_MOVE_FAILED
-                  .of(VolumeLookup.hostname(state, move.target()))
-                  .causedBy(cause);
-          tx.update(volume, volume.withMove(null).withMoveFailure(failure));
-          tx.event(volume, "VolumeMoveFailed", failure);
-        });
+    List<Volume> volumes = inPhase(state, attempt, Phase.COPYING);
+    if (volumes.stream().noneMatch(volume -> VolumeMoves.isBeingBackedUp(state, volume))) {
+      for (Volume volume : volumes) {
+        tx.update(volume, volume.withMove(moveOf(volume).withPhase(Phase.STOPPING)));
+        tx.event(volume, "VolumeMoveStopping", "stopping its tasks to copy the last changes");
+      }
+    }
     return tx.build();
   }
 
   /**
-   * Binds a volume to the target of its move, after the data has been copied and verified. Does
-   * nothing if the move has already ended.
+   * Records the copies that the final pass has verified. Does nothing unless the tasks are stopped.
+   *
+   * @param copies the ID of each volume's copy, by the volume's name
    */
-  public static AdmittedRequest complete(
-      ClusterState state, Request request, String name, Volume.Move move) {
-    Optional<Node> target = state.node(move.target());
-    if (target.isEmpty()) {
-      return abort(
-          state,
-          request,
-          name,
-          move,
-          ReasonCode.VOLUME_OPERATION_NODE_UNAVAILABLE
-              .of(move.target())
-              .causedBy(ReasonCode.NODE_REMOVED.of("")));
-    }
+  public static AdmittedRequest recordVerified(
+      ClusterState state, Request request, Id attempt, Map<String, String> copies) {
     TransactionBuilder tx = new TransactionBuilder(request, OPERATION);
-    moving(state, name, move)
-        .ifPresent(volume -> {
-          tx.update(volume, volume.boundTo(target.get()));
-          tx.event(
-              volume,
-              "VolumeMoved",
-              "moved to node %s; the previous copy remains on node %s"
-                  .formatted(target.get().meta().name(), volume.hostname()));
-        });
+    for (Volume volume : inPhase(state, attempt, Phase.STOPPING)) {
+      String copy = Objects.requireNonNull(copies.get(volume.name()));
+      tx.update(volume, volume.withMove(moveOf(volume).withPhase(Phase.SWITCHING).withCopy(copy)));
+    }
     return tx.build();
   }
 
-  /** Returns the volume if the given move is still in progress. */
-  private static Optional<Volume> moving(ClusterState state, String name, Volume.Move move) {
-    return state.volumeByName(name).filter(volume -> move.equals(volume.move()));
+  /** Ends a move without changing its bindings. Does nothing if the move has already ended. */
+  public static AdmittedRequest abort(
+      ClusterState state, Request request, Id attempt, Reason cause) {
+    TransactionBuilder tx = new TransactionBuilder(request, OPERATION);
+    for (Volume volume : VolumeMoves.of(state, attempt)) {
+      Reason failure =
+          ReasonCode.VOLUME_MOVE_FAILED
+              .of(VolumeLookup.hostname(state, moveOf(volume).target()))
+              .causedBy(cause);
+      tx.update(volume, volume.withMove(null).withMoveFailure(failure));
+      tx.event(volume, "VolumeMoveFailed", failure);
+    }
+    return tx.build();
+  }
+
+  /** Binds the volumes of a move to its target. Does nothing unless their copies are verified. */
+  public static AdmittedRequest complete(ClusterState state, Request request, Id attempt) {
+    TransactionBuilder tx = new TransactionBuilder(request, OPERATION);
+    for (Volume volume : inPhase(state, attempt, Phase.SWITCHING)) {
+      Optional<Node> target = state.node(moveOf(volume).target());
+      if (target.isEmpty()) {
+        return abort(
+            state,
+            request,
+            attempt,
+            ReasonCode.VOLUME_OPERATION_NODE_UNAVAILABLE
+                .of(moveOf(volume).target())
+                .causedBy(ReasonCode.NODE_REMOVED.of("")));
+      }
+      tx.update(volume, volume.boundTo(target.get()));
+      tx.event(
+          volume,
+          "VolumeMoved",
+          "moved to node %s; the previous copy remains on node %s"
+              .formatted(target.get().meta().name(), volume.hostname()));
+    }
+    return tx.build();
+  }
+
+  private static List<Volume> inPhase(ClusterState state, Id attempt, Phase phase) {
+    return VolumeMoves.of(state, attempt).stream()
+        .filter(volume -> moveOf(volume).phase() == phase)
+        .toList();
+  }
+
+  private static Volume.Move moveOf(Volume volume) {
+    return Objects.requireNonNull(volume.move());
   }
 }

@@ -159,7 +159,7 @@ public final class VolumeAdmission {
     Volume volume = VolumeLookup.storedOrNew(state, tx, name);
     // A task that was assigned in the meantime creates the volume again and needs the binding.
     if (node.id().equals(volume.node())
-        && !volume.blocksTasks()
+        && !volume.isBusy()
         && VolumeUse.usersOn(state, node.id(), name).isEmpty()) {
       if (volume.releasedNodes().stream().noneMatch(id -> state.node(id).isPresent())) {
         tx.delete(volume);

@@ -20,6 +20,7 @@ import dev.skep.api.value.Kind;
 import dev.skep.api.value.TaskState;
 import dev.skep.api.wire.rest.VolumeRestoreRequest;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -90,6 +91,12 @@ class VolumeAdmissionTest {
     return Objects.requireNonNull(data().move());
   }
 
+  private void verify(Volume.Move move) {
+    cluster.request((state, request) -> MoveAdmission.stop(state, request, move.attempt()));
+    cluster.request((state, request) ->
+        MoveAdmission.recordVerified(state, request, move.attempt(), Map.of("data", "copy")));
+  }
+
   private List<Node> select(String node, boolean all) {
     return VolumeAdmission.selectForRemoval(cluster.state(), "data", node, all, true);
   }
@@ -100,11 +107,26 @@ class VolumeAdmissionTest {
     Volume.Move move = startMove("b");
     assertThat(data().node()).isEqualTo(id("a"));
 
-    cluster.request((state, request) -> MoveAdmission.complete(state, request, "data", move));
+    Operation complete = (state, request) -> MoveAdmission.complete(state, request, move.attempt());
+    assertThat(cluster.evaluate(complete).changesNothing()).isTrue();
+
+    verify(move);
+    assertThat(data().node()).isEqualTo(id("a"));
+    cluster.request(complete);
 
     assertThat(data().node()).isEqualTo(id("b"));
     assertThat(data().move()).isNull();
     assertThat(cluster.evaluate(move("b", false)).changesNothing()).isTrue();
+  }
+
+  @Test
+  void moveDoesNotStopTheTasksWhileABackupHoldsTheVolume() {
+    Volume.Move move = startMove("b");
+    apply(new Mutation.Put(data().withHold(new Volume.Hold(id("run"), null))));
+
+    Operation stop = (state, request) -> MoveAdmission.stop(state, request, move.attempt());
+
+    assertThat(cluster.evaluate(stop).changesNothing()).isTrue();
   }
 
   @Test
@@ -115,9 +137,9 @@ class VolumeAdmissionTest {
         .isNotNull()
         .extracting(Reason::message)
         .isEqualTo("the move to node b failed: it was canceled");
-    startMove("b");
+    verify(startMove("b"));
 
-    cluster.request((state, request) -> MoveAdmission.complete(state, request, "data", canceled));
+    cluster.request((state, request) -> MoveAdmission.complete(state, request, canceled.attempt()));
 
     assertThat(data().node()).isEqualTo(id("a"));
     assertThat(data().moveFailure()).isNull();

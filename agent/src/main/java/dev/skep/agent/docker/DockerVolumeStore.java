@@ -164,6 +164,11 @@ public final class DockerVolumeStore implements VolumeStore {
   }
 
   @Override
+  public List<String> references(String name) throws RuntimeFailure {
+    return containersOf(name).stream().map(Container::getId).toList();
+  }
+
+  @Override
   public List<String> runningContainers(String name) throws RuntimeFailure {
     return runningContainersOf(name).stream().map(DockerVolumeStore::nameOf).toList();
   }
@@ -281,71 +286,30 @@ public final class DockerVolumeStore implements VolumeStore {
             .withNoCopy(true)
             .withLabels(labels)
             .withDriverConfig(new Driver().withName("local").withOptions(original.options()));
-    if (find(original.name()).filter(volume -> !volume.copy().equals(copy)).isPresent()
-        || !mark(
-            Mounts.ofExisting(original.name(), MOUNT_POINT, false).withVolumeOptions(options),
-            original.name(),
-            copy)) {
-      throw new RuntimeFailure.Rejected("volume " + original.name() + " already exists");
-    }
-  }
-
-  @Override
-  public void markIncomplete(String name, String copy) throws RuntimeFailure {
-    mark(Mounts.ofExisting(name, MOUNT_POINT, false), name, copy);
-  }
-
-  /** Creates the marker of a copy. Returns false if the mounted volume is not that copy. */
-  private boolean mark(Mount volume, String name, String copy) throws RuntimeFailure {
     Mount marker =
         new Mount()
             .withType(MountType.VOLUME)
             .withSource(VolumeListing.markerOf(copy))
             .withTarget("/marker")
             .withReadOnly(true);
-    // The engine creates volumes in the order of the mounts, so the copy never appears complete.
-    helpers.run(Role.COPY, List.of(marker, volume));
-    boolean isCopy = find(name).filter(found -> found.copy().equals(copy)).isPresent();
-    if (!isCopy) {
+    String name = original.name();
+    if (find(name).filter(volume -> !volume.copy().equals(copy)).isEmpty()) {
+      // The engine creates volumes in the order of the mounts, so the copy never appears complete.
+      helpers.run(
+          Role.COPY,
+          List.of(marker, Mounts.ofExisting(name, MOUNT_POINT, false).withVolumeOptions(options)));
+      if (find(name).filter(found -> found.copy().equals(copy)).isPresent()) {
+        return;
+      }
       markComplete(copy);
     }
-    return isCopy;
+    throw new RuntimeFailure.Rejected("volume " + name + " already exists");
   }
 
   @Override
   public void markComplete(String copy) throws RuntimeFailure {
     removeHelpers(VolumeListing.markerOf(copy), Role.COPY);
     removeVolume(VolumeListing.markerOf(copy));
-  }
-
-  @Override
-  public Archive attach(String name, boolean writable) throws RuntimeFailure {
-    detach(name);
-    return new HelperArchive(
-        engine, helpers.run(Role.ARCHIVE, List.of(Mounts.ofExisting(name, MOUNT_POINT, writable))));
-  }
-
-  private record HelperArchive(DockerEngine engine, String container) implements Archive {
-    @Override
-    public InputStream read() throws RuntimeFailure {
-      return engine.open(
-          "/containers/" + EnginePaths.segment(container) + "/archive?path=" + MOUNT_POINT);
-    }
-
-    /** The first entry is the mount point, so the volume's root keeps its owner and mode too. */
-    @Override
-    public void write(InputStream archive) throws RuntimeFailure {
-      engine.upload(docker ->
-          docker
-              .copyArchiveToContainerCmd(container)
-              .withRemotePath("/")
-              .withTarInputStream(archive));
-    }
-  }
-
-  @Override
-  public void detach(String name) throws RuntimeFailure {
-    removeHelpers(name, Role.ARCHIVE);
   }
 
   private void removeHelpers(String volume, Role role) throws RuntimeFailure {

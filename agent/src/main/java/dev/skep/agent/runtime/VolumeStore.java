@@ -2,7 +2,6 @@ package dev.skep.agent.runtime;
 
 import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.value.StoredVolume;
-import java.io.InputStream;
 import java.util.List;
 import java.util.Optional;
 
@@ -23,15 +22,6 @@ public interface VolumeStore extends AutoCloseable {
    */
   record VolumeSize(String name, long bytes, boolean incomplete) {}
 
-  /** Reads and writes the files of one volume as tar archives. */
-  interface Archive {
-    /** Returns an archive of all files in a fixed order. The caller must close the stream. */
-    InputStream read() throws RuntimeFailure;
-
-    /** Extracts an archive that {@link #read} returned. There is no timeout. */
-    void write(InputStream archive) throws RuntimeFailure;
-  }
-
   /** Returns the volume with the given name, or empty if it does not exist. */
   Optional<StoredVolume> inspect(String name) throws RuntimeFailure;
 
@@ -40,6 +30,11 @@ public interface VolumeStore extends AutoCloseable {
 
   /** Measures all named local volumes. The engine visits every file, which can take seconds. */
   List<VolumeSize> measure() throws RuntimeFailure;
+
+  /**
+   * Returns the IDs of all containers that refer to a volume, including stopped ones and helpers.
+   */
+  List<String> references(String name) throws RuntimeFailure;
 
   /** Returns the names of the running containers that mount a volume and can use its files. */
   List<String> runningContainers(String name) throws RuntimeFailure;
@@ -81,15 +76,6 @@ public interface VolumeStore extends AutoCloseable {
 
   /** Marks the volume that was created with the given copy ID as complete. */
   void markComplete(String copy) throws RuntimeFailure;
-
-  /** Marks a volume as incomplete again, provided that it was created with the given copy ID. */
-  void markIncomplete(String name, String copy) throws RuntimeFailure;
-
-  /** Opens the files of an existing volume. Earlier archives of that volume become unusable. */
-  Archive attach(String name, boolean writable) throws RuntimeFailure;
-
-  /** Releases the resources that {@link #attach} created for a volume, even in another process. */
-  void detach(String name) throws RuntimeFailure;
 
   /** Returns the runner for commands that work on these volumes. It shares this connection. */
   ContainerRunner containers() throws RuntimeFailure;

@@ -19,6 +19,7 @@ import java.net.ProtocolException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -195,6 +196,7 @@ final class TransferSession {
       recordTerm(AtomicFile.directory(state).resolve("term"));
       Thread.startVirtualThread(() -> watchDisk(disk));
       try (Sandbox opened = open(volume, true, request.live())) {
+        requireNotRestored(Objects.requireNonNull(state.getParent()));
         return new PassDone(
             new VolumeReceiver(link, opened, state, disk, request.live()).run(this::stopPrograms));
       }
@@ -223,6 +225,18 @@ final class TransferSession {
       requireTerm(writer.term);
       writer.abort();
       writer.finished.await();
+    }
+  }
+
+  /**
+   * A restore can put its data into the copy that a deposed leader still writes. It leaves a marker
+   * file before it replaces the data directory, and an open sandbox keeps the previous directory.
+   */
+  private static void requireNotRestored(Path directory) throws IOException {
+    try (var markers = Files.newDirectoryStream(directory, "skep-restored-*")) {
+      if (markers.iterator().hasNext()) {
+        throw new IOException("a restore has replaced the data of the copy");
+      }
     }
   }
 

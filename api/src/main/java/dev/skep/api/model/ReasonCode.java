@@ -263,9 +263,25 @@ public enum ReasonCode {
       "timeout",
       "not finished within {timeout}; increase the backup's 'timeout'"),
   VOLUME_MOVE_STALLED(
-      "The move has made no progress. `step` is `stopping`, `copying`, or `flushing`.",
+      "The move has made no progress. `step` is `copying`, `copying or pulling`, `stopping`, or `flushing`.",
       "minutes, step",
       "no progress for {minutes} minutes while {step}"),
+  VOLUME_TARGET_FULL(
+      "The target of the move does not have enough free space for the copy.",
+      "node, needed, available",
+      "node {node}: the copy needs {needed}, but only {available} is available; free space there, or choose another node"),
+  VOLUME_TARGET_UNSUITABLE(
+      "A service of the volume can no longer run on the target of the move.",
+      "service, node",
+      "service {service} cannot run on node {node}, which {causes}"),
+  VOLUME_ADDED_DURING_MOVE(
+      "A service of the moving volume has started to use another pinned volume.",
+      "volume",
+      "a service now also uses volume {volume}; repeat the move to include it"),
+  VOLUME_USED_BY_UNPINNED_TASK(
+      "A task that is not pinned to the volume is using it, so the move cannot stop it.",
+      "service, node",
+      "node {node}: service {service} is using the volume, but is not pinned to it"),
   VOLUME_NOT_ON_NODE(
       "The volume to move or back up does not exist on its node.",
       "volume, node",

@@ -25,11 +25,10 @@ import org.jspecify.annotations.Nullable;
  *     binding is dropped if its tasks terminate without creating a container.
  * @param missing whether the bound instance was deleted. The node may have a re-created volume with
  *     the same name. No task that follows the binding starts in this case.
- * @param move the move in progress, or null. During a move, the tasks that follow the binding are
- *     stopped, and no new ones are assigned.
+ * @param move the move in progress, or null
  * @param releasedNodes the nodes whose copy of the volume was given up, oldest first and at most
  *     {@link #MAX_RELEASED_NODES}. The scheduler ignores these copies when it binds the volume.
- * @param hold the hold of a backup or restore, or null. It affects tasks in the same way as a move.
+ * @param hold the hold of a backup or restore, or null
  * @param moveFailure why the latest move failed, or null. A new move or binding clears it.
  * @param generation the revision at which the current instance was bound, or 0 if the volume is not
  *     bound. It also increases across restores of the cluster state. The commit replaces 0.
@@ -77,16 +76,42 @@ public record Volume(
   private static final Pattern ANONYMOUS = Pattern.compile("[0-9a-f]{64}");
 
   /**
-   * A move of the volume's data from the bound node to another node.
+   * A move of the volume's data from the bound node to another node. The volumes that move together
+   * have the same attempt, and change their phase in the same commit.
    *
    * @param target the ID of the node that receives the data
    * @param attempt a unique ID that distinguishes this move from earlier moves to the same node
    * @param replace whether a volume with the same name on the target may be deleted
+   * @param bytesPerSecond the bandwidth limit while the tasks run, or 0 for none
+   * @param phase the current phase
+   * @param copy the ID of the verified copy in {@link Phase#SWITCHING}, and otherwise empty
    */
-  public record Move(Id target, Id attempt, boolean replace) {
-    /** Creates a move that fails if the target already has the volume. */
+  @Withers
+  public record Move(
+      Id target, Id attempt, boolean replace, long bytesPerSecond, Phase phase, String copy)
+      implements VolumeMoveBuilder.With {
+    /** The phases. A move never returns to an earlier one, so a verified copy stays current. */
+    public enum Phase {
+      /** The data is copied while the tasks run. */
+      COPYING,
+      /** The tasks that follow the binding stop, and the last changes are copied. */
+      STOPPING,
+      /** The copy is verified, and is about to be bound. */
+      SWITCHING
+    }
+
+    public Move {
+      copy = Immutable.string(copy);
+    }
+
+    /** Creates a move without a bandwidth limit that fails if the target already has the volume. */
     public Move(Id target, Id attempt) {
-      this(target, attempt, false);
+      this(target, attempt, false, 0, Phase.COPYING, "");
+    }
+
+    /** Returns whether the tasks that follow the binding must not run. */
+    public boolean stopsTasks() {
+      return phase != Phase.COPYING;
     }
   }
 
@@ -134,6 +159,11 @@ public record Volume(
 
   /** Returns whether the tasks that follow the binding must not run. */
   public boolean blocksTasks() {
+    return (move != null && move.stopsTasks()) || hold != null;
+  }
+
+  /** Returns whether the volume is held or is being moved, even if its tasks still run. */
+  public boolean isBusy() {
     return move != null || hold != null;
   }
 
@@ -142,7 +172,7 @@ public record Volume(
     return hold != null && hold.operation().equals(operation);
   }
 
-  /** Returns why the volume {@link #blocksTasks}, for example {@code being moved}. */
+  /** Returns why the volume {@link #isBusy}, for example {@code being moved}. */
   public String activity() {
     return hold == null
         ? "being moved"

@@ -15,7 +15,7 @@ public final class RestorePhases {
     return findLostNode(state, restore).isEmpty()
         && switch (restore.phase()) {
           case DOWNLOADING ->
-              state.volumeByName(name).filter(Volume::blocksTasks).isEmpty()
+              state.volumeByName(name).filter(Volume::isBusy).isEmpty()
                   && state
                       .backups()
                       .noneMatch(backup -> BackupTargets.pending(state, backup).contains(name));

@@ -149,7 +149,7 @@ record VolumeRules(StateDraft draft) {
       // A stack that was removed along with its volumes can be deployed again with new ones.
       if (after.id().equals(volume.node())
           && updated.missing()
-          && !volume.blocksTasks()
+          && !volume.isBusy()
           && !isMounted(volume.name())) {
         drop(volume);
       } else if (!updated.equals(volume)) {
@@ -267,7 +267,7 @@ record VolumeRules(StateDraft draft) {
   }
 
   private void drop(Volume volume) {
-    if (volume.blocksTasks()) {
+    if (volume.isBusy()) {
       confirm(volume);
     } else if (volume.releasedNodes().isEmpty()) {
       draft.remove(volume);

@@ -316,7 +316,11 @@ class VolumeRulesTest {
         .endsWith("does not exist");
     assertThat(apply(new Mutation.Put(data().withMove(new Volume.Move(id("a"), id("1"))))))
         .contains("other than the move's target");
-    apply(new Mutation.Put(data().withMove(new Volume.Move(id("b"), id("1")))));
+    apply(
+        new Mutation.Put(
+            data()
+                .withMove(
+                    new Volume.Move(id("b"), id("1")).withPhase(Volume.Move.Phase.STOPPING))));
 
     assertThat(assign("backup", "a")).isEqualTo("volume data is being moved");
     assertThat(apply(new Mutation.Put(data().boundTo(Samples.node("c")))))

@@ -40,7 +40,7 @@ public final class VolumeTable {
   private static String status(VolumeView volume, VolumeView.Copy copy) {
     String status =
         volume.move() != null && copy.nodeId().equals(volume.nodeId())
-            ? "moving to " + volume.move().node()
+            ? "moving to " + volume.move().node() + " (" + volume.move().phase() + ")"
             : copy.status();
     if (!volume.hold().isEmpty()
         && (volume.nodeId().isEmpty() || copy.nodeId().equals(volume.nodeId()))) {

@@ -107,6 +107,7 @@ class WaitingCommandsTest {
           Map.entry("GET /backups/nightly", RUNS),
           Map.entry("GET /backups/hourly", "{'restores':[{'id':'r','phase':'downloading'}]}"),
           Map.entry("GET /volumes/data", VOLUME),
+          Map.entry("GET /volumes/data/move", "{'pass':1}"),
           Map.entry("GET /swarm/ca", ROTATION));
 
   private static final String CONTINUATION =
@@ -176,7 +177,7 @@ class WaitingCommandsTest {
 
     // A drain reads the tasks after the node, so they are at least as recent.
     assertThat(daemon.requests())
-        .filteredOn(request -> request.matches("GET /(?!info)(?!.*tasks).*"))
+        .filteredOn(request -> request.matches("GET /(?!info)(?!.*(tasks|/move)).*"))
         .filteredOn(request -> Collections.frequency(daemon.requests(), request) > 1)
         .isNotEmpty()
         .allMatch(request -> request.contains("fresh=true"));

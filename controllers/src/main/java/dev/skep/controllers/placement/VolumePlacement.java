@@ -58,7 +58,7 @@ final class VolumePlacement {
         if (node.isEmpty() && volume.newer() == null) {
           return new Blocked(VolumeWaitReasons.nodeRemoved(state, volume));
         }
-        if (volume.move() != null) {
+        if (volume.move() != null && volume.move().stopsTasks()) {
           return new Blocked(VolumeWaitReasons.moving(volume));
         }
         Optional<Reason> problem = VolumeRecovery.findDataProblem(state, volume);

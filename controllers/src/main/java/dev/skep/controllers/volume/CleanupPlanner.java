@@ -22,7 +22,7 @@ public final class CleanupPlanner {
     return OwnedVolumes.awaitingDeletion(state).stream()
         .filter(copy -> copy.node().status().state() == Node.State.READY)
         .filter(copy -> VolumeUse.usersOn(state, copy.node().id(), copy.name()).isEmpty())
-        .filter(copy -> state.volumeByName(copy.name()).filter(Volume::blocksTasks).isEmpty())
+        .filter(copy -> state.volumeByName(copy.name()).filter(Volume::isBusy).isEmpty())
         .filter(copy ->
             state
                 .backups()

@@ -4,49 +4,97 @@ import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
+import dev.skep.api.model.Task;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.VolumeMoves;
 import dev.skep.api.state.VolumeUse;
-import dev.skep.api.value.StoredVolume;
+import dev.skep.api.value.Quantities;
+import dev.skep.api.value.TaskState;
+import dev.skep.controllers.Observations;
+import dev.skep.controllers.placement.PlacementCheck;
 import dev.skep.controllers.volume.MoveProgress.Observation;
+import dev.skep.controllers.volume.MoveProgress.Pass;
+import dev.skep.controllers.volume.MoveProgress.Space;
 import dev.skep.controllers.volume.MoveProgress.Stage;
+import dev.skep.controllers.volume.MoveStep.Awaited;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Chooses the steps of a volume move.
+ * Chooses the steps of a volume move. It copies the data while the tasks run, and stops them only
+ * when nothing else can be done beforehand.
  *
  * <p>A move never changes the original. On the target, it deletes only an unfinished copy or a
  * volume that the user asked to replace, and only after it has seen the original. It never deletes
  * a copy that it has completed, because users can see that copy and may already rely on it.
  */
 public final class MovePlanner {
-  /** Time that a node has to become reachable. Nodes reconnect within seconds of an election. */
-  static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(30);
+  /**
+   * Time that a node has to become reachable while the tasks are stopped, and during a cleanup.
+   * Nodes reconnect within seconds of an election.
+   */
+  static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(15);
 
-  /** Time without progress after which a move fails, so that its services resume. */
+  /** Time that a node has to become reachable while the tasks run. It allows for a reboot. */
+  static final Duration OUTAGE_TIMEOUT = Duration.ofMinutes(5);
+
+  /** The same for a source that is down, whose volumes cannot be restored during the move. */
+  static final Duration SOURCE_DOWN_TIMEOUT = Duration.ofMinutes(1);
+
+  /** Time without progress after which a move fails. */
   static final Duration STALL_TIMEOUT = Duration.ofMinutes(10);
+
+  /**
+   * Maximum number of live passes in one term, because a service can write faster than the copy.
+   */
+  static final int MAX_LIVE_PASSES = 8;
+
+  /** Maximum number of passes in one term that a lost connection may interrupt. */
+  static final int MAX_FAILED_PASSES = 20;
+
+  /** A pass that reads at most this many bytes takes little longer than one without changes. */
+  static final long SMALL_PASS_BYTES = 8L << 20;
+
+  /** A pass shrinks if it reads or sends less than this share of what its predecessor did. */
+  private static final double SHRINK_RATIO = 0.75;
+
+  /** Age at which a pass no longer predicts the final pass, because the move has waited since. */
+  static final Duration MAX_PASS_AGE = Duration.ofSeconds(5);
 
   private final ClusterState state;
   private final MoveProgress progress;
   private final Instant now;
-  private final String name;
   private final Id target;
+
+  /** The volumes of the move, which are empty once it has ended. */
+  private final List<Volume> volumes;
 
   private MovePlanner(ClusterState state, MoveProgress progress, Instant now) {
     this.state = state;
     this.progress = progress;
     this.now = now;
-    this.name = progress.volume();
     this.target = progress.move().target();
+    this.volumes = VolumeMoves.of(state, progress.move().attempt());
   }
 
-  /** Returns the next step, which is {@link MoveStep.Done} once the move or the term has ended. */
-  public static MoveStep next(ClusterState state, MoveProgress progress, Instant now) {
+  /**
+   * Returns the next step. It is {@link MoveStep.Done} once the move or the term has ended, and if
+   * the move must be started again with a new bandwidth limit.
+   *
+   * @param nodes supplies the results of the target's image pulls
+   */
+  public static MoveStep next(
+      ClusterState state, Observations nodes, MoveProgress progress, Instant now) {
     MovePlanner planner = new MovePlanner(state, progress, now);
-    return planner.interruption().orElseGet(planner::plan);
+    return planner.interruption().orElseGet(() -> planner.plan(nodes));
   }
 
   /** Returns the step that replaces a step in progress, or empty if that step may continue. */
@@ -64,25 +112,32 @@ public final class MovePlanner {
   }
 
   private Optional<MoveStep> interruption() {
-    if (state.term() != progress.term() || !isInProgress()) {
+    if (state.term() != progress.term()
+        || volumes.isEmpty()
+        || move().bytesPerSecond() != progress.move().bytesPerSecond()) {
       return Optional.of(new MoveStep.Done());
     }
-    return findOutage(progress.source())
-        .or(() -> findOutage(target))
-        .or(this::findUnavailableTarget)
-        .or(this::findStall)
-        .map(this::abort);
+    return findOutage(progress.source(), SOURCE_DOWN_TIMEOUT)
+        .or(() -> findOutage(target, OUTAGE_TIMEOUT))
+        .or(() ->
+            findUnavailableTarget()
+                .or(this::findUnstoppableTask)
+                .or(this::findStall)
+                .map(this::abort));
   }
 
-  private boolean isInProgress() {
-    return state.volumeByName(name).map(Volume::move).equals(Optional.of(progress.move()));
+  private Volume.Move move() {
+    return Objects.requireNonNull(volumes.getFirst().move());
   }
 
-  private Optional<Reason> findOutage(Id id) {
+  private Optional<MoveStep> findOutage(Id id, Duration timeout) {
     Optional<Node> node = state.node(id);
-    return node.isEmpty()
-        ? Optional.of(unavailable(id, ReasonCode.NODE_REMOVED))
-        : node.filter(Node::isDown).map(_ -> unavailable(id, ReasonCode.NODE_DOWN));
+    if (node.isEmpty()) {
+      return Optional.of(abort(unavailable(id, ReasonCode.NODE_REMOVED)));
+    }
+    boolean waits = !move().stopsTasks() && now.isBefore(progress.progressAt().plus(timeout));
+    return node.filter(Node::isDown)
+        .map(_ -> waits ? new MoveStep.Retry() : abort(unavailable(id, ReasonCode.NODE_DOWN)));
   }
 
   private Optional<Reason> findUnavailableTarget() {
@@ -93,125 +148,309 @@ public final class MovePlanner {
     };
   }
 
+  /** An update during the move can add a task that does not follow the binding. */
+  private Optional<Reason> findUnstoppableTask() {
+    return progress.volumes().stream()
+        .flatMap(name ->
+            VolumeUse.usersOn(state, progress.source(), name).stream()
+                .filter(task -> task.shouldRun() && !VolumeUse.follows(state, task, name)))
+        .map(this::serviceName)
+        .min(Comparator.naturalOrder())
+        .map(service ->
+            ReasonCode.VOLUME_USED_BY_UNPINNED_TASK.of(service, hostname(progress.source())));
+  }
+
   private Optional<Reason> findStall() {
     if (now.isBefore(progress.progressAt().plus(STALL_TIMEOUT))) {
       return Optional.empty();
     }
     String activity =
-        switch (progress.stage()) {
-          case STARTED, DELETED, DETACHED -> hasTasks() ? "stopping" : "copying";
-          case COPIED, MARKING, MARKED -> "flushing";
+        switch (move().phase()) {
+          case COPYING -> progress.passes().isEmpty() ? "copying" : "copying or pulling";
+          case STOPPING -> users().findAny().isPresent() ? "stopping" : "copying";
+          case SWITCHING -> "flushing";
         };
     return Optional.of(ReasonCode.VOLUME_MOVE_STALLED.of(STALL_TIMEOUT.toMinutes(), activity));
   }
 
-  private MoveStep plan() {
+  private MoveStep plan(Observations nodes) {
     @Nullable StepFailure failure = progress.failure();
     if (failure != null) {
-      return mayRetry(failure) ? new MoveStep.Retry() : abort(failure.reason());
+      Duration timeout = move().stopsTasks() ? CONNECT_TIMEOUT : OUTAGE_TIMEOUT;
+      return mayRetry(failure, timeout) && progress.failedPasses() < MAX_FAILED_PASSES
+          ? new MoveStep.Retry()
+          : abort(failure.reason());
     }
-    Optional<Observation> observed = Optional.ofNullable(progress.observed());
-    return switch (progress.stage()) {
-      case STARTED, DETACHED ->
-          hasTasks()
-              ? new MoveStep.Wait()
-              : observed.map(this::prepare).orElseGet(MoveStep.Inspect::new);
-      case DELETED -> new MoveStep.Copy(progress.newCopy());
-      // A replaced volume must leave the inventory first, or it would be mistaken for the copy.
-      case COPIED ->
-          targetNode().description().hasLocalVolume(name)
-              ? new MoveStep.Wait()
-              : new MoveStep.MarkComplete(progress.verifiedCopy());
-      case MARKING -> new MoveStep.MarkComplete(progress.verifiedCopy());
-      case MARKED -> observed.map(this::finish).orElseGet(MoveStep.Inspect::new);
+    return switch (move().phase()) {
+      case COPYING -> planCopy(nodes);
+      case STOPPING -> planFinalPass();
+      case SWITCHING -> planSwitch();
     };
   }
 
-  private MoveStep prepare(Observation observed) {
+  private MoveStep planCopy(Observations nodes) {
+    // The first pass runs while the target pulls the images, and during a backup.
+    Optional<MoveStep> delay = progress.passes().isEmpty() ? Optional.empty() : findDelay(nodes);
+    if (delay.isPresent()) {
+      return delay.get();
+    } else if (progress.observed().isEmpty()) {
+      return new MoveStep.Inspect(false);
+    }
+    Optional<Reason> problem =
+        findInAny(this::findSourceProblem).or(() -> findInAny(this::findConflict));
+    @Nullable Space space = progress.space();
+    if (problem.isPresent()) {
+      return abort(problem.get());
+    } else if (space == null) {
+      return new MoveStep.Measure();
+    } else if (space.neededBytes() > space.availableBytes()) {
+      return abort(
+          ReasonCode.VOLUME_TARGET_FULL.of(
+              hostname(target),
+              Quantities.bytes(space.neededBytes()),
+              Quantities.bytes(space.availableBytes())));
+    }
+    for (Observation observed : progress.observed()) {
+      if (!progress.copies().containsKey(observed.name())) {
+        return observed
+            .target()
+            .<MoveStep>map(MoveStep.Delete::new)
+            .orElseGet(() ->
+                new MoveStep.Create(
+                    observed.source().orElseThrow(), progress.newCopy(observed.name())));
+      }
+    }
+    return needsLivePass()
+        ? new MoveStep.LivePass()
+        : findObstacle().map(this::abort).orElseGet(MoveStep.Stop::new);
+  }
+
+  /** Returns whether another pass is likely to shorten the final pass. */
+  private boolean needsLivePass() {
+    List<Pass> passes = progress.passes();
+    if (passes.isEmpty() || passes.size() >= MAX_LIVE_PASSES) {
+      return passes.isEmpty();
+    }
+    Pass last = passes.getLast();
+    if (now.isAfter(last.finishedAt().plus(MAX_PASS_AGE))) {
+      return true;
+    } else if (last.changedBytes() <= SMALL_PASS_BYTES) {
+      return false;
+    }
+    return passes.size() == 1 || shrinks(passes.get(passes.size() - 2), last);
+  }
+
+  private static boolean shrinks(Pass earlier, Pass later) {
+    return later.changedBytes() < SHRINK_RATIO * earlier.changedBytes()
+        || (later.sentBytes() > SMALL_PASS_BYTES
+            && later.sentBytes() < SHRINK_RATIO * earlier.sentBytes());
+  }
+
+  /** Returns a step that waits for something that would otherwise prolong the pause. */
+  private Optional<MoveStep> findDelay(Observations nodes) {
+    if (volumes.stream().anyMatch(volume -> VolumeMoves.isBeingBackedUp(state, volume))) {
+      return Optional.of(new MoveStep.Wait(Awaited.BACKUP));
+    } else if (!targetNode().acceptsTasks() || sourceNode().status().state() != Node.State.READY) {
+      return Optional.of(new MoveStep.Wait(Awaited.NODES));
+    } else if (progress.volumes().stream().anyMatch(targetNode().description()::hasLocalVolume)
+        && progress.observed().stream().anyMatch(this::hasUnfinishedCopy)) {
+      // A replaced volume must leave the inventory first, or it would be mistaken for the copy.
+      return Optional.of(new MoveStep.Wait(Awaited.INVENTORY));
+    }
+    return targetNode().description().pullsBeforeUpdates()
+        ? findMissingImage(nodes)
+        : Optional.empty();
+  }
+
+  /** An image that no task runs now cannot prolong the pause, and may not exist at all. */
+  private Optional<MoveStep> findMissingImage(Observations nodes) {
+    for (VolumeMoves.Pull pull : VolumeMoves.pulls(state, target)) {
+      Id service = pull.service().id();
+      if (users().anyMatch(task -> task.service().equals(service) && runsCurrentImage(task))) {
+        Optional<String> error = nodes.pullResult(target, pull.id()).map(result -> result.error());
+        if (error.isEmpty()) {
+          return Optional.of(new MoveStep.Wait(Awaited.IMAGE));
+        } else if (!error.get().isEmpty()) {
+          return Optional.of(abort(ReasonCode.IMAGE_PULL_FAILED.of(hostname(target), error.get())));
+        }
+      }
+    }
+    return Optional.empty();
+  }
+
+  private boolean runsCurrentImage(Task task) {
+    String image = state.spec(task.service()).orElseThrow().task().container().image();
+    return task.state() == TaskState.RUNNING
+        && state
+            .serviceRevision(task.revision())
+            .filter(revision -> revision.spec().task().container().image().equals(image))
+            .isPresent();
+  }
+
+  /** Returns why a service could not start after the move. It may have changed during the copy. */
+  private Optional<Reason> findObstacle() {
+    Optional<Reason> added =
+        progress.volumes().stream()
+            .flatMap(name -> VolumeMoves.companions(state, name, sourceNode()).stream())
+            .filter(companion -> !progress.volumes().contains(companion.name()))
+            .findFirst()
+            .map(companion -> ReasonCode.VOLUME_ADDED_DURING_MOVE.of(companion.name()));
+    return added.or(() ->
+        users()
+            .filter(Task::shouldRun)
+            .sorted(Comparator.comparing(Task::id))
+            .flatMap(task ->
+                new PlacementCheck(state, task.service())
+                        .whyUnsuitable(targetNode())
+                        .map(cause ->
+                            ReasonCode.VOLUME_TARGET_UNSUITABLE
+                                .of(serviceName(task), hostname(target))
+                                .causedBy(cause))
+                        .stream())
+            .findFirst());
+  }
+
+  /** The inspection after the pass shows that it has read the originals, and without a writer. */
+  private MoveStep planFinalPass() {
+    if (users().findAny().isPresent()) {
+      return new MoveStep.Wait(Awaited.TASKS);
+    } else if (progress.observed().isEmpty()) {
+      return new MoveStep.Inspect(true);
+    }
+    return findInAny(this::findSourceProblem)
+        .or(() -> findInAny(this::findLostCopy))
+        .map(this::abort)
+        .orElseGet(() ->
+            progress.stage() == Stage.VERIFIED
+                ? new MoveStep.RecordVerified()
+                : new MoveStep.FinalPass());
+  }
+
+  private MoveStep planSwitch() {
+    List<String> copies =
+        volumes.stream().map(volume -> Objects.requireNonNull(volume.move()).copy()).toList();
+    if (progress.stage() != Stage.MARKED) {
+      return new MoveStep.MarkComplete(copies);
+    } else if (progress.observed().isEmpty()) {
+      return new MoveStep.Inspect(true);
+    } else if (!progress.observed().stream()
+        .allMatch(it -> it.target().filter(copy -> copies.contains(copy.copy())).isPresent())) {
+      return abort(ReasonCode.VOLUME_COPY_DELETED.of(hostname(target)));
+    }
+    // The node lists a copy only after flushing the removal of its marker to disk.
+    return findInAny(this::findContainer)
+        .map(this::abort)
+        .orElseGet(() ->
+            progress.volumes().stream().anyMatch(targetNode().description()::lacksLocalVolume)
+                ? new MoveStep.Wait(Awaited.INVENTORY)
+                : new MoveStep.Complete());
+  }
+
+  private Optional<Reason> findInAny(Function<Observation, Optional<Reason>> check) {
+    return progress.observed().stream()
+        .flatMap(observed -> check.apply(observed).stream())
+        .findFirst();
+  }
+
+  private Optional<Reason> findSourceProblem(Observation observed) {
     String source = hostname(progress.source());
     if (!hasOriginal(observed)) {
       boolean exists = observed.source().filter(it -> !it.incomplete()).isPresent();
-      return abort(
+      return Optional.of(
           (exists ? ReasonCode.VOLUME_NOT_BOUND_INSTANCE : ReasonCode.VOLUME_NOT_ON_NODE)
-              .of(name, source));
-    } else if (!observed.source().orElseThrow().isMovable()) {
-      return abort(ReasonCode.VOLUME_NOT_MOVABLE.of(name, source));
-    } else if (!observed.containers().isEmpty()) {
-      return abort(
-          ReasonCode.VOLUME_USED_BY_CONTAINER.of(observed.containers().getFirst(), source));
-    } else if (observed.target().isEmpty()) {
-      return new MoveStep.Copy(progress.newCopy());
+              .of(observed.name(), source));
     }
-    StoredVolume existing = observed.target().get();
-    if (progress.created(existing) && !existing.incomplete()) {
-      // An earlier leader has marked the copy, unless a user has deleted its marker.
-      return new MoveStep.Verify(existing.copy());
-    }
-    return existing.local() && (existing.incomplete() || progress.move().replace())
-        ? new MoveStep.Delete(existing)
-        : abort(ReasonCode.VOLUME_EXISTS_ON_TARGET.of(name, hostname(target)));
+    return observed.source().orElseThrow().isMovable()
+        ? findContainer(observed)
+        : Optional.of(ReasonCode.VOLUME_NOT_MOVABLE.of(observed.name(), source));
   }
 
-  private MoveStep finish(Observation observed) {
-    if (!observed.target().map(StoredVolume::copy).equals(Optional.of(progress.verifiedCopy()))) {
-      return abort(ReasonCode.VOLUME_COPY_DELETED.of(hostname(target)));
+  private Optional<Reason> findContainer(Observation observed) {
+    return observed.containers().stream()
+        .findFirst()
+        .map(container ->
+            ReasonCode.VOLUME_USED_BY_CONTAINER.of(container, hostname(progress.source())));
+  }
+
+  /** Returns why the volume on the target can be neither used nor deleted. */
+  private Optional<Reason> findConflict(Observation observed) {
+    if (progress.copies().containsKey(observed.name())) {
+      return findLostCopy(observed);
     }
-    // The node lists the copy only after flushing it to disk.
-    return targetNode().description().lacksLocalVolume(name)
-        ? new MoveStep.Wait()
-        : new MoveStep.Complete();
+    return observed
+        .target()
+        .filter(existing -> !existing.local() || !(existing.incomplete() || move().replace()))
+        .map(_ -> ReasonCode.VOLUME_EXISTS_ON_TARGET.of(observed.name(), hostname(target)));
+  }
+
+  /** A copy is complete too early if a user has deleted its marker. */
+  private Optional<Reason> findLostCopy(Observation observed) {
+    return observed
+            .target()
+            .filter(copy ->
+                copy.incomplete() && copy.copy().equals(progress.copies().get(observed.name())))
+            .isPresent()
+        ? Optional.empty()
+        : Optional.of(ReasonCode.VOLUME_COPY_DELETED.of(hostname(target)));
   }
 
   private MoveStep planCleanUp() {
-    Optional<Volume> volume = state.volumeByName(name);
-    Optional<Id> bound = volume.map(Volume::node);
-    if (state.term() != progress.term() || isInProgress() || bound.equals(Optional.of(target))) {
+    if (state.term() != progress.term()
+        || !volumes.isEmpty()
+        || progress.volumes().stream().noneMatch(this::isBoundToSource)) {
       return new MoveStep.Done();
     }
     @Nullable StepFailure failure = progress.failure();
     if (failure != null) {
       // A later move of the volume waits for this cleanup.
-      return mayRetry(failure) && volume.map(Volume::move).isEmpty()
+      boolean awaited =
+          progress.volumes().stream()
+              .anyMatch(name -> state.volumeByName(name).map(Volume::move).isPresent());
+      return mayRetry(failure, CONNECT_TIMEOUT) && !awaited
           ? new MoveStep.Retry()
           : new MoveStep.Done();
-    } else if (progress.stage() == Stage.STARTED) {
-      return new MoveStep.Detach();
-    } else if (progress.stage() != Stage.DETACHED
-        || !bound.equals(Optional.of(progress.source()))) {
-      return new MoveStep.Done();
-    }
-    @Nullable Observation observed = progress.observed();
-    if (observed == null) {
-      return new MoveStep.Inspect();
+    } else if (progress.observed().isEmpty()) {
+      return new MoveStep.Inspect(false);
     }
     // Without the original, even an unfinished copy is all that is left of the data.
-    return observed
-        .target()
-        .filter(copy -> hasOriginal(observed) && isUnfinishedCopy(copy))
+    return progress.observed().stream()
+        .filter(observed -> isBoundToSource(observed.name()))
+        .filter(observed -> hasOriginal(observed) && hasUnfinishedCopy(observed))
+        .findFirst()
+        .flatMap(Observation::target)
         .<MoveStep>map(MoveStep.Delete::new)
         .orElseGet(MoveStep.Done::new);
   }
 
-  private boolean isUnfinishedCopy(StoredVolume copy) {
-    return copy.incomplete() && progress.created(copy);
+  private boolean isBoundToSource(String name) {
+    return state.volumeByName(name).map(Volume::node).equals(Optional.of(progress.source()));
+  }
+
+  private boolean hasUnfinishedCopy(Observation observed) {
+    return observed
+        .target()
+        .filter(copy -> copy.incomplete() && progress.created(copy))
+        .isPresent();
   }
 
   /** A re-created or outdated volume on the source is not the original. */
   private boolean hasOriginal(Observation observed) {
     return observed.source().filter(original -> !original.incomplete()).isPresent()
         && state
-            .volumeByName(name)
+            .volumeByName(observed.name())
             .filter(volume -> !volume.isMissingOrOutdated() && volume.matches(observed.stamp()))
             .isPresent();
   }
 
-  private boolean hasTasks() {
-    return !VolumeUse.usersOn(state, progress.source(), name).isEmpty();
+  /** Returns the tasks on the source that mount one of the volumes and have not terminated. */
+  private Stream<Task> users() {
+    return progress.volumes().stream()
+        .flatMap(name -> VolumeUse.usersOn(state, progress.source(), name).stream());
   }
 
-  private boolean mayRetry(StepFailure failure) {
+  private boolean mayRetry(StepFailure failure, Duration timeout) {
     @Nullable Instant since = progress.failingSince();
-    return failure.unreachable() && (since == null || now.isBefore(since.plus(CONNECT_TIMEOUT)));
+    return failure.unreachable() && (since == null || now.isBefore(since.plus(timeout)));
   }
 
   private MoveStep abort(Reason cause) {
@@ -223,11 +462,19 @@ public final class MovePlanner {
     return ReasonCode.VOLUME_OPERATION_NODE_UNAVAILABLE.of(hostname(node)).causedBy(cause.of(""));
   }
 
+  private Node sourceNode() {
+    return state.node(progress.source()).orElseThrow();
+  }
+
   private Node targetNode() {
     return state.node(target).orElseThrow();
   }
 
   private String hostname(Id node) {
     return state.node(node).map(found -> found.meta().name()).orElse(node.toString());
+  }
+
+  private String serviceName(Task task) {
+    return state.spec(task.service()).orElseThrow().name();
   }
 }

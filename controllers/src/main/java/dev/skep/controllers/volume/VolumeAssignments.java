@@ -130,9 +130,7 @@ public final class VolumeAssignments {
     return new AssignedVolume(
         name,
         !volume.missing()
-            && (volume.blocksTasks()
-                || isMounted(name)
-                || users.stream().anyMatch(Task::shouldRun)),
+            && (volume.isBusy() || isMounted(name) || users.stream().anyMatch(Task::shouldRun)),
         volume.stamp(),
         requirement,
         users.stream()

@@ -136,7 +136,12 @@ class PinnedTaskTest {
   void moveStopsTheTaskAndStartsItOnTheTargetRegardlessOfTheRestartPolicy() {
     fixture.updateService("db", restart(RestartPolicy.Condition.NONE));
     cluster.settleAfter(MINUTE);
-    fixture.put(cluster.volume("data").withMove(new Volume.Move(Samples.id("c"), Samples.id("1"))));
+    Volume.Move move = new Volume.Move(Samples.id("c"), Samples.id("1"));
+    fixture.put(cluster.volume("data").withMove(move));
+    cluster.settle();
+    assertThat(cluster.running("db")).hasSize(1);
+
+    fixture.put(cluster.volume("data").withMove(move.withPhase(Volume.Move.Phase.STOPPING)));
     cluster.settle();
     assertThat(cluster.running("db")).isEmpty();
     assertThat(cluster.waitReason("db")).contains("volume data, which is being moved");

@@ -5,14 +5,21 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Volume;
+import dev.skep.api.model.Volume.Move.Phase;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
 import dev.skep.api.state.SpecModifier;
+import dev.skep.api.state.VolumeMoves;
+import dev.skep.api.wire.agent.SessionMessage.PullResult;
 import dev.skep.controllers.ClusterFixture;
+import dev.skep.controllers.Observations;
 import dev.skep.controllers.task.VolumeCluster;
+import dev.skep.controllers.volume.MoveProgress.Pass;
+import dev.skep.controllers.volume.MoveProgress.Space;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -21,10 +28,12 @@ import org.junit.jupiter.params.provider.CsvSource;
 class MovePlannerTest {
   private static final Id ATTEMPT = Samples.id("attempt");
   private static final StepFailure UNREACHABLE = new StepFailure("no response", true);
+  private static final String COPY = "incomplete ID-2-0";
 
   private final ClusterFixture fixture = ClusterFixture.nodes("a", "b", "c");
   private final VolumeCluster cluster = new VolumeCluster(fixture);
   private Instant now = Instant.EPOCH;
+  private Observations nodes = Observations.none();
   private MoveProgress progress;
 
   MovePlannerTest() {
@@ -38,28 +47,48 @@ class MovePlannerTest {
     progress = start(false);
   }
 
+  /** Starts a move whose target has enough space. */
   private MoveProgress start(boolean replace) {
     fixture.put(
-        cluster.volume("data").withMove(new Volume.Move(Samples.id("b"), ATTEMPT, replace)));
-    return MoveProgress.start(cluster.volume("data"), 2, now).orElseThrow();
+        cluster
+            .volume("data")
+            .withMove(new Volume.Move(Samples.id("b"), ATTEMPT).withReplace(replace)));
+    return MoveProgress.start(fixture.state(), cluster.volume("data"), now)
+        .orElseThrow()
+        .withSpace(new Space(1, 1));
+  }
+
+  private void enter(Phase phase) {
+    Volume.Move move =
+        progress.move().withPhase(phase).withCopy(phase == Phase.SWITCHING ? ATTEMPT + "-2-0" : "");
+    fixture.put(cluster.volume("data").withMove(move));
   }
 
   private void stopTasks() {
+    enter(Phase.STOPPING);
     cluster.settleAfter(Duration.ofSeconds(1));
   }
 
   private void observe(String source, String target, String... containers) {
     progress =
-        progress.withObserved(
-            new MoveProgress.Observation(
-                StoredVolumes.parse(source, ATTEMPT),
-                null,
-                StoredVolumes.parse(target, ATTEMPT),
-                List.of(containers)));
+        progress.afterInspection(
+            List.of(
+                new MoveProgress.Observation(
+                    "data",
+                    StoredVolumes.parse(source, ATTEMPT),
+                    null,
+                    StoredVolumes.parse(target, ATTEMPT),
+                    List.of(containers))));
+  }
+
+  /** Records a live pass that has read and sent the given numbers of mebibytes. */
+  private void pass(long changed, long sent) {
+    progress = progress.afterLivePass(new Pass(changed << 20, sent << 20, now));
+    observe("complete", COPY);
   }
 
   private MoveStep next() {
-    return MovePlanner.next(fixture.state(), progress, now);
+    return MovePlanner.next(fixture.state(), nodes, progress, now);
   }
 
   private MoveStep cleanUp() {
@@ -72,10 +101,17 @@ class MovePlannerTest {
     progress = progress.after(step, now);
   }
 
+  private void inspectAndPerform(String target, String expected) {
+    perform(next(), "Inspect");
+    observe("complete", target);
+    perform(next(), expected);
+  }
+
   private static String describe(MoveStep step) {
     return switch (step) {
       case MoveStep.Abort abort -> "Abort " + abort.cause().code();
-      case MoveStep.Copy(String copy) -> "Copy " + copy.replace(ATTEMPT.toString(), "ID");
+      case MoveStep.Wait(MoveStep.Awaited awaited) -> "Wait " + awaited;
+      case MoveStep.Create(_, String copy) -> "Create " + copy.replace(ATTEMPT.toString(), "ID");
       default -> step.getClass().getSimpleName();
     };
   }
@@ -92,35 +128,39 @@ class MovePlannerTest {
     fixture.apply(
         new Mutation.ReportNode(
             Samples.id("a"), fixture.node("a").status().withState(Node.State.DOWN)));
-    perform(next(), "Abort VolumeOperationNodeUnavailable");
 
+    perform(next(), "Abort VolumeOperationNodeUnavailable");
     cancel();
     fixture.node("a", Node.State.READY);
     cluster.settle();
+
     assertThat(cluster.running("db")).containsExactly("1@a");
   }
 
   @Test
-  void stopsDeletesCopiesFlushesAndCompletesInOrder() {
-    progress = start(true);
+  void measuresDeletesCopiesStopsFlushesAndCompletesInOrder() {
+    progress = start(true).withSpace(null);
     cluster.hasVolumes("b", "data");
-    perform(next(), "Wait");
-    stopTasks();
-    perform(next(), "Inspect");
-    observe("complete", "complete");
-    perform(next(), "Delete");
-    perform(next(), "Copy ID-2");
-    perform(next(), "Wait");
-    cluster.hasVolumes("b");
-    perform(next(), "MarkComplete");
-    perform(next(), "Inspect");
-    observe("complete", "complete ID-2");
-    perform(next(), "Wait");
-    cluster.hasVolumes("b", "data");
-    perform(next(), "Inspect");
-    observe("complete", "complete ID-2");
-    perform(next(), "Complete");
 
+    inspectAndPerform("complete", "Measure");
+    progress = progress.withSpace(new Space(1, 1));
+    inspectAndPerform("complete", "Delete");
+    inspectAndPerform("none", "Create ID-2-0");
+    inspectAndPerform(COPY, "LivePass");
+    pass(1, 1);
+    perform(next(), "Wait INVENTORY");
+    cluster.hasVolumes("b");
+    inspectAndPerform(COPY, "Stop");
+    enter(Phase.STOPPING);
+    perform(next(), "Wait TASKS");
+    stopTasks();
+    inspectAndPerform(COPY, "FinalPass");
+    inspectAndPerform(COPY, "RecordVerified");
+    enter(Phase.SWITCHING);
+    perform(next(), "MarkComplete");
+    inspectAndPerform("complete ID-2-0", "Wait INVENTORY");
+    cluster.hasVolumes("b", "data");
+    inspectAndPerform("complete ID-2-0", "Complete");
     fixture.put(cluster.volume("data").boundTo(fixture.node("b")));
     perform(next(), "Done");
     progress = progress.ended();
@@ -132,15 +172,15 @@ class MovePlannerTest {
       textBlock =
           """
           # source,          target,           replace, step
-          complete,          none,             false,   Copy ID-2
+          complete,          none,             false,   Create ID-2-0
           complete,          complete,         false,   Abort VolumeExistsOnTarget
           complete,          complete other,   false,   Abort VolumeExistsOnTarget
           complete,          complete,         true,    Delete
           complete,          nfs,              true,    Abort VolumeExistsOnTarget
-          complete,          incomplete ID-1,  false,   Delete
+          complete,          incomplete ID-1,  false,   LivePass
           complete,          incomplete other, false,   Delete
-          complete,          complete ID-1,    false,   Verify
-          complete,          complete ID-1,    true,    Verify
+          complete,          complete ID-1,    false,   Abort VolumeCopyDeleted
+          complete,          complete ID-1,    true,    Abort VolumeCopyDeleted
           none,              none,             false,   Abort VolumeNotOnNode
           none,              complete,         true,    Abort VolumeNotOnNode
           none,              incomplete ID-1,  false,   Abort VolumeNotOnNode
@@ -150,16 +190,105 @@ class MovePlannerTest {
           """)
   void firstStepDependsOnBothVolumes(String source, String target, boolean replace, String step) {
     progress = start(replace);
-    stopTasks();
+
     observe(source, target);
 
     assertThat(describe(next())).isEqualTo(step);
   }
 
   @Test
+  void nothingIsDeletedIfTheTargetIsFull() {
+    progress = start(true).withSpace(new Space(2, 1));
+
+    observe("complete", "complete");
+
+    assertThat(describe(next())).isEqualTo("Abort VolumeTargetFull");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      textBlock =
+          """
+          # MiB read and sent by each pass,  step
+          8/8,                               Stop
+          500/500,                           LivePass
+          500/500 5/1,                       Stop
+          500/500 100/20,                    LivePass
+          500/500 100/20 90/19,              Stop
+          500/500 500/100,                   LivePass
+          500/500 900/900,                   Stop
+          """)
+  void livePassesEndWhenTheRemainderIsSmallOrStopsShrinking(String passes, String step) {
+    for (String sizes : passes.split(" ", -1)) {
+      String[] parts = sizes.split("/", 2);
+      pass(Long.parseLong(parts[0]), Long.parseLong(parts[1]));
+    }
+
+    assertThat(describe(next())).isEqualTo(step);
+  }
+
+  @Test
+  void numberOfLivePassesIsBounded() {
+    for (int i = MovePlanner.MAX_LIVE_PASSES; i > 0; i--) {
+      observe("complete", COPY);
+      assertThat(describe(next())).isEqualTo("LivePass");
+      pass(100L << i, 100L << i);
+    }
+
+    assertThat(describe(next())).isEqualTo("Stop");
+  }
+
+  @Test
+  void stopWaitsForABackupAndThenCatchesUp() {
+    pass(1, 1);
+    fixture.put(cluster.volume("data").withHold(new Volume.Hold(Samples.id("run"), null)));
+    for (int i = 0; i < 3; i++) {
+      now = now.plus(MovePlanner.STALL_TIMEOUT.dividedBy(2));
+      perform(next(), "Wait BACKUP");
+    }
+    fixture.put(cluster.volume("data").withHold(null));
+
+    inspectAndPerform(COPY, "LivePass");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"'', Stop", "not found, Abort ImagePullFailed"})
+  void stopWaitsForTheImage(String error, String step) {
+    fixture.apply(
+        new Mutation.DescribeNode(
+            Samples.id("b"), fixture.node("b").description().withPullsBeforeUpdates(true)));
+    pass(1, 1);
+    assertThat(describe(next())).isEqualTo("Wait IMAGE");
+
+    VolumeMoves.Pull pull = VolumeMoves.pulls(fixture.state(), Samples.id("b")).getFirst();
+    nodes =
+        nodes.withPulls(
+            Map.of(
+                Samples.id("b"), List.of(new PullResult(pull.id(), pull.service().id(), error))));
+
+    assertThat(describe(next())).isEqualTo(step);
+  }
+
+  @Test
+  void serviceThatCanNoLongerRunOnTheTargetIsNotStopped() {
+    pass(1, 1);
+
+    fixture.updateService("db", SpecModifier.constraints("node.hostname==a"));
+
+    assertThat(describe(next())).isEqualTo("Abort VolumeTargetUnsuitable");
+  }
+
+  @Test
+  void moveFailsIfItsServiceIsNoLongerPinned() {
+    fixture.updateService("db", SpecModifier.replicas(2));
+
+    assertThat(describe(next())).isEqualTo("Abort VolumeUsedByUnpinnedTask");
+  }
+
+  @Test
   void nothingIsDeletedWhileAContainerUsesTheOriginal() {
     progress = start(true);
-    stopTasks();
+
     observe("complete", "complete", "psql");
 
     assertThat(describe(next())).isEqualTo("Abort VolumeUsedByContainer");
@@ -167,16 +296,32 @@ class MovePlannerTest {
 
   @ParameterizedTest
   @CsvSource({
-    "complete ID-1, Complete",
+    "none, incomplete ID-2-0, Abort VolumeNotOnNode",
+    "complete, none, Abort VolumeCopyDeleted",
+    "complete, incomplete ID-1-0, Abort VolumeCopyDeleted"
+  })
+  void finalPassCountsOnlyIfBothVolumesHaveOutlastedIt(String source, String target, String step) {
+    stopTasks();
+    inspectAndPerform(COPY, "FinalPass");
+
+    observe(source, target);
+
+    assertThat(describe(next())).isEqualTo(step);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "complete ID-2-0, Complete",
     "none, Abort VolumeCopyDeleted",
+    "complete ID-1-0, Abort VolumeCopyDeleted",
     "complete, Abort VolumeCopyDeleted"
   })
   void onlyTheVerifiedCopyIsBound(String target, String step) {
     cluster.hasVolumes("b", "data");
-    progress = progress.after(new MoveStep.Verify(ATTEMPT + "-1"), now);
-    observe("complete", target);
+    enter(Phase.SWITCHING);
+    perform(next(), "MarkComplete");
 
-    assertThat(describe(next())).isEqualTo(step);
+    inspectAndPerform(target, step);
   }
 
   @ParameterizedTest
@@ -190,6 +335,7 @@ class MovePlannerTest {
   })
   void unavailableNodeInterruptsAStep(
       String node, Node.State state, Node.Availability availability, String cause) {
+    enter(Phase.STOPPING);
     fixture.node(node, availability).node(node, state);
 
     assertThat(
@@ -199,9 +345,21 @@ class MovePlannerTest {
         .isEqualTo(cause);
   }
 
+  @ParameterizedTest
+  @CsvSource({"a, PT1M", "b, PT5M"})
+  void copyingWaitsForANodeThatIsDown(String node, Duration timeout) {
+    fixture.node(node, Node.State.DOWN);
+    now = now.plus(timeout).minusSeconds(1);
+    perform(next(), "Retry");
+
+    now = now.plusSeconds(1);
+
+    perform(next(), "Abort VolumeOperationNodeUnavailable");
+  }
+
   @Test
   void copyIsMarkedAgainIfTheResponseWasLost() {
-    progress = progress.after(new MoveStep.Copy(ATTEMPT + "-2"), now);
+    enter(Phase.SWITCHING);
     progress = progress.afterFailure(next(), UNREACHABLE, now);
     cluster.hasVolumes("b", "data");
 
@@ -211,33 +369,46 @@ class MovePlannerTest {
 
   @Test
   void moveWithoutProgressFails() {
+    enter(Phase.STOPPING);
     now = now.plus(MovePlanner.STALL_TIMEOUT).minusSeconds(1);
-    perform(next(), "Wait");
+    perform(next(), "Wait TASKS");
+
     now = now.plusSeconds(1);
 
     assertThat(((MoveStep.Abort) next()).cause().message())
         .isEqualTo("no progress for 10 minutes while stopping");
   }
 
-  @Test
-  void unreachableNodeIsRetriedForALimitedTime() {
-    progress = progress.afterFailure(new MoveStep.Inspect(), UNREACHABLE, now);
+  @ParameterizedTest
+  @CsvSource({"COPYING, PT5M", "STOPPING, PT15S"})
+  void unreachableNodeIsRetriedForALimitedTime(Phase phase, Duration timeout) {
+    enter(phase);
+    progress = progress.afterFailure(new MoveStep.Inspect(false), UNREACHABLE, now);
+    now = now.plus(timeout).minusSeconds(1);
     perform(next(), "Retry");
-    now = now.plus(MovePlanner.CONNECT_TIMEOUT);
-    progress = progress.afterFailure(new MoveStep.Inspect(), UNREACHABLE, now);
+
+    now = now.plusSeconds(1);
+    progress = progress.afterFailure(new MoveStep.Inspect(false), UNREACHABLE, now);
 
     assertThat(describe(next())).isEqualTo("Abort VolumeStepFailed");
   }
 
-  @ParameterizedTest
-  @CsvSource({"complete, VolumeAlreadyReplaced", "incomplete ID-1, VolumeStepFailed"})
-  void failedCopyIsNotRepeatedAndReportsADeletedVolume(String target, String code) {
-    progress = start(true);
-    stopTasks();
-    observe("complete", target);
-    perform(next(), "Delete");
+  @Test
+  void interruptedPassContinuesWithTheSameCopyALimitedNumberOfTimes() {
+    for (int i = 1; i <= MovePlanner.MAX_FAILED_PASSES; i++) {
+      inspectAndPerform(COPY, "LivePass");
+      progress = progress.afterFailure(new MoveStep.LivePass(), UNREACHABLE, now);
+      perform(next(), i < MovePlanner.MAX_FAILED_PASSES ? "Retry" : "Abort VolumeStepFailed");
+    }
+  }
 
-    progress = progress.afterFailure(next(), UNREACHABLE, now);
+  @ParameterizedTest
+  @CsvSource({"complete, VolumeAlreadyReplaced", "incomplete other, VolumeStepFailed"})
+  void failureReportsADeletedVolume(String target, String code) {
+    progress = start(true);
+    inspectAndPerform(target, "Delete");
+
+    progress = progress.afterFailure(next(), new StepFailure("disk full", false), now);
 
     assertThat(describe(next())).isEqualTo("Abort " + code);
   }
@@ -262,17 +433,14 @@ class MovePlannerTest {
   void cleanupDeletesOnlyAnUnfinishedCopyWhoseOriginalExists(
       String source, String target, boolean verified, String step) {
     if (verified) {
-      progress = progress.after(new MoveStep.Copy(ATTEMPT + "-2"), now);
+      progress = progress.after(new MoveStep.FinalPass(), now);
     }
     cancel();
-    perform(cleanUp(), "Detach");
     perform(cleanUp(), "Inspect");
+
     observe(source, target);
 
     perform(cleanUp(), step);
-    if (step.equals("Delete")) {
-      perform(cleanUp(), "Done");
-    }
   }
 
   @Test
@@ -280,7 +448,6 @@ class MovePlannerTest {
     cancel();
     fixture.put(cluster.volume("data").released(List.of()));
 
-    perform(cleanUp(), "Detach");
     perform(cleanUp(), "Done");
   }
 
@@ -297,8 +464,8 @@ class MovePlannerTest {
 
   @Test
   void deposedLeaderDoesNothing() {
-    stopTasks();
-    observe("complete", "incomplete ID-1");
+    observe("complete", "incomplete other");
+
     fixture.apply(new Mutation.StartTerm(3, Samples.id("b")));
 
     assertThat(describe(next())).isEqualTo("Done");
@@ -310,18 +477,19 @@ class MovePlannerTest {
   void recreatedSourceIsNotTheOriginal() {
     cluster.hasStamp("a", "data", cluster.volume("data").stamp());
     progress = start(true);
-    stopTasks();
 
     observe("complete", "complete");
     assertThat(describe(next())).isEqualTo("Abort VolumeNotBoundInstance");
 
     progress =
-        progress.withObserved(
-            new MoveProgress.Observation(
-                StoredVolumes.parse("complete", ATTEMPT),
-                cluster.volume("data").stamp(),
-                StoredVolumes.parse("complete", ATTEMPT),
-                List.of()));
+        progress.afterInspection(
+            List.of(
+                new MoveProgress.Observation(
+                    "data",
+                    StoredVolumes.parse("complete", ATTEMPT),
+                    cluster.volume("data").stamp(),
+                    StoredVolumes.parse("complete", ATTEMPT),
+                    List.of())));
     assertThat(describe(next())).isEqualTo("Delete");
   }
 }

@@ -146,6 +146,7 @@ final class Daemon implements AutoCloseable {
           new StandardLeaderTasks(
               vertx,
               this::volumesOf,
+              volumeTransfer(),
               new ImageConnector(this::layersOf, this::imagesOf, layers),
               cluster -> new ManifestSynchronizer(cluster, git, runtime.images(), auditLog),
               new NodeLoadSource(() -> daemonClient(vertx)),

@@ -4,6 +4,8 @@ import dev.skep.api.Id;
 import dev.skep.api.state.Backup;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.wire.rest.AutoscaleView;
+import dev.skep.api.wire.rest.VolumeView;
+import dev.skep.controllers.Observations;
 import dev.skep.server.cluster.dispatcher.ImageProvider;
 import dev.skep.server.cluster.membership.BackgroundTasks;
 import dev.skep.server.cluster.store.ClusterAccess;
@@ -20,6 +22,7 @@ import dev.skep.server.leader.runtime.LeaderTaskRunner;
 import dev.skep.server.leader.volume.NodeVolumes;
 import dev.skep.server.leader.volume.VolumeCleanupTask;
 import dev.skep.server.leader.volume.VolumeMoveTask;
+import dev.skep.server.leader.volume.VolumeTransfer;
 import dev.skep.server.leader.webhook.NotificationTask;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import io.vertx.core.Vertx;
@@ -34,6 +37,7 @@ import java.util.random.RandomGenerator;
  *
  * @param vertx the Vert.x instance for webhook requests
  * @param volumes connects a manager to the volumes of any node
+ * @param transfer copies volumes between any two nodes
  * @param images connects a manager to the images of any node
  * @param gitSync applies the commits of Git sources
  * @param load measures the load of autoscaled services
@@ -43,6 +47,7 @@ import java.util.random.RandomGenerator;
 public record StandardLeaderTasks(
     Vertx vertx,
     NodeVolumes.Connector volumes,
+    VolumeTransfer transfer,
     ImageConnector images,
     SourceSynchronizer.Factory gitSync,
     LoadSource load,
@@ -56,6 +61,7 @@ public record StandardLeaderTasks(
     AutoscaleTask autoscaler = new AutoscaleTask(load, clock);
     ImageTransferTask transfers = new ImageTransferTask(images);
     NotificationTask notifications = new NotificationTask(vertx, clock);
+    VolumeMoveTask moves = new VolumeMoveTask(volumes, transfer);
     LeaderTaskRunner runner =
         new LeaderTaskRunner(
             cluster,
@@ -68,7 +74,7 @@ public record StandardLeaderTasks(
                 transfers,
                 notifications,
                 new VolumeCleanupTask(volumes),
-                new VolumeMoveTask(volumes)),
+                moves),
             metrics);
     return new BackgroundTasks() {
       @Override
@@ -79,6 +85,16 @@ public record StandardLeaderTasks(
       @Override
       public Optional<AutoscaleView> autoscaleStatus(Id service) {
         return autoscaler.status(service);
+      }
+
+      @Override
+      public Optional<VolumeView.MoveStatus> moveStatus(String volume) {
+        return moves.status(volume);
+      }
+
+      @Override
+      public void observe(Observations observations) {
+        moves.observe(observations);
       }
 
       @Override

@@ -80,7 +80,7 @@ public record Operations(
           new RebalanceOperations(authorizer),
           new StackOperations(authorizer, images, rollbackImages, logs),
           new ResourceOperations(authorizer),
-          new VolumeOperations(authorizer, endpoints.volumes()),
+          new VolumeOperations(authorizer, endpoints.volumes(), daemons),
           new ImageOperations(authorizer, endpoints.images(), imageLimits, clock),
           new BackupOperations(authorizer, endpoints.volumes()),
           new ContainerOperations(authorizer, endpoints, terminalHangup),

@@ -13,12 +13,16 @@ import dev.skep.api.model.Node;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
+import dev.skep.api.state.VolumeMoves;
+import dev.skep.api.store.Leadership;
 import dev.skep.api.store.Store;
 import dev.skep.api.value.StoredVolume;
 import dev.skep.api.wire.rest.VolumeView;
+import dev.skep.api.wire.rest.VolumeView.MoveStatus;
 import dev.skep.server.cluster.store.AdmissionFunction;
 import dev.skep.server.cluster.store.SubmitResult;
 import dev.skep.server.leader.volume.NodeVolumes;
+import dev.skep.server.ops.daemons.NodeApiClient;
 import dev.skep.server.ops.volumes.VolumeImpact;
 import dev.skep.server.ops.volumes.VolumeSizes;
 import dev.skep.server.ops.volumes.VolumeViews;
@@ -41,10 +45,14 @@ public final class VolumeOperations {
 
   private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
 
+  private static final Duration LEADER_TIMEOUT = Duration.ofSeconds(3);
+
   private final Authorizer authorizer;
   private final NodeVolumes.Connector connector;
+  private final NodeApiClient daemons;
 
-  VolumeOperations(Authorizer authorizer, NodeVolumes.Connector connector) {
+  VolumeOperations(Authorizer authorizer, NodeVolumes.Connector connector, NodeApiClient daemons) {
+    this.daemons = daemons;
     this.authorizer = authorizer;
     this.connector = connector;
   }
@@ -86,18 +94,21 @@ public final class VolumeOperations {
 
   /** Starts a move, which the leader performs in the background. */
   public CompletionStage<VolumeView.Outcome> move(
-      String name, String node, boolean replace, boolean force) {
+      String name, String node, boolean replace, long bytesPerSecond, boolean force) {
     ChangeRequest change = authorizer.change().withForce(force);
     AdmissionFunction start =
         (state, request) -> {
-          AdmittedRequest admitted = MoveAdmission.start(state, request, name, node, replace);
-          if (!admitted.changesNothing()) {
-            VolumeImpact.requireEligible(state, name, ObjectLookup.node(state, node));
+          AdmittedRequest admitted =
+              MoveAdmission.start(state, request, name, node, replace, bytesPerSecond);
+          for (Mutation mutation : admitted.transaction().mutations()) {
+            if (mutation instanceof Mutation.Put(Volume volume)) {
+              VolumeImpact.requireEligible(state, volume.name(), ObjectLookup.node(state, node));
+            }
           }
           return admitted;
         };
     return blocking(() -> {
-      checkEngines(latest(change.cluster().store()), name, start);
+      checkEngines(latest(change.cluster().store()), start);
       SubmitResult result = change.submitConfirmed(start).toCompletableFuture().join();
       ClusterState state = result.committed().state();
       List<String> obstacles = VolumeImpact.ofMove(state, name, ObjectLookup.node(state, node));
@@ -108,13 +119,14 @@ public final class VolumeOperations {
     });
   }
 
-  /** Checks the engines of a new move, so that no task stops for a move that cannot succeed. */
-  private void checkEngines(ClusterState state, String name, AdmissionFunction start) {
+  /** Checks the engines of a new move, so that a move that cannot succeed is rejected. */
+  private void checkEngines(ClusterState state, AdmissionFunction start) {
     AdmittedRequest preview = start.evaluate(state, new Request(new Id(0, 0), state.time(), ""));
     for (Mutation mutation : preview.transaction().mutations()) {
       if (mutation instanceof Mutation.Put(Volume volume)
           && volume.node() != null
           && volume.move() != null) {
+        String name = volume.name();
         try (NodeVolumes source = connect(state, volume.node());
             NodeVolumes target = connect(state, volume.move().target())) {
           source.requireMovable(name);
@@ -123,6 +135,35 @@ public final class VolumeOperations {
         }
       }
     }
+  }
+
+  /**
+   * Returns the leader's status of a volume's move.
+   *
+   * @param local whether to use this manager's memory even if it is not the leader
+   */
+  public CompletionStage<MoveStatus> moveStatus(String name, boolean local) {
+    Store store = authorizer.cluster(Permission.CLUSTER_READ).store();
+    ClusterState state = store.state();
+    Optional<String> first =
+        state
+            .volumeByName(name)
+            .map(Volume::move)
+            .map(move -> VolumeMoves.of(state, move.attempt()).getFirst().name());
+    Leadership.View leadership = store.leadership().view();
+    if (first.isEmpty() || local || leadership.isSelf() || leadership.leader().isEmpty()) {
+      return CompletableFuture.completedStage(
+          first
+              .flatMap(volume -> authorizer.node(Permission.CLUSTER_READ).moveStatus(volume))
+              .orElse(MoveStatus.UNKNOWN));
+    }
+    var query =
+        new NodeApiClient.Query<>(
+            "/volumes/" + first.get() + "/move?local=true",
+            MoveStatus.class,
+            "move status",
+            LEADER_TIMEOUT);
+    return daemons.get(leadership.leader().get(), query).exceptionally(_ -> MoveStatus.UNKNOWN);
   }
 
   /** Cancels a move. The volume stays on its node, and its tasks start again. */

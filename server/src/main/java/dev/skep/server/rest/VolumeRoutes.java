@@ -27,6 +27,10 @@ final class VolumeRoutes {
                 volumes(context)
                     .inspect(context.name(), context.isSet("fresh"), context.isSet("size"))),
         new Command(DELETE, "/volumes/{name}", VolumeRoutes::remove),
+        new Command(
+            GET,
+            "/volumes/{name}/move",
+            context -> volumes(context).moveStatus(context.name(), context.isSet("local"))),
         new Command(POST, "/volumes/{name}/move", VolumeRoutes::move),
         new Command(
             DELETE, "/volumes/{name}/move", context -> volumes(context).cancelMove(context.name())),
@@ -58,6 +62,7 @@ final class VolumeRoutes {
             context.name(),
             context.ops().swarm().resolveSelf(body.node()),
             body.replace(),
+            body.bytesPerSecond(),
             context.force());
   }
 }

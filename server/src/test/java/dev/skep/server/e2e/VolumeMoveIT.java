@@ -3,7 +3,6 @@ package dev.skep.server.e2e;
 import static dev.skep.server.e2e.RealCluster.containers;
 import static dev.skep.server.e2e.RealCluster.skep;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.skep.agent.docker.DockerVolumeStore;
 import dev.skep.agent.runtime.RuntimeFailure;
@@ -43,6 +42,11 @@ public class VolumeMoveIT {
       find . -type f -exec sha256sum {} + | sort
       """;
 
+  private static final String LIST_COLD_FILES = "(" + LIST_FILES + ") | grep -v ./hot";
+
+  private static final String WRITE =
+      "i=0; while :; do echo $((i += 1)) >> /data/hot/log; sleep 0.02; done";
+
   @RegisterExtension static final RealClusterExtension CLUSTER = RealClusterExtension.shared();
 
   private final RealCluster cluster = CLUSTER.get();
@@ -67,11 +71,25 @@ public class VolumeMoveIT {
     skep(first, "service", "create", "-d", "--name=files", "--mount=src=files,dst=/data", image)
         .orThrow();
     cluster.await("the task to start", () -> !containers(first, "files").isEmpty());
+    run(first, "mkdir /data/hot");
     run(first, CREATE_FILES);
-    String files = run(first, LIST_FILES);
+    String files = run(first, LIST_COLD_FILES);
 
-    volume("move files node-2");
-    assertThat(run(second, LIST_FILES)).isEqualTo(files);
+    // The loop ends with its container.
+    String container = containers(first, "files").getFirst();
+    first.docker("exec", "-d", container, "sh", "-c", WRITE).orThrow();
+    cluster.await(
+        "the first write",
+        () -> first.docker("exec", container, "test", "-s", "/data/hot/log").succeeded());
+
+    assertThat(volume("move --bwlimit=2m files node-2"))
+        .contains("Copying while the tasks run", "The pause lasted");
+
+    String original =
+        first.docker("volume", "inspect", "--format={{.Mountpoint}}", "files").orThrow().text();
+    assertThat(run(second, "cat /data/hot/log"))
+        .isEqualTo(first.exec("cat", original + "/hot/log").orThrow().stdout());
+    assertThat(run(second, LIST_COLD_FILES)).isEqualTo(files);
     assertThat(volume("ls --filter name=files"))
         .containsPattern("node-2 +bound +2\\.\\d+MiB +files")
         .containsPattern("node-1 +unbound +2\\.\\d+MiB");
@@ -79,7 +97,7 @@ public class VolumeMoveIT {
     assertPruneKeepsTheVolume(first, image);
 
     volume("move --replace files node-1");
-    assertThat(run(first, LIST_FILES)).isEqualTo(files);
+    assertThat(run(first, LIST_COLD_FILES)).isEqualTo(files);
     assertThat(first.docker("volume", "inspect", "--format={{.Labels.owner}}", "files").text())
         .isEqualTo("test");
 
@@ -103,22 +121,13 @@ public class VolumeMoveIT {
     try (DockerVolumeStore volumes = new DockerVolumeStore("unix://" + host.dockerSocket())) {
       volumes.createCopy(
           new StoredVolume("partial", Map.of(), Map.of(), true, "", false, ""), "c1");
-      volumes.attach("partial", true);
-      volumes.detach("partial");
 
       VolumePruneIT.prune(host);
       assertThat(volumes.inspect("partial").orElseThrow().incomplete()).isTrue();
 
       volumes.markComplete("c1");
       assertThat(volumes.inspect("partial").orElseThrow().incomplete()).isFalse();
-      volumes.markIncomplete("partial", "other");
-      assertThat(volumes.inspect("partial").orElseThrow().incomplete()).isFalse();
-      volumes.markIncomplete("partial", "c1");
-      assertThat(volumes.inspect("partial").orElseThrow().incomplete()).isTrue();
-
       volumes.remove("partial");
-      assertThatThrownBy(() -> volumes.attach("partial", false))
-          .isInstanceOf(RuntimeFailure.Rejected.class);
       assertThat(host.docker("volume", "ls").orThrow().stdout())
           .doesNotContain("partial", "skep-incomplete");
     }

@@ -15,7 +15,6 @@ import dev.skep.server.leader.backup.BackupTask;
 import dev.skep.server.leader.backup.FakeRestic;
 import dev.skep.server.leader.runtime.LeaderTaskRunner;
 import dev.skep.server.leader.volume.FakeVolumeStore;
-import dev.skep.server.leader.volume.VolumeMoveTask;
 import dev.skep.server.rest.CliFixture.CliResult;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import java.io.IOException;
@@ -72,7 +71,7 @@ class CliLostVolumeTest {
     leader =
         new LeaderTaskRunner(
             manager.cluster(),
-            List.of(new BackupTask(manager::volumes, self), new VolumeMoveTask(manager::volumes)),
+            List.of(new BackupTask(manager::volumes, self), manager.moves()),
             new PrometheusRegistry());
     manager.volumes(OTHER).put("data", SAVED);
     Polling.until(() -> other().description().hasLocalVolume("data"));

@@ -20,7 +20,7 @@ import dev.skep.server.leader.backup.BackupTask;
 import dev.skep.server.leader.backup.FakeRestic;
 import dev.skep.server.leader.runtime.LeaderTaskRunner;
 import dev.skep.server.leader.volume.FakeVolumeStore;
-import dev.skep.server.leader.volume.VolumeMoveTask;
+import dev.skep.server.leader.volume.VolumeTransfer;
 import dev.skep.server.rest.CliFixture.CliResult;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import java.io.IOException;
@@ -96,7 +96,7 @@ class CliVolumeBackupTest {
     leader =
         new LeaderTaskRunner(
             manager.cluster(),
-            List.of(new BackupTask(manager::volumes, self), new VolumeMoveTask(manager::volumes)),
+            List.of(new BackupTask(manager::volumes, self), manager.moves()),
             new PrometheusRegistry());
   }
 
@@ -281,16 +281,34 @@ class CliVolumeBackupTest {
   }
 
   @Test
-  void backupWaitsForAMoveAndSavesTheVolumeOnItsNewNode() throws IOException {
+  void backupRunsWhileAMoveIsCopying() throws IOException {
+    deploy(STOP);
+    CountDownLatch resume = new CountDownLatch(1);
+    manager.transfer().setAfterRead(_ -> resume.await());
+    cli.runOk("volume", "move", "--detach", name, "node-2");
+
+    cli.runOk("backup", "run", name);
+
+    assertThat(awaitRun().state()).isEqualTo(JobHistory.State.SUCCEEDED);
+    assertThat(backup().lastSnapshots().getFirst().node()).isEqualTo(SELF);
+    awaitRunningOn(SELF);
+    resume.countDown();
+    awaitRunningOn(OTHER);
+  }
+
+  @Test
+  void backupWaitsForTheEndOfAMoveAndSavesTheVolumeOnItsNewNode() throws IOException {
     deploy(STOP);
     CountDownLatch resume = new CountDownLatch(1);
     manager
-        .volumes(OTHER)
-        .setDisk(archive -> {
-          resume.await();
-          return archive;
+        .transfer()
+        .setAfterRead(request -> {
+          if (request.pass() == VolumeTransfer.Pass.FINAL) {
+            resume.await();
+          }
         });
     cli.runOk("volume", "move", "--detach", name, "node-2");
+    Polling.until(() -> manager.transfer().requests().size() > 1 && running().isEmpty());
 
     cli.runOk("backup", "run", name);
     Polling.until(() -> backup().running().isPresent());

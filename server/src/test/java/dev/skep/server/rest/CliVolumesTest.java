@@ -4,6 +4,7 @@ import static dev.skep.server.rest.InMemoryManager.OTHER;
 import static dev.skep.server.rest.InMemoryManager.SELF;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.skep.admission.volume.MoveAdmission;
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
@@ -15,7 +16,9 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.TaskState;
 import dev.skep.server.leader.runtime.LeaderTaskRunner;
 import dev.skep.server.leader.volume.FakeVolumeStore;
-import dev.skep.server.leader.volume.VolumeMoveTask;
+import dev.skep.server.leader.volume.VolumeException;
+import dev.skep.server.leader.volume.VolumeTransfer.Pass;
+import dev.skep.server.leader.volume.VolumeTransfer.Request;
 import dev.skep.server.rest.CliFixture.CliResult;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import java.io.IOException;
@@ -23,13 +26,16 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
@@ -57,7 +63,7 @@ class CliVolumesTest {
 
   private LeaderTaskRunner startMover() {
     return new LeaderTaskRunner(
-        manager.cluster(), List.of(new VolumeMoveTask(manager::volumes)), new PrometheusRegistry());
+        manager.cluster(), List.of(manager.moves()), new PrometheusRegistry());
   }
 
   @AfterEach
@@ -118,25 +124,39 @@ class CliVolumesTest {
         .toList();
   }
 
-  /** Starts a move to node-2 that blocks while it writes the data. */
-  private void startBlockedMove() throws InterruptedException {
-    CountDownLatch writing = new CountDownLatch(1);
+  /** Starts a move to node-2 that blocks in its first pass of the given kind. */
+  private void startBlockedMove(Pass pass, String... options) {
     manager
-        .volumes(OTHER)
-        .setDisk(archive -> {
-          writing.countDown();
-          new CountDownLatch(1).await();
-          return archive;
+        .transfer()
+        .setAfterRead(request -> {
+          if (request.pass() == pass) {
+            new CountDownLatch(1).await();
+          }
         });
-    cli.runOk("volume", "move", "--detach", "data", "node-2");
-    Polling.until(() -> writing.getCount() == 0);
-    manager.volumes(OTHER).setDisk(archive -> archive);
+    cli.runOk(
+        Stream.concat(Stream.of("volume", "move", "--detach", "data", "node-2"), Stream.of(options))
+            .toArray(String[]::new));
+    Polling.until(() -> requests().stream().anyMatch(request -> request.pass() == pass));
+    manager.transfer().setAfterRead(_ -> {});
+  }
+
+  private List<Request> requests() {
+    return manager.transfer().requests();
+  }
+
+  private void failPass(Pass pass) {
+    manager
+        .transfer()
+        .setAfterRead(request -> {
+          if (request.pass() == pass) {
+            throw new VolumeException("verification failed", false);
+          }
+        });
   }
 
   private void awaitResumedWithoutLeftovers() {
     awaitRunningOn(SELF);
-    Polling.until(
-        () -> manager.volumes(OTHER).measure().isEmpty() && !manager.volumes(SELF).hasHelpers());
+    Polling.until(() -> manager.volumes(OTHER).measure().isEmpty());
     assertThat(manager.volumes(SELF).get("data")).isEqualTo(ROWS);
   }
 
@@ -231,8 +251,7 @@ class CliVolumesTest {
         });
 
     assertThat(failure("volume", "move", "data", "node-2"))
-        .contains(
-            "node node-2: no space left on device", "did not change volume data on node node-1");
+        .contains("no space left on device", "did not change volume data on node node-1");
 
     awaitResumedWithoutLeftovers();
   }
@@ -255,22 +274,96 @@ class CliVolumesTest {
     awaitRunningOn(SELF);
   }
 
-  @Test
-  void serviceResumesIfTheCopyIsCorrupt() {
-    manager.volumes(OTHER).setDisk(_ -> FakeVolumeStore.archive("cows", _ -> {}));
+  @ParameterizedTest
+  @EnumSource(Pass.class)
+  void serviceRunsOnTheOriginalAfterAFailedPass(Pass pass) {
+    failPass(pass);
 
-    assertThat(failure("volume", "move", "data", "node-2"))
-        .contains("verification failed: the content of /file differs");
+    assertThat(failure("volume", "move", "data", "node-2")).contains("verification failed");
 
     awaitResumedWithoutLeftovers();
   }
 
   @Test
-  void serviceIsStoppedDuringAMoveAndResumesIfItIsCanceled() throws InterruptedException {
-    startBlockedMove();
-    assertThat(running()).isEmpty();
+  void targetWithoutEnoughSpaceKeepsItsVolumeAndNoTaskStops() {
+    Id task = running().getFirst().id();
+    manager.volumes(OTHER).put("data", ROWS);
+    manager.transfer().setAvailableBytes(1024);
+
+    assertThat(failure("volume", "move", "--replace", "data", "node-2"))
+        .contains("the copy needs 2.5");
+
+    assertThat(manager.volumes(OTHER).get("data")).isEqualTo(ROWS);
+    assertThat(running()).extracting(Task::id).containsExactly(task);
+  }
+
+  @Test
+  void serviceKeepsRunningAndCanBeUpdatedWhileAMoveIsCopying() {
+    Id task = running().getFirst().id();
+    startBlockedMove(Pass.LIVE);
+    assertThat(running()).extracting(Task::id).containsExactly(task);
     assertThat(rows())
-        .contains("data node-1 moving to node-2 2.5KiB db", "data node-2 incomplete 0B");
+        .contains("data node-1 moving to node-2 (copying) 2.5KiB db", "data node-2 incomplete 0B");
+    assertThat(cli.runOk("service", "ls"))
+        .contains("1/1")
+        .doesNotContain("Degraded", "WaitingForVolume");
+    assertThat(cli.skep("volume", "move", "--timeout=0", "data", "node-2").out())
+        .contains("pass 1: 1.25KiB of 2.5KiB");
+
+    cli.runOk("service", "update", "-d", "--image=db:2", "db");
+    Polling.until(() -> running().stream().anyMatch(next -> !next.id().equals(task)));
+    cli.runOk("volume", "move", "--cancel", "data");
+
+    awaitResumedWithoutLeftovers();
+  }
+
+  @Test
+  void writesDuringTheCopyArriveAndOnlyLivePassesAreLimited() {
+    byte[] newer = FakeVolumeStore.archive("more rows", _ -> {});
+    manager.transfer().setAfterRead(_ -> manager.volumes(SELF).put("data", newer));
+
+    assertThat(cli.runOk("volume", "move", "--bwlimit=2m", "data", "node-2"))
+        .contains("The pause lasted");
+
+    assertThat(manager.volumes(OTHER).get("data")).isEqualTo(newer);
+    assertThat(requests().getFirst().bytesPerSecond()).isEqualTo(2L << 20);
+    assertThat(requests().getLast().bytesPerSecond()).isZero();
+  }
+
+  @Test
+  void newBandwidthLimitAppliesToTheSameCopy() {
+    startBlockedMove(Pass.LIVE, "--bwlimit=1k");
+    assertThat(error("volume", "move", "--bwlimit=10", "data", "node-2")).contains("at least 1024");
+
+    cli.runOk("volume", "move", "--bwlimit=1g", "data", "node-2");
+
+    assertThat(requests().get(1).bytesPerSecond()).isEqualTo(1L << 30);
+    assertThat(requests()).extracting(Request::copy).containsOnly(requests().getFirst().copy());
+  }
+
+  @Test
+  void volumesOfAServiceMoveTogetherWithOneStop() {
+    manager.volumes(SELF).put("wal", ROWS);
+    Polling.until(() -> node(SELF).description().hasLocalVolume("wal"));
+    cli.runOk("service", "update", "-d", "--mount-add=src=wal,dst=/wal", "db");
+    Polling.until(() -> state().volumeByName("wal").isPresent());
+    awaitRunningOn(SELF);
+    long tasks = state().tasks().count();
+
+    assertThat(cli.runOk("volume", "move", "wal", "node-2"))
+        .contains("Moved volumes data, wal to node-2", "--node node-1 data wal");
+
+    assertThat(running()).extracting(Task::node).containsExactly(OTHER);
+    assertThat(state().tasks().count()).isEqualTo(tasks + 1);
+    assertThat(error("volume", "move", "--replace", "wal", "node-1"))
+        .contains("volume data moves together with volume wal", "--force");
+  }
+
+  @Test
+  void serviceIsStoppedDuringTheFinalPassAndResumesIfTheMoveIsCanceled() {
+    startBlockedMove(Pass.FINAL);
+    assertThat(running()).isEmpty();
+    assertThat(rows()).contains("data node-1 moving to node-2 (finishing) 2.5KiB db");
 
     cli.runOk("volume", "move", "--cancel", "data");
 
@@ -278,8 +371,8 @@ class CliVolumesTest {
   }
 
   @Test
-  void serviceResumesIfTheTargetGoesDown() throws InterruptedException {
-    startBlockedMove();
+  void serviceResumesIfTheTargetGoesDown() {
+    startBlockedMove(Pass.FINAL);
 
     failOtherNode();
 
@@ -289,8 +382,8 @@ class CliVolumesTest {
   }
 
   @Test
-  void serviceResumesIfTheTargetIsDrained() throws InterruptedException {
-    startBlockedMove();
+  void serviceResumesIfTheTargetIsDrained() {
+    startBlockedMove(Pass.FINAL);
 
     cli.runOk("node", "update", "--availability=drain", "node-2");
 
@@ -300,15 +393,16 @@ class CliVolumesTest {
   @Test
   void failedMoveReportsThatItDeletedTheEarlierCopy() {
     manager.volumes(OTHER).put("data", ROWS);
-    manager.volumes(OTHER).setDisk(_ -> FakeVolumeStore.archive("cows", _ -> {}));
+    failPass(Pass.LIVE);
 
     assertThat(failure("volume", "move", "--replace", "data", "node-2"))
         .contains("earlier copy was already deleted");
   }
 
-  @Test
-  void nextLeaderFinishesAnInterruptedMove() throws InterruptedException {
-    startBlockedMove();
+  @ParameterizedTest
+  @EnumSource(Pass.class)
+  void nextLeaderContinuesWithTheIncompleteCopy(Pass pass) {
+    startBlockedMove(pass);
 
     mover.close();
     mover = startMover();
@@ -316,11 +410,12 @@ class CliVolumesTest {
     cli.runOk("volume", "move", "data", "node-2");
     awaitRunningOn(OTHER);
     assertThat(manager.volumes(OTHER).get("data")).isEqualTo(ROWS);
+    assertThat(requests()).extracting(Request::copy).containsOnly(requests().getFirst().copy());
   }
 
   @Test
-  void nextLeaderDiscardsACompleteCopyThatDiffersFromTheOriginal() throws InterruptedException {
-    startBlockedMove();
+  void nextLeaderDoesNotBindACopyWhoseMarkerAUserHasDeleted() {
+    startBlockedMove(Pass.FINAL);
     mover.close();
     FakeVolumeStore target = manager.volumes(OTHER);
     target.put("data", FakeVolumeStore.archive("cows", _ -> {}));
@@ -328,7 +423,7 @@ class CliVolumesTest {
 
     mover = startMover();
 
-    awaitResumedWithoutLeftovers();
+    awaitRunningOn(SELF);
   }
 
   private Volume binding() {
@@ -382,21 +477,24 @@ class CliVolumesTest {
   }
 
   @Test
-  void nextLeaderVerifiesAndKeepsACopyThatIsAlreadyComplete() throws InterruptedException {
-    startBlockedMove();
+  void nextLeaderBindsACopyThatIsAlreadyVerified() {
+    startBlockedMove(Pass.FINAL);
     mover.close();
-    FakeVolumeStore target = manager.volumes(OTHER);
-    target.put("data", ROWS);
-    target.markComplete(target.inspect("data").orElseThrow().copy());
-    target.setDisk(_ -> {
-      throw new RuntimeFailure.Rejected("the data is copied again");
-    });
+    Id attempt = Objects.requireNonNull(binding().move()).attempt();
+    Map<String, String> copies = Map.of("data", requests().getLast().copy());
+    manager
+        .cluster()
+        .submit(
+            "test",
+            (state, request) -> MoveAdmission.recordVerified(state, request, attempt, copies))
+        .toCompletableFuture()
+        .join();
+    failPass(Pass.FINAL);
 
     mover = startMover();
 
     awaitRunningOn(OTHER);
-    assertThat(target.get("data")).isEqualTo(ROWS);
-    assertThat(target.hasHelpers()).isFalse();
+    assertThat(manager.volumes(OTHER).get("data")).isEqualTo(ROWS);
   }
 
   @Test
@@ -454,7 +552,7 @@ class CliVolumesTest {
 
     failure("volume", "move", "data", "node-2");
 
-    Polling.until(() -> !manager.volumes(OTHER).hasHelpers());
+    Polling.until(() -> manager.moves().status("data").isEmpty());
     assertThat(manager.volumes(OTHER).get("data")).isEqualTo(ROWS);
   }
 

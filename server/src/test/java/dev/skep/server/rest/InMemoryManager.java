@@ -33,6 +33,7 @@ import dev.skep.api.wire.rest.AutoscaleView;
 import dev.skep.api.wire.rest.DiskUsageView;
 import dev.skep.api.wire.rest.NetworkProbeView;
 import dev.skep.api.wire.rest.NodeStatusView;
+import dev.skep.api.wire.rest.VolumeView;
 import dev.skep.controllers.Observations;
 import dev.skep.controllers.runtime.ControllerDriver;
 import dev.skep.controllers.runtime.DriverSettings;
@@ -56,6 +57,8 @@ import dev.skep.server.engineproxy.EngineAddress;
 import dev.skep.server.engineproxy.EngineAddressResolver;
 import dev.skep.server.leader.git.GitClient;
 import dev.skep.server.leader.volume.FakeVolumeStore;
+import dev.skep.server.leader.volume.FakeVolumeTransfer;
+import dev.skep.server.leader.volume.VolumeMoveTask;
 import dev.skep.server.ops.NodeEndpoints;
 import dev.skep.server.ops.Operations;
 import dev.skep.server.ops.images.ImageLookup;
@@ -125,6 +128,8 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
   private final ControllerDriver driver;
   private Future<?> timer = CompletableFuture.completedFuture(null);
   private final Map<Id, FakeVolumeStore> volumes = new ConcurrentHashMap<>();
+  private final FakeVolumeTransfer transfer = new FakeVolumeTransfer(this::volumes);
+  private final VolumeMoveTask moves = new VolumeMoveTask(this::volumes, transfer);
   private final Set<String> brokenImages = new CopyOnWriteArraySet<>(Set.of(BROKEN_IMAGE));
   private final AuditLog auditLog = new InMemoryAuditLog();
   private final NodeTunnels tunnels;
@@ -447,6 +452,15 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
     thread.execute(() -> simulateAgents(store.state().tasksOnNode(node)));
   }
 
+  FakeVolumeTransfer transfer() {
+    return transfer;
+  }
+
+  /** Returns the task that moves volumes, which a test must run. */
+  VolumeMoveTask moves() {
+    return moves;
+  }
+
   /** Returns the volumes of a node, which reports them like an agent. */
   FakeVolumeStore volumes(Id node) {
     return volumes.computeIfAbsent(
@@ -704,6 +718,11 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
   @Override
   public Optional<AutoscaleView> autoscaleStatus(Id service) {
     return Optional.empty();
+  }
+
+  @Override
+  public Optional<VolumeView.MoveStatus> moveStatus(String volume) {
+    return moves.status(volume);
   }
 
   @Override

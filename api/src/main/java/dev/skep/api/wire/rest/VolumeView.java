@@ -19,6 +19,8 @@ import org.jspecify.annotations.Nullable;
  * @param startingServices the services that follow the binding and have a task that is not running
  *     yet
  * @param startError why one of those services last failed on the bound node, or empty
+ * @param pauseMillis the longest time from the request to stop a task until its replacement was
+ *     running, among the running tasks that were replaced for a reason such as a move; or null
  * @param copies the copies, starting with the bound one
  * @param lastBackup the latest complete snapshot that the cluster has recorded, or null
  */
@@ -32,6 +34,7 @@ public record VolumeView(
     String hold,
     List<String> startingServices,
     String startError,
+    @Nullable Long pauseMillis,
     List<Copy> copies,
     @Nullable Snapshot lastBackup) {
   public VolumeView {
@@ -44,9 +47,36 @@ public record VolumeView(
    *
    * @param nodeId the ID of the node that receives the data
    * @param node the hostname of that node
-   * @param phase {@code stopping} while tasks still use the volume, and then {@code copying}
+   * @param phase {@code copying} while the tasks run, {@code stopping} until they have stopped, and
+   *     then {@code finishing}
+   * @param volumes the names of all volumes that move together, sorted
+   * @param bytesPerSecond the bandwidth limit while the tasks run, or 0 for none
    */
-  public record Move(String nodeId, String node, String phase) {}
+  public record Move(
+      String nodeId, String node, String phase, List<String> volumes, long bytesPerSecond) {
+    public Move {
+      volumes = Immutable.list(volumes);
+    }
+  }
+
+  /**
+   * What the leader is doing for a move. It keeps this in memory only.
+   *
+   * @param pass the number of the latest pass under this leader, or 0 before the first pass and
+   *     during a wait
+   * @param doneBytes the total size of the files that the pass has copied
+   * @param totalBytes the total size of the files that the pass is known to need
+   * @param waitingFor {@code backup}, {@code image}, {@code nodes}, {@code tasks}, {@code
+   *     inventory}, or empty
+   */
+  public record MoveStatus(int pass, long doneBytes, long totalBytes, String waitingFor) {
+    /** The status if the volume is not being moved, or if the leader is unreachable. */
+    public static final MoveStatus UNKNOWN = new MoveStatus(0, 0, 0, "");
+
+    public MoveStatus {
+      waitingFor = Immutable.string(waitingFor);
+    }
+  }
 
   /**
    * The volume on one node.
@@ -88,8 +118,9 @@ public record VolumeView(
    *
    * @param node the ID, ID prefix or hostname of the node that receives the data
    * @param replace whether to delete a volume with the same name on that node
+   * @param bytesPerSecond the bandwidth limit while the tasks run, or 0 for none
    */
-  public record MoveRequest(String node, boolean replace) {
+  public record MoveRequest(String node, boolean replace, long bytesPerSecond) {
     public MoveRequest {
       node = Immutable.string(node);
     }

@@ -41,14 +41,21 @@ final class ServiceStartCheck implements WaitCheck<VolumeView> {
     this.hint = hint;
   }
 
-  /** Waits for the services and reports their progress. See {@link Waiter#await} for failures. */
-  void await() {
-    waiter.await(
-        Waiter.continuation("The start of the services", "skep volume inspect --pretty " + name),
-        this);
+  /**
+   * Waits for the services and reports their progress. See {@link Waiter#await} for failures.
+   *
+   * @return the volume once they run
+   */
+  VolumeView await() {
+    VolumeView volume =
+        waiter.await(
+            Waiter.continuation(
+                "The start of the services", "skep volume inspect --pretty " + name),
+            this);
     if (!services.isEmpty()) {
       command.println("Started " + services);
     }
+    return volume;
   }
 
   /** Prints the services that are starting, unless they were already printed. */

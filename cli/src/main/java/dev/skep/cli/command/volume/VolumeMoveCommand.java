@@ -8,6 +8,11 @@ import dev.skep.cli.command.base.TimeoutOption;
 import dev.skep.cli.command.base.Waiter;
 import dev.skep.cli.command.list.Listing;
 import dev.skep.cli.progress.WaitStatus;
+import dev.skep.cli.text.TransferProgress;
+import dev.skep.manifests.values.ByteSize;
+import dev.skep.manifests.values.InvalidValueException;
+import java.util.Locale;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -16,7 +21,7 @@ import picocli.CommandLine.Parameters;
 /** Starts the move of a volume and reports its progress. The leader performs the move. */
 @Command(
     name = "move",
-    description = "Stop a volume's tasks, copy and verify its data, and start them on another node")
+    description = "Copy a volume to another node, and restart its tasks there after a short pause")
 final class VolumeMoveCommand extends ClientCommand {
 
   @Option(
@@ -34,6 +39,13 @@ final class VolumeMoveCommand extends ClientCommand {
       description = "Exit as soon as the move has started")
   private boolean detach;
 
+  @Option(
+      names = "--bwlimit",
+      paramLabel = "SIZE",
+      description =
+          "Copy at most this much per second while the tasks run, such as 50m (default: no limit)")
+  private String bandwidthLimit = "0";
+
   @Option(names = "--cancel", description = "Cancel the move in progress")
   private boolean cancel;
 
@@ -48,8 +60,6 @@ final class VolumeMoveCommand extends ClientCommand {
       paramLabel = "NODE",
       description = "Node that receives the volume")
   private String node = "";
-
-  private String phase = "";
 
   @Override
   public Integer call() {
@@ -66,7 +76,7 @@ final class VolumeMoveCommand extends ClientCommand {
         daemon()
             .post(
                 ForceOption.addTo(path, force),
-                new VolumeView.MoveRequest(node, replace),
+                new VolumeView.MoveRequest(node, replace, bytesPerSecond()),
                 VolumeView.Outcome.class);
     outcome.warnings().forEach(warning -> invocation().printNotice("warning: " + warning));
     VolumeView volume = outcome.volume();
@@ -75,16 +85,23 @@ final class VolumeMoveCommand extends ClientCommand {
       println("Volume %s is bound to node %s".formatted(name, volume.node()));
       return ok();
     }
-    println("Moving volume %s from %s to %s".formatted(name, volume.node(), move.node()));
+    String names =
+        (move.volumes().size() == 1 ? "volume " : "volumes ") + String.join(", ", move.volumes());
+    println("Moving %s from %s to %s".formatted(names, volume.node(), move.node()));
     if (!detach) {
       Waiter waiter = timeout.waiter(invocation());
-      report(move);
-      VolumeView moved =
-          waiter.await(Waiter.continuation("The move", "skep volume ls"), _ -> check(volume, move));
-      println("Moved volume %s to %s".formatted(name, move.node()));
+      VolumeView moved;
+      try (var progress =
+          new TransferProgress(invocation().out(), invocation().terminal(), invocation().clock())) {
+        moved =
+            waiter.await(
+                Waiter.continuation("The move", "skep volume ls"),
+                _ -> check(volume, move, progress));
+      }
+      println("Moved %s to %s".formatted(names, move.node()));
       println(
           "The previous copy remains on %s. To delete it, run: skep volume rm --node %s %s"
-              .formatted(volume.node(), volume.node(), name));
+              .formatted(volume.node(), volume.node(), String.join(" ", move.volumes())));
       if (!outcome.blocked()) {
         String hint =
             ("The original copy on %s is unchanged. To overwrite it with the current data and"
@@ -92,19 +109,36 @@ final class VolumeMoveCommand extends ClientCommand {
                 .formatted(volume.node(), name, volume.node());
         ServiceStartCheck start = new ServiceStartCheck(this, waiter, name, "moved", hint);
         start.announce(moved);
-        start.await();
+        @Nullable Long pause = start.await().pauseMillis();
+        if (pause != null) {
+          println(
+              String.format(
+                  Locale.ROOT,
+                  "The pause lasted %.1f s, including the time to stop and start",
+                  pause / 1000.0));
+        }
       }
     }
     return ok();
   }
 
-  private WaitStatus<VolumeView> check(VolumeView initial, VolumeView.Move requested) {
+  private long bytesPerSecond() {
+    try {
+      return ByteSize.parse(bandwidthLimit);
+    } catch (InvalidValueException e) {
+      throw CliException.usage("invalid value for --bwlimit: " + e.getMessage());
+    }
+  }
+
+  private WaitStatus<VolumeView> check(
+      VolumeView initial, VolumeView.Move requested, TransferProgress progress) {
     VolumeView volume =
         clusterClient().get(Listing.VOLUMES.path(name) + "?fresh=true", VolumeView.class);
     VolumeView.Move move = volume.move();
     if (move != null && move.nodeId().equals(requested.nodeId())) {
-      report(move);
-      return WaitStatus.pending("the move of volume %s is in phase '%s'".formatted(name, phase));
+      report(move, progress);
+      return WaitStatus.pending(
+          "the move of volume %s is in phase '%s'".formatted(name, move.phase()));
     }
     if (volume.nodeId().equals(requested.nodeId())) {
       return WaitStatus.done(volume);
@@ -115,10 +149,25 @@ final class VolumeMoveCommand extends ClientCommand {
             .formatted(error, name, initial.node(), name));
   }
 
-  private void report(VolumeView.Move move) {
-    if (!phase.equals(move.phase())) {
-      phase = move.phase();
-      println(phase.equals("stopping") ? "Stopping its tasks" : "Copying and verifying the data");
+  private void report(VolumeView.Move move, TransferProgress progress) {
+    if (move.phase().equals("stopping")) {
+      progress.update("Stopping the tasks", 0, 0);
+      return;
     }
+    VolumeView.MoveStatus status =
+        clusterClient().get(Listing.VOLUMES.path(name) + "/move", VolumeView.MoveStatus.class);
+    String label =
+        move.phase().equals("finishing")
+            ? "Copying the last changes"
+            : switch (status.waitingFor()) {
+              case "" ->
+                  status.pass() == 0
+                      ? "Preparing the copy"
+                      : "Copying while the tasks run, pass " + status.pass();
+              case "backup" -> "Waiting for a backup to finish";
+              case "image" -> "Waiting for " + move.node() + " to get the image";
+              default -> "Waiting for the nodes";
+            };
+    progress.update(label, status.doneBytes(), status.totalBytes());
   }
 }

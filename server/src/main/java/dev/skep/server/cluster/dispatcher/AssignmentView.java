@@ -19,6 +19,7 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.OneTimeWork;
 import dev.skep.api.state.OwnedVolumes;
 import dev.skep.api.state.RetainedImages;
+import dev.skep.api.state.VolumeMoves;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.api.value.ImageName;
 import dev.skep.api.value.Kind;
@@ -145,32 +146,42 @@ final class AssignmentView {
         .filter(_ -> !service.isRemoving());
   }
 
-  /** Returns a task template for each image that a node must pull for an update. */
+  /**
+   * Returns a task template for each image that a node must pull for an update or a volume move.
+   */
   static List<AssignedTask> requestedPulls(ClusterState state, Id node) {
-    return state
-        .services()
-        .filter(service -> pull(service).filter(pull -> pull.nodes().contains(node)).isPresent())
-        .map(service -> {
-          ServiceSpec spec = state.spec(service.id()).orElseThrow();
-          return new AssignedTask(
-              pull(service).orElseThrow().id(),
-              service.id(),
-              spec.name(),
-              spec.labels(),
-              0,
-              node,
-              TaskState.READY,
-              spec.task(),
-              List.of(),
-              List.of(),
-              loginReferences(state, service.id(), spec.task()),
-              false,
-              false,
-              false,
-              0,
-              stackGroup(state.serviceRevision(service.revision()).orElseThrow()));
-        })
+    return Stream.concat(
+            state
+                .services()
+                .flatMap(service ->
+                    pull(service)
+                        .filter(pull -> pull.nodes().contains(node))
+                        .map(pull -> template(state, node, pull.id(), service))
+                        .stream()),
+            VolumeMoves.pulls(state, node).stream()
+                .map(pull -> template(state, node, pull.id(), pull.service())))
         .toList();
+  }
+
+  private static AssignedTask template(ClusterState state, Id node, Id request, Service service) {
+    ServiceSpec spec = state.spec(service.id()).orElseThrow();
+    return new AssignedTask(
+        request,
+        service.id(),
+        spec.name(),
+        spec.labels(),
+        0,
+        node,
+        TaskState.READY,
+        spec.task(),
+        List.of(),
+        List.of(),
+        loginReferences(state, service.id(), spec.task()),
+        false,
+        false,
+        false,
+        0,
+        stackGroup(state.serviceRevision(service.revision()).orElseThrow()));
   }
 
   /** Returns the registry logins to try for pulling the image of a service's task. */

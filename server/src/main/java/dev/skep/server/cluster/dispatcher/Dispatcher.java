@@ -8,6 +8,7 @@ import dev.skep.api.model.Task;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.FeatureLevel;
+import dev.skep.api.state.VolumeMoves;
 import dev.skep.api.store.CommitResult;
 import dev.skep.api.store.Leadership;
 import dev.skep.api.store.Store;
@@ -237,6 +238,9 @@ public final class Dispatcher implements AutoCloseable {
 
   private void onChange(Change change, ClusterState state) {
     AssignmentView.reclassifiedBy(change, state).forEach(task -> mark(task.node(), task));
+    VolumeMoves.pullsAffectedBy(change, state)
+        .filter(node -> sessions.mark(node, NodeSession::markPulls))
+        .forEach(_ -> sendTask.request());
     switch (change) {
       case Change.Created(Task task) -> mark(task.node(), task);
       case Change.Deleted(Task task) -> mark(task.node(), task);

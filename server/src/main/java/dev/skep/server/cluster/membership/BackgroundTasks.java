@@ -4,6 +4,8 @@ import dev.skep.api.Id;
 import dev.skep.api.state.Backup;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.wire.rest.AutoscaleView;
+import dev.skep.api.wire.rest.VolumeView;
+import dev.skep.controllers.Observations;
 import dev.skep.server.cluster.dispatcher.ImageProvider;
 import dev.skep.server.cluster.store.ClusterAccess;
 import java.time.InstantSource;
@@ -17,6 +19,12 @@ public interface BackgroundTasks extends AutoCloseable {
 
   /** Returns the autoscaler's status of a service, or empty if it has made no decision for it. */
   Optional<AutoscaleView> autoscaleStatus(Id service);
+
+  /** Returns the status of the move with the given first volume, if this manager performs it. */
+  Optional<VolumeView.MoveStatus> moveStatus(String volume);
+
+  /** Receives the dispatcher's latest observations of the nodes. Must not block. */
+  void observe(Observations observations);
 
   /** Stops all tasks. */
   @Override

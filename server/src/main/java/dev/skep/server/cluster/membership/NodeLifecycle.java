@@ -11,6 +11,7 @@ import dev.skep.api.wire.rest.AutoscaleView;
 import dev.skep.api.wire.rest.DiskUsageView;
 import dev.skep.api.wire.rest.NetworkProbeView;
 import dev.skep.api.wire.rest.NodeStatusView;
+import dev.skep.api.wire.rest.VolumeView;
 import dev.skep.server.audit.AuditLog;
 import dev.skep.server.cluster.store.ClusterAccess;
 import dev.skep.server.cluster.tunnel.NodeTunnels;
@@ -132,6 +133,9 @@ public interface NodeLifecycle {
 
   /** Returns this manager's autoscaling status for a service, which only the leader has. */
   Optional<AutoscaleView> autoscaleStatus(Id service);
+
+  /** Returns the status of the move with the given first volume, which only the leader has. */
+  Optional<VolumeView.MoveStatus> moveStatus(String volume);
 
   /**
    * Returns this node's disk usage and certificates. May block briefly.

@@ -97,11 +97,8 @@ final class RestoreActivity implements LeaderTask.Activity {
         }
         case RestoreStep.Create(String copy) ->
             onNode(volumes -> volumes.createCopy(template(restore.volume()), copy));
-        case RestoreStep.Exchange(StoredVolume volume) -> {
-          // The volume can be the leftover of a move that a deposed leader is still writing.
-          onNode(volumes -> volumes.detach(volume.name()));
-          withRestic(restic -> restic.exchange(restore, volume));
-        }
+        case RestoreStep.Exchange(StoredVolume volume) ->
+            withRestic(restic -> restic.exchange(restore, volume));
         case RestoreStep.MarkComplete(String copy) -> onNode(volumes -> volumes.markComplete(copy));
         case RestoreStep.Keep(String copy) -> onNode(volumes -> volumes.markComplete(copy));
       }

@@ -2,17 +2,23 @@ package dev.skep.server.leader.volume;
 
 import dev.skep.admission.volume.MoveAdmission;
 import dev.skep.api.Id;
-import dev.skep.api.model.Volume;
+import dev.skep.api.model.Reason;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.store.StoreException;
+import dev.skep.api.value.StoredVolume;
+import dev.skep.api.wire.rest.VolumeView;
 import dev.skep.controllers.volume.MovePlanner;
 import dev.skep.controllers.volume.MoveProgress;
 import dev.skep.controllers.volume.MoveStep;
+import dev.skep.server.cluster.store.AdmissionFunction;
 import dev.skep.server.leader.runtime.LeaderTask;
 import dev.skep.server.leader.runtime.NextStep;
 import dev.skep.server.leader.runtime.TermContext;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
@@ -20,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Performs the steps that {@link MovePlanner} chooses for the moves of one volume. */
+/** Performs the steps that {@link MovePlanner} chooses for the moves that one volume leads. */
 final class MoveActivity implements LeaderTask.Activity {
   /** The delay before a retry, and the interval at which the planner checks its timeouts. */
   private static final Duration DELAY = Duration.ofSeconds(1);
@@ -28,20 +34,23 @@ final class MoveActivity implements LeaderTask.Activity {
   private static final Logger LOG = LoggerFactory.getLogger(MoveActivity.class);
 
   private final TermContext context;
-  private final NodeVolumes.Connector connector;
+  private final VolumeMoveTask task;
   private final String name;
 
   /** The progress of the latest move, or null once its cleanup has finished. */
   private @Nullable MoveProgress current;
 
+  /** The connections for the next step. An interrupted or failed step closes them. */
+  private @Nullable MoveNodes nodes;
+
   /** The thread of the latest step. It can outlive the step if that was interrupted. */
   private @Nullable Thread stepThread;
 
-  private volatile Instant transferredAt = now();
+  private volatile Optional<Instant> transferredAt = Optional.empty();
 
-  MoveActivity(TermContext context, NodeVolumes.Connector connector, String name) {
+  MoveActivity(TermContext context, VolumeMoveTask task, String name) {
     this.context = context;
-    this.connector = connector;
+    this.task = task;
     this.name = name;
   }
 
@@ -52,21 +61,58 @@ final class MoveActivity implements LeaderTask.Activity {
       current =
           state
               .volumeByName(name)
-              .flatMap(volume -> MoveProgress.start(volume, context.term(), now()))
+              .flatMap(volume -> MoveProgress.start(state, volume, now()))
+              .filter(progress -> progress.volumes().getFirst().equals(name))
               .orElse(null);
     }
     @Nullable MoveProgress progress = current;
     if (progress == null) {
       return NextStep.ON_CHANGE;
     }
-    MoveStep step = MovePlanner.next(state, progress, now());
-    switch (step) {
-      case MoveStep.Done _ -> cleanUp();
-      case MoveStep.Wait _, MoveStep.Retry _, MoveStep.Complete _, MoveStep.Abort _ ->
-          current = perform(step, progress);
-      default -> current = supervise(step, progress);
+    try {
+      MoveStep step = next(state, progress);
+      report(step, progress);
+      switch (step) {
+        case MoveStep.Done _ -> cleanUp();
+        case MoveStep.Wait _,
+            MoveStep.Retry _,
+            MoveStep.Stop _,
+            MoveStep.RecordVerified _,
+            MoveStep.Complete _,
+            MoveStep.Abort _ ->
+            current = perform(step, progress, nodes(progress));
+        default -> current = supervise(step, progress);
+      }
+    } catch (InterruptedException e) {
+      // No cleanup follows the end of a term.
+      disconnect();
+      task.clearStatus(name);
+      throw e;
     }
     return NextStep.NOW;
+  }
+
+  private MoveStep next(ClusterState state, MoveProgress progress) {
+    return MovePlanner.next(state, task.observations(), progress, now());
+  }
+
+  private void report(MoveStep step, MoveProgress progress) {
+    switch (step) {
+      case MoveStep.Wait(MoveStep.Awaited awaited) -> reportWait(awaited);
+      case MoveStep.Retry _ -> reportWait(MoveStep.Awaited.NODES);
+      case MoveStep.LivePass _, MoveStep.FinalPass _ -> reportTransfer(progress, 0, 0);
+      default -> {}
+    }
+  }
+
+  private void reportWait(MoveStep.Awaited awaited) {
+    task.setStatus(
+        name, new VolumeView.MoveStatus(0, 0, 0, awaited.name().toLowerCase(Locale.ROOT)));
+  }
+
+  private void reportTransfer(MoveProgress progress, long doneBytes, long totalBytes) {
+    task.setStatus(
+        name, new VolumeView.MoveStatus(progress.passes().size() + 1, doneBytes, totalBytes, ""));
   }
 
   @Override
@@ -74,154 +120,205 @@ final class MoveActivity implements LeaderTask.Activity {
     if (current == null) {
       return;
     }
-    if (stepThread != null) {
-      stepThread.join();
+    try {
+      if (stepThread != null) {
+        stepThread.join();
+      }
+      MoveProgress progress = current.ended();
+      MoveStep step = MovePlanner.cleanUp(context.state(), progress, now());
+      while (!(step instanceof MoveStep.Done)) {
+        progress = perform(step, progress, nodes(progress));
+        step = MovePlanner.cleanUp(context.state(), progress, now());
+      }
+      if (progress.failure() != null) {
+        LOG.warn(
+            "cannot clean up after the move of volume {}: {}", name, progress.failure().error());
+      }
+      current = null;
+    } finally {
+      disconnect();
+      task.clearStatus(name);
     }
-    MoveProgress progress = current.ended();
-    MoveStep step = MovePlanner.cleanUp(context.state(), progress, now());
-    while (!(step instanceof MoveStep.Done)) {
-      progress = perform(step, progress);
-      step = MovePlanner.cleanUp(context.state(), progress, now());
-    }
+  }
+
+  private MoveNodes nodes(MoveProgress progress) {
     if (progress.failure() != null) {
-      LOG.warn("cannot clean up after the move of volume {}: {}", name, progress.failure().error());
+      disconnect();
     }
-    current = null;
+    if (nodes == null) {
+      nodes =
+          new MoveNodes(
+              task.connector(), context::state, progress.source(), progress.move().target());
+    }
+    return nodes;
+  }
+
+  private void disconnect() {
+    if (nodes != null) {
+      nodes.close();
+      nodes = null;
+    }
   }
 
   /** Performs a step on another thread, so that a node that hangs cannot delay an abort. */
   private MoveProgress supervise(MoveStep step, MoveProgress progress) throws InterruptedException {
-    FutureTask<MoveProgress> task =
-        new FutureTask<>(() -> perform(step, progress)) {
+    MoveNodes connections = nodes(progress);
+    FutureTask<MoveProgress> future =
+        new FutureTask<>(() -> perform(step, progress, connections)) {
           @Override
           protected void done() {
             context.wakeUp();
           }
         };
-    transferredAt = progress.progressAt();
-    stepThread = Thread.ofVirtual().name("skep-volume-move-step").start(task);
+    transferredAt = Optional.empty();
+    stepThread = Thread.ofVirtual().name("skep-volume-move-step").start(future);
     Optional<MoveStep> interruption = Optional.empty();
     try {
-      while (!task.isDone() && interruption.isEmpty()) {
-        context.await(state -> task.isDone() || interruption(state, progress).isPresent(), DELAY);
+      while (!future.isDone() && interruption.isEmpty()) {
+        context.await(state -> future.isDone() || interruption(state, progress).isPresent(), DELAY);
         interruption = interruption(context.state(), progress);
       }
     } finally {
-      task.cancel(true);
+      if (future.cancel(true)) {
+        disconnect();
+      }
     }
-    if (task.state() == Future.State.FAILED
-        && task.exceptionNow() instanceof InterruptedException canceled) {
+    if (future.state() == Future.State.FAILED
+        && future.exceptionNow() instanceof InterruptedException canceled) {
       throw canceled;
     }
-    return switch (task.state()) {
-      case SUCCESS -> task.resultNow();
-      case FAILED ->
-          progress.afterFailure(step, VolumeException.failureOf(task.exceptionNow()), now());
-      case CANCELLED, RUNNING -> perform(interruption.orElseThrow(), progress);
+    return switch (future.state()) {
+      case SUCCESS -> future.resultNow();
+      case FAILED -> failed(step, progress, future.exceptionNow());
+      case CANCELLED, RUNNING ->
+          perform(interruption.orElseThrow(), withTransfer(progress), nodes(progress));
     };
   }
 
   private Optional<MoveStep> interruption(ClusterState state, MoveProgress progress) {
-    return MovePlanner.interruption(state, progress.withProgressAt(transferredAt), now());
+    return MovePlanner.interruption(state, withTransfer(progress), now());
+  }
+
+  private MoveProgress withTransfer(MoveProgress progress) {
+    return transferredAt
+        .filter(progress.progressAt()::isBefore)
+        .map(progress::advancedAt)
+        .orElse(progress);
+  }
+
+  private MoveProgress failed(MoveStep step, MoveProgress progress, Throwable cause) {
+    return withTransfer(progress).afterFailure(step, VolumeException.failureOf(cause), now());
   }
 
   /** Returns the progress after a step has succeeded or failed. */
-  private MoveProgress perform(MoveStep step, MoveProgress progress) throws InterruptedException {
-    Id target = progress.move().target();
+  private MoveProgress perform(MoveStep step, MoveProgress progress, MoveNodes on)
+      throws InterruptedException {
+    Id attempt = progress.move().attempt();
     try {
       switch (step) {
         case MoveStep.Done _ -> {}
-        case MoveStep.Wait _ ->
-            context.await(state -> !MovePlanner.next(state, progress, now()).equals(step), DELAY);
+        case MoveStep.Wait _ -> context.await(state -> !next(state, progress).equals(step), DELAY);
         case MoveStep.Retry _ -> context.sleep(DELAY);
+        case MoveStep.Inspect(boolean stopped) -> {
+          List<MoveProgress.Observation> observed =
+              progress.volumes().stream().map(volume -> on.inspect(volume, stopped)).toList();
+          // The confirmation comes last, so that the observation shows nothing from a later term.
+          context.confirmedState();
+          return progress.afterInspection(observed);
+        }
+        case MoveStep.Measure _ -> {
+          MoveProgress.Space space = measure(progress);
+          return progress.after(step, now()).withSpace(space);
+        }
+        case MoveStep.Delete(StoredVolume observed) ->
+            on.target().run(volumes -> volumes.removeIfUnchanged(observed));
+        case MoveStep.Create(StoredVolume original, String copy) ->
+            on.target().run(volumes -> volumes.createCopy(original, copy));
+        case MoveStep.LivePass _ -> {
+          return progress.afterLivePass(copy(progress, VolumeTransfer.Pass.LIVE, on));
+        }
+        case MoveStep.Stop _ ->
+            commit((state, request) -> MoveAdmission.stop(state, request, attempt));
+        case MoveStep.FinalPass _ -> copy(progress, VolumeTransfer.Pass.FINAL, on);
+        case MoveStep.RecordVerified _ ->
+            commit((state, request) ->
+                MoveAdmission.recordVerified(state, request, attempt, progress.copies()));
+        case MoveStep.MarkComplete(List<String> copies) ->
+            copies.forEach(copy -> on.target().run(volumes -> volumes.markComplete(copy)));
         case MoveStep.Complete _ ->
-            context.commitWithRetry(
-                MoveAdmission.OPERATION,
-                (state, request) -> MoveAdmission.complete(state, request, name, progress.move()));
-        case MoveStep.Abort abort ->
-            context.commitWithRetry(
-                MoveAdmission.OPERATION,
-                (state, request) ->
-                    MoveAdmission.abort(state, request, name, progress.move(), abort.cause()));
-        case MoveStep.Inspect _ -> {
-          return progress.after(step, now()).withObserved(inspect(progress));
-        }
-        case MoveStep.Delete delete ->
-            on(target, volumes -> volumes.removeIfUnchanged(delete.observed()));
-        case MoveStep.Copy(String copy) -> create(progress, copy);
-        case MoveStep.Verify(String copy) -> verify(progress, copy);
-        case MoveStep.MarkComplete(String copy) ->
-            on(target, volumes -> volumes.markComplete(copy));
-        case MoveStep.Detach _ -> {
-          try {
-            on(progress.source(), volumes -> volumes.detach(name));
-          } finally {
-            on(target, volumes -> volumes.detach(name));
-          }
-        }
+            commit((state, request) -> MoveAdmission.complete(state, request, attempt));
+        case MoveStep.Abort(Reason cause) ->
+            commit((state, request) -> MoveAdmission.abort(state, request, attempt, cause));
       }
       return progress.after(step, now());
     } catch (VolumeException | StoreException e) {
-      return progress.afterFailure(step, VolumeException.failureOf(e), now());
+      return failed(step, progress, e);
     }
   }
 
-  private MoveProgress.Observation inspect(MoveProgress progress) throws InterruptedException {
-    MoveProgress.Observation observed;
-    try (NodeVolumes source = connect(progress.source());
-        NodeVolumes target = connect(progress.move().target())) {
-      observed =
-          new MoveProgress.Observation(
-              source.get(volumes -> volumes.inspect(name)),
-              source.stampOf(binding()),
-              target.get(volumes -> volumes.inspect(name)),
-              source.get(volumes -> volumes.runningContainers(name)));
-    }
-    // The confirmation comes last, so that the observation shows nothing from a later term.
-    context.confirmedState();
-    return observed;
+  private void commit(AdmissionFunction admission) throws InterruptedException {
+    context.commitWithRetry(MoveAdmission.OPERATION, admission);
   }
 
-  private void create(MoveProgress progress, String copy) {
-    try (NodeVolumes source = connect(progress.source());
-        NodeVolumes target = connect(progress.move().target())) {
-      copier(source, target).create(copy);
+  private MoveProgress.Space measure(MoveProgress progress) throws InterruptedException {
+    long needed = 0;
+    long available = Long.MAX_VALUE;
+    for (String volume : progress.volumes()) {
+      VolumeTransfer.Space space =
+          task.transfer().measure(volume, progress.source(), progress.move().target());
+      needed += space.neededBytes();
+      available = Math.min(available, space.availableBytes());
     }
+    return new MoveProgress.Space(needed, available);
   }
 
-  /** A complete copy that differs from the original becomes incomplete, so that no task uses it. */
-  private void verify(MoveProgress progress, String copy) throws InterruptedException {
-    try (NodeVolumes source = connect(progress.source());
-        NodeVolumes target = connect(progress.move().target())) {
-      Optional<String> difference = copier(source, target).findDifference(copy);
-      if (difference.isPresent()) {
-        // In a later term, the copy may differ because it is bound and in use.
-        context.confirmedState();
-        target.run(volumes -> volumes.markIncomplete(name, copy));
-        throw VolumeCopy.mismatch(difference.get());
+  /**
+   * Runs one pass for each volume. The final pass is not limited, because the tasks wait for it.
+   */
+  private MoveProgress.Pass copy(MoveProgress progress, VolumeTransfer.Pass pass, MoveNodes on)
+      throws InterruptedException {
+    long limit = pass == VolumeTransfer.Pass.LIVE ? progress.move().bytesPerSecond() : 0;
+    long changed = 0;
+    long sent = 0;
+    for (Map.Entry<String, String> copy : progress.copies().entrySet()) {
+      var request =
+          new VolumeTransfer.Request(
+              copy.getKey(),
+              progress.source(),
+              progress.move().target(),
+              copy.getValue(),
+              context.term(),
+              pass,
+              limit);
+      long earlier = changed;
+      try {
+        VolumeTransfer.Result result =
+            task.transfer()
+                .copy(
+                    request,
+                    update -> {
+                      transferredAt = Optional.of(now());
+                      reportTransfer(
+                          progress, earlier + update.doneBytes(), earlier + update.totalBytes());
+                    });
+        LOG.info(
+            "volume {}: a {} pass read {} bytes and sent {} in {} ms",
+            copy.getKey(),
+            pass.name().toLowerCase(Locale.ROOT),
+            result.changedBytes(),
+            result.sentBytes(),
+            result.duration().toMillis());
+        changed += result.changedBytes();
+        sent += result.sentBytes();
+      } catch (VolumeException e) {
+        // A deleted copy shows up as an error of whichever call comes next.
+        if (!e.isUnreachable()) {
+          on.target().requireCopy(copy.getKey(), copy.getValue());
+        }
+        throw e;
       }
     }
-  }
-
-  private VolumeCopy copier(NodeVolumes source, NodeVolumes target) {
-    return new VolumeCopy(binding(), source, target, () -> transferredAt = now());
-  }
-
-  private Volume binding() {
-    return context
-        .state()
-        .volumeByName(name)
-        .orElseThrow(() -> new VolumeException("volume " + name + " is no longer bound", false));
-  }
-
-  private void on(Id node, NodeVolumes.Action action) {
-    try (NodeVolumes volumes = connect(node)) {
-      volumes.run(action);
-    }
-  }
-
-  private NodeVolumes connect(Id node) {
-    return NodeVolumes.connect(connector, context.state(), node);
+    return new MoveProgress.Pass(changed, sent, now());
   }
 
   /** Returns the time on a monotonic clock, which only measures the planner's timeouts. */

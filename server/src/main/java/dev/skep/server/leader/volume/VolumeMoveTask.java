@@ -3,20 +3,62 @@ package dev.skep.server.leader.volume;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.VolumeMoves;
+import dev.skep.api.wire.rest.VolumeView;
+import dev.skep.controllers.Observations;
 import dev.skep.server.leader.runtime.LeaderTask;
 import dev.skep.server.leader.runtime.TermContext;
+import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
- * Performs the volume moves that are in progress. The keys are the names of the volumes, so a later
- * move of a volume waits until the earlier one has cleaned up.
+ * Performs the volume moves that are in progress. The key of a move is the name of its first
+ * volume, so a later move of the same volumes waits until the earlier one has cleaned up. This
+ * class is thread-safe.
  */
 public final class VolumeMoveTask implements LeaderTask<String> {
   private final NodeVolumes.Connector connector;
+  private final VolumeTransfer transfer;
+  private final Map<String, VolumeView.MoveStatus> statuses = new ConcurrentHashMap<>();
+  private volatile Observations observations = Observations.none();
 
-  public VolumeMoveTask(NodeVolumes.Connector connector) {
+  public VolumeMoveTask(NodeVolumes.Connector connector, VolumeTransfer transfer) {
     this.connector = connector;
+    this.transfer = transfer;
+  }
+
+  /** Receives the latest observations of the nodes, which include the results of image pulls. */
+  public void observe(Observations latest) {
+    observations = latest;
+  }
+
+  /** Returns the status of the move with the given first volume, if this manager performs it. */
+  public Optional<VolumeView.MoveStatus> status(String name) {
+    return Optional.ofNullable(statuses.get(name));
+  }
+
+  void setStatus(String name, VolumeView.MoveStatus status) {
+    statuses.put(name, status);
+  }
+
+  void clearStatus(String name) {
+    statuses.remove(name);
+  }
+
+  NodeVolumes.Connector connector() {
+    return connector;
+  }
+
+  VolumeTransfer transfer() {
+    return transfer;
+  }
+
+  Observations observations() {
+    return observations;
   }
 
   @Override
@@ -28,8 +70,8 @@ public final class VolumeMoveTask implements LeaderTask<String> {
   public Set<String> keys(ClusterState state) {
     return state
         .volumes()
-        .filter(volume -> volume.move() != null)
-        .map(Volume::name)
+        .flatMap(volume -> Stream.ofNullable(volume.move()))
+        .map(move -> VolumeMoves.of(state, move.attempt()).getFirst().name())
         .collect(Collectors.toSet());
   }
 
@@ -41,6 +83,6 @@ public final class VolumeMoveTask implements LeaderTask<String> {
 
   @Override
   public Activity start(String name, TermContext context) {
-    return new MoveActivity(context, connector, name);
+    return new MoveActivity(context, this, name);
   }
 }

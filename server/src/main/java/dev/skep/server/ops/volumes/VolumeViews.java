@@ -13,11 +13,13 @@ import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.LastBackup;
+import dev.skep.api.state.VolumeMoves;
 import dev.skep.api.state.VolumeRecovery;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.api.value.TaskState;
 import dev.skep.api.wire.rest.ReasonView;
 import dev.skep.api.wire.rest.VolumeView;
+import java.time.Duration;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -45,6 +47,7 @@ public final class VolumeViews {
   private final Map<String, Set<String>> followedBy = new HashMap<>();
   private final Map<String, Set<String>> starting = new HashMap<>();
   private final Map<String, String> startErrors = new HashMap<>();
+  private final Map<String, Long> pauses = new HashMap<>();
 
   private record Location(String volume, Id node) {}
 
@@ -85,6 +88,10 @@ public final class VolumeViews {
         add(followedBy, use.name(), service);
         if (task.state() != TaskState.RUNNING) {
           add(starting, use.name(), service);
+        } else if (task.displacement() && task.status().runningSince() != null) {
+          // The commit that stops a task also creates its replacement.
+          Duration pause = Duration.between(task.meta().createdAt(), task.status().runningSince());
+          pauses.merge(use.name(), pause.toMillis(), Math::max);
         }
       }
     }
@@ -143,6 +150,7 @@ public final class VolumeViews {
         volume.filter(found -> found.hold() != null).map(Volume::activity).orElse(""),
         List.copyOf(starting.getOrDefault(name, Set.of())),
         startErrors.getOrDefault(name, ""),
+        pauses.get(name),
         nodes.stream()
             .map(node -> copy(name, volume, node))
             .sorted(
@@ -170,10 +178,17 @@ public final class VolumeViews {
     if (volume.move() == null || volume.node() == null) {
       return null;
     }
-    Id target = volume.move().target();
-    boolean mounted = mountedBy.containsKey(new Location(volume.name(), volume.node()));
+    Volume.Move move = volume.move();
+    Id source = volume.node();
+    List<String> names = VolumeMoves.of(state, move.attempt()).stream().map(Volume::name).toList();
+    boolean mounted =
+        names.stream().anyMatch(name -> mountedBy.containsKey(new Location(name, source)));
     return new VolumeView.Move(
-        target.toString(), VolumeLookup.hostname(state, target), mounted ? "stopping" : "copying");
+        move.target().toString(),
+        VolumeLookup.hostname(state, move.target()),
+        !move.stopsTasks() ? "copying" : mounted ? "stopping" : "finishing",
+        names,
+        move.bytesPerSecond());
   }
 
   private VolumeView.Copy copy(String name, Optional<Volume> volume, Id node) {

@@ -5,10 +5,8 @@ import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.agent.runtime.VolumeStore;
 import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.value.StoredVolume;
-import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -27,7 +25,6 @@ public final class FakeVolumeStore implements VolumeStore {
   private final Map<String, byte[]> archives = new ConcurrentHashMap<>();
   private final Map<String, String> copies = new ConcurrentHashMap<>();
   private final Set<String> incompleteCopies = ConcurrentHashMap.newKeySet();
-  private final Set<String> attached = ConcurrentHashMap.newKeySet();
   private final Map<String, Boolean> standaloneIsRunning = new ConcurrentHashMap<>();
   private final Consumer<List<String>> inventory;
   private volatile Function<String, List<String>> writingTasks = _ -> List.of();
@@ -86,10 +83,6 @@ public final class FakeVolumeStore implements VolumeStore {
     return Objects.requireNonNull(archives.get(name), name);
   }
 
-  public boolean hasHelpers() {
-    return !attached.isEmpty();
-  }
-
   private boolean isIncomplete(String name) {
     return incompleteCopies.contains(copies.getOrDefault(name, ""));
   }
@@ -116,12 +109,6 @@ public final class FakeVolumeStore implements VolumeStore {
   @Override
   public Optional<VolumeStamp> stamp(String name) {
     return archives.containsKey(name) ? stamps.apply(name) : Optional.empty();
-  }
-
-  @Override
-  public void markIncomplete(String name, String copy) {
-    incompleteCopies.add(copy);
-    report();
   }
 
   @Override
@@ -163,7 +150,6 @@ public final class FakeVolumeStore implements VolumeStore {
 
   @Override
   public void remove(String name) {
-    detach(name);
     archives.remove(name);
     copies.remove(name);
     report();
@@ -193,29 +179,18 @@ public final class FakeVolumeStore implements VolumeStore {
     report();
   }
 
-  @Override
-  public Archive attach(String name, boolean writable) {
-    attached.add(name);
-    return new Archive() {
-      @Override
-      public InputStream read() {
-        return new ByteArrayInputStream(get(name));
-      }
-
-      @Override
-      public void write(InputStream archive) throws RuntimeFailure {
-        try {
-          archives.put(name, disk.write(archive.readAllBytes()));
-        } catch (IOException | InterruptedException e) {
-          throw new RuntimeFailure.Unavailable("interrupted", e);
-        }
-      }
-    };
+  /** Writes the files of an incomplete copy, as a pass of a transfer does. */
+  void receive(String name, String copy, byte[] archive)
+      throws RuntimeFailure, InterruptedException {
+    if (!copy.equals(copies.get(name)) || !isIncomplete(name)) {
+      throw new RuntimeFailure.Rejected("the volume is not the incomplete copy");
+    }
+    archives.put(name, disk.write(archive));
   }
 
   @Override
-  public void detach(String name) {
-    attached.remove(name);
+  public List<String> references(String name) {
+    return List.of();
   }
 
   @Override

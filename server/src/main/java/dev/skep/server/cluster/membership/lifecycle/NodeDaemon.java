@@ -15,6 +15,7 @@ import dev.skep.api.wire.rest.AutoscaleView;
 import dev.skep.api.wire.rest.DiskUsageView;
 import dev.skep.api.wire.rest.NetworkProbeView;
 import dev.skep.api.wire.rest.NodeStatusView;
+import dev.skep.api.wire.rest.VolumeView;
 import dev.skep.server.audit.AuditLog;
 import dev.skep.server.cluster.membership.Await;
 import dev.skep.server.cluster.membership.InitRequest;
@@ -464,6 +465,11 @@ public final class NodeDaemon implements NodeLifecycle, AutoCloseable {
   @Override
   public Optional<AutoscaleView> autoscaleStatus(Id service) {
     return manager().tasks().autoscaleStatus(service);
+  }
+
+  @Override
+  public Optional<VolumeView.MoveStatus> moveStatus(String volume) {
+    return manager().tasks().moveStatus(volume);
   }
 
   @Override

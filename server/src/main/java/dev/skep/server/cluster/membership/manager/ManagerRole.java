@@ -173,7 +173,10 @@ public final class ManagerRole implements AutoCloseable {
                 identity.node(),
                 instrumentedStore,
                 access,
-                driver::observe,
+                observations -> {
+                  driver.observe(observations);
+                  tasks.observe(observations);
+                },
                 Ping::isReachable,
                 tasks.images(),
                 clock,

@@ -21,6 +21,7 @@ import dev.skep.server.cluster.membership.enrollment.MemberAddresses;
 import dev.skep.server.cluster.tunnel.UnreachableException;
 import dev.skep.server.leader.StandardLeaderTasks;
 import dev.skep.server.leader.image.ImageConnector;
+import dev.skep.server.leader.volume.FakeVolumeTransfer;
 import dev.skep.server.ops.usage.NodeLoadSource;
 import dev.skep.store.atomix.transport.RejectionLogger;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
@@ -77,6 +78,9 @@ final class TestNode implements AutoCloseable {
                     _ -> {
                       throw new UnreachableException("test nodes have no volumes");
                     },
+                    new FakeVolumeTransfer(_ -> {
+                      throw new UnreachableException("test nodes have no volumes");
+                    }),
                     new ImageConnector(
                         _ -> {
                           throw new UnreachableException("test nodes have no layers");

@@ -1,0 +1,131 @@
+package dev.skep.api.state;
+
+import dev.skep.api.Id;
+import dev.skep.api.model.Node;
+import dev.skep.api.model.Service;
+import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.Task;
+import dev.skep.api.model.Volume;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Determines which volumes move together, and what a move needs before it can stop their tasks. */
+public final class VolumeMoves {
+  private VolumeMoves() {}
+
+  /**
+   * A request that the target of a move gets the current image of a service.
+   *
+   * @param id the ID under which the target reports the result
+   */
+  public record Pull(Id id, Service service) {}
+
+  /** Returns the volumes of the move with the given attempt, sorted by name. */
+  public static List<Volume> of(ClusterState state, Id attempt) {
+    return state
+        .volumes()
+        .filter(volume -> volume.move() != null && volume.move().attempt().equals(attempt))
+        .sorted(Comparator.comparing(Volume::name))
+        .toList();
+  }
+
+  /**
+   * Returns the other volumes that must move along with a volume, sorted by name. A task needs all
+   * of its pinned volumes on one node, and so does each task that shares one of them. Volumes whose
+   * data is not on the source are omitted.
+   */
+  public static List<Volume> companions(ClusterState state, String name, Node source) {
+    Map<String, Volume> movable =
+        state
+            .volumes()
+            .filter(volume -> source.id().equals(volume.node()) && !volume.isMissingOrOutdated())
+            .filter(volume -> !source.description().lacksLocalVolume(volume.name()))
+            .collect(Collectors.toMap(Volume::name, volume -> volume));
+    List<List<String>> sets =
+        state
+            .activeServices()
+            .flatMap(service -> usesBySlot(state, service))
+            .map(uses ->
+                uses.stream().filter(VolumeUse::followsBinding).map(VolumeUse::name).toList())
+            .filter(names -> names.size() > 1)
+            .toList();
+    Set<String> group = new TreeSet<>(Set.of(name));
+    for (int known = 0; known < group.size(); ) {
+      known = group.size();
+      for (List<String> names : sets) {
+        if (!Collections.disjoint(names, group)) {
+          names.stream().filter(movable::containsKey).forEach(group::add);
+        }
+      }
+    }
+    group.remove(name);
+    return group.stream().flatMap(other -> Stream.ofNullable(movable.get(other))).toList();
+  }
+
+  /** Includes the first slot, so that a service without tasks keeps its volumes together. */
+  private static Stream<List<VolumeUse>> usesBySlot(ClusterState state, Service service) {
+    ServiceSpec spec = state.spec(service.id()).orElseThrow();
+    return Stream.concat(
+            Stream.of(1),
+            state.tasksOfService(service.id()).filter(Task::shouldRun).map(Task::slot))
+        .distinct()
+        .map(slot -> VolumeUse.of(service.id(), spec, spec.mode(), slot));
+  }
+
+  /** Returns the images that a node must get, because it is the target of moves. */
+  public static List<Pull> pulls(ClusterState state, Id node) {
+    return state
+        .volumes()
+        .filter(volume -> volume.move() != null && volume.move().target().equals(node))
+        .flatMap(volume -> pulls(state, volume))
+        .distinct()
+        .sorted(Comparator.comparing(Pull::id))
+        .toList();
+  }
+
+  /** Returns the images that the move of one volume needs on its target. */
+  public static Stream<Pull> pulls(ClusterState state, Volume volume) {
+    return Stream.ofNullable(volume.move())
+        .flatMap(move ->
+            state
+                .activeServices()
+                .filter(service ->
+                    VolumeUse.isMountedBy(
+                        service.id(), state.spec(service.id()).orElseThrow(), volume.name()))
+                .map(service ->
+                    new Pull(Id.derive(move.attempt(), "pull " + service.revision()), service)));
+  }
+
+  /** Returns the nodes whose {@link #pulls} a change can affect. */
+  public static Stream<Id> pullsAffectedBy(Change change, ClusterState state) {
+    Stream<Volume> volumes =
+        switch (change) {
+          case Change.Updated(Volume before, Volume after) -> Stream.of(before, after);
+          case Change.Created(Volume volume) -> Stream.of(volume);
+          case Change.Created(Service _) -> state.volumes();
+          case Change.Updated(Service before, Service after)
+              when !before.revision().equals(after.revision())
+                  || before.isRemoving() != after.isRemoving() ->
+              state.volumes();
+          default -> Stream.empty();
+        };
+    return volumes
+        .flatMap(volume -> Stream.ofNullable(volume.move()))
+        .map(Volume.Move::target)
+        .distinct();
+  }
+
+  /** Returns whether a backup holds or may be reading a volume, which delays the stop of a move. */
+  public static boolean isBeingBackedUp(ClusterState state, Volume volume) {
+    return volume.hold() != null
+        || state
+            .backups()
+            .anyMatch(backup -> BackupTargets.pending(state, backup).contains(volume.name()));
+  }
+}
