@@ -111,7 +111,9 @@ public final class OperationException extends RuntimeException {
       case UnreachableException unreachable ->
           withMessage(Reason.NODE_UNREACHABLE, String.valueOf(unreachable.getMessage()));
       case ImageTransferException image ->
-          withMessage(Reason.FAILED_PRECONDITION, String.valueOf(image.getMessage()));
+          withMessage(
+              image.isUnreachable() ? Reason.NODE_UNREACHABLE : Reason.FAILED_PRECONDITION,
+              String.valueOf(image.getMessage()));
       case VolumeException volume ->
           withMessage(
               volume.isUnreachable() ? Reason.NODE_UNREACHABLE : Reason.FAILED_PRECONDITION,

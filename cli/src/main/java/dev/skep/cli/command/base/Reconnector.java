@@ -44,12 +44,16 @@ public final class Reconnector {
    * @return false if the outage has lasted for more than 60 seconds
    */
   public boolean awaitNextAttempt() throws InterruptedException {
+    return awaitNextAttempt("lost connection to " + daemon.describeTarget());
+  }
+
+  /** Like {@link #awaitNextAttempt()}, but the warning names the given cause. */
+  public boolean awaitNextAttempt(String cause) throws InterruptedException {
     Instant now = invocation.clock().instant();
     if (disconnectedSince == null) {
       disconnectedSince = now;
       invocation.out().flush();
-      invocation.printNotice(
-          "warning: lost connection to " + daemon.describeTarget() + "; retrying");
+      invocation.printNotice("warning: " + cause + "; retrying");
     } else if (now.isAfter(disconnectedSince.plus(TIMEOUT))) {
       return false;
     }

@@ -62,6 +62,15 @@ record LayerFile(String diffId, Path file, boolean temporary) {
     }
   }
 
+  /** Returns whether the file can be read, and matches the diff ID. */
+  boolean isIntact() {
+    try {
+      return diffIdOf(file).equals(diffId);
+    } catch (IOException e) {
+      return false;
+    }
+  }
+
   /** Computes the diff ID of a plain or gzipped layer. */
   static String diffIdOf(Path file) throws IOException {
     boolean gzip = Compression.of(file) == Compression.GZIP;

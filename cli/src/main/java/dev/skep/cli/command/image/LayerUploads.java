@@ -1,6 +1,5 @@
 package dev.skep.cli.command.image;
 
-import dev.skep.api.wire.rest.ErrorResponse;
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.client.DaemonException;
 import dev.skep.cli.command.base.CliException;
@@ -83,7 +82,7 @@ final class LayerUploads implements AutoCloseable {
     try {
       sent = client.call(daemon -> send(daemon, layer, compress));
     } catch (DaemonException e) {
-      if (layer.temporary() || !e.hasCode(ErrorResponse.INVALID)) {
+      if (layer.temporary() || e.isTransient() || layer.isIntact()) {
         throw e;
       }
       Files.deleteIfExists(layer.file());

@@ -39,7 +39,7 @@ final class RetryingClient {
       } catch (DaemonException e) {
         if (!isOutage(e)) {
           throw e;
-        } else if (!awaitNextAttempt(reconnector)) {
+        } else if (!awaitNextAttempt(reconnector, e)) {
           throw e.withMessage(
               e.getMessage() + "\nFinished layers are kept. To continue, run the command again.");
         }
@@ -59,9 +59,12 @@ final class RetryingClient {
                     ErrorResponse.TIMEOUT)));
   }
 
-  private static boolean awaitNextAttempt(Reconnector reconnector) {
+  private static boolean awaitNextAttempt(Reconnector reconnector, DaemonException error) {
     try {
-      return reconnector.awaitNextAttempt();
+      return error.hasCode(DaemonException.UNREACHABLE)
+          ? reconnector.awaitNextAttempt()
+          : reconnector.awaitNextAttempt(
+              "a manager or a node that stores the image is unavailable");
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw CliException.failed("interrupted");

@@ -93,7 +93,7 @@ final class FakeLayerStore implements AutoCloseable {
     if (request.startsWith("PUT /images/layers/")) {
       InputStream layer = new ByteArrayInputStream(body);
       if (!Digests.of(body[0] == 0x1f ? new GZIPInputStream(layer) : layer).equals(digest)) {
-        return ErrorResponse.of(ErrorResponse.INVALID, "the layer does not match its digest");
+        return ErrorResponse.of(ErrorResponse.REJECTED, "the layer does not match its digest");
       }
       receivedBytes.addAndGet(body.length);
       uploads.add(digest);

@@ -1,5 +1,6 @@
 package dev.skep.server.leader.image;
 
+import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.agent.task.ConfigErrorClassifier;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.RetainedImages;
@@ -12,6 +13,7 @@ import dev.skep.api.wire.rest.LayerStoreView.Blob;
 import dev.skep.api.wire.rest.LayerStoreView.Image;
 import dev.skep.api.wire.rest.PushedImageView;
 import dev.skep.api.wire.rest.StoredImageView;
+import dev.skep.server.cluster.tunnel.UnreachableException;
 import dev.skep.server.leader.image.LayerStore.Client;
 import dev.skep.server.leader.image.LayerSurvey.Reply;
 import java.io.ByteArrayInputStream;
@@ -65,6 +67,7 @@ public final class ClusterImages implements AutoCloseable {
 
   private final ClusterState state;
   private final LayerStores stores;
+  private volatile boolean lostConnection;
 
   /** The nodes that have an image after a replication, and why the others do not. */
   private record Copies(List<Reply> holders, List<String> problems) {}
@@ -176,8 +179,18 @@ public final class ClusterImages implements AutoCloseable {
     } catch (IOException e) {
       throw new ImageTransferException(
           "cannot store %s on node %s: %s%s"
-              .formatted(subject, target.name(), e.getMessage(), hint(e.getMessage())));
+              .formatted(subject, target.name(), e.getMessage(), hint(e.getMessage())),
+          isConnectionFailure(e));
     }
+  }
+
+  /** Returns whether a transfer lost its connection, for example because a manager restarted. */
+  private static boolean isConnectionFailure(@Nullable Throwable failure) {
+    return switch (failure) {
+      case null -> false;
+      case RuntimeFailure runtime -> !(runtime instanceof RuntimeFailure.Rejected);
+      default -> failure instanceof UnreachableException || isConnectionFailure(failure.getCause());
+    };
   }
 
   private static long comfortableRoom(Reply reply) {
@@ -338,6 +351,9 @@ public final class ClusterImages implements AutoCloseable {
       store.commit(record, client);
       return Optional.empty();
     } catch (IOException e) {
+      if (isConnectionFailure(e)) {
+        lostConnection = true;
+      }
       return Optional.of("node " + target.name() + ": " + e.getMessage());
     }
   }
@@ -396,7 +412,8 @@ public final class ClusterImages implements AutoCloseable {
                 subject,
                 Strings.pluralize(stores.requiredCopies(), "node"),
                 reasons.isEmpty() ? "all nodes are down" : reasons,
-                hint(reasons)));
+                hint(reasons)),
+        lostConnection || !survey.unreachable().isEmpty());
   }
 
   private static String hint(@Nullable String problem) {

@@ -85,7 +85,9 @@ class ClusterImagesTest {
     pair.host(1).reachable = false;
     NEW.storeIn(pair.host(0).store, ANN);
     assertThatThrownBy(() -> pair.cluster().push(NEW.reference(), new byte[0], ANN, Instant.EPOCH))
-        .hasMessageContainingAll("on 2 nodes", pair.host(1).name() + " is unreachable");
+        .hasMessageContainingAll("on 2 nodes", pair.host(1).name() + " is unreachable")
+        .isInstanceOfSatisfying(
+            ImageTransferException.class, error -> assertThat(error.isUnreachable()).isTrue());
 
     pair.host(1).markDown();
     PushedImageView pushed = pair.push(NEW, ANN);
