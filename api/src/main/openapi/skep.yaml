@@ -1106,6 +1106,35 @@ paths:
             application/json:
               schema: { $ref: "#/components/schemas/ChangeReport" }
         default: { $ref: "#/components/responses/Error" }
+  /nodes/{ref}/drain:
+    post:
+      tags: [nodes]
+      operationId: advanceNodeDrain
+      summary: Move a node's next pinned volumes, or drain it if it has none
+      description: >-
+        Plans the moves of the node's pinned volumes, and starts the first one unless it is in progress. Inspect its
+        volumes until they have moved, and then repeat the request. If no move remains, the request sets the node to
+        drain. It is rejected if any volume cannot move. A dry run also measures the space for all moves instead of only
+        the first, which can take minutes.
+      parameters:
+        - $ref: "#/components/parameters/NodeRef"
+        - $ref: "#/components/parameters/Force"
+        - name: dryRun
+          in: query
+          description: Check and return the plan without changing anything.
+          schema: { type: boolean, default: false }
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: { $ref: "#/components/schemas/DrainViewRequest" }
+      responses:
+        "200":
+          description: The remaining steps.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/DrainView" }
+        default: { $ref: "#/components/responses/Error" }
   /nodes/{ref}/planned-restart:
     post:
       tags: [nodes]
@@ -4981,6 +5010,71 @@ components:
           type: string
         replace:
           description: Delete a volume with the same name on that node.
+          type: boolean
+        bytesPerSecond:
+          description: The bandwidth limit while the tasks run, at least 1024. The default of 0 sets no limit.
+          type: integer
+          format: int64
+    DrainView:
+      type: object
+      description: The remaining steps of a drain that moves a node's pinned volumes first.
+      required: [nodeId, node, moves, unpinned, warnings]
+      properties:
+        nodeId:
+          description: The ID of the node.
+          type: string
+        node:
+          description: The hostname of the node.
+          type: string
+        moves:
+          description: >-
+            The moves that have not finished, in order. Except in a dry run, the first one is in progress, and the node
+            is set to drain if there is none.
+          type: array
+          items: { $ref: "#/components/schemas/DrainViewMove" }
+        unpinned:
+          description: The names of the bound volumes that stay, because no service is pinned to them.
+          type: array
+          items: { type: string }
+        warnings:
+          description: The consequences that the user should know about.
+          type: array
+          items: { type: string }
+    DrainViewMove:
+      type: object
+      description: Volumes that move to the same node with one stop of their services.
+      required: [volumes, services, nodeId, node, bytes, replaces]
+      properties:
+        volumes:
+          description: The names of the volumes.
+          type: array
+          items: { type: string }
+        services:
+          description: The names of the services and jobs that are pinned to them.
+          type: array
+          items: { type: string }
+        nodeId:
+          description: The ID of the node that receives the data.
+          type: string
+        node:
+          description: The hostname of that node.
+          type: string
+        bytes:
+          description: The space that the volumes need on that node, or 0 if it was not measured.
+          type: integer
+          format: int64
+        replaces:
+          description: The names of the volumes whose copies on that node are deleted.
+          type: array
+          items: { type: string }
+    DrainViewRequest:
+      type: object
+      description: A request for the next step of a drain.
+      properties:
+        replace:
+          description: >-
+            Whether a move may delete a previous copy of the volume on its target. With `force`, it may also delete
+            another volume with that name.
           type: boolean
         bytesPerSecond:
           description: The bandwidth limit while the tasks run, at least 1024. The default of 0 sets no limit.

@@ -7,9 +7,12 @@ import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.Mutation;
+import dev.skep.api.state.Transaction;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.api.wire.compose.ComposeValues;
 import dev.skep.controllers.slots.PlacedTask;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /** Warns about the tasks that cannot leave a node that is drained. */
@@ -41,6 +44,30 @@ public final class PinnedTaskWarnings {
     }
   }
 
+  /**
+   * Returns the safe alternative for each node whose drain stops a service that is pinned to it.
+   *
+   * @param stopped the names of the services that the transaction leaves without a node
+   */
+  public static Stream<AdmissionWarning> adviseMoves(
+      ClusterState state, Transaction transaction, Set<String> stopped) {
+    return transaction.mutations().stream()
+        .flatMap(mutation ->
+            mutation instanceof Mutation.Put(Node node) ? Stream.of(node) : Stream.empty())
+        .filter(node -> node.availability() == Node.Availability.DRAIN && !node.isDown())
+        .filter(node ->
+            state
+                .tasksOnNode(node.id())
+                .filter(task -> task.shouldRun() && !VolumeUse.bindings(state, task).isEmpty())
+                .flatMap(task -> state.spec(task.service()).stream())
+                .anyMatch(spec -> stopped.contains(spec.name())))
+        .map(node ->
+            new AdmissionWarning(
+                "node %1$s has pinned volumes; to move them with their tasks, run 'skep node drain --move-volumes %1$s'"
+                    .formatted(node.meta().name()),
+                true));
+  }
+
   private static String unfinishedWarning(ClusterState state, Task task) {
     return "task %s has not finished; it keeps running for up to %s (the cluster's drainTimeout), and is then stopped"
         .formatted(
@@ -50,9 +77,9 @@ public final class PinnedTaskWarnings {
 
   private static String drainWarning(ClusterState state, Task task, Volume volume) {
     String service = state.spec(task.service()).map(ServiceSpec::name).orElse("");
-    return ("task %s stops and is not rescheduled, because volume %s is on node %s; activate the"
-            + " node again or run 'skep volume move %s NODE'")
-        .formatted(task.shortName(service), volume.name(), volume.hostname(), volume.name());
+    return ("task %s stops and is not rescheduled, because volume %s is on node %s; to move it,"
+            + " run 'skep node drain --move-volumes %s', or activate the node again")
+        .formatted(task.shortName(service), volume.name(), volume.hostname(), volume.hostname());
   }
 
   private static void warn(TransactionBuilder tx, Stream<String> messages) {

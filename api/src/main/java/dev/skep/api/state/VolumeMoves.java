@@ -50,7 +50,7 @@ public final class VolumeMoves {
     List<List<String>> sets =
         state
             .activeServices()
-            .flatMap(service -> usesBySlot(state, service))
+            .flatMap(service -> usesBySlot(state, service, movable.keySet()))
             .map(uses ->
                 uses.stream().filter(VolumeUse::followsBinding).map(VolumeUse::name).toList())
             .filter(names -> names.size() > 1)
@@ -68,11 +68,13 @@ public final class VolumeMoves {
     return group.stream().flatMap(other -> Stream.ofNullable(movable.get(other))).toList();
   }
 
-  /** Includes the first slot, so that a service without tasks keeps its volumes together. */
-  private static Stream<List<VolumeUse>> usesBySlot(ClusterState state, Service service) {
+  /** Includes the slots that have no task, so that they also keep their volumes together. */
+  private static Stream<List<VolumeUse>> usesBySlot(
+      ClusterState state, Service service, Set<String> names) {
     ServiceSpec spec = state.spec(service.id()).orElseThrow();
     return Stream.concat(
-            Stream.of(1),
+            names.stream()
+                .flatMap(name -> VolumeUse.slotOf(service.id(), spec, name).stream().boxed()),
             state.tasksOfService(service.id()).filter(Task::shouldRun).map(Task::slot))
         .distinct()
         .map(slot -> VolumeUse.of(service.id(), spec, spec.mode(), slot));

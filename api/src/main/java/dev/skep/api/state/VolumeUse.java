@@ -15,6 +15,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -149,7 +150,16 @@ public record VolumeUse(String name, boolean writable, Scope scope) {
 
   /** Returns whether a spec mounts a volume in any slot, regardless of the number of replicas. */
   public static boolean isMountedBy(Id service, ServiceSpec spec, String name) {
-    return mountsOf(service, spec, name).findAny().isPresent();
+    return slotOf(service, spec, name).isPresent();
+  }
+
+  /** Returns a slot in which a spec mounts a volume, regardless of the number of replicas. */
+  public static OptionalInt slotOf(Id service, ServiceSpec spec, String name) {
+    return spec.task().container().mounts().stream()
+        .flatMapToInt(mount ->
+            candidateSlots(mount, name)
+                .filter(slot -> nameOf(mount, service, spec, slot).equals(Optional.of(name))))
+        .findFirst();
   }
 
   /** Returns the mounts of a spec that refer to a local volume in any slot. */

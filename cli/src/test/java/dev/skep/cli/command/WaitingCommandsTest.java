@@ -40,6 +40,7 @@ class WaitingCommandsTest {
               Map.entry("service rollback", "web"),
               Map.entry("service rebalance", "web"),
               Map.entry("node rebalance", ""),
+              Map.entry("node drain", "--move-volumes a"),
               Map.entry("node update", "--availability drain --wait a"),
               Map.entry("wait", "service"),
               Map.entry("git add", "prod https://example.com/prod.git"),
@@ -63,7 +64,8 @@ class WaitingCommandsTest {
   private static final String REBALANCE = "{'id':'web','service':'web','state':'in_progress'}";
   private static final String RUNS = "{'runs':[{'number':1,'state':'running'}]," + HEALTH + "}";
   private static final String SOURCE = "{'generation':1," + HEALTH + "}";
-  private static final String VOLUME = "{'nodeId':'a','move':{'nodeId':'b','phase':'copying'}}";
+  private static final String VOLUME =
+      "{'nodeId':'a','move':{'nodeId':'b','phase':'copying','volumes':['data']}}";
   private static final String ROTATION = "{'rotationInProgress':true}";
   private static final String TASKS =
       "[{'id':'t','serviceId':'web','desired':'running','state':'starting'}]";
@@ -83,6 +85,9 @@ class WaitingCommandsTest {
           Map.entry("POST /rebalance", "{'services':[" + REBALANCE + "]}"),
           Map.entry("GET /tasks", TASKS),
           Map.entry("PATCH /nodes/a", "{}"),
+          Map.entry(
+              "POST /nodes/a/drain",
+              "{'nodeId':'a','node':'a','moves':[{'volumes':['data'],'nodeId':'b','node':'b'}]}"),
           Map.entry("POST /gitsources", SOURCE),
           Map.entry("POST /gitsources/prod/sync", SOURCE),
           Map.entry("POST /jobs/report/run", RUNS),
@@ -111,7 +116,7 @@ class WaitingCommandsTest {
           Map.entry("GET /swarm/ca", ROTATION));
 
   private static final String CONTINUATION =
-      "continues in the background; to follow it, run 'skep [^']+'\\.\\R\\z";
+      "continues in the background; to follow it, run 'skep [^']+'\\.\\R(Node a is not drained yet\\. .*\\R)?\\z";
 
   @TempDir private Path directory;
   private ScriptedDaemon daemon;

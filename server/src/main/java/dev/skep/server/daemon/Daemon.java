@@ -200,7 +200,14 @@ final class Daemon implements AutoCloseable {
       this.endpoints = new NodeEndpoints(engines, daemons, runtime.engineAddress(), layers);
       Operations.Factory ops =
           Operations.factory(
-              vertx, node, runtime.images(), git, logs, endpoints, InstantSource.system());
+              vertx,
+              node,
+              runtime.images(),
+              git,
+              logs,
+              endpoints,
+              volumeTransfer(),
+              InstantSource.system());
       NativeApi rest = new NativeApi(vertx, ops);
       resources.push(rest);
       Router router = rest.router();

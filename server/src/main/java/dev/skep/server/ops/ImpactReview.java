@@ -3,6 +3,7 @@ package dev.skep.server.ops;
 import dev.skep.admission.decision.AdmissionWarning;
 import dev.skep.admission.decision.AdmittedRequest;
 import dev.skep.admission.decision.Rejection;
+import dev.skep.admission.node.PinnedTaskWarnings;
 import dev.skep.api.model.LocalBuild;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.state.ClusterState;
@@ -17,6 +18,7 @@ import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
@@ -25,6 +27,7 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -67,21 +70,29 @@ final class ImpactReview {
   static AdmissionFunction withEligibilityCheck(AdmissionFunction admission) {
     return (state, request) -> {
       AdmittedRequest admitted = admission.evaluate(state, request);
-      Stream<AdmissionWarning> findings =
-          EligibilityCheck.of(state, admitted.transaction(), request.receivedAt()).stream()
-              .map(finding ->
-                  new AdmissionWarning(
-                      "%sservice %s would have no eligible node: %s"
-                          .formatted(
-                              finding.running() ? "running " : "",
-                              finding.service(),
-                              finding.reason()),
-                      finding.running()));
+      List<EligibilityCheck.Finding> findings =
+          EligibilityCheck.of(state, admitted.transaction(), request.receivedAt());
+      Set<String> stopped =
+          findings.stream()
+              .filter(EligibilityCheck.Finding::running)
+              .map(EligibilityCheck.Finding::service)
+              .collect(Collectors.toSet());
       return admitted.withWarnings(
-          Stream.of(admitted.warnings().stream(), findings, localBuildWarnings(state, admitted))
+          Stream.of(
+                  admitted.warnings().stream(),
+                  PinnedTaskWarnings.adviseMoves(state, admitted.transaction(), stopped),
+                  findings.stream().map(ImpactReview::toWarning),
+                  localBuildWarnings(state, admitted))
               .flatMap(warnings -> warnings)
               .toList());
     };
+  }
+
+  static AdmissionWarning toWarning(EligibilityCheck.Finding finding) {
+    return new AdmissionWarning(
+        "%sservice %s would have no eligible node: %s"
+            .formatted(finding.running() ? "running " : "", finding.service(), finding.reason()),
+        finding.running());
   }
 
   /** Warns when a service that can run on several nodes gets a new build that only one node has. */

@@ -2,6 +2,7 @@ package dev.skep.server.ops;
 
 import dev.skep.server.cluster.membership.NodeLifecycle;
 import dev.skep.server.leader.git.GitClient;
+import dev.skep.server.leader.volume.VolumeTransfer;
 import dev.skep.server.ops.containers.TerminalHangup;
 import dev.skep.server.ops.daemons.NodeApiClient;
 import dev.skep.server.ops.images.ImageLookup;
@@ -27,6 +28,7 @@ public record Operations(
     StackOperations stacks,
     ResourceOperations resources,
     VolumeOperations volumes,
+    DrainOperations drains,
     ImageOperations images,
     BackupOperations backups,
     ContainerOperations containers,
@@ -59,6 +61,7 @@ public record Operations(
       GitClient git,
       ClusterLogs logs,
       NodeEndpoints endpoints,
+      VolumeTransfer transfer,
       InstantSource clock) {
     ObjectFeed objects = new ObjectFeed(vertx, clock);
     TerminalHangup terminalHangup = new TerminalHangup(vertx);
@@ -71,6 +74,7 @@ public record Operations(
     ImageOperations.Limits imageLimits = new ImageOperations.Limits();
     return principal -> {
       Authorizer authorizer = new Authorizer(lifecycle, principal);
+      VolumeOperations volumes = new VolumeOperations(authorizer, endpoints.volumes(), daemons);
       return new Operations(
           new ReadOperations(authorizer, logs, objects, endpoints.localEngine()),
           new SwarmOperations(authorizer),
@@ -80,7 +84,8 @@ public record Operations(
           new RebalanceOperations(authorizer),
           new StackOperations(authorizer, images, rollbackImages, logs),
           new ResourceOperations(authorizer),
-          new VolumeOperations(authorizer, endpoints.volumes(), daemons),
+          volumes,
+          new DrainOperations(authorizer, volumes, transfer),
           new ImageOperations(authorizer, endpoints.images(), imageLimits, clock),
           new BackupOperations(authorizer, endpoints.volumes()),
           new ContainerOperations(authorizer, endpoints, terminalHangup),

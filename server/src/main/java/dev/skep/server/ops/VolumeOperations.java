@@ -96,17 +96,7 @@ public final class VolumeOperations {
   public CompletionStage<VolumeView.Outcome> move(
       String name, String node, boolean replace, long bytesPerSecond, boolean force) {
     ChangeRequest change = authorizer.change().withForce(force);
-    AdmissionFunction start =
-        (state, request) -> {
-          AdmittedRequest admitted =
-              MoveAdmission.start(state, request, name, node, replace, bytesPerSecond);
-          for (Mutation mutation : admitted.transaction().mutations()) {
-            if (mutation instanceof Mutation.Put(Volume volume)) {
-              VolumeImpact.requireEligible(state, volume.name(), ObjectLookup.node(state, node));
-            }
-          }
-          return admitted;
-        };
+    AdmissionFunction start = startMove(name, node, replace, bytesPerSecond);
     return blocking(() -> {
       checkEngines(latest(change.cluster().store()), start);
       SubmitResult result = change.submitConfirmed(start).toCompletableFuture().join();
@@ -119,8 +109,23 @@ public final class VolumeOperations {
     });
   }
 
+  /** Returns the operation that starts a move if its services can run on the target. */
+  static AdmissionFunction startMove(
+      String name, String node, boolean replace, long bytesPerSecond) {
+    return (state, request) -> {
+      AdmittedRequest admitted =
+          MoveAdmission.start(state, request, name, node, replace, bytesPerSecond);
+      for (Mutation mutation : admitted.transaction().mutations()) {
+        if (mutation instanceof Mutation.Put(Volume volume)) {
+          VolumeImpact.requireEligible(state, volume.name(), ObjectLookup.node(state, node));
+        }
+      }
+      return admitted;
+    };
+  }
+
   /** Checks the engines of a new move, so that a move that cannot succeed is rejected. */
-  private void checkEngines(ClusterState state, AdmissionFunction start) {
+  void checkEngines(ClusterState state, AdmissionFunction start) {
     AdmittedRequest preview = start.evaluate(state, new Request(new Id(0, 0), state.time(), ""));
     for (Mutation mutation : preview.transaction().mutations()) {
       if (mutation instanceof Mutation.Put(Volume volume)

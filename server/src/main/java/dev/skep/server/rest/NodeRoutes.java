@@ -9,6 +9,7 @@ import dev.skep.admission.node.NodeUpdate;
 import dev.skep.api.model.Node;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.Kind;
+import dev.skep.api.wire.rest.DrainView;
 import dev.skep.api.wire.rest.NodeView;
 import dev.skep.server.ops.view.NodeViews;
 import dev.skep.server.rest.ApiRoute.Command;
@@ -36,6 +37,7 @@ final class NodeRoutes {
                     context.self(),
                     context.alarms())),
         new Command(PATCH, "/nodes/{ref}", NodeRoutes::update),
+        new Command(POST, "/nodes/{ref}/drain", NodeRoutes::drain),
         new Command(
             POST,
             "/nodes/{ref}/planned-restart",
@@ -59,6 +61,14 @@ final class NodeRoutes {
 
   private static String nodeRef(RequestContext context) {
     return context.ops().swarm().resolveSelf(context.ref());
+  }
+
+  private static CompletionStage<?> drain(RequestContext context) {
+    DrainView.Request options = context.body(DrainView.Request.class);
+    return context
+        .ops()
+        .drains()
+        .advance(nodeRef(context), options, context.isSet("dryRun"), context.force());
   }
 
   private static CompletionStage<?> update(RequestContext context) {

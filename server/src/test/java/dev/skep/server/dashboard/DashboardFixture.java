@@ -16,6 +16,7 @@ import dev.skep.server.engineproxy.EngineAddress;
 import dev.skep.server.http.TokenAuthenticator;
 import dev.skep.server.http.UnixListener;
 import dev.skep.server.leader.git.GitClient;
+import dev.skep.server.leader.volume.FakeVolumeTransfer;
 import dev.skep.server.ops.NodeEndpoints;
 import dev.skep.server.ops.Operations;
 import dev.skep.server.ops.images.ImageLookup;
@@ -114,6 +115,7 @@ final class DashboardFixture implements AutoCloseable {
                 new GitClient(),
                 logs,
                 endpoints,
+                FakeVolumeTransfer.unused(),
                 InstantSource.system()));
     Router router = api.router();
     router.get(NativeApi.PREFIX + "/usage").order(OVERRIDE_ROUTE_ORDER).handler(this::usage);

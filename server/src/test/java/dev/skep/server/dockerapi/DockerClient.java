@@ -13,6 +13,7 @@ import dev.skep.server.engineproxy.EngineAddressResolver;
 import dev.skep.server.http.UnixListener;
 import dev.skep.server.httpclient.BufferedResponse;
 import dev.skep.server.leader.git.GitClient;
+import dev.skep.server.leader.volume.FakeVolumeTransfer;
 import dev.skep.server.ops.NodeEndpoints;
 import dev.skep.server.ops.Operations;
 import dev.skep.server.ops.images.ImageLookup;
@@ -112,6 +113,7 @@ final class DockerClient implements AutoCloseable {
             new GitClient(),
             logs,
             new NodeEndpoints(local, local, Optional.of(address)),
+            FakeVolumeTransfer.unused(),
             InstantSource.system());
     new DockerApi(vertx, ops, Optional.of(address)).addTo(router);
     Path path = directory.resolve("skep.sock");

@@ -208,4 +208,18 @@ class DatabaseIT {
     checkRowsAndAddOne();
     assertThat(volumesOf(target).lines()).containsExactly(VOLUME);
   }
+
+  @Test
+  @Order(7)
+  void drainMovesTheDatabaseWithItsRows() {
+    Host source = home;
+
+    ExecResult drain = skep(source, "node", "drain", "--move-volumes", source.name()).orThrow();
+
+    assertThat(drain.stdout()).contains("Moved volume " + VOLUME, source.name() + " is drained");
+    home = hostsWithContainer().getFirst();
+    assertThat(home).isNotEqualTo(source);
+    checkRowsAndAddOne();
+    skep(source, "node", "update", "--availability=active", source.name()).orThrow();
+  }
 }

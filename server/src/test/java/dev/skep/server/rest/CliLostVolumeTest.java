@@ -359,7 +359,7 @@ class CliLostVolumeTest {
   @Test
   void firstRemedyMovesTheVolumeOffADrainedNode() {
     assertThat(firstCommand(rejected("node update --availability drain node-2")))
-        .isEqualTo("volume move data node-1");
+        .isEqualTo("node drain --move-volumes node-2");
     run("node update --force --availability drain node-2");
 
     String problem = awaitProblem("which is drained");

@@ -207,6 +207,7 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
         new GitClient(),
         logs,
         new NodeEndpoints(UNREACHABLE, daemons, localEngine, this::volumes, Optional.empty()),
+        transfer,
         clock);
   }
 

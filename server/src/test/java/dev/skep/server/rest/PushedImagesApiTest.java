@@ -24,6 +24,7 @@ import dev.skep.server.leader.image.LayerStore;
 import dev.skep.server.leader.image.LocalLayers;
 import dev.skep.server.leader.image.RemoteLayerStore;
 import dev.skep.server.leader.image.TestImage;
+import dev.skep.server.leader.volume.FakeVolumeTransfer;
 import dev.skep.server.ops.ImageOperations;
 import dev.skep.server.ops.NodeEndpoints;
 import dev.skep.server.ops.Operations;
@@ -105,6 +106,7 @@ class PushedImagesApiTest {
             new GitClient(),
             InMemoryManager.noLogs(vertx),
             endpoints,
+            FakeVolumeTransfer.unused(),
             () -> now);
     api = new NativeApi(vertx, operations).router();
   }

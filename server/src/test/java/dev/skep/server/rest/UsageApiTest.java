@@ -18,6 +18,7 @@ import dev.skep.server.cluster.tunnel.UnreachableException;
 import dev.skep.server.engineproxy.EngineAddress;
 import dev.skep.server.http.UnixListener;
 import dev.skep.server.leader.git.GitClient;
+import dev.skep.server.leader.volume.FakeVolumeTransfer;
 import dev.skep.server.ops.NodeEndpoints;
 import dev.skep.server.ops.Operations;
 import dev.skep.server.ops.images.ImageLookup;
@@ -68,6 +69,7 @@ class UsageApiTest {
             new GitClient(),
             InMemoryManager.noLogs(vertx),
             endpoints,
+            FakeVolumeTransfer.unused(),
             () -> now);
     Router router = new NativeApi(vertx, ops).router();
     UnixListener.listen(vertx, socket, router).await();

@@ -29,14 +29,13 @@ public final class CommandHints {
       skep | ls list | skep get KIND
       skep | inspect show | skep describe NAME
       skep | rm remove | skep delete STACK, skep service rm SERVICE
-      skep | drain | skep node update --availability drain NODE
+      skep | drain | skep node drain NODE
       skep | task tasks container containers pod pods | skep get tasks
       skep | policy policies | skep get policies
       skep | notification notifications | skep get notifications
       skep | ingress | skep get ingress
       skep | system | skep info, skep status
       skep | svc | skep service
-      node | drain | skep node update --availability drain NODE
       node | cordon pause | skep node update --availability pause NODE
       node | uncordon activate resume | skep node update --availability active NODE
       node | label | skep node update --label-add KEY=VALUE NODE

@@ -44,6 +44,7 @@ public final class NodeCommands extends CommandGroup {
     commands.put("inspect", Inspect::new);
     commands.put("ps", Ps::new);
     commands.put("update", Update::new);
+    commands.put("drain", NodeDrainCommand::new);
     commands.put("promote", Promote::new);
     commands.put("demote", Demote::new);
     commands.put("rebalance", Rebalance::new);
@@ -56,7 +57,7 @@ public final class NodeCommands extends CommandGroup {
   }
 
   /** Prints the warnings in the response to a change, and returns the decoded response. */
-  private static ChangeReport printWarnings(ClientCommand command, Tree response) {
+  static ChangeReport printWarnings(ClientCommand command, Tree response) {
     ChangeReport report = RecordMapper.read(response, ChangeReport.class);
     ProblemFormatter.printWarnings(report, command.invocation().err());
     return report;

@@ -26,11 +26,21 @@ import picocli.CommandLine.Mixin;
 public final class WaitOptions {
   private static final String SERVICE = "service";
 
-  @Mixin private TimeoutOption timeout = new TimeoutOption("5m");
+  @Mixin private TimeoutOption timeout;
 
   private boolean quiet = false;
   private String failureOutcome = "";
   private Map<String, ReasonView> failureReasons = Map.of();
+
+  /** Creates the options with a default timeout of 5 minutes. */
+  public WaitOptions() {
+    this("5m");
+  }
+
+  /** Creates the options with a default timeout in the format of {@link TimeoutOption}. */
+  public WaitOptions(String defaultTimeout) {
+    timeout = new TimeoutOption(defaultTimeout);
+  }
 
   /** Returns the command's waiter. */
   public Waiter waiter(ClientCommand command) {

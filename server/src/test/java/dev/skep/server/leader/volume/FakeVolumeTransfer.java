@@ -25,6 +25,13 @@ public final class FakeVolumeTransfer implements VolumeTransfer {
     this.stores = stores;
   }
 
+  /** Returns a transfer for a test that has no volumes. */
+  public static FakeVolumeTransfer unused() {
+    return new FakeVolumeTransfer(_ -> {
+      throw new AssertionError("the test has no volumes");
+    });
+  }
+
   /** Sets what happens after a pass has read the original. */
   public void setAfterRead(Hook hook) {
     afterRead = hook;

@@ -1,0 +1,352 @@
+package dev.skep.controllers.volume;
+
+import dev.skep.api.Id;
+import dev.skep.api.model.Node;
+import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.Task;
+import dev.skep.api.model.Volume;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.VolumeUse;
+import dev.skep.api.state.index.NodeReservations;
+import dev.skep.api.value.Quantities;
+import dev.skep.controllers.placement.MoveTargets;
+import dev.skep.controllers.placement.NodeEligibility;
+import dev.skep.controllers.volume.DrainPlan.Measurements;
+import dev.skep.controllers.volume.DrainPlan.Space;
+import dev.skep.controllers.volume.VolumeGroup.User;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Chooses a target for each group of pinned volumes on a node. An instance computes one plan.
+ *
+ * <p>A target passes the scheduler's filters for all users of the group together, in addition to
+ * the groups that the plan has already assigned to it. The groups with the fewest possible targets
+ * choose first. Nothing about a drain is stored, so the plan for the remaining volumes can be
+ * computed again at any time.
+ */
+public final class DrainPlanner {
+  /** Maximum number of rejected nodes that one message explains. */
+  private static final int MAX_LISTED_NODES = 5;
+
+  private final ClusterState state;
+  private final Node source;
+  private final Replace replace;
+  private final Map<Id, Target> targets = new LinkedHashMap<>();
+  private final Map<Id, MoveTargets> rules = new HashMap<>();
+  private final List<DrainPlan.Move> moves = new ArrayList<>();
+  private final List<String> obstacles = new ArrayList<>();
+
+  /** The volumes that a move may delete on its target. A released copy is never among them. */
+  public enum Replace {
+    NONE,
+    /** The copies that earlier moves of the same volume have left behind. */
+    PREVIOUS_COPIES,
+    ANY
+  }
+
+  /** A node with the load that it has after the moves that were chosen so far. */
+  private static final class Target {
+    private final Node node;
+    private final int index;
+    private final Map<Id, Integer> tasksByService = new HashMap<>();
+    private NodeReservations reservations;
+    private long plannedBytes;
+
+    Target(ClusterState state, Node node, int index) {
+      this.node = node;
+      this.index = index;
+      this.reservations = state.reservations(node.id());
+      state
+          .tasksOnNode(node.id())
+          .filter(task -> task.shouldRun() && task.occupiesNode())
+          .forEach(task -> tasksByService.merge(task.service(), 1, Integer::sum));
+    }
+
+    int tasksOf(User user) {
+      return tasksByService.getOrDefault(user.service(), 0);
+    }
+
+    /** An idle user competes for no capacity until it runs. */
+    MoveTargets.Load loadFor(User user, NodeReservations reserved) {
+      return user.active()
+          ? new MoveTargets.Load(node, index, reserved, tasksOf(user))
+          : new MoveTargets.Load(node, index, NodeReservations.none(), 0);
+    }
+  }
+
+  private DrainPlanner(ClusterState state, Node source, Replace replace) {
+    this.state = state;
+    this.source = source;
+    this.replace = replace;
+    state.nodesById().stream()
+        .filter(node -> !node.id().equals(source.id()))
+        .forEach(node -> targets.put(node.id(), new Target(state, node, targets.size())));
+  }
+
+  /**
+   * Plans the moves of all volumes that are bound to a node.
+   *
+   * @param replace which volumes with the same name a move may delete on its target
+   */
+  public static DrainPlan plan(
+      ClusterState state, Node source, Replace replace, Measurements measurements) {
+    DrainPlanner planner = new DrainPlanner(state, source, replace);
+    List<VolumeGroup> groups = VolumeGroup.on(state, source);
+    groups.stream()
+        .filter(group -> !group.users().isEmpty() || group.isMoving())
+        .map(group -> Map.entry(group, group.isMoving() ? -1 : planner.countTargets(group)))
+        .sorted(Map.Entry.comparingByValue())
+        .toList()
+        .forEach(entry -> planner.assign(entry.getKey(), measurements));
+    List<String> unpinned =
+        groups.stream()
+            .filter(group -> group.users().isEmpty() && !group.isMoving())
+            .flatMap(group -> group.names().stream())
+            .toList();
+    return new DrainPlan(planner.moves, unpinned, planner.obstacles);
+  }
+
+  private long countTargets(VolumeGroup group) {
+    return targets.values().stream().filter(it -> whyUnsuitable(group, it).isEmpty()).count();
+  }
+
+  private void assign(VolumeGroup group, Measurements measurements) {
+    Optional<Target> current =
+        group.volumes().stream()
+            .flatMap(volume -> Stream.ofNullable(volume.move()))
+            .flatMap(move -> Stream.ofNullable(targets.get(move.target())))
+            .findFirst();
+    if (current.isPresent()) {
+      add(group, current.get(), 0);
+      return;
+    }
+    Optional<String> obstacle = whyImmovable(group);
+    if (obstacle.isPresent()) {
+      reject(group, obstacle.get());
+      return;
+    }
+    Map<Target, String> rejected = new LinkedHashMap<>();
+    for (Target target : rank(group)) {
+      List<Space> spaces =
+          group.names().stream().map(name -> measurements.of(name, target.node)).toList();
+      Optional<String> problem = whyFull(target, spaces);
+      if (problem.isEmpty()) {
+        add(group, target, neededBytes(spaces));
+        return;
+      }
+      rejected.put(target, problem.get());
+    }
+    targets
+        .values()
+        .forEach(target -> whyUnsuitable(group, target).ifPresent(it -> rejected.put(target, it)));
+    reject(group, explain(rejected));
+  }
+
+  private void add(VolumeGroup group, Target target, long bytes) {
+    for (User user : group.users()) {
+      if (user.active()) {
+        target.reservations = target.reservations.plus(user.spec());
+        target.tasksByService.merge(user.service(), 1, Integer::sum);
+      }
+    }
+    target.plannedBytes += bytes;
+    moves.add(
+        new DrainPlan.Move(group.names(), group.services(), target.node, bytes, group.isMoving()));
+  }
+
+  private void reject(VolumeGroup group, String reason) {
+    obstacles.add(
+        "volume %s of %s: %s"
+            .formatted(
+                String.join(", ", group.names()), String.join(", ", group.services()), reason));
+  }
+
+  /** Returns why a group cannot move to any node, with the remedy. */
+  private Optional<String> whyImmovable(VolumeGroup group) {
+    for (Volume volume : group.volumes()) {
+      if (volume.isMissingOrOutdated()) {
+        return Optional.of(
+            "the node does not have the current data of %s; to see how to recover it, run 'skep status'"
+                .formatted(volume.name()));
+      }
+      Optional<String> other = findUnpinnedUser(source, volume);
+      if (other.isPresent()) {
+        return Optional.of(
+            ("service %s also uses %s on this node, and does not follow it, because it is global,"
+                    + " has several replicas, or disables pinning; remove that mount, or exclude"
+                    + " this node with a constraint")
+                .formatted(other.get(), volume.name()));
+      }
+    }
+    return group.users().stream()
+        .map(User::spec)
+        .filter(spec -> !targets.isEmpty() && isConfined(spec))
+        .findFirst()
+        .map(spec ->
+            ("the constraints of %s (%s) match no other node; label another node to match them, or"
+                    + " change them")
+                .formatted(spec.name(), String.join(", ", spec.task().placement().constraints())));
+  }
+
+  private boolean isConfined(ServiceSpec spec) {
+    NodeEligibility eligibility = NodeEligibility.of(spec);
+    return targets.values().stream()
+        .noneMatch(it -> eligibility.constraints().stream().allMatch(c -> c.matches(it.node)));
+  }
+
+  private Optional<String> findUnpinnedUser(Node node, Volume volume) {
+    return VolumeUse.usersOn(state, node.id(), volume.name()).stream()
+        .filter(task -> task.shouldRun() && !VolumeUse.follows(state, task, volume.name()))
+        .map(Task::service)
+        .flatMap(service -> state.spec(service).stream())
+        .map(ServiceSpec::name)
+        .sorted()
+        .findFirst();
+  }
+
+  /** Returns why a node cannot receive a group, as a phrase that follows the node's name. */
+  private Optional<String> whyUnsuitable(VolumeGroup group, Target target) {
+    NodeReservations reserved = target.reservations;
+    for (User user : group.users()) {
+      Optional<String> problem =
+          rulesOf(user)
+              .whyUnsuitable(target.loadFor(user, reserved))
+              .map(reason -> reason.message())
+              .or(() -> findVolumeElsewhere(user, target.node));
+      if (problem.isPresent()) {
+        return problem.map(
+            it -> group.users().size() == 1 ? it : it + " (for " + user.spec().name() + ")");
+      }
+      reserved = user.active() ? reserved.plus(user.spec()) : reserved;
+    }
+    return group.volumes().stream()
+        .flatMap(volume -> whyOccupied(volume, target.node).stream())
+        .findFirst();
+  }
+
+  /** A volume that has already left the node determines where the others must go. */
+  private Optional<String> findVolumeElsewhere(User user, Node target) {
+    return user.volumes().stream()
+        .flatMap(name -> state.volumeByName(name).stream())
+        .filter(it -> it.node() != null)
+        .filter(it -> !source.id().equals(it.node()) && !target.id().equals(it.node()))
+        .findFirst()
+        .map(it -> "does not have volume %s, which is on %s".formatted(it.name(), it.hostname()));
+  }
+
+  private Optional<String> whyOccupied(Volume volume, Node node) {
+    String name = volume.name();
+    Optional<String> user = findUnpinnedUser(node, volume);
+    if (user.isPresent()) {
+      return Optional.of("has a volume %s that service %s uses".formatted(name, user.get()));
+    } else if (Optional.ofNullable(node.description().volumes())
+        .filter(inventory -> inventory.nonLocal().contains(name))
+        .isPresent()) {
+      return Optional.of("has a volume %s that is not local".formatted(name));
+    } else if (!node.description().hasLocalVolume(name)) {
+      return Optional.empty();
+    } else if (volume.releasedNodes().contains(node.id())) {
+      return Optional.of("has a released copy of %s, which may have later writes".formatted(name));
+    }
+    // The user has not chosen the node, so a volume that only has the same name needs more consent.
+    boolean isPreviousCopy =
+        Optional.ofNullable(node.description().volumeStamp(name))
+            .filter(stamp -> stamp.volume().equals(volume.id()))
+            .isPresent();
+    if (replace == Replace.ANY || (isPreviousCopy && replace == Replace.PREVIOUS_COPIES)) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        isPreviousCopy
+            ? "has a previous copy of %s (to delete it, add --replace)".formatted(name)
+            : "has another volume named %s (to delete its data, add --replace --force)"
+                .formatted(name));
+  }
+
+  /**
+   * Returns the suitable nodes by the users' spread preferences, and then as the scheduler does.
+   */
+  private List<Target> rank(VolumeGroup group) {
+    List<Target> suitable =
+        targets.values().stream().filter(it -> whyUnsuitable(group, it).isEmpty()).toList();
+    if (suitable.isEmpty()) {
+      return suitable;
+    }
+    User first = group.users().getFirst();
+    List<Node> order =
+        rulesOf(first)
+            .rank(suitable.stream().map(it -> it.loadFor(first, it.reservations)).toList());
+    Map<Id, Integer> positions = new HashMap<>();
+    order.forEach(node -> positions.put(node.id(), positions.size()));
+    return suitable.stream()
+        .sorted(
+            group.users().stream()
+                .map(this::bySpread)
+                .reduce((_, _) -> 0, Comparator::thenComparing)
+                .thenComparing(it -> positions.getOrDefault(it.node.id(), 0)))
+        .toList();
+  }
+
+  /** Orders nodes by the number of a service's tasks in their group at each level of the spread. */
+  private Comparator<Target> bySpread(User user) {
+    Map<List<String>, Integer> tasks = new HashMap<>();
+    for (Target target : targets.values()) {
+      levels(user, target).forEach(level -> tasks.merge(level, target.tasksOf(user), Integer::sum));
+    }
+    return Comparator.comparing(
+        target -> levels(user, target).mapToInt(it -> tasks.getOrDefault(it, 0)).toArray(),
+        Arrays::compare);
+  }
+
+  private Stream<List<String>> levels(User user, Target target) {
+    List<String> values = rulesOf(user).spreadValues(target.node);
+    return Stream.iterate(1, n -> n <= values.size(), n -> n + 1).map(n -> values.subList(0, n));
+  }
+
+  private MoveTargets rulesOf(User user) {
+    return rules.computeIfAbsent(user.service(), _ -> new MoveTargets(state, user.spec()));
+  }
+
+  private static Optional<String> whyFull(Target target, List<Space> spaces) {
+    long needed = neededBytes(spaces);
+    long available =
+        spaces.stream().mapToLong(Space::availableBytes).min().orElseThrow() - target.plannedBytes;
+    return spaces.stream()
+        .filter(space -> !space.problem().isEmpty())
+        .findFirst()
+        .map(space -> "cannot receive the data: " + space.problem())
+        .or(() ->
+            needed <= available
+                ? Optional.empty()
+                : Optional.of(
+                    "has room for %s, but the data needs %s"
+                        .formatted(
+                            Quantities.bytes(Math.max(0, available)), Quantities.bytes(needed))));
+  }
+
+  private static long neededBytes(List<Space> spaces) {
+    return spaces.stream().mapToLong(Space::neededBytes).sum();
+  }
+
+  private static String explain(Map<Target, String> rejected) {
+    if (rejected.isEmpty()) {
+      return "the cluster has no other node; add one with 'skep node add'";
+    }
+    int omitted = rejected.size() - MAX_LISTED_NODES;
+    return rejected.entrySet().stream()
+        .limit(MAX_LISTED_NODES)
+        .map(entry -> entry.getKey().node.meta().name() + " " + entry.getValue())
+        .collect(
+            Collectors.joining(
+                "; ", "no node is suitable: ", omitted > 0 ? "; and " + omitted + " more" : ""));
+  }
+}
