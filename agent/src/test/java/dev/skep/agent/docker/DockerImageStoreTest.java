@@ -1,10 +1,13 @@
 package dev.skep.agent.docker;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.skep.agent.runtime.ImageStore.StoredImage;
+import java.io.InputStream;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -23,6 +26,23 @@ class DockerImageStoreTest {
           .remove(new StoredImage("abc", List.of("app:1"), 1, false));
 
       assertThat(fake.takePaths()).last().asString().contains("/images/abc");
+    }
+  }
+
+  @Test
+  void imageThatTheContainerdStoreCannotUnpackCountsAsMissing(@TempDir Path directory)
+      throws Exception {
+    try (FakeEngine fake = new FakeEngine(directory.resolve("engine.sock"));
+        DockerImageArchiveStore store =
+            new DockerImageArchiveStore(fake.address(), Optional::empty)) {
+      fake.stub("/images/load", 200, "{\"stream\":\"Error unpacking image a: not found\"}")
+          .stub("/images/broken", 200, "{\"Os\":\"\",\"RootFS\":{}}")
+          .stub("/images/intact", 200, "{\"Os\":\"linux\",\"RootFS\":{\"Layers\":[\"a\"]}}");
+
+      assertThatThrownBy(() -> store.load(InputStream.nullInputStream()))
+          .hasMessageContaining("Error unpacking");
+      assertThat(store.layers("broken")).isEmpty();
+      assertThat(store.layers("intact")).contains(List.of("a"));
     }
   }
 

@@ -80,6 +80,9 @@ public final class FileLayerStore implements LayerStore {
   /** Limits the decompressed size of a blob to this multiple of the free space. */
   private static final int MAX_EXPANSION = 4;
 
+  /** A modification time that matches no file. */
+  private static final FileTime UNVERIFIED = FileTime.fromMillis(Long.MIN_VALUE);
+
   private static final Pattern BLOB_NAME =
       Pattern.compile("([0-9a-f]{64})\\.([0-9a-f]{64})\\.([0-9]{1,11})\\.([0-9]{1,11})");
 
@@ -342,6 +345,12 @@ public final class FileLayerStore implements LayerStore {
       }
     } catch (BlobVerifier.InvalidBlobException | NoSuchFileException e) {
       LOG.debug("layer {} is invalid: {}", digest, e.toString());
+    } catch (IOException e) {
+      // The error may be temporary, so the file stays until another copy replaces it.
+      synchronized (this) {
+        stored.modified = UNVERIFIED;
+      }
+      throw e;
     }
     synchronized (this) {
       if (verified != null) {

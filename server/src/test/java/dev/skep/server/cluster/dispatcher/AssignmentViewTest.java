@@ -14,6 +14,7 @@ import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
 import dev.skep.api.state.SpecModifier;
 import dev.skep.api.store.CommitResult;
+import dev.skep.api.value.PushedImage;
 import dev.skep.api.value.TaskState;
 import dev.skep.api.wire.agent.AssignedTask;
 import java.util.List;
@@ -58,6 +59,27 @@ class AssignmentViewTest {
                 .flatMap(change -> AssignmentView.reclassifiedBy(change, commit.state())))
         .extracting(Task::id)
         .containsExactly(task);
+  }
+
+  @Test
+  void enginesKeepAPushedImageOnlyWhileItIsCurrent() {
+    String current = new PushedImage("app", "amd64", "a".repeat(64)).toString();
+    String previous = new PushedImage("app", "amd64", "b".repeat(64)).toString();
+    cluster.commit(Samples.create(withImage(current)));
+    cluster.commit(
+        new Mutation.Put(
+            ServiceRevision.of(Samples.id("app@2"), Samples.id("app"), 2, withImage(previous))),
+        new Mutation.Put(
+            ServiceRevision.of(Samples.id("app@3"), Samples.id("app"), 3, withImage("app:1"))));
+
+    assertThat(
+            AssignmentView.unusedImages(cluster.store.state(), List.of(current, previous, "app:1")))
+        .containsExactly(previous);
+  }
+
+  private static ServiceSpec withImage(String image) {
+    ServiceSpec spec = Samples.spec("app", 1);
+    return spec.withTask(spec.task().withContainer(spec.task().container().withImage(image)));
   }
 
   @Test

@@ -118,6 +118,20 @@ class FileLayerStoreTest {
   }
 
   @Test
+  void unreadableFileStopsCountingAndCanBeReplaced() throws IOException {
+    NEW.storeIn(store, ANN);
+    Path file = host.fileOf(BASE);
+    Files.delete(file);
+    Files.createDirectory(file);
+
+    assertThatThrownBy(() -> store.verify(digest(BASE))).isInstanceOf(IOException.class);
+    assertThat(digests(store)).doesNotContain(digest(BASE));
+
+    NEW.storeIn(store, ANN);
+    assertThat(file).hasBinaryContent(BASE);
+  }
+
+  @Test
   void silentCorruptionIsFoundByThePeriodicVerification() throws IOException {
     NEW.storeIn(store, ANN);
     host.corrupt(BASE);
