@@ -81,11 +81,11 @@ final class ImageRoutes {
         action(
             HttpMethod.PUT,
             "/node/images",
-            (context, store) -> store.commit(image(context), client(context))),
+            (context, store) -> store.commit(context.body(Image.class), client(context))),
         action(
             HttpMethod.POST,
             "/node/images/remove",
-            (context, store) -> store.remove(image(context))),
+            (context, store) -> store.remove(context.body(Image.class))),
         action(HttpMethod.POST, "/node/images/maintain", (_, store) -> store.maintain()));
   }
 
@@ -113,14 +113,6 @@ final class ImageRoutes {
 
   private static String name(RequestContext context) {
     return context.queryParam("name").orElse("");
-  }
-
-  private static Image image(RequestContext context) {
-    Image image = context.body(Image.class);
-    if (image.pushedAt() == null) {
-      throw ApiException.invalid("pushedAt is missing");
-    }
-    return image;
   }
 
   private static LayerStore.Client client(RequestContext context) {

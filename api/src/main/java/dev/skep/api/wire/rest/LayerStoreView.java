@@ -26,6 +26,8 @@ public record LayerStoreView(
   /** Maximum number of clients that are recorded for an image. */
   public static final int MAX_CLIENTS = 4;
 
+  private static final int MAX_CLIENT_LENGTH = 1024;
+  private static final Instant LATEST_TIME = Instant.parse("9999-01-01T00:00:00Z");
   private static final Pattern DIGEST = Pattern.compile("sha256:[0-9a-f]{64}");
 
   public LayerStoreView {
@@ -73,6 +75,11 @@ public record LayerStoreView(
           || layers.size() > MAX_LAYERS
           || !layers.stream().allMatch(LayerStoreView::isDigest)) {
         throw new IllegalArgumentException("an image has an invalid name or invalid layers");
+      } else if (pushedAt == null
+          || pushedAt.isBefore(Instant.EPOCH)
+          || pushedAt.isAfter(LATEST_TIME)
+          || pushedBy.stream().anyMatch(client -> client.length() > MAX_CLIENT_LENGTH)) {
+        throw new IllegalArgumentException("an image has an invalid time or an invalid client");
       }
     }
 

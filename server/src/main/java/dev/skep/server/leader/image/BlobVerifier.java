@@ -30,6 +30,9 @@ final class BlobVerifier {
   private static final int CHUNK_BYTES = 64 * 1024;
   private static final int MAGIC_BYTES = 6;
 
+  /** Bytes after which other threads get a turn, because virtual threads are not preempted. */
+  private static final int YIELD_BYTES = 1 << 20;
+
   /** The start of gzip, zstd, bzip2 and xz streams, which an engine would decompress unchecked. */
   private static final Pattern COMPRESSED =
       Pattern.compile("(1f8b08|28b52ffd|5.2a4d18|425a68|fd377a585a00).*");
@@ -113,8 +116,16 @@ final class BlobVerifier {
         digest, compressed ? format(storedDigest.digest()) : digest, storedBytes, unpackedBytes);
   }
 
+  @SuppressWarnings("ThreadPriorityCheck") // See YIELD_BYTES.
   private void accept(byte[] bytes, int count) throws IOException {
+    if (unpackedBytes % YIELD_BYTES + count >= YIELD_BYTES) {
+      Thread.yield();
+    }
     unpackedBytes += count;
+    // No compressor adds this much. Every image with the layer would be charged for the padding.
+    if (storedBytes > unpackedBytes + unpackedBytes / 8 + 2 * CHUNK_BYTES) {
+      throw new InvalidBlobException("its gzip stream is much larger than its content");
+    }
     if (unpackedBytes > maxUnpackedBytes) {
       throw new InvalidBlobException(
           "it is larger than " + Quantities.bytes(maxUnpackedBytes) + " after decompression");

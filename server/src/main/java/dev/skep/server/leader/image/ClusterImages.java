@@ -136,7 +136,11 @@ public final class ClusterImages implements AutoCloseable {
               .map(reply -> noSpace(reply, minBytes(request, reply) + 1))
               .toList());
     }
-    return survey.missing(layers);
+    // A worker's false claim would fail the push, so it counts only if no manager has room.
+    LayerSurvey managers = survey.filter(Reply::isManager);
+    long ample = Math.max(SCARCE_BYTES, request.bytes());
+    return (managers.count(reply -> comfortableRoom(reply) >= ample) > 0 ? managers : survey)
+        .missing(layers);
   }
 
   /** Returns a lower bound of the space that an image needs, whose layers' sizes are unknown. */
@@ -283,13 +287,41 @@ public final class ClusterImages implements AutoCloseable {
         .sum();
   }
 
-  /** Copies an image to the best nodes in parallel, and replaces those that fail. */
+  /** Returns whether the copy of an image would leave a node with too little space. */
+  private static boolean isCrowded(ImageConfig config, LayerSurvey survey, Reply target) {
+    long bytes = bytesToCopy(config, survey, target);
+    return bytes > 0 && (target.node().hasDiskPressure() || bytes > comfortableRoom(target));
+  }
+
+  /** Creates the copies of an image. If the surveyed nodes fail, it tries the other nodes. */
   private Copies replicate(ImageConfig config, Image record, Client client, LayerSurvey survey)
       throws InterruptedException {
-    List<Reply> holders = new ArrayList<>();
-    List<String> problems = new ArrayList<>();
+    Copies copies = new Copies(new ArrayList<>(), new ArrayList<>());
+    addCopies(config, record, client, survey, survey.replies(), copies);
+    if (copies.holders().size() < stores.requiredCopies()) {
+      Set<String> tried = survey.replies().stream().map(Reply::name).collect(Collectors.toSet());
+      LayerSurvey all = stores.survey(client.keep(config.digests()));
+      if (all.missing(config.layers()).isEmpty()) {
+        List<Reply> others = all.filter(reply -> !tried.contains(reply.name())).replies();
+        addCopies(config, record, client, all, others, copies);
+      }
+    }
+    return copies;
+  }
+
+  /** Copies an image to the best of some nodes in parallel, and replaces those that fail. */
+  private void addCopies(
+      ImageConfig config,
+      Image record,
+      Client client,
+      LayerSurvey survey,
+      List<Reply> nodes,
+      Copies copies)
+      throws InterruptedException {
+    List<Reply> holders = copies.holders();
+    List<String> problems = copies.problems();
     List<Reply> ranked = new ArrayList<>();
-    for (Reply reply : survey.replies()) {
+    for (Reply reply : nodes) {
       long bytes = bytesToCopy(config, survey, reply);
       if (bytes > reply.view().roomBytes()) {
         problems.add(noSpace(reply, bytes));
@@ -299,10 +331,7 @@ public final class ClusterImages implements AutoCloseable {
     }
     List<Reply> present = survey.holders(record.name());
     ranked.sort(
-        Comparator.comparing((Reply reply) ->
-                bytesToCopy(config, survey, reply) > 0
-                    && (reply.node().hasDiskPressure()
-                        || bytesToCopy(config, survey, reply) > reply.view().spareBytes()))
+        Comparator.comparing((Reply reply) -> isCrowded(config, survey, reply))
             .thenComparing(reply -> !reply.isManager())
             .thenComparing(reply -> !present.contains(reply))
             .thenComparingLong(reply -> bytesToCopy(config, survey, reply)));
@@ -327,7 +356,6 @@ public final class ClusterImages implements AutoCloseable {
         results.get(i).resultNow().ifPresentOrElse(problems::add, () -> holders.add(target));
       }
     }
-    return new Copies(holders, problems);
   }
 
   /** Completes an image on one node. Returns the problem if that fails. */
@@ -422,37 +450,59 @@ public final class ClusterImages implements AutoCloseable {
         : "; the uploaded layers are kept for an hour, so you can push again";
   }
 
-  /** Replaces the lost copies of an image. Failures are logged. */
-  void repair(PushedImage image, LayerSurvey all, Instant now) throws InterruptedException {
+  /**
+   * Replaces the lost copies of an image, and returns whether it has all of them. A manager with
+   * room also replaces a worker, which may be about to leave or may lie. Failures are logged.
+   */
+  boolean repair(PushedImage image, LayerSurvey all, Instant now) throws InterruptedException {
     String name = image.toString();
-    if (all.holders(name).size() >= stores.requiredCopies()) {
-      return;
+    List<Reply> holders = all.holders(name);
+    boolean enough = holders.size() >= stores.requiredCopies();
+    LayerSurvey otherManagers = all.filter(reply -> reply.isManager() && !holders.contains(reply));
+    if (enough
+        && (otherManagers.replies().isEmpty()
+            || holders.stream().filter(Reply::isManager).count() >= stores.requiredCopies())) {
+      return true;
     }
     try {
       // The tasks that need a lost image report it, and so does the cluster's status.
       Optional<ImageConfig> config = stores.config(all, image);
       if (config.isEmpty() || !all.missing(config.get().layers()).isEmpty()) {
-        return;
+        return false;
+      } else if (enough && otherManagers.count(it -> !isCrowded(config.get(), all, it)) == 0) {
+        return true;
       }
       Optional<Image> known = all.records(name).stream().findFirst();
       Image record =
           new Image(
               name,
               config.get().layers(),
-              known.map(Image::pushedAt).orElse(now),
-              known.map(Image::pushedBy).orElse(List.of()));
+              known.map(Image::pushedAt).filter(now::isAfter).orElse(now),
+              known.map(Image::pushedBy).orElseGet(() -> clientsOfContent(image, all)));
       LayerSurvey survey = surveyTargets(config.get(), Client.CLUSTER);
       Copies copies = replicate(config.get(), record, Client.CLUSTER, survey);
       release(config.get(), Client.CLUSTER, survey, copies);
       if (copies.holders().size() < stores.requiredCopies()) {
         LOG.warn(
             "cannot replace a copy of image {}: {}", image, String.join("; ", copies.problems()));
-      } else {
-        LOG.info("replaced a lost copy of image {}", image);
+        return false;
       }
+      LOG.info(
+          "image {} is stored on {}", image, copies.holders().stream().map(Reply::name).toList());
+      return true;
     } catch (IOException e) {
       LOG.warn("cannot replace a copy of image {}: {}", image, e.getMessage());
+      return false;
     }
+  }
+
+  /** Returns who pushed an image under other names, so that a new name does not evade a limit. */
+  private static List<String> clientsOfContent(PushedImage image, LayerSurvey all) {
+    return all.replies().stream()
+        .flatMap(reply -> reply.view().images().stream())
+        .filter(record -> record.digests().contains(image.configDigest()))
+        .flatMap(record -> record.pushedBy().stream())
+        .toList();
   }
 
   /** Returns the images that reachable nodes store, most recently pushed first. */
@@ -509,8 +559,12 @@ public final class ClusterImages implements AutoCloseable {
       // A service can use the same content under a name that has not been recorded yet.
       for (PushedImage alias :
           RetainedImages.of(state).flatMap(it -> PushedImage.parse(it).stream()).toList()) {
-        if (alias.digest().equals(image.digest())) {
-          repair(alias, survey, view.get().pushedAt());
+        if (alias.digest().equals(image.digest())
+            && !alias.equals(image)
+            && !repair(alias, survey, view.get().pushedAt())) {
+          throw new ImageTransferException(
+              "cannot remove image %s: a service needs its content as %s, which has too few copies; check 'skep status'"
+                  .formatted(image.displayName(), alias.displayName()));
         }
       }
     }

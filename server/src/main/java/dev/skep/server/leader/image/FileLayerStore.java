@@ -259,6 +259,13 @@ public final class FileLayerStore implements LayerStore {
               Stream.concat(previous.pushedBy().stream(), image.pushedBy().stream()).toList());
     } else if (references(_ -> true) + references(it -> isCharged(it, client)) >= MAX_REFERENCES) {
       throw new IOException("the node stores too many images");
+    } else if (image.pushedBy().isEmpty()) {
+      // A service uses blobs that were uploaded without a push. They still count for their clients.
+      List<String> clients =
+          needed.getFirst().leases.keySet().stream()
+              .filter(name -> !name.equals(Client.CLUSTER.name()))
+              .toList();
+      record = new Image(image.name(), image.layers(), image.pushedAt(), clients);
     }
     createDirectories();
     AtomicFile.write(file(record), ApiCodec.encode(record).getBytes(UTF_8));

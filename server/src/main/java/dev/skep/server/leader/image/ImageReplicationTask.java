@@ -30,6 +30,18 @@ public final class ImageReplicationTask implements LeaderTask<ImageReplicationTa
   /** Interval between checks, which detect files that were deleted or are corrupt. */
   private static final Duration CHECK_INTERVAL = Duration.ofMinutes(5);
 
+  /**
+   * Time after which a check removes no more images from a node, so that none can block repairs.
+   */
+  private static final Duration REMOVAL_TIME = Duration.ofSeconds(30);
+
+  /** The properties of a node that determine where copies belong. */
+  private record NodeState(Node.State state, boolean manager) {
+    static NodeState of(Node node) {
+      return new NodeState(node.status().state(), node.manager() != null);
+    }
+  }
+
   /** The single key, because one check does not query an unreachable node twice. */
   public enum Scope {
     IMAGES
@@ -67,7 +79,7 @@ public final class ImageReplicationTask implements LeaderTask<ImageReplicationTa
   public boolean affects(Change change, ClusterState state) {
     return switch (change) {
       case Change.Updated(Node before, Node after) ->
-          before.status().state() != after.status().state();
+          !NodeState.of(before).equals(NodeState.of(after));
       case Change.Deleted(Node _), Change.Deleted(RemovedStack _) -> true;
       default ->
           change.resource() instanceof ServiceRevision revision
@@ -79,9 +91,8 @@ public final class ImageReplicationTask implements LeaderTask<ImageReplicationTa
     return RetainedImages.of(state).flatMap(image -> PushedImage.parse(image).stream());
   }
 
-  private static Map<Id, Node.State> nodeStates(ClusterState state) {
-    return state.nodesById().stream()
-        .collect(Collectors.toMap(Node::id, node -> node.status().state()));
+  private static Map<Id, NodeState> nodeStates(ClusterState state) {
+    return state.nodesById().stream().collect(Collectors.toMap(Node::id, NodeState::of));
   }
 
   private static Set<String> retained(TermContext context) throws InterruptedException {
@@ -96,9 +107,11 @@ public final class ImageReplicationTask implements LeaderTask<ImageReplicationTa
     for (LayerSurvey.Reply reply : survey.replies()) {
       try {
         LayerStore store = stores.of(reply.node());
+        long start = System.nanoTime();
         for (ImageExpiry.Copy copy : expiry.expired()) {
           // A slow node can delay this loop, so each removal needs a current state.
           if (copy.node().equals(reply.node().id())
+              && System.nanoTime() - start < REMOVAL_TIME.toNanos()
               && !retained(context).contains(copy.image().name())) {
             store.remove(copy.image());
             LOG.info("removed unused image {} from node {}", copy.image().name(), reply.name());
@@ -117,7 +130,7 @@ public final class ImageReplicationTask implements LeaderTask<ImageReplicationTa
   public Activity start(Scope key, TermContext context) {
     return new Activity() {
       // A push creates its own copies, and the nodes need time to connect to a new leader.
-      private Map<Id, Node.State> checkedNodes = nodeStates(context.state());
+      private Map<Id, NodeState> checkedNodes = nodeStates(context.state());
       private long checkedNanos = System.nanoTime();
       private ImageExpiry expiry = ImageExpiry.INITIAL;
 

@@ -19,13 +19,15 @@ import java.util.stream.Collectors;
  */
 record LayerSurvey(List<Reply> replies, List<Node> unreachable) {
   /** One node's response. */
-  record Reply(Node node, LayerStoreView view, Map<String, Blob> blobs) {
+  record Reply(Node node, LayerStoreView view, Map<String, Blob> blobs, Map<String, Image> images) {
     Reply(Node node, LayerStoreView view) {
       this(
           node,
           view,
           view.blobs().stream()
-              .collect(Collectors.toMap(Blob::digest, it -> it, (first, _) -> first)));
+              .collect(Collectors.toMap(Blob::digest, it -> it, (first, _) -> first)),
+          view.images().stream()
+              .collect(Collectors.toMap(Image::name, it -> it, (first, _) -> first)));
     }
 
     String name() {
@@ -41,8 +43,13 @@ record LayerSurvey(List<Reply> replies, List<Node> unreachable) {
     }
 
     Optional<Image> image(String name) {
-      return view.images().stream().filter(image -> image.name().equals(name)).findFirst();
+      return Optional.ofNullable(images.get(name));
     }
+  }
+
+  /** Returns the part of this survey that comes from the selected nodes. */
+  LayerSurvey filter(Predicate<Reply> filter) {
+    return new LayerSurvey(replies.stream().filter(filter).toList(), unreachable);
   }
 
   /** Returns the nodes that have a blob. */

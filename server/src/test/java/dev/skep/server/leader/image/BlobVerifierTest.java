@@ -11,10 +11,17 @@ import dev.skep.api.wire.rest.LayerStoreView.Blob;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -102,6 +109,38 @@ class BlobVerifierTest {
       } catch (IOException e) {
         assertThat(e).isInstanceOf(BlobVerifier.InvalidBlobException.class);
       }
+    }
+  }
+
+  @Test
+  void longVerificationsLetOtherVirtualThreadsRun() throws Exception {
+    int count = Runtime.getRuntime().availableProcessors() + 1;
+    CountDownLatch started = new CountDownLatch(count);
+    AtomicBoolean ended = new AtomicBoolean();
+    InputStream zeros =
+        new InputStream() {
+          @Override
+          public int read() {
+            return 0;
+          }
+
+          @Override
+          public int read(byte[] buffer, int offset, int length) {
+            return ended.get() ? -1 : length;
+          }
+        };
+    OutputStream none = OutputStream.nullOutputStream();
+    try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+      for (int i = 0; i < count; i++) {
+        var _ =
+            threads.submit(() -> {
+              started.countDown();
+              return BlobVerifier.copy("", zeros, none, none, Long.MAX_VALUE);
+            });
+      }
+      boolean allStarted = started.await(20, TimeUnit.SECONDS);
+      ended.set(true);
+      assertThat(allStarted).isTrue();
     }
   }
 }

@@ -6,12 +6,18 @@ import static dev.skep.server.leader.image.TestNodes.ANN;
 import static dev.skep.server.leader.image.TestNodes.BOB;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.tuple;
 
 import dev.skep.api.model.DiskPressure;
 import dev.skep.api.model.Node;
+import dev.skep.api.state.ClusterState;
 import dev.skep.api.util.AtomicFile;
 import dev.skep.api.value.PushedImage;
+import dev.skep.api.wire.codec.ApiCodec;
+import dev.skep.api.wire.rest.LayerQuery;
+import dev.skep.api.wire.rest.LayerStoreView.Image;
 import dev.skep.api.wire.rest.PushedImageView;
+import java.io.ByteArrayInputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -156,5 +162,80 @@ class ClusterImagesTest {
     assertThat(nodes.cluster().remove(NEW.reference(), _ -> {})).isPresent();
 
     assertThat(nodes.hosts).allMatch(host -> host.files("blobs").isEmpty());
+  }
+
+  @Test
+  void copyOnAWorkerDoesNotReplaceOneOnAManagerThatHasRoom() throws Exception {
+    NEW.storeIn(nodes.host(0).store, ANN);
+    NEW.storeIn(nodes.host(3).store, ANN);
+    setDiskPressure(1);
+    nodes.host(2).sparePercent = 0;
+    assertThat(nodes.repair(NEW)).isEqualTo(nodes.names(0, 3));
+
+    nodes.host(2).sparePercent = 100;
+
+    assertThat(nodes.repair(NEW)).isEqualTo(nodes.names(0, 2, 3));
+  }
+
+  @Test
+  void workerCannotPreventAnUploadByClaimingALayer() throws Exception {
+    TestNodes pair = new TestNodes(directory, 1, 1);
+    NEW.storeIn(pair.host(1).store, ANN);
+
+    assertThat(pair.check(NEW, ANN)).isEqualTo(NEW.layers());
+    pair.host(0).sparePercent = 0;
+    assertThat(pair.check(NEW, ANN)).isEmpty();
+  }
+
+  @Test
+  void nodeThatRespondsButCannotWriteIsReplaced() throws Exception {
+    TestNodes three = new TestNodes(directory, 1, 2);
+    three.host(1).failOn("write");
+
+    assertThat(three.push(NEW, ANN).nodes()).isEqualTo(three.names(0, 2));
+    AtomicFile.deleteTree(three.host(2).directory);
+    assertThat(three.repair(NEW)).isEqualTo(three.names(0, 2));
+  }
+
+  @Test
+  void imageUnderANameThatWasNeverPushedIsChargedToItsDeployer() throws Exception {
+    TestImage alias = new TestImage("alias", NEW.contents());
+    nodes.push(NEW, ANN);
+    nodes.repair(alias);
+    for (byte[] blob : List.of(OLD.contents().getLast(), OLD.config())) {
+      nodes.cluster().upload(digest(blob), BOB, new ByteArrayInputStream(blob));
+    }
+    nodes.repair(OLD);
+
+    assertThat(nodes.host(0).store.query(LayerQuery.ALL).images())
+        .extracting(Image::name, Image::pushedBy)
+        .contains(tuple(alias.name(), List.of(ANN.name())), tuple(OLD.name(), List.of(BOB.name())));
+  }
+
+  @Test
+  void removalFailsIfAServiceWouldLoseTheContentUnderAnotherName() throws Exception {
+    nodes.push(NEW, ANN);
+    nodes.hosts.forEach(host -> host.failOn("commit"));
+    ClusterState state = nodes.stateWithService(new TestImage("alias", NEW.contents()));
+
+    assertThatThrownBy(
+            () -> new ClusterImages(state, nodes.connector()).remove(NEW.reference(), _ -> {}))
+        .hasMessageContaining("skep.invalid/alias");
+
+    assertThat(nodes.cluster().isLost(NEW.reference())).isFalse();
+  }
+
+  @Test
+  void recordFromAWorkerMustHaveAValidTimeAndShortNames() {
+    for (String fields :
+        List.of(
+            "\"pushedBy\":[]",
+            "\"pushedAt\":\"" + Instant.MAX + "\"",
+            "\"pushedAt\":\"%s\",\"pushedBy\":[\"%s\"]"
+                .formatted(Instant.EPOCH, "x".repeat(2_000)))) {
+      String json = "{\"name\":\"%s\",%s}".formatted(NEW.name(), fields);
+      assertThatThrownBy(() -> ApiCodec.decodeUntrusted(json, Image.class))
+          .isInstanceOf(IllegalArgumentException.class);
+    }
   }
 }

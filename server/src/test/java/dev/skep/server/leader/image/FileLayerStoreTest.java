@@ -13,6 +13,7 @@ import dev.skep.api.wire.rest.LayerStoreView.Blob;
 import dev.skep.api.wire.rest.LayerStoreView.Image;
 import dev.skep.server.leader.image.TestNodes.Host;
 import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -139,5 +140,19 @@ class FileLayerStoreTest {
     maintainAfter(FileLayerStore.VERIFY_INTERVAL, store);
 
     assertThat(digests(store)).contains(digest(TOP)).doesNotContain(digest(BASE));
+  }
+
+  @Test
+  void paddedLayerIsRejectedBecauseOtherImagesWouldShareIt() throws IOException {
+    ByteArrayOutputStream padded = new ByteArrayOutputStream();
+    padded.write(gzip(BASE));
+    byte[] empty = gzip(new byte[0]);
+    while (padded.size() < 10 * BASE.length) {
+      padded.write(empty);
+    }
+
+    assertThatThrownBy(
+            () -> store.write(digest(BASE), ANN, new ByteArrayInputStream(padded.toByteArray())))
+        .hasMessageContaining("larger than its content");
   }
 }

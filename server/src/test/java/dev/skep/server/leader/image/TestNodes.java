@@ -6,6 +6,7 @@ import dev.skep.agent.runtime.ImageArchiveStore;
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.LogEntry;
 import dev.skep.api.state.Mutation;
@@ -23,6 +24,9 @@ import java.io.ByteArrayInputStream;
 import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
@@ -113,6 +117,26 @@ final class TestNodes {
 
     String name() {
       return node.meta().name();
+    }
+
+    /** Makes one method of the store fail, as a read-only disk would. */
+    void failOn(String methodName) {
+      LayerStore real = store;
+      InvocationHandler handler =
+          (_, method, arguments) -> {
+            if (method.getName().equals(methodName)) {
+              throw new IOException("read-only file system");
+            }
+            try {
+              return method.invoke(real, arguments);
+            } catch (InvocationTargetException e) {
+              throw e.getTargetException();
+            }
+          };
+      store =
+          (LayerStore)
+              Proxy.newProxyInstance(
+                  LayerStore.class.getClassLoader(), new Class<?>[] {LayerStore.class}, handler);
     }
 
     void markDown() {
@@ -206,6 +230,17 @@ final class TestNodes {
   ClusterState state() {
     return ClusterState.EMPTY
         .apply(new LogEntry(Transaction.of(Samples.id("tx"), puts()), Instant.EPOCH))
+        .state();
+  }
+
+  ClusterState stateWithService(TestImage image) {
+    ServiceSpec spec = Samples.spec("web", 1);
+    spec =
+        spec.withTask(spec.task().withContainer(spec.task().container().withImage(image.name())));
+    return state()
+        .apply(
+            new LogEntry(
+                Transaction.of(Samples.id("service"), Samples.create(spec)), Instant.EPOCH))
         .state();
   }
 
