@@ -15,7 +15,7 @@ cd "$work"
 micromamba create --quiet --yes --prefix "$work/env" --channel conda-forge rsync=3.2.3 > /dev/null
 rsync=$work/env/bin/rsync
 
-printf '#!/bin/sh\nshift\nexec "$@"\n' > shell
+printf '#!/bin/sh\nshift\nexec $*\n' > shell
 chmod +x shell
 head -c 1M /dev/urandom > original
 

@@ -3,6 +3,7 @@ package dev.skep.agent.transfer;
 import dev.skep.net.netlink.ChrootDirectory;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,6 +24,9 @@ final class Sandbox implements AutoCloseable {
 
   /** The lowest level of the best-effort class. The idle class could starve a pass. */
   private static final List<String> IO_PRIORITY = List.of("-t", "-c", "2", "-n", "7");
+
+  /** Makes the kernel kill a program before any task if the host runs out of memory. */
+  private static final String MAX_OOM_SCORE = "1000";
 
   private final HostPrograms programs;
   private final Path volume;
@@ -145,6 +149,12 @@ final class Sandbox implements AutoCloseable {
   }
 
   private ChildProcess track(Process process, Predicate<String> isError) {
+    try {
+      // A program would inherit the daemon's protection, and a peer can make rsync use memory.
+      Files.writeString(Path.of("/proc/" + process.pid() + "/oom_score_adj"), MAX_OOM_SCORE);
+    } catch (IOException _) {
+      // The program has already exited.
+    }
     children.removeIf(child -> !child.process().isAlive());
     ChildProcess child = new ChildProcess(process, isError);
     children.add(child);

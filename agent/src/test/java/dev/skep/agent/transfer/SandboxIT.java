@@ -68,7 +68,7 @@ class SandboxIT {
     Files.createSymbolicLink(copy.resolve("absolute"), outside);
     Files.createSymbolicLink(copy.resolve("relative"), Path.of("../outside"));
 
-    // rsync itself replaces such links, so a shell stands in for one that follows them.
+    // rsync itself replaces such links, so the test uses a shell, which follows them.
     shell(target, "for d in absolute relative ../outside .; do echo > /volume/$d/file; done");
 
     assertThat(copy.resolve("file")).exists();
@@ -110,6 +110,7 @@ class SandboxIT {
           cat.getOutputStream().write('x');
           cat.getOutputStream().flush();
           assertThat(cat.getInputStream().read()).isEqualTo('x');
+          assertThat(Path.of("/proc/" + cat.pid() + "/oom_score_adj")).hasContent("1000");
           return cat;
         });
     Thread.ofPlatform().start(start);

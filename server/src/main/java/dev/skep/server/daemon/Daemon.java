@@ -318,7 +318,7 @@ final class Daemon implements AutoCloseable {
   }
 
   /** Returns the transfer that copies volumes between any two nodes. */
-  VolumeTransfer volumeTransfer() {
+  private VolumeTransfer volumeTransfer() {
     return new RsyncTransfer(
         id -> transfers.addressOf(id).thenApply(EngineAddress::socket),
         id ->

@@ -31,10 +31,12 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.security.SecureRandom;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.Future;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
@@ -152,6 +154,39 @@ class NodeSocketsTest {
       assertThat(client.in().transferTo(OutputStream.nullOutputStream()))
           .isEqualTo(LARGE_RESPONSE_BYTES);
       assertThat(response.isAlive()).isFalse();
+    }
+  }
+
+  /** Sessions share these event loops. */
+  @Test
+  void bulkDataDoesNotKeepEventLoopsFromOtherWork() throws Exception {
+    try (RawConnection stalled = RawConnection.connect(socket());
+        RawConnection stalledSource = engine.next();
+        RawConnection client = RawConnection.connect(socket());
+        RawConnection source = engine.next()) {
+      Thread.startVirtualThread(() -> sendUntilClosed(stalledSource));
+      Thread.startVirtualThread(() -> sendUntilClosed(source));
+      assertThat(stalled.in().read()).isZero();
+      client.in().skipNBytes(LARGE_RESPONSE_BYTES);
+
+      List<Future<?>> heartbeats = new ArrayList<>();
+      loops.forEach(loop -> heartbeats.add(loop.submit(() -> {})));
+
+      // The stream never pauses, so a loop that prefers it, or waits for a reader, times out.
+      while (!heartbeats.stream().allMatch(Future::isDone)) {
+        client.in().skipNBytes(1 << 16);
+      }
+    }
+  }
+
+  private static void sendUntilClosed(RawConnection wire) {
+    byte[] chunk = new byte[1 << 16];
+    try {
+      while (true) {
+        wire.send(chunk);
+      }
+    } catch (IOException _) {
+      // The test has ended.
     }
   }
 

@@ -234,6 +234,22 @@ class RsyncTransferIT {
   }
 
   @Test
+  void hardLinksAndDirectoryTimesSurviveSeveralBatches() throws Exception {
+    python(
+        original,
+        """
+        import os
+        os.mkdir('a'); os.mkdir('b'); os.mkdir('c')
+        for i in range(7000):
+            os.mknod('a/%d' % i); os.link('a/%d' % i, 'b/%d' % i); os.link('a/%d' % i, 'c/%d' % i)
+        """);
+
+    pass(Pass.FINAL);
+
+    assertIdentical();
+  }
+
+  @Test
   void damageToTheCopyIsRepaired() throws Exception {
     shell(original, "mkdir dir; echo 1 | tee changed deleted dir/mode; echo 22222 > idle");
     settle();
