@@ -4,6 +4,7 @@ import dev.skep.agent.transfer.TransferMessage.Batch;
 import java.io.FilterOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -15,8 +16,14 @@ final class Rsync {
   /** The file in the source's sandbox that has the names of the batch. */
   static final String NAMES = "names";
 
-  /** Ends a run that makes no progress, such as one that opened a file that had become a FIFO. */
+  /** Ends a run that makes no progress. */
   private static final int TIMEOUT_SECONDS = 600;
+
+  /**
+   * How long rsync may outlive its peer. It notices neither that nor its own timeout while it waits
+   * to open a file that a task has replaced with a FIFO.
+   */
+  private static final Duration EXIT_TIMEOUT = Duration.ofSeconds(20);
 
   private static final int KIB = 1024;
 
@@ -95,6 +102,9 @@ final class Rsync {
             });
     try (OutputStream input = new DiscardAfterExit(rsync.process().getOutputStream())) {
       link.receiveStream(input);
+    }
+    if (!rsync.process().waitFor(EXIT_TIMEOUT)) {
+      rsync.close();
     }
     sender.join();
     return rsync.await();

@@ -20,8 +20,9 @@ public sealed interface TransferMessage {
    *
    * @param usedBytes the disk usage of the original or of an incomplete copy
    * @param availableBytes the space below the node's disk limit
+   * @param rootOwner the host's IDs of the root user of containers, as {@code UID.GID}
    */
-  record Usage(long usedBytes, long availableBytes) implements TransferMessage {}
+  record Usage(long usedBytes, long availableBytes, String rootOwner) implements TransferMessage {}
 
   /**
    * Makes a node the source of a pass.

@@ -140,11 +140,36 @@ final class TransferSession {
   }
 
   private StoredVolume original(String name) throws IOException, RuntimeFailure {
-    return server
-        .volumes()
-        .find(name)
-        .filter(volume -> volume.isMovable() && !volume.incomplete())
-        .orElseThrow(() -> new IOException("it has no complete local volume " + name));
+    StoredVolume volume =
+        server
+            .volumes()
+            .find(name)
+            .filter(it -> it.isMovable() && !it.incomplete())
+            .orElseThrow(() -> new IOException("it has no complete local volume " + name));
+    requireNoMounts(volume);
+    return volume;
+  }
+
+  /** Containers see the files of a mount below the volume's directory, but a sandbox does not. */
+  private static void requireNoMounts(StoredVolume volume) throws IOException {
+    String prefix = Path.of(volume.mountpoint()).toRealPath() + "/";
+    String mounts = new String(Files.readAllBytes(Path.of("/proc/self/mountinfo")), UTF_8);
+    for (String line : mounts.split("\n", -1)) {
+      String[] fields = line.split(" ", 6);
+      // The mount point is the fifth field, and has octal escapes (proc_pid_mountinfo(5)).
+      String path = fields.length < 6 ? "" : fields[4].translateEscapes();
+      if (path.startsWith(prefix)) {
+        throw new IOException(
+            "%s is mounted inside volume %s, and would not be copied; move its files into the volume, and unmount it"
+                .formatted(path, volume.name()));
+      }
+    }
+  }
+
+  /** With userns-remap, the engine's data root is named after the IDs of the containers' root. */
+  private static String rootOwner(Path volumes) {
+    String name = String.valueOf(volumes.resolveSibling("").getFileName());
+    return name.matches("\\d+\\.\\d+") ? name : "0.0";
   }
 
   private Usage measure(Measure request) throws IOException, RuntimeFailure, InterruptedException {
@@ -156,8 +181,9 @@ final class TransferSession {
                 .volumes()
                 .find(request.volume())
                 .filter(copy -> copy.isMovable() && copy.incomplete());
+    Path root = server.volumes().root();
     if (volume.isEmpty()) {
-      return new Usage(0, server.budget(server.volumes().root()).availableBytes());
+      return new Usage(0, server.budget(root).availableBytes(), rootOwner(root));
     }
     AtomicLong used = new AtomicLong();
     try (Sandbox opened = open(volume.get(), false, true)) {
@@ -169,7 +195,9 @@ final class TransferSession {
       });
     }
     return new Usage(
-        used.get(), server.budget(Path.of(volume.get().mountpoint())).availableBytes());
+        used.get(),
+        server.budget(Path.of(volume.get().mountpoint())).availableBytes(),
+        rootOwner(root));
   }
 
   private TransferMessage send(Send request)

@@ -13,6 +13,6 @@ public interface VolumeLocator {
    */
   Optional<StoredVolume> find(String name) throws RuntimeFailure;
 
-  /** Returns a directory on the file system in which new volumes are created. */
+  /** Returns the directory in which new volumes are created, which is in the engine's data root. */
   Path root() throws RuntimeFailure;
 }

@@ -174,6 +174,8 @@ final class VolumeReceiver {
     try (InputStream names = Files.newInputStream(state.resolve(BATCH))) {
       link.sendStream(names);
     }
+    // The watch of the disk stops only the programs that are running when the disk fills up.
+    disk.require(0);
     RsyncErrors errors = new RsyncErrors(live);
     try (ChildProcess rsync = sandbox.start(Rsync.server(sandbox.programs(), batch), errors)) {
       boolean failed = errors.isFailure(Rsync.exchange(rsync, link));

@@ -6,6 +6,8 @@ import static org.awaitility.Awaitility.await;
 import dev.skep.agent.transfer.TransferMessage.Batch;
 import dev.skep.testbed.process.Prerequisites;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
 import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;
 import java.nio.channels.ServerSocketChannel;
@@ -14,6 +16,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -117,6 +120,25 @@ class SandboxIT {
     Process cat = start.get();
 
     await().atMost(Duration.ofMinutes(1)).until(() -> !cat.isAlive());
+  }
+
+  @Test
+  void programThatHangsOnAFifoIsStoppedAfterItsPeerHasEnded() throws Exception {
+    // A task can replace a file between the calls of rsync to lstat(2) and open(2).
+    assertThat(new ProcessBuilder("mkfifo", original + "/fifo").start().waitFor()).isZero();
+    try (ServerSocketChannel listener = listen();
+        TransferLink first = TransferLink.connect(listener.getLocalAddress());
+        TransferLink peer = new TransferLink(listener.accept());
+        ChildProcess reader =
+            source.start(List.of(programs.path("cat"), "/volume/fifo"), _ -> true)) {
+      peer.sendStream(InputStream.nullInputStream());
+
+      FutureTask<Integer> exchange = new FutureTask<>(() -> Rsync.exchange(reader, first));
+      Thread.ofPlatform().daemon().start(exchange);
+
+      assertThat(exchange.get(1, TimeUnit.MINUTES)).isNotZero();
+      peer.receiveStream(OutputStream.nullOutputStream());
+    }
   }
 
   private String shell(Sandbox sandbox, String script) throws Exception {

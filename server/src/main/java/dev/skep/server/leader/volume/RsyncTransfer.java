@@ -89,6 +89,19 @@ public final class RsyncTransfer implements VolumeTransfer {
     // The target responds faster, so it reports a missing rsync early.
     Usage copy = measure(target, new Measure(volume, false));
     Usage original = measure(source, new Measure(volume, true));
+    if (!original.rootOwner().equals(copy.rootOwner())) {
+      throw new VolumeException(
+          ("the copy of volume %s would have other owners, because the root user of containers is"
+                  + " %s on node %s and %s on node %s; choose a node whose engine has the same"
+                  + " userns-remap setting and subordinate IDs")
+              .formatted(
+                  volume,
+                  sanitize(original.rootOwner()),
+                  names.apply(source),
+                  sanitize(copy.rootOwner()),
+                  names.apply(target)),
+          false);
+    }
     return new Space(
         Math.max(0, original.usedBytes() - Math.max(0, copy.usedBytes())),
         Math.max(0, copy.availableBytes()));

@@ -27,7 +27,8 @@ public interface VolumeTransfer {
    * Returns the space that a copy still needs, and the space that the target may use. The volume
    * need not exist on the target.
    *
-   * @throws VolumeException also if a node has no usable rsync
+   * @throws VolumeException also if a node has no usable rsync, or if the copy would differ because
+   *     of a mount inside the volume or of the engines' user namespaces
    */
   Space measure(String volume, Id source, Id target) throws InterruptedException;
 

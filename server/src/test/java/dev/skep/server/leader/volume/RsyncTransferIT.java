@@ -30,6 +30,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
@@ -66,12 +67,50 @@ class RsyncTransferIT {
       visit(b'.')
       """;
 
+  /** Makes random changes below the working directory. The placeholder is the seed. */
+  private static final String MUTATE =
+      """
+      import os, random, shutil, struct
+      r = random.Random(%d)
+      def paths(): return ['.'] + sorted(os.path.join(d, n) for d, a, b in os.walk('.') for n in a + b)
+      def pick(test): return r.choice([p for p in paths() if not os.path.islink(p) and test(p)])
+      def old(): return r.choice(paths()[1:])
+      def real(): return pick(lambda p: True)
+      def new(): return os.path.join(pick(os.path.isdir), r.choice(['a', 'b', 'a-', 'a b', '*', '#']))
+      def data(): return b''.join(r.choice([r.randbytes, bytes])(r.choice([0, 1, 700, 4096, 70000]))
+                                  for _ in range(3))
+      def create():
+          with open(new(), 'xb') as f: f.write(data())
+      def write():
+          with open(pick(os.path.isfile), 'r+b') as f: f.seek(r.randrange(90000)); f.write(data())
+      def shift():
+          with open(pick(os.path.isfile), 'r+b') as f: rest = f.read()[700:]; f.seek(0); f.write(rest)
+      def split(): p = pick(os.path.isfile); shutil.copy2(p, 'tmp'); os.rename('tmp', p)
+      def acl():
+          entries = [(1, 6, -1), (2, 6, r.randrange(9)), (4, 0, -1), (16, 6, -1), (32, 0, -1)]
+          os.setxattr(real(), 'system.posix_acl_' + r.choice(['access', 'default']),
+                      struct.pack('<I', 2) + b''.join(struct.pack('<HHi', *e) for e in entries))
+      def unset(): p = pick(os.listxattr); os.removexattr(p, r.choice(os.listxattr(p)))
+      changes = [create, create, write, write, shift, split, acl, acl, unset, unset,
+          lambda: os.mkdir(new()), lambda: os.mkfifo(new()), lambda: os.symlink(r.choice('ab'), new()),
+          lambda: os.link(old(), new(), follow_symlinks=False), lambda: os.rename(old(), new()),
+          lambda: os.unlink(old()), lambda: os.rmdir(old()), lambda: os.utime(real(), (1, 1)),
+          lambda: os.truncate(pick(os.path.isfile), r.choice([0, 5000, 200000])),
+          lambda: os.chmod(real(), r.randrange(0o10000)), lambda: os.lchown(old(), r.randrange(3), 0),
+          lambda: os.setxattr(r.choice(paths()), r.choice(['user.a', 'trusted.b']),
+                              r.randbytes(r.choice([0, 1, 99])), follow_symlinks=False)]
+      for _ in range(80):
+          try: r.choice(changes)()
+          except (OSError, IndexError): pass
+      """;
+
   @TempDir private Path directory;
   private final List<AutoCloseable> resources = new ArrayList<>();
   private Path original;
   private Path copy;
   private VolumeTransfer transfer;
   private volatile boolean incomplete = true;
+  private final Map<String, String> dataRoots = new ConcurrentHashMap<>();
 
   @BeforeAll
   static void installTools() {
@@ -111,7 +150,7 @@ class RsyncTransferIT {
 
           @Override
           public Path root() {
-            return directory;
+            return directory.resolve(dataRoots.getOrDefault(node, "docker")).resolve("volumes");
           }
         };
     resources.add(TransferServer.listen(socket, volumes, 0));
@@ -247,6 +286,38 @@ class RsyncTransferIT {
     pass(Pass.FINAL);
 
     assertIdentical();
+  }
+
+  @Test
+  void copyIsIdenticalAfterRandomChanges() throws Exception {
+    for (int seed = 0; seed < Integer.getInteger("skep.transfer.seeds", 6); seed++) {
+      python(original, MUTATE.formatted(seed));
+      pass(Pass.FINAL);
+      assertIdentical();
+      if (seed % 2 == 0) {
+        settle();
+      }
+    }
+  }
+
+  @Test
+  void volumeThatContainsAMountIsRejected() throws Exception {
+    mountTmpfs(Files.createDirectory(original.resolve("w al")), "1m");
+    shell(original, "echo 1 > 'w al/log'");
+
+    assertThatThrownBy(() -> pass(Pass.FINAL)).hasMessageContaining("is mounted inside volume");
+    assertThatThrownBy(() -> transfer.measure("data", SOURCE, TARGET))
+        .hasMessageContainingAll("node a: ", "_data/w al");
+  }
+
+  @Test
+  void enginesMustMapUserIdsInTheSameWay() throws Exception {
+    dataRoots.put("a", "docker/231072.231072");
+    assertThatThrownBy(() -> transfer.measure("data", SOURCE, TARGET))
+        .hasMessageContainingAll("231072.231072 on node a", "0.0 on node b", "userns-remap");
+
+    dataRoots.put("b", "other/231072.231072");
+    transfer.measure("data", SOURCE, TARGET);
   }
 
   @Test
