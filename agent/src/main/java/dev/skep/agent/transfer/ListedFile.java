@@ -32,8 +32,8 @@ record ListedFile(
 
   private static final int BLOCK_BYTES = 512;
 
-  /** Sending the zeros of a smaller file takes less time than a separate run of rsync. */
-  private static final long MIN_SPARSE_BYTES = 32L << 20;
+  /** A smaller file can be stored in its inode, and then has no blocks. */
+  private static final long MIN_HOLE_BYTES = 4096;
 
   private static final int MAX_PRINTED_CHARACTERS = 200;
 
@@ -114,9 +114,9 @@ record ListedFile(
     return links > 1 && !isDirectory();
   }
 
-  /** Returns whether the file is large, and more than half of it consists of holes. */
+  /** Returns whether the file uses less space than its size, as a file with holes does. */
   boolean isSparse() {
-    return contentBytes() >= MIN_SPARSE_BYTES && blocks < size / BLOCK_BYTES / 2;
+    return contentBytes() - blocks * BLOCK_BYTES >= MIN_HOLE_BYTES;
   }
 
   /** Returns the number of bytes that rsync reads. */

@@ -62,25 +62,29 @@ final class Rsync {
     return command;
   }
 
-  private static List<String> common(Batch batch) {
+  /** Returns the options that both nodes use. */
+  static List<String> common(Batch batch) {
     List<String> options = new ArrayList<>();
     options.addAll(List.of("--dirs", "--relative", "--links", "--perms", "--times", "--owner"));
-    options.addAll(List.of("--group", "--numeric-ids", "--devices", "--specials", "--sparse"));
+    options.addAll(List.of("--group", "--numeric-ids", "--devices", "--specials"));
     // The second -X includes the attributes that rsync itself uses for backups.
     options.addAll(List.of("--acls", "-XX", "--filter=-x system.*"));
     // SELinux labels belong to the host, and the engine assigns them.
     options.add("--filter=-x security.selinux");
     // The batch has only files that must be read, whatever their size and time.
     options.addAll(List.of("--ignore-times", "--modify-window=-1"));
-    // This is the default, but rsync 3.2.3 writes wrong data with --inplace and --sparse without
-    // it.
+    // This is the default, but the server of rsync 3.2.3 does not always apply it.
     options.add("--no-whole-file");
     options.add("--timeout=" + TIMEOUT_SECONDS);
     // A write in place would also change the names that are no longer links to the original.
-    options.addAll(batch.linked() ? List.of("--hard-links", "--partial") : List.of("--inplace"));
+    // With --sparse, it keeps old data where the file now ends with zeros (rsync 3.2.7).
+    options.add(batch.linked() || batch.sparse() ? "--partial" : "--inplace");
+    if (batch.linked()) {
+      options.add("--hard-links");
+    }
     if (batch.sparse()) {
       // rsync sends a hole as zeros.
-      options.addAll(List.of("--compress", "--compress-level=1"));
+      options.addAll(List.of("--sparse", "--compress", "--compress-level=1"));
     }
     return options;
   }

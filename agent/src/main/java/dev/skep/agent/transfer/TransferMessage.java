@@ -50,7 +50,7 @@ public sealed interface TransferMessage {
    * Sent by the target before a stream of file names. Both nodes then run rsync for those files.
    *
    * @param linked whether the files have hard links
-   * @param sparse whether the files consist mostly of holes
+   * @param sparse whether the files have holes
    * @param doneBytes the size of the files in the earlier batches
    * @param totalBytes the size of the files in all batches
    */

@@ -301,6 +301,20 @@ class RsyncTransferIT {
   }
 
   @Test
+  void zerosAtTheEndOfAFileReplaceOldData() throws Exception {
+    shell(original, "head -c 1M /dev/urandom | tee zeros > hole");
+    pass(Pass.LIVE);
+    shell(
+        original,
+        "truncate -s 64K zeros hole; head -c 960K /dev/zero >> zeros; truncate -s 1M hole");
+
+    pass(Pass.FINAL);
+
+    assertIdentical();
+    assertThat(Long.parseLong(shell(copy, "stat -c %b hole").strip())).isLessThan(1_000);
+  }
+
+  @Test
   void volumeThatContainsAMountIsRejected() throws Exception {
     mountTmpfs(Files.createDirectory(original.resolve("w al")), "1m");
     shell(original, "echo 1 > 'w al/log'");
