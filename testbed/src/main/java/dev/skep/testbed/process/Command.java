@@ -16,6 +16,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /** A local executable and its arguments, run directly without a shell. */
@@ -119,6 +120,14 @@ public record Command(List<String> arguments, Map<String, String> environment, S
    *     killed
    */
   public ExecResult run(Duration timeout) {
+    return run(timeout, _ -> {});
+  }
+
+  /**
+   * Runs the command like {@link #run(Duration)}, and passes its process to a callback on this
+   * thread. The timeout begins when the callback returns.
+   */
+  public ExecResult run(Duration timeout, Consumer<Process> meanwhile) {
     try (var readers = Executors.newFixedThreadPool(2, READERS)) {
       Process process = processBuilder().start();
       try {
@@ -127,6 +136,7 @@ public record Command(List<String> arguments, Map<String, String> environment, S
         var stderr =
             CompletableFuture.supplyAsync(() -> readAll(process.getErrorStream()), readers);
         write(process.getOutputStream());
+        meanwhile.accept(process);
         if (!process.waitFor(timeout.toMillis(), TimeUnit.MILLISECONDS)) {
           throw new TestBedException(
               "`%s` did not exit within %s".formatted(String.join(" ", arguments), timeout));

@@ -7,6 +7,7 @@ import static dev.skep.server.e2e.chaos.ChaosCluster.write;
 import com.google.common.base.Throwables;
 import dev.skep.server.e2e.chaos.Check.Violation;
 import dev.skep.server.e2e.chaos.Event.Disturbance;
+import dev.skep.server.e2e.chaos.Event.Interrupted;
 import dev.skep.server.e2e.chaos.Event.Request;
 import dev.skep.server.e2e.chaos.Event.Snapshot;
 import dev.skep.server.e2e.chaos.Event.Write;
@@ -26,14 +27,10 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.concurrent.locks.Lock;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.stream.Stream;
 import tools.jackson.databind.JsonNode;
 
@@ -48,8 +45,6 @@ public final class Chaos {
   private final Workload workload;
   private final ChaosCluster cluster;
   private final Recorder recorder;
-  private final Map<String, Lock> resources = new ConcurrentHashMap<>();
-
   private final Set<Violation> printed = new HashSet<>();
 
   private Chaos(Workload workload) {
@@ -63,7 +58,7 @@ public final class Chaos {
    *
    * @param arguments the directory of the distribution, the seed, the minutes after which no
    *     further round starts, the directory for cached packages and for the report, and optionally
-   *     the faults to {@linkplain Faults#favoring favor}
+   *     the faults to {@linkplain Schedule#favoring favor}
    */
   public static void main(String[] arguments) throws IOException {
     if (arguments.length < 4
@@ -74,11 +69,11 @@ public final class Chaos {
       System.exit(2);
     }
     String favored = arguments.length == 5 ? arguments[4] : "";
-    List<Operation> faults = Faults.favoring(favored);
+    long seed = Long.parseLong(arguments[1]);
+    Schedule schedule = Schedule.favoring(seed, favored);
     Prerequisites.requireRoot("the chaos test");
     Prerequisites.ensureForChaos();
     Path distribution = Path.of(arguments[0]).toAbsolutePath();
-    long seed = Long.parseLong(arguments[1]);
     int minutes = Integer.parseInt(arguments[2]);
     Path target = Path.of(arguments[3]).toAbsolutePath();
     Path report = target.resolve("chaos-reports/seed-" + seed);
@@ -98,11 +93,7 @@ public final class Chaos {
     try (ChaosCluster cluster = new ChaosCluster(bed, distribution, recorder);
         Workload workload = new Workload(cluster, recorder)) {
       try {
-        new Chaos(workload)
-            .run(
-                new Schedule(seed, faults),
-                Duration.ofMinutes(minutes),
-                target.resolve("packages"));
+        new Chaos(workload).run(schedule, Duration.ofMinutes(minutes), target.resolve("packages"));
       } catch (RuntimeException | AssertionError e) {
         violations.add(
             new Violation(
@@ -124,7 +115,8 @@ public final class Chaos {
       violations.forEach(each -> System.out.println(Timeline.line(each.time(), each.message())));
     }
     System.out.printf(
-        "%nSeed %d %s: %d faults, actions and remedies, %d requests, %d acknowledged rows, %d tested snapshots.%n"
+        "%nSeed %d %s: %d faults, actions and remedies, %d requests, %d acknowledged rows, %d tested snapshots,"
+            + " %d interrupted transfers.%n"
             + "The timeline and the logs are in %s.%nTo repeat the schedule, run: make chaos SEED=%1$d MINUTES=%d%s%n",
         seed,
         violations.isEmpty() ? "passed" : "FAILED",
@@ -132,6 +124,7 @@ public final class Chaos {
         history.all(Request.class).size(),
         history.all(Write.class).size(),
         history.all(Snapshot.class).size(),
+        history.all(Interrupted.class).size(),
         report,
         minutes,
         favored.isEmpty() ? "" : " FAVOR=" + favored);
@@ -159,6 +152,7 @@ public final class Chaos {
         recovered = recover();
         if (recovered) {
           preview.awaitRemoval();
+          Transfers.awaitCleanup(workload);
         }
         printNewViolations();
       }
@@ -180,6 +174,7 @@ public final class Chaos {
     }
     recorder.note("the cluster has recovered");
     workload.backups().testNewSnapshots();
+    workload.pushes().testNewImages();
     return new Recovery(workload).await(QUIET_PERIOD);
   }
 
@@ -199,36 +194,19 @@ public final class Chaos {
     sleep(step.offset());
     Host host = resolve(step.target());
     Operation operation = step.operation();
-    // The common order prevents deadlocks.
-    List<Lock> locks =
-        operation.needs().stream()
-            .sorted()
-            .map(resource ->
-                resources.computeIfAbsent(resource.key(host), _ -> new ReentrantLock(true)))
-            .toList();
-    locks.forEach(Lock::lock);
-    try {
-      if (operation.needs().contains(Operation.Resource.DAEMON)) {
-        // The operation would start the daemon again, and hide that it had exited.
-        cluster.requireDaemon(host);
-      }
-      recorder.disturb(
-          "%s (%s, %d s)".formatted(operation.name(), host, step.duration().toSeconds()),
-          () -> operation.body().run(workload, host, step));
-    } finally {
-      locks.forEach(Lock::unlock);
-    }
+    cluster.withResources(
+        operation.needs(),
+        host,
+        () ->
+            recorder.disturb(
+                "%s (%s, %d s)".formatted(operation.name(), host, step.duration().toSeconds()),
+                () -> operation.body().run(workload, host, step)));
   }
 
   private Host resolve(Target target) {
     return switch (target) {
       case DATABASE -> workload.databaseHost();
-      case LEADER ->
-          cluster.hostOrFirst(
-              cluster
-                  .getFromAny("/status")
-                  .map(status -> status.path("quorum").path("leader").asString(""))
-                  .orElse(""));
+      case LEADER -> cluster.leader();
       case NODE_1 -> cluster.bed().host(1);
       case NODE_2 -> cluster.bed().host(2);
       case NODE_3 -> cluster.bed().host(3);

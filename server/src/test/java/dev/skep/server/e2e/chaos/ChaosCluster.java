@@ -1,6 +1,7 @@
 package dev.skep.server.e2e.chaos;
 
 import dev.skep.server.e2e.RealCluster;
+import dev.skep.server.e2e.chaos.Operation.Resource;
 import dev.skep.testbed.Host;
 import dev.skep.testbed.HostProcess;
 import dev.skep.testbed.TestBed;
@@ -17,6 +18,7 @@ import io.vertx.core.http.HttpClientResponse;
 import io.vertx.core.http.HttpResponseExpectation;
 import io.vertx.core.http.RequestOptions;
 import io.vertx.core.net.SocketAddress;
+import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -26,7 +28,12 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import tools.jackson.databind.JsonNode;
@@ -60,6 +67,7 @@ final class ChaosCluster implements AutoCloseable {
   private final Path distribution;
   private final Recorder recorder;
   private final Path tools;
+  private final Map<String, Lock> locks = new ConcurrentHashMap<>();
   private final Vertx vertx = Vertx.vertx(new VertxOptions().setEventLoopPoolSize(1));
   private final HttpClientAgent api =
       vertx.createHttpClient(new HttpClientOptions().setKeepAlive(false));
@@ -127,6 +135,35 @@ final class ChaosCluster implements AutoCloseable {
     return name.isEmpty() ? bed.host(1) : bed.host(name);
   }
 
+  /** Returns the leader, or the first host if there is none. */
+  Host leader() {
+    return hostOrFirst(
+        getFromAny("/status")
+            .map(status -> status.path("quorum").path("leader").asString(""))
+            .orElse(""));
+  }
+
+  /** Waits until the resources of a host are free, and holds them while an operation runs. */
+  void withResources(Set<Resource> resources, Host host, Runnable operation) {
+    // The common order prevents deadlocks.
+    List<Lock> held =
+        resources.stream()
+            .sorted()
+            .map(
+                resource -> locks.computeIfAbsent(resource.key(host), _ -> new ReentrantLock(true)))
+            .toList();
+    held.forEach(Lock::lock);
+    try {
+      if (resources.contains(Resource.DAEMON)) {
+        // The operation would start the daemon again, and hide that it had exited.
+        requireDaemon(host);
+      }
+      operation.run();
+    } finally {
+      held.forEach(Lock::unlock);
+    }
+  }
+
   HostProcess daemon(Host host) {
     return host.process("skepd").orElseThrow();
   }
@@ -182,31 +219,49 @@ final class ChaosCluster implements AutoCloseable {
     startDaemon(host);
   }
 
-  /** Runs the distribution's CLI against a host's daemon. */
+  /** Runs the distribution's CLI against a host's daemon and engine. */
   ExecResult skep(Host host, String... arguments) {
-    Command command =
-        Command.of(List.of(distribution.resolve("bin/skep").toString()), arguments)
-            .withEnvironment(
-                Map.of(
-                    "SKEP_SOCKET", RealCluster.socket(host).toString(),
-                    "DOCKER_HOST", "unix://" + host.dockerSocket(),
-                    "HOME", tools.toString()));
-    return orNoResult(() -> command.run(TIMEOUT));
+    return orNoResult(() -> cli(host, arguments).run(TIMEOUT));
+  }
+
+  private Command cli(Host host, String... arguments) {
+    return Command.of(List.of(distribution.resolve("bin/skep").toString()), arguments)
+        .withEnvironment(
+            Map.of(
+                "SKEP_SOCKET", RealCluster.socket(host).toString(),
+                "DOCKER_HOST", "unix://" + host.dockerSocket(),
+                "HOME", tools.toString()));
   }
 
   /** Runs the CLI against a manager that has a quorum, if there is one. */
   ExecResult skep(String... arguments) {
-    return skep(
-        managers().stream()
-            .filter(host -> get(host, "/nodes").isPresent())
-            .findFirst()
-            .orElse(bed.host(1)),
-        arguments);
+    return skep(availableManager(), arguments);
+  }
+
+  /** Returns a manager that has a quorum, or the first host if there is none. */
+  Host availableManager() {
+    return managers().stream()
+        .filter(host -> get(host, "/nodes").isPresent())
+        .findFirst()
+        .orElse(bed.host(1));
   }
 
   /** Runs the CLI like {@link #skep(String...)}, and adds the end of its output to the timeline. */
   ExecResult operate(String... arguments) {
-    ExecResult result = skep(arguments);
+    return note(skep(arguments), arguments);
+  }
+
+  /**
+   * Runs the CLI against a host's daemon, and adds the end of its output to the timeline.
+   *
+   * @param meanwhile receives the command's process as soon as it has started
+   */
+  ExecResult operate(Host host, List<String> arguments, Consumer<Process> meanwhile) {
+    String[] command = arguments.toArray(String[]::new);
+    return note(orNoResult(() -> cli(host, command).run(TIMEOUT, meanwhile)), command);
+  }
+
+  private ExecResult note(ExecResult result, String... arguments) {
     List<String> lines = (result.stdout() + result.stderr()).lines().toList();
     recorder.note(
         "skep %s: exit code %d\n%s"
@@ -224,6 +279,31 @@ final class ChaosCluster implements AutoCloseable {
     await(
         "'skep %s' to succeed".formatted(String.join(" ", arguments)),
         () -> operate(arguments).succeeded() || retryLater());
+  }
+
+  /** Removes a stack. The command can take effect although it fails. */
+  void removeStack(String stack) {
+    await(
+        "the stack to be removed",
+        () ->
+            operate("stack", "rm", stack).succeeded()
+                || getFromAny("/services")
+                    .map(JsonNode::toString)
+                    .filter(services -> !services.contains(stack))
+                    .isPresent()
+                || retryLater());
+  }
+
+  /**
+   * Returns the files in a directory of a host's layer store, or none if its daemon does not run.
+   *
+   * @param directory {@code uploads} for unfinished layers, or {@code blobs}
+   */
+  List<File> layerFiles(Host host, String directory) {
+    // The disk is mounted only inside the host.
+    String store = "/proc/%d/root%s/skep/images".formatted(daemon(host).pid(), host.disk());
+    File[] files = new File(store, directory).listFiles();
+    return files == null ? List.of() : List.of(files);
   }
 
   /** Delays the next attempt of an expensive condition, and returns false. */

@@ -20,6 +20,8 @@ interface Check {
           new ExpiryCheck(),
           new ProjectFilesCheck(),
           new LoopbackPortCheck(),
+          new PushCheck(),
+          new LeftoverCheck(),
           new RecoveryCheck());
 
   /**

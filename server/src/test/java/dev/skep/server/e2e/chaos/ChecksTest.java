@@ -8,7 +8,9 @@ import dev.skep.server.e2e.chaos.Event.Disturbance;
 import dev.skep.server.e2e.chaos.Event.ExpiringStacks;
 import dev.skep.server.e2e.chaos.Event.Expiry;
 import dev.skep.server.e2e.chaos.Event.FullDisk;
+import dev.skep.server.e2e.chaos.Event.ImageRun;
 import dev.skep.server.e2e.chaos.Event.JobLogEntry;
+import dev.skep.server.e2e.chaos.Event.Leftovers;
 import dev.skep.server.e2e.chaos.Event.Note;
 import dev.skep.server.e2e.chaos.Event.Page;
 import dev.skep.server.e2e.chaos.Event.PortProbe;
@@ -16,6 +18,7 @@ import dev.skep.server.e2e.chaos.Event.Prune;
 import dev.skep.server.e2e.chaos.Event.Read;
 import dev.skep.server.e2e.chaos.Event.RecoveryWait;
 import dev.skep.server.e2e.chaos.Event.Renewal;
+import dev.skep.server.e2e.chaos.Event.RepeatedPush;
 import dev.skep.server.e2e.chaos.Event.Request;
 import dev.skep.server.e2e.chaos.Event.Restore;
 import dev.skep.server.e2e.chaos.Event.Revision;
@@ -88,6 +91,30 @@ class ChecksTest {
 
     sampleStatus(52, 58);
     assertViolation("FullDiskIsReportedCheck", "the disk of node-2");
+  }
+
+  @Test
+  void repeatedPushMustSucceed() {
+    events.add(new RepeatedPush(at(1), "app:1", true, ""));
+    assertThat(violations()).isEmpty();
+    events.add(new RepeatedPush(at(2), "app:2", false, "a layer is being uploaded"));
+    assertViolation("PushCheck", "app:2", "being uploaded");
+  }
+
+  @Test
+  void confirmedImageMustRun() {
+    events.add(new ImageRun(at(1), "app:1", "node-2", true, ""));
+    assertThat(violations()).isEmpty();
+    events.add(new ImageRun(at(2), "app:2", "node-2", false, "no reachable node has the image"));
+    assertViolation("PushCheck", "app:2", "node-2", "no reachable node");
+  }
+
+  @Test
+  void transfersMustLeaveNothingBehind() {
+    events.add(new Leftovers(at(1), List.of()));
+    assertThat(violations()).isEmpty();
+    events.add(new Leftovers(at(2), List.of("process rsync on node-1")));
+    assertViolation("LeftoverCheck", "rsync on node-1");
   }
 
   @Test

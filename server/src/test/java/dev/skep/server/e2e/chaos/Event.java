@@ -161,6 +161,28 @@ sealed interface Event {
   /** The start of a series of prunes, which may delete any volume that no service mounts. */
   record Prune(Instant start, String node) implements Event {}
 
+  /** A fault that hit a push or a move in the intended phase. */
+  record Interrupted(Instant start) implements Event {}
+
+  /**
+   * The repetition of a failed push in a cluster that has recovered.
+   *
+   * @param detail the error of the command, or empty
+   */
+  record RepeatedPush(Instant start, String image, boolean confirmed, String detail)
+      implements Event {}
+
+  /**
+   * An attempt to run a confirmed image after a prune on every node and the loss of one node.
+   *
+   * @param detail the state of the task if it did not run, or empty
+   */
+  record ImageRun(Instant start, String image, String lostNode, boolean ran, String detail)
+      implements Event {}
+
+  /** The processes and temporary data of transfers that a healthy cluster has not removed. */
+  record Leftovers(Instant start, List<String> items) implements Event {}
+
   /**
    * The wait for the cluster to recover after all faults have ended.
    *

@@ -61,12 +61,18 @@ final class Faults {
       List<Operation> entries = ALL.stream().filter(fault -> key(fault).equals(name)).toList();
       if (entries.isEmpty()) {
         throw new IllegalArgumentException(
-            "no such fault: %s; choose from %s"
-                .formatted(name, ALL.stream().map(Faults::key).distinct().toList()));
+            "no such fault: %s; choose %s, or from %s"
+                .formatted(
+                    name, Transfers.FAVOR, ALL.stream().map(Faults::key).distinct().toList()));
       }
       Collections.nCopies(FAVORED_ENTRIES, entries).forEach(faults::addAll);
     }
     return faults;
+  }
+
+  /** Returns the fault with the given name. */
+  static Operation named(String name) {
+    return ALL.stream().filter(fault -> fault.name().equals(name)).findFirst().orElseThrow();
   }
 
   private static String key(Operation fault) {

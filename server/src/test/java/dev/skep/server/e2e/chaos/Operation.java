@@ -12,6 +12,10 @@ import java.util.Set;
 record Operation(String name, Set<Resource> needs, Body body) {
   /** Something that two operations cannot change at the same time. */
   enum Resource {
+    /** The moves that the test interrupts. Their operations acquire further resources later. */
+    MOVES,
+    /** The pushes of images. Their operations acquire further resources later. */
+    PUSHES,
     /** The daemon of the step's host. */
     DAEMON,
     /** The Docker Engine of the step's host. */

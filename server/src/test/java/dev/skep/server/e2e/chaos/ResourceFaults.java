@@ -11,7 +11,6 @@ import dev.skep.testbed.Host;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
-import tools.jackson.databind.JsonNode;
 
 /** The faults that exhaust a host's disk or memory. Its small disk and its cgroup bound them. */
 final class ResourceFaults {
@@ -74,16 +73,6 @@ final class ResourceFaults {
                 || !docker(host, "ps", "--quiet", "--filter=name=" + stack).stdout().isBlank()
                 || retryLater());
     sleep(step.duration());
-    // The command can take effect although it fails.
-    await(
-        "the stack to be removed",
-        () ->
-            cluster.operate("stack", "rm", stack).succeeded()
-                || cluster
-                    .getFromAny("/services")
-                    .map(JsonNode::toString)
-                    .filter(services -> !services.contains(stack))
-                    .isPresent()
-                || retryLater());
+    cluster.removeStack(stack);
   }
 }

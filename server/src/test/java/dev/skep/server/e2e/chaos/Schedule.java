@@ -1,5 +1,6 @@
 package dev.skep.server.e2e.chaos;
 
+import com.google.common.base.Splitter;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -18,8 +19,16 @@ final class Schedule {
   /** The period in which the steps of a round start. */
   static final Duration ROUND = Duration.ofSeconds(50);
 
-  private static final int FAULTS_PER_ROUND = 6;
-  private static final int ACTIONS_PER_ROUND = 4;
+  /** The number of steps of each kind in a round. */
+  private record Mix(int faults, int actions, int transfers) {}
+
+  /** The first round has no transfer, because a single round must stay short. */
+  private static final Mix FIRST_ROUND = new Mix(6, 4, 0);
+
+  private static final Mix LATER_ROUND = new Mix(6, 4, 2);
+
+  /** Has fewer other steps, which would often keep a transfer from starting. */
+  private static final Mix TRANSFER_ROUND = new Mix(2, 2, 7);
 
   /** The host that a step affects. It is looked up when the step starts. */
   enum Target {
@@ -49,22 +58,43 @@ final class Schedule {
   private final Random random;
   private final Deque<Operation> faults = new ArrayDeque<>();
   private final Deque<Operation> actions = new ArrayDeque<>();
+  private final Deque<Operation> transfers = new ArrayDeque<>();
+  private final boolean favorsTransfers;
+  private int rounds;
 
-  /** Creates a schedule that draws its faults from the given list. */
-  Schedule(long seed, List<Operation> allFaults) {
+  /**
+   * Creates a schedule.
+   *
+   * @param names the {@linkplain Faults#favoring faults to favor}, which may include {@link
+   *     Transfers#FAVOR}
+   * @throws IllegalArgumentException if a name is unknown
+   */
+  static Schedule favoring(long seed, String names) {
+    List<String> faults = new ArrayList<>(Splitter.on(',').splitToList(names));
+    boolean transfers = faults.removeIf(Transfers.FAVOR::equals);
+    return new Schedule(seed, Faults.favoring(String.join(",", faults)), transfers);
+  }
+
+  private Schedule(long seed, List<Operation> allFaults, boolean favorsTransfers) {
     this.allFaults = allFaults;
+    this.favorsTransfers = favorsTransfers;
     // The first numbers of Random are similar for neighboring seeds, so the seed is mixed first.
     random = new Random(new SplittableRandom(seed).nextLong());
   }
 
   /** Returns the steps of the next round, in the order of their start. */
   List<Step> nextRound() {
+    Mix usual = ++rounds == 1 ? FIRST_ROUND : LATER_ROUND;
+    Mix mix = favorsTransfers ? TRANSFER_ROUND : usual;
     List<Step> steps = new ArrayList<>();
-    for (int i = 0; i < FAULTS_PER_ROUND; i++) {
+    for (int i = 0; i < mix.faults(); i++) {
       steps.add(step(draw(faults, allFaults)));
     }
-    for (int i = 0; i < ACTIONS_PER_ROUND; i++) {
+    for (int i = 0; i < mix.actions(); i++) {
       steps.add(step(draw(actions, Actions.ALL)));
+    }
+    for (int i = 0; i < mix.transfers(); i++) {
+      steps.add(step(draw(transfers, Transfers.ALL)));
     }
     steps.sort(Comparator.comparing(Step::offset));
     return steps;

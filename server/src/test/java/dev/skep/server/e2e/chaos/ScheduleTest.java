@@ -11,7 +11,11 @@ import org.junit.jupiter.api.Test;
 
 class ScheduleTest {
   private static List<Step> rounds(long seed, int count) {
-    Schedule schedule = new Schedule(seed, Faults.ALL);
+    return rounds(seed, count, "");
+  }
+
+  private static List<Step> rounds(long seed, int count, String favored) {
+    Schedule schedule = Schedule.favoring(seed, favored);
     return Stream.generate(schedule::nextRound).limit(count).flatMap(List::stream).toList();
   }
 
@@ -38,6 +42,31 @@ class ScheduleTest {
         .filteredOn(fault -> fault.name().equals("full disk"))
         .hasSize(4);
     assertThatThrownBy(() -> Faults.favoring("flood")).hasMessageContaining("log-flood");
+  }
+
+  @Test
+  void fewRoundsThatFavorTransfersCoverEveryInterruption() {
+    assertThat(rounds(7, 4, "prune,transfer"))
+        .extracting(Step::operation)
+        .containsAll(Transfers.ALL);
+    assertThat(rounds(7, 2)).extracting(Step::operation).containsAnyElementsOf(Transfers.ALL);
+  }
+
+  @Test
+  void seedOfTheIntegrationTestsHasTheStepsThatTheMakefileNames() {
+    assertThat(rounds(102615, 1))
+        .extracting(step -> step.operation().name())
+        .containsExactlyInAnyOrder(
+            "reboot",
+            "prune",
+            "prune",
+            "full disk",
+            "log flood",
+            "partition",
+            "move",
+            "apply",
+            "bad commit",
+            "rollback");
   }
 
   @Test

@@ -60,6 +60,7 @@ final class Workload implements AutoCloseable {
   private final Map<String, String> values = new ConcurrentHashMap<>();
   private final AtomicInteger version = new AtomicInteger();
   private final Set<Event> collected = new HashSet<>();
+  private final Pushes pushes;
   private final GitServer git;
   private final GitServer.Repository repository;
 
@@ -68,6 +69,7 @@ final class Workload implements AutoCloseable {
     this.recorder = recorder;
     this.files = cluster.bed().directory().resolve("workload");
     this.shared = files.resolve("shared");
+    this.pushes = new Pushes(cluster, recorder, files);
     this.git = new GitServer(files.resolve("git"), InetAddress.ofLiteral(cluster.bed().gateway()));
     this.repository = git.create(SOURCE);
   }
@@ -78,6 +80,10 @@ final class Workload implements AutoCloseable {
 
   Recorder recorder() {
     return recorder;
+  }
+
+  Pushes pushes() {
+    return pushes;
   }
 
   Backups backups() {
