@@ -307,6 +307,11 @@ final class AllocationInvariant implements Invariant {
         name.equals(Network.INGRESS)
             || network.allowsStandaloneContainers()
             || state
+                .volumes()
+                .anyMatch(volume ->
+                    volume.networks().contains(name)
+                        && volume.joiningNode().equals(Optional.of(node.id())))
+            || state
                 .tasksOnNode(node.id())
                 .filter(AllocationInvariant::holdsAddresses)
                 .anyMatch(task ->

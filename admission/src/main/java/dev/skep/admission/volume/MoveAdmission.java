@@ -133,7 +133,8 @@ public final class MoveAdmission {
         (volume.node() == null
                 ? volume.boundTo(source)
                 : volume.withProvisional(false).withMoveFailure(null))
-            .withMove(move));
+            .withMove(move)
+            .withNetworks(VolumeMoves.networksOf(state, volume.name(), source)));
     tx.event(
         volume,
         "VolumeMoveStarted",
@@ -292,7 +293,7 @@ public final class MoveAdmission {
           ReasonCode.VOLUME_MOVE_FAILED
               .of(VolumeLookup.hostname(state, moveOf(volume).target()))
               .causedBy(cause);
-      tx.update(volume, volume.withMove(null).withMoveFailure(failure));
+      tx.update(volume, volume.withMove(null).withNetworks(List.of()).withMoveFailure(failure));
       tx.event(volume, "VolumeMoveFailed", failure);
     }
     return tx.build();
@@ -312,7 +313,7 @@ public final class MoveAdmission {
                 .of(moveOf(volume).target())
                 .causedBy(ReasonCode.NODE_REMOVED.of("")));
       }
-      tx.update(volume, volume.boundTo(target.get()));
+      tx.update(volume, volume.boundTo(target.get()).withNetworks(volume.networks()));
       tx.event(
           volume,
           "VolumeMoved",

@@ -40,6 +40,8 @@ import org.jspecify.annotations.Nullable;
  * @param newer the latest stamp that a node has reported from a generation that the cluster state
  *     has lost in a restore, or null. No task that follows the binding runs while there is one.
  * @param restore the ID of the latest restore that replaced the data of this lineage, or null
+ * @param networks the names of the networks that the target of a move joins ahead of the tasks, so
+ *     that they need not wait for them. The list is kept until the target has reported the stamp.
  */
 @Withers
 public record Volume(
@@ -56,7 +58,8 @@ public record Volume(
     long lineage,
     boolean stamped,
     @Nullable VolumeStamp newer,
-    @Nullable Id restore)
+    @Nullable Id restore,
+    List<String> networks)
     implements Resource, VolumeBuilder.With {
   /** The volume label that opts a mount out of pinning if its value is {@code false}. */
   public static final String PIN_LABEL = "dev.skep.pin";
@@ -126,6 +129,7 @@ public record Volume(
   public Volume {
     hostname = Immutable.string(hostname);
     releasedNodes = Immutable.list(releasedNodes);
+    networks = Immutable.list(networks);
   }
 
   /**
@@ -144,7 +148,8 @@ public record Volume(
   /** Creates a volume that is not bound to a node. */
   public static Volume unbound(Metadata meta) {
     return new Volume(
-        meta, null, "", false, false, null, List.of(), null, null, 0, 0, false, null, null);
+        meta, null, "", false, false, null, List.of(), null, null, 0, 0, false, null, null,
+        List.of());
   }
 
   /** Creates a volume that is bound to the given node. */
@@ -165,6 +170,12 @@ public record Volume(
   /** Returns whether the volume is held or is being moved, even if its tasks still run. */
   public boolean isBusy() {
     return move != null || hold != null;
+  }
+
+  /** Returns the node that joins the {@link #networks}, or empty if there are none. */
+  public Optional<Id> joiningNode() {
+    return Optional.ofNullable(move == null ? node : move.target())
+        .filter(_ -> !networks.isEmpty());
   }
 
   /** Returns whether the given backup run or restore holds the volume. */

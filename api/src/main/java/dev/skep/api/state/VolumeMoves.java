@@ -123,6 +123,26 @@ public final class VolumeMoves {
         .distinct();
   }
 
+  /** Returns the names of the networks of the tasks that mount a volume on a node, sorted. */
+  public static List<String> networksOf(ClusterState state, String name, Node node) {
+    return VolumeUse.usersOn(state, node.id(), name).stream()
+        .flatMap(task -> state.spec(task.service()).stream())
+        .flatMap(spec -> spec.addressedNetworks().stream())
+        .distinct()
+        .sorted()
+        .toList();
+  }
+
+  /**
+   * Returns whether a change makes a node join or leave the {@link Volume#networks} of a volume.
+   */
+  public static boolean affectsNetworks(Change change) {
+    return change instanceof Change.Updated(Volume before, Volume after)
+        ? !before.joiningNode().equals(after.joiningNode())
+            || !before.networks().equals(after.networks())
+        : change.resource() instanceof Volume volume && volume.joiningNode().isPresent();
+  }
+
   /** Returns whether a backup holds or may be reading a volume, which delays the stop of a move. */
   public static boolean isBeingBackedUp(ClusterState state, Volume volume) {
     return volume.hold() != null

@@ -192,7 +192,11 @@ record VolumeRules(StateDraft draft) {
     String name = volume.name();
     @Nullable VolumeStamp found = after.description().volumeStamp(name);
     if (found != null && found.isSameInstance(volume.stamp())) {
-      return volume.withStamped(true).withMissing(false);
+      // The tasks of a finished move have been assigned by now, and keep the node on its networks.
+      return volume
+          .withStamped(true)
+          .withMissing(false)
+          .withNetworks(volume.move() == null ? List.of() : volume.networks());
     } else if (found != null && found.supersedes(volume.stamp())) {
       return volume;
     }

@@ -7,6 +7,7 @@ import dev.skep.api.model.Service;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.VolumeMoves;
 import dev.skep.controllers.Controller;
 import dev.skep.controllers.Observations;
 import dev.skep.controllers.Plan;
@@ -56,7 +57,7 @@ public final class AllocationController
               Change.Deleted(Node _),
               Change.Created(Cluster _) ->
               true;
-          default -> false;
+          default -> VolumeMoves.affectsNetworks(change);
         };
     return relevant ? Set.of(Scope.CLUSTER) : Set.of();
   }

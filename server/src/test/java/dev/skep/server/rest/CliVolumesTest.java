@@ -14,6 +14,7 @@ import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.TaskState;
+import dev.skep.controllers.network.ClusterNetworks;
 import dev.skep.server.leader.runtime.LeaderTaskRunner;
 import dev.skep.server.leader.volume.FakeVolumeStore;
 import dev.skep.server.leader.volume.VolumeException;
@@ -339,6 +340,21 @@ class CliVolumesTest {
 
     assertThat(requests().get(1).bytesPerSecond()).isEqualTo(1L << 30);
     assertThat(requests()).extracting(Request::copy).containsOnly(requests().getFirst().copy());
+  }
+
+  @Test
+  void targetJoinsTheNetworksOfTheTasksBeforeTheyStop() {
+    cli.runOk("network", "create", "backend");
+    cli.runOk("service", "update", "-d", "--network-add=backend", "db");
+    Polling.until(() -> running().stream().anyMatch(Task::holdsAddresses));
+
+    startBlockedMove(Pass.LIVE);
+    Polling.until(() ->
+        ClusterNetworks.of(state()).forNode(OTHER).overlays().stream()
+            .anyMatch(it -> it.name().equals("backend")));
+
+    cli.runOk("volume", "move", "--cancel", "data");
+    assertThat(state().networkUsage("backend").hasTasksOn(OTHER)).isFalse();
   }
 
   @Test

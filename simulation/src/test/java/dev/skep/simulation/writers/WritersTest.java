@@ -155,6 +155,7 @@ class WritersTest {
           "Volume.newer",
           "Volume.move",
           "Volume.moveFailure",
+          "Volume.networks",
           "Volume.restore",
           "Volume.releasedNodes",
           "ScheduledBackup.spec",

@@ -10,6 +10,7 @@ import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
+import dev.skep.api.model.Volume;
 import dev.skep.api.state.StateTables;
 import dev.skep.api.value.Kind;
 import io.vavr.collection.HashMap;
@@ -97,6 +98,7 @@ public record Indexes(
           base.withNetworks(networks.added(network))
               .withAllocations(allocations.withNetwork(network));
       case Node node -> base.withAllocations(allocations.withNode(node));
+      case Volume volume -> base.withAllocations(allocations.withVolume(volume));
       case ServiceRevision revision ->
           base.withRevisions(revisions.with(revision.service(), revision.id()))
               .withDependents(dependents.withAll(dependencies(revision), revision.id()));
@@ -126,6 +128,7 @@ public record Indexes(
           base.withNetworks(networks.removed(network))
               .withAllocations(allocations.withoutNetwork(network));
       case Node node -> base.withAllocations(allocations.withoutNode(node));
+      case Volume volume -> base.withAllocations(allocations.withoutVolume(volume));
       case ServiceRevision revision ->
           base.withRevisions(revisions.without(revision.service(), revision.id()))
               .withDependents(dependents.withoutAll(dependencies(revision), revision.id()));

@@ -9,6 +9,7 @@ import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceEndpoint;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
+import dev.skep.api.model.Volume;
 import dev.skep.api.value.Ipv4;
 import io.vavr.collection.HashMap;
 import io.vavr.collection.HashSet;
@@ -129,6 +130,25 @@ public record NetworkAllocations(
     for (ServiceEndpoint.VirtualAddress vip : endpoint.addresses()) {
       NetworkUsage usage = changed.usage(vip.network());
       changed = changed.with(vip.network(), addressUpdate.apply(usage, vip.address()));
+    }
+    return changed;
+  }
+
+  NetworkAllocations withVolume(Volume volume) {
+    return withJoiningNode(volume, NetworkUsage::withTaskOn);
+  }
+
+  NetworkAllocations withoutVolume(Volume volume) {
+    return withJoiningNode(volume, NetworkUsage::withoutTaskOn);
+  }
+
+  private NetworkAllocations withJoiningNode(
+      Volume volume, BiFunction<NetworkUsage, Id, NetworkUsage> nodeUpdate) {
+    NetworkAllocations changed = this;
+    for (Id node : volume.joiningNode().stream().toList()) {
+      for (String network : volume.networks()) {
+        changed = changed.with(network, nodeUpdate.apply(changed.usage(network), node));
+      }
     }
     return changed;
   }

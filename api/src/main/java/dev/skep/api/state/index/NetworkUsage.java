@@ -19,7 +19,8 @@ import java.util.stream.Stream;
  *
  * @param allocated all allocated addresses
  * @param tasks the number of assigned, non-terminated tasks on the network, by node ID; on the
- *     ingress network and on attachable networks, the node itself also counts as one
+ *     ingress network and on attachable networks, the node itself also counts as one, and so does a
+ *     volume that is moving to it
  * @param loadBalancers the nodes that have a load balancer and all associated addresses
  * @param pending the nodes in {@code tasks} that are not in {@code loadBalancers}
  * @param idle the nodes that have a load balancer but no tasks

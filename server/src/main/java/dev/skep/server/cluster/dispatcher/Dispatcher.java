@@ -65,15 +65,20 @@ public final class Dispatcher implements AutoCloseable {
 
   /**
    * Number of updates that may be sent without delay. A new service needs several in quick
-   * succession: first its networks, then its tasks.
+   * succession: first its networks, then its tasks. The end of a volume move needs more.
    */
-  private static final int SEND_BURST = 3;
+  private static final int SEND_BURST = 8;
 
   /**
    * Interval at which heartbeats are passed to the controller driver. It is a fraction of the lease
    * period.
    */
   private static final Duration OBSERVE_INTERVAL = Duration.ofMillis(250);
+
+  /**
+   * A task on a new binding waits for two reports in quick succession: the volume and its stamp.
+   */
+  private static final int OBSERVE_BURST = 3;
 
   private static final Duration CHECK_INTERVAL = Duration.ofSeconds(1);
   private static final Logger LOG = LoggerFactory.getLogger(Dispatcher.class);
@@ -154,7 +159,7 @@ public final class Dispatcher implements AutoCloseable {
     this.observeTask =
         CoalescingTask.throttled(
             executor,
-            new TokenBucket(OBSERVE_INTERVAL, 1, System.nanoTime()),
+            new TokenBucket(OBSERVE_INTERVAL, OBSERVE_BURST, System.nanoTime()),
             () -> observer.accept(observed.observations()));
     executor.scheduleWithFixedDelay(
         this::check, CHECK_INTERVAL.toMillis(), CHECK_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);

@@ -217,7 +217,13 @@ final class MoveActivity implements LeaderTask.Activity {
     try {
       switch (step) {
         case MoveStep.Done _ -> {}
-        case MoveStep.Wait _ -> context.await(state -> !next(state, progress).equals(step), DELAY);
+        case MoveStep.Wait(MoveStep.Awaited awaited) -> {
+          // A report of the volumes is newer than the inspection, which need not be repeated.
+          if (context.await(state -> !next(state, progress).equals(step), DELAY)
+              && awaited == MoveStep.Awaited.INVENTORY) {
+            return progress;
+          }
+        }
         case MoveStep.Retry _ -> context.sleep(DELAY);
         case MoveStep.Inspect(boolean stopped) -> {
           List<MoveProgress.Observation> observed =
