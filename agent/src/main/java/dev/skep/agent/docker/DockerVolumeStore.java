@@ -32,8 +32,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The volumes of a Docker Engine, which may be on another node.
  *
- * <p>The Engine API reads and writes files only through a container. This class uses {@link
- * PauseContainers}, which also keep a prune from interrupting a copy.
+ * <p>It uses {@link PauseContainers} to read stamps, and to protect incomplete copies from a prune.
  */
 public final class DockerVolumeStore implements VolumeStore {
   private static final String MOUNT_POINT = "/volume";

@@ -50,7 +50,7 @@ record PauseContainers(DockerEngine engine) {
     COPY(Volume.HELPER_PREFIX + "copy-"),
     /** Marks a volume that a manager is deleting. */
     DELETION(Volume.HELPER_PREFIX + "deletion-"),
-    /** Gives access to files, which the Engine API offers only through a container. */
+    /** Gives access to a stamp file, which the Engine API offers only through a container. */
     ARCHIVE(Volume.HELPER_PREFIX);
 
     private final String prefix;
@@ -127,7 +127,6 @@ record PauseContainers(DockerEngine engine) {
       Role role, List<Mount> mounts, Map<String, String> extraLabels) {
     Map<String, String> labels = new HashMap<>(extraLabels);
     labels.put(LABEL, role.label());
-    boolean archive = role == Role.ARCHIVE;
     CreateContainer command = new CreateContainer(PauseImage.NAME);
     command
         .withName(role.prefix + UUID.randomUUID())
@@ -142,9 +141,10 @@ record PauseContainers(DockerEngine engine) {
                 .withMounts(mounts)
                 // The engine restarts containers before it accepts requests, such as a prune.
                 .withRestartPolicy(
-                    archive ? RestartPolicy.noRestart() : RestartPolicy.alwaysRestart())
-                // The engine extracts an archive only into a writable root file system.
-                .withReadonlyRootfs(!archive)
+                    role == Role.ARCHIVE
+                        ? RestartPolicy.noRestart()
+                        : RestartPolicy.alwaysRestart())
+                .withReadonlyRootfs(true)
                 .withNetworkMode("none")
                 .withCapDrop(Capability.ALL)
                 .withSecurityOpts(List.of("no-new-privileges"))

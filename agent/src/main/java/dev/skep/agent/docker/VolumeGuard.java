@@ -43,8 +43,7 @@ final class VolumeGuard {
   }
 
   /**
-   * Protects those of the given volumes that exist, and no others. It also removes the archive
-   * containers that an interrupted move has left on other volumes.
+   * Protects those of the given volumes that exist, and no others.
    *
    * @param now the time on the engine's host
    * @return false if a deletion is in progress, in which case the call must be repeated
@@ -62,12 +61,6 @@ final class VolumeGuard {
     List<Container> guards = existing.stream().filter(Role.GUARD::includes).toList();
     if (guards.size() != 1 || !isRunningWith(guards.getFirst(), prunable)) {
       replace(guards, prunable);
-    }
-    for (Container container : existing) {
-      if (Role.ARCHIVE.includes(container)
-          && !names.containsAll(PauseContainers.volumesOf(container))) {
-        containers.remove(container.getId());
-      }
     }
     if (names.isEmpty() && !existing.isEmpty()) {
       containers.removeImage();

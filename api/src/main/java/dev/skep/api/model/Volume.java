@@ -70,7 +70,7 @@ public record Volume(
    */
   public static final String OWNER_LABEL = "dev.skep.volume-owner";
 
-  /** The name prefix of the containers through which a move reads and writes a volume. */
+  /** The name prefix of the containers that read a stamp, or mark a copy or a deletion. */
   public static final String HELPER_PREFIX = "skep-volume-helper-";
 
   /** Maximum number of released nodes that a volume records. The oldest are dropped first. */

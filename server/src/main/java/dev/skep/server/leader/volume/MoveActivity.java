@@ -22,6 +22,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -297,13 +298,17 @@ final class MoveActivity implements LeaderTask.Activity {
               pass,
               limit);
       long earlier = changed;
+      var latest = new AtomicReference<>(new VolumeTransfer.Progress(0, 0));
       try {
         VolumeTransfer.Result result =
             task.transfer()
                 .copy(
                     request,
                     update -> {
-                      transferredAt = Optional.of(now());
+                      // A node repeats its last report while it hangs, for example on its disk.
+                      if (!update.equals(latest.getAndSet(update))) {
+                        transferredAt = Optional.of(now());
+                      }
                       reportTransfer(
                           progress, earlier + update.doneBytes(), earlier + update.totalBytes());
                     });
