@@ -4952,7 +4952,7 @@ components:
           format: int64
     VolumeViewMoveStatus:
       type: object
-      description: What the leader is doing for a move.
+      description: The progress of a move.
       required: [pass, doneBytes, totalBytes, waitingFor]
       properties:
         pass:

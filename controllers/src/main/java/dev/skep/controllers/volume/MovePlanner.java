@@ -46,7 +46,7 @@ public final class MovePlanner {
   /** Time that a node has to become reachable while the tasks run. It allows for a reboot. */
   static final Duration OUTAGE_TIMEOUT = Duration.ofMinutes(5);
 
-  /** The same for a source that is down, whose volumes cannot be restored during the move. */
+  /** Time that a source may be down while the tasks run. The move blocks a restore until then. */
   static final Duration SOURCE_DOWN_TIMEOUT = Duration.ofMinutes(1);
 
   /** Time without progress after which a move fails. */

@@ -60,7 +60,7 @@ public record VolumeView(
   }
 
   /**
-   * What the leader is doing for a move. It keeps this in memory only.
+   * The progress of a move, which the leader keeps in memory only.
    *
    * @param pass the number of the latest pass under this leader, or 0 before the first pass and
    *     during a wait
