@@ -2361,6 +2361,10 @@ paths:
           required: true
           description: The digest of the uncompressed content, as `sha256:HEX`.
           schema: { type: string }
+        - name: size
+          in: query
+          description: An upper estimate of the body's size in bytes, with which the manager selects a node that has room.
+          schema: { type: integer, format: int64, default: 0 }
       requestBody:
         required: true
         content:
@@ -4968,7 +4972,7 @@ components:
           type: integer
           format: int64
         waitingFor:
-          description: One of `backup`, `image`, `nodes`, `tasks`, and `inventory`, or empty.
+          description: One of `backup`, `job`, `image`, `nodes`, `tasks`, and `inventory`, or empty.
           type: string
     VolumeViewCopy:
       type: object
@@ -5018,7 +5022,7 @@ components:
     DrainView:
       type: object
       description: The remaining steps of a drain that moves a node's pinned volumes first.
-      required: [nodeId, node, moves, unpinned, warnings]
+      required: [nodeId, node, moves, starting, unpinned, warnings]
       properties:
         nodeId:
           description: The ID of the node.
@@ -5028,10 +5032,16 @@ components:
           type: string
         moves:
           description: >-
-            The moves that have not finished, in order. Except in a dry run, the first one is in progress, and the node
-            is set to drain if there is none.
+            The moves that have not finished, in order. Except in a dry run or while a service is starting, the first
+            one is in progress, and the node is set to drain if there is none.
           type: array
           items: { $ref: "#/components/schemas/DrainViewMove" }
+        starting:
+          description: >-
+            The names of the volumes that have left the node, and whose services have not started yet. If there is one,
+            the next move has not begun.
+          type: array
+          items: { type: string }
         unpinned:
           description: The names of the bound volumes that stay, because no service is pinned to them.
           type: array

@@ -173,16 +173,15 @@ public final class DataLossWarnings {
             "With --replace, its data is lost.");
   }
 
-  /** Returns a warning for each running job that a move or restore of a volume may interrupt. */
-  static List<AdmissionWarning> ofRunningJobs(ClusterState state, String name) {
+  /** Returns a warning for each running job that uses a volume, which ends with the consequence. */
+  static List<AdmissionWarning> ofRunningJobs(ClusterState state, String name, String consequence) {
     return BackupTargets.locate(state, name).stream()
         .flatMap(node -> VolumeUse.usersOn(state, node.id(), name).stream())
         .filter(task -> task.shouldRun() && OneTimeWork.isPerformedBy(state, task.service()))
         .flatMap(task -> state.spec(task.service()).stream())
         .map(spec ->
             new AdmissionWarning(
-                "job %s is using volume %s, and is interrupted unless it finishes soon"
-                    .formatted(spec.name(), name),
+                "job %s is using volume %s, and %s".formatted(spec.name(), name, consequence),
                 false))
         .distinct()
         .toList();

@@ -126,7 +126,8 @@ public final class MoveAdmission {
     requireStoppable(state, source, volume.name());
     requireVacant(state, target, volume.name(), move.replace());
     DataLossWarnings.ofReplacement(volume, target).ifPresent(tx::warn);
-    DataLossWarnings.ofRunningJobs(state, volume.name()).forEach(tx::warn);
+    DataLossWarnings.ofRunningJobs(state, volume.name(), "the move waits for it to finish")
+        .forEach(tx::warn);
     VolumeLookup.store(
         state,
         tx,
@@ -255,12 +256,15 @@ public final class MoveAdmission {
 
   /**
    * Ends the copying phase, so that the controllers stop the tasks. Does nothing in any other
-   * phase, or while a backup uses one of the volumes.
+   * phase, or while a backup or a job uses one of the volumes.
    */
   public static AdmittedRequest stop(ClusterState state, Request request, Id attempt) {
     TransactionBuilder tx = new TransactionBuilder(request, OPERATION);
     List<Volume> volumes = inPhase(state, attempt, Phase.COPYING);
-    if (volumes.stream().noneMatch(volume -> VolumeMoves.isBeingBackedUp(state, volume))) {
+    if (volumes.stream()
+        .noneMatch(volume ->
+            VolumeMoves.isBeingBackedUp(state, volume)
+                || VolumeMoves.findRunningJob(state, volume).isPresent())) {
       for (Volume volume : volumes) {
         tx.update(volume, volume.withMove(moveOf(volume).withPhase(Phase.STOPPING)));
         tx.event(volume, "VolumeMoveStopping", "stopping its tasks to copy the last changes");

@@ -132,7 +132,8 @@ public final class VolumeRestoreAdmission {
             .withAbandonsNode(loss.isPresent()));
     TransactionBuilder tx = BackupAdmission.builder(request);
     loss.ifPresent(tx::warn);
-    DataLossWarnings.ofRunningJobs(state, name).forEach(tx::warn);
+    DataLossWarnings.ofRunningJobs(state, name, "is interrupted unless it finishes soon")
+        .forEach(tx::warn);
     // Another backup must not start restoring the same volume concurrently.
     state.backups().forEach(tx::requireUnchanged);
     tx.update(backup, backup.withRestores(restores));

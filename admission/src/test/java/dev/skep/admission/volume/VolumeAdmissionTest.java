@@ -309,7 +309,7 @@ class VolumeAdmissionTest {
     assertThat(cluster.evaluate(move("b", false)).warnings())
         .singleElement()
         .asString()
-        .contains("job report is using volume data");
+        .contains("job report is using volume data, and the move waits");
   }
 
   @Test

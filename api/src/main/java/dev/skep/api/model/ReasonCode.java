@@ -266,6 +266,10 @@ public enum ReasonCode {
       "The move has made no progress. `step` is `copying`, `copying or pulling`, `stopping`, or `flushing`.",
       "minutes, step",
       "no progress for {minutes} minutes while {step}"),
+  VOLUME_USED_BY_JOB(
+      "A job that uses the moving volume has not finished in time.",
+      "job, minutes",
+      "job {job} is still using the volume after {minutes} minutes; repeat the move when it has finished"),
   VOLUME_TARGET_FULL(
       "The target of the move does not have enough free space for the copy.",
       "node, needed, available",

@@ -6,10 +6,12 @@ import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.Volume;
+import dev.skep.api.value.TaskState;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
@@ -66,6 +68,15 @@ public final class VolumeMoves {
     }
     group.remove(name);
     return group.stream().flatMap(other -> Stream.ofNullable(movable.get(other))).toList();
+  }
+
+  /** Returns a task of {@link OneTimeWork} that the move of a volume would interrupt now. */
+  public static Optional<Task> findRunningJob(ClusterState state, Volume volume) {
+    return Stream.ofNullable(volume.node())
+        .flatMap(node -> VolumeUse.usersOn(state, node, volume.name()).stream())
+        .filter(task -> task.desired() != TaskState.READY && task.shouldRun())
+        .filter(task -> OneTimeWork.isPerformedBy(state, task.service()))
+        .min(Comparator.comparing(Task::id));
   }
 
   /** Includes the slots that have no task, so that they also keep their volumes together. */

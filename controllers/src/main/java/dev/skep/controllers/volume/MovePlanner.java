@@ -49,6 +49,9 @@ public final class MovePlanner {
   /** Time that a source may be down while the tasks run. The move blocks a restore until then. */
   static final Duration SOURCE_DOWN_TIMEOUT = Duration.ofMinutes(1);
 
+  /** Time after a live pass at which a move fails if a job still uses one of its volumes. */
+  static final Duration JOB_TIMEOUT = Duration.ofHours(1);
+
   /** Time without progress after which a move fails. */
   static final Duration STALL_TIMEOUT = Duration.ofMinutes(10);
 
@@ -189,7 +192,7 @@ public final class MovePlanner {
   }
 
   private MoveStep planCopy(Observations nodes) {
-    // The first pass runs while the target pulls the images, and during a backup.
+    // The first pass runs while the target pulls the images, and during a backup or a job.
     Optional<MoveStep> delay = progress.passes().isEmpty() ? Optional.empty() : findDelay(nodes);
     if (delay.isPresent()) {
       return delay.get();
@@ -246,10 +249,22 @@ public final class MovePlanner {
             && later.sentBytes() < SHRINK_RATIO * earlier.sentBytes());
   }
 
-  /** Returns a step that waits for something that would otherwise prolong the pause. */
+  /**
+   * Returns a step that waits for something that the stop would interrupt, or that would prolong
+   * the pause.
+   */
   private Optional<MoveStep> findDelay(Observations nodes) {
+    Optional<Task> job =
+        volumes.stream().flatMap(it -> VolumeMoves.findRunningJob(state, it).stream()).findFirst();
     if (volumes.stream().anyMatch(volume -> VolumeMoves.isBeingBackedUp(state, volume))) {
       return Optional.of(new MoveStep.Wait(Awaited.BACKUP));
+    } else if (job.isPresent()) {
+      return Optional.of(
+          now.isBefore(progress.passes().getLast().finishedAt().plus(JOB_TIMEOUT))
+              ? new MoveStep.Wait(Awaited.JOB)
+              : abort(
+                  ReasonCode.VOLUME_USED_BY_JOB.of(
+                      serviceName(job.get()), JOB_TIMEOUT.toMinutes())));
     } else if (!targetNode().acceptsTasks() || sourceNode().status().state() != Node.State.READY) {
       return Optional.of(new MoveStep.Wait(Awaited.NODES));
     } else if (progress.volumes().stream().anyMatch(targetNode().description()::hasLocalVolume)

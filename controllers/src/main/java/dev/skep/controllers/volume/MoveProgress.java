@@ -119,8 +119,9 @@ public record MoveProgress(
           next.using(original.name(), copy).advancedAt(now);
       case MoveStep.FinalPass _ -> next.withStage(Stage.VERIFIED).advancedAt(now);
       case MoveStep.MarkComplete _ -> next.withStage(Stage.MARKED).advancedAt(now);
-      // A backup has its own timeout.
-      case MoveStep.Wait(MoveStep.Awaited awaited) when awaited == MoveStep.Awaited.BACKUP ->
+      // These waits have their own timeouts.
+      case MoveStep.Wait(MoveStep.Awaited awaited)
+          when awaited == MoveStep.Awaited.BACKUP || awaited == MoveStep.Awaited.JOB ->
           next.advancedAt(now);
       case MoveStep.Wait _ -> next.withFailingSince(null);
       case MoveStep.Measure _, MoveStep.LivePass _, MoveStep.Stop _ -> next.advancedAt(now);

@@ -16,6 +16,8 @@ public sealed interface MoveStep {
   enum Awaited {
     /** The end of a backup of one of the volumes. */
     BACKUP,
+    /** The end of a job that uses one of the volumes. */
+    JOB,
     /** The result of the target's image pulls. */
     IMAGE,
     /** The readiness of both nodes. */

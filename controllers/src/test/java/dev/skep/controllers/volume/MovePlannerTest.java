@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.ServiceSpec.Mode;
 import dev.skep.api.model.Volume;
 import dev.skep.api.model.Volume.Move.Phase;
 import dev.skep.api.state.Mutation;
@@ -236,6 +237,21 @@ class MovePlannerTest {
     }
 
     assertThat(describe(next())).isEqualTo("Stop");
+  }
+
+  @Test
+  void stopWaitsForAJobAndNeverInterruptsIt() {
+    fixture.service(
+        "report", 1, SpecModifier.volume("data"), SpecModifier.mode(new Mode.ReplicatedJob(1, 1)));
+    cluster.runControllers();
+    cluster.runControllers();
+    pass(1, 1);
+    for (int i = 0; i < 12; i++) {
+      perform(next(), "Wait JOB");
+      now = now.plus(MovePlanner.JOB_TIMEOUT.dividedBy(12));
+    }
+
+    assertThat(describe(next())).isEqualTo("Abort VolumeUsedByJob");
   }
 
   @Test

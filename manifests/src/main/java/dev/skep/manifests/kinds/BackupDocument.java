@@ -5,6 +5,7 @@ import dev.skep.api.model.BackupSpec;
 import dev.skep.api.value.CronSchedule;
 import dev.skep.api.value.ImageName;
 import dev.skep.api.value.NameRules;
+import dev.skep.api.value.PushedImage;
 import dev.skep.manifests.input.UnixPath;
 import dev.skep.manifests.tree.Fields;
 import java.time.Duration;
@@ -67,6 +68,9 @@ final class BackupDocument {
     }
     fields.check("timezone", () -> CronSchedule.zone(spec.timezone()));
     fields.check("image", () -> ImageName.parse(spec.image()));
+    if (spec.image().startsWith(PushedImage.PREFIX)) {
+      fields.reject("image", "a backup cannot use a pushed image; use an image from a registry");
+    }
     if (spec.timeout().compareTo(MIN_TIMEOUT) < 0 || spec.timeout().compareTo(MAX_TIMEOUT) > 0) {
       fields.reject("timeout", "'timeout' must be between 10s and 168h");
     }

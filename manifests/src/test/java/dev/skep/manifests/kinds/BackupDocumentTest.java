@@ -111,6 +111,7 @@ class BackupDocumentTest {
           timeout: 9s | between 10s and 168h
           timeout: 169h | between 10s and 168h
           image: A B | invalid image
+          image: skep.invalid/restic:1 | cannot use a pushed image
           """)
   void rejectsInvalidSettings(String setting, String message) {
     assertRejected(MANIFEST + "  " + setting, 7, message);

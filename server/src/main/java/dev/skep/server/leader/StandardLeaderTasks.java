@@ -3,6 +3,7 @@ package dev.skep.server.leader;
 import dev.skep.api.Id;
 import dev.skep.api.state.Backup;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.value.PushedImage;
 import dev.skep.api.wire.rest.AutoscaleView;
 import dev.skep.api.wire.rest.VolumeView;
 import dev.skep.controllers.Observations;
@@ -15,6 +16,7 @@ import dev.skep.server.leader.backup.BackupTask;
 import dev.skep.server.leader.certificate.CertificateTask;
 import dev.skep.server.leader.git.GitSyncTask;
 import dev.skep.server.leader.git.SourceSynchronizer;
+import dev.skep.server.leader.image.ClusterImages;
 import dev.skep.server.leader.image.ImageConnector;
 import dev.skep.server.leader.image.ImageReplicationTask;
 import dev.skep.server.leader.image.ImageTransferTask;
@@ -80,6 +82,13 @@ public record StandardLeaderTasks(
       @Override
       public ImageProvider images() {
         return transfers;
+      }
+
+      @Override
+      public List<PushedImage> imagesLostWithout(Id leaving) throws InterruptedException {
+        try (ClusterImages stored = new ClusterImages(cluster.store().state(), images)) {
+          return stored.findLostWithout(leaving);
+        }
       }
 
       @Override

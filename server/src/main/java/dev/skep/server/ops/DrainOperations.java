@@ -10,7 +10,9 @@ import dev.skep.admission.node.NodeAdmission;
 import dev.skep.admission.node.NodeUpdate;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.Volume;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.OneTimeWork;
 import dev.skep.api.wire.rest.DrainView;
 import dev.skep.controllers.preview.EligibilityCheck;
 import dev.skep.controllers.volume.DrainPlan;
@@ -20,6 +22,8 @@ import dev.skep.controllers.volume.DrainPlanner.Replace;
 import dev.skep.server.cluster.store.AdmissionFunction;
 import dev.skep.server.leader.volume.VolumeException;
 import dev.skep.server.leader.volume.VolumeTransfer;
+import dev.skep.server.ops.volumes.VolumeSizes;
+import dev.skep.server.ops.volumes.VolumeViews;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -49,8 +53,8 @@ public final class DrainOperations {
   }
 
   /**
-   * Checks the remaining plan, and starts its first move unless that is in progress. If no move
-   * remains, sets the node to drain.
+   * Checks the remaining plan, and starts its first move unless that is in progress or a service
+   * that has already moved is still starting. If no move remains, sets the node to drain.
    *
    * @param dryRun whether to change nothing. Only a dry run measures the space for all moves,
    *     because a measurement visits every file.
@@ -65,16 +69,40 @@ public final class DrainOperations {
       Node node = ObjectLookup.node(state, ref);
       DrainPlan plan = plan(state, node, options, force, dryRun);
       Rejection.requireForce(force, harms(state, node, plan));
-      if (dryRun) {
-        return view(node, plan, previewWarnings(state, node, plan, options));
+      List<String> starting = findStarting(state, node, plan);
+      if (dryRun || !starting.isEmpty()) {
+        return view(node, plan, starting, previewWarnings(state, node, plan, options));
       }
       AdmissionFunction step =
           plan.moves().isEmpty()
               ? ImpactReview.withEligibilityCheck((latest, request) -> drain(latest, request, node))
               : start(plan.moves().getFirst(), options);
       AdmittedRequest done = change.submitConfirmed(step).toCompletableFuture().join().admitted();
-      return view(node, plan, ImpactReview.warnings(done, true));
+      return view(node, plan, starting, ImpactReview.warnings(done, true));
     });
+  }
+
+  /**
+   * Returns the volumes that have moved off the node and whose services delay the next move. A job
+   * does not count, because a failed one would do so indefinitely.
+   */
+  private static List<String> findStarting(ClusterState state, Node node, DrainPlan plan) {
+    if (plan.moves().isEmpty() || plan.moves().getFirst().started()) {
+      return List.of();
+    }
+    VolumeViews views = new VolumeViews(state, VolumeSizes.NONE);
+    return state
+        .volumes()
+        .filter(volume -> volume.node() != null && !node.id().equals(volume.node()))
+        .filter(volume -> !volume.releasedNodes().contains(node.id()))
+        .map(Volume::name)
+        .filter(node.description()::hasLocalVolume)
+        .filter(name ->
+            views.of(name).startingServices().stream()
+                .flatMap(service -> state.serviceByName(service).stream())
+                .anyMatch(service -> !OneTimeWork.isPerformedBy(state, service.id())))
+        .sorted()
+        .toList();
   }
 
   private DrainPlan plan(
@@ -209,11 +237,13 @@ public final class DrainOperations {
     return new Request(new Id(0, 0), state.time(), "");
   }
 
-  private static DrainView view(Node node, DrainPlan plan, List<String> warnings) {
+  private static DrainView view(
+      Node node, DrainPlan plan, List<String> starting, List<String> warnings) {
     return new DrainView(
         node.id().toString(),
         node.meta().name(),
         plan.moves().stream().map(DrainOperations::view).toList(),
+        starting,
         plan.unpinned(),
         warnings);
   }

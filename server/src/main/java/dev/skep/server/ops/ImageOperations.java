@@ -92,12 +92,19 @@ public final class ImageOperations {
   /**
    * Verifies a layer and stores it on one node.
    *
+   * @param size an upper estimate of the content's size in bytes, as a decimal number
    * @param content a plain or gzipped tar archive, which the caller must close afterward
    */
-  public CompletionStage<Blob> upload(String digest, InputStream content) {
+  public CompletionStage<Blob> upload(String digest, String size, InputStream content) {
     ClusterState state = state(Permission.STACK_WRITE);
     checkDigest(digest);
-    return run(state, limits.transfers, images -> images.upload(digest, client(), content));
+    if (!size.matches("\\d{1,18}")) {
+      throw Rejection.invalid("invalid size: must be a number of bytes");
+    }
+    return run(
+        state,
+        limits.transfers,
+        images -> images.upload(digest, Long.parseLong(size), client(), content));
   }
 
   /** Records an image whose layers were uploaded, and creates its copies. */

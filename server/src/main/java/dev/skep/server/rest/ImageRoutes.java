@@ -54,7 +54,14 @@ final class ImageRoutes {
             context ->
                 receive(
                     context,
-                    body -> context.ops().images().upload(context.pathParam("diffId"), body))),
+                    body ->
+                        context
+                            .ops()
+                            .images()
+                            .upload(
+                                context.pathParam("diffId"),
+                                context.queryParam("size").orElse("0"),
+                                body))),
         new Command(HttpMethod.PUT, "/images", MAX_PUSH_BYTES, ImageRoutes::push),
         new Command(
             HttpMethod.DELETE, "/images", context -> context.ops().images().remove(name(context))),

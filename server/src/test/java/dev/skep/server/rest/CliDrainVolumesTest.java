@@ -198,6 +198,25 @@ class CliDrainVolumesTest {
   }
 
   @Test
+  void repeatedCommandMovesNothingUntilThePreviousServiceHasStarted() {
+    run(
+        0,
+        "service update -d --force --restart-delay=1h --constraint-add=node.hostname==node-2 --image="
+            + InMemoryManager.BROKEN_IMAGE
+            + " db");
+    assertThat(run(3, DRAIN).err()).contains("service db failed to start");
+
+    assertThat(run(3, DRAIN + " --timeout=0s").err()).contains("service db");
+    assertThat(manager.transfer().requests()).noneMatch(it -> it.volume().equals("queue"));
+    assertThat(state().volumeByName("queue").orElseThrow().move()).isNull();
+
+    run(0, "service scale -d db=0");
+    Polling.until(() -> state().tasks().filter(Task::shouldRun).count() == 1);
+    run(0, DRAIN);
+    assertThat(running()).containsExactly("mq@node-2");
+  }
+
+  @Test
   void plainDrainAdvisesTheMovesWhichAlsoWorkAfterIt() {
     assertThat(run(1, "node drain node-1").err()).contains("run 'skep " + DRAIN + "'");
     assertUnchanged();

@@ -8,15 +8,23 @@ import java.util.List;
  *
  * @param nodeId the ID of the node
  * @param node the hostname of the node
- * @param moves the moves that have not finished, in order. Except in a dry run, the first one is in
- *     progress, and the node is set to drain if there is none.
+ * @param moves the moves that have not finished, in order. Except in a dry run or while a service
+ *     is starting, the first one is in progress, and the node is set to drain if there is none.
+ * @param starting the names of the volumes that have left the node, and whose services have not
+ *     started yet. If there is one, the next move has not begun.
  * @param unpinned the names of the bound volumes that stay, because no service is pinned to them
  * @param warnings the consequences that the user should know about
  */
 public record DrainView(
-    String nodeId, String node, List<Move> moves, List<String> unpinned, List<String> warnings) {
+    String nodeId,
+    String node,
+    List<Move> moves,
+    List<String> starting,
+    List<String> unpinned,
+    List<String> warnings) {
   public DrainView {
     moves = Immutable.list(moves);
+    starting = Immutable.list(starting);
     unpinned = Immutable.list(unpinned);
     warnings = Immutable.list(warnings);
   }

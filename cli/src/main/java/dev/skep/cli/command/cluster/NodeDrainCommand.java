@@ -3,11 +3,13 @@ package dev.skep.cli.command.cluster;
 import dev.skep.api.wire.rest.ChangeReport;
 import dev.skep.api.wire.rest.DrainView;
 import dev.skep.api.wire.rest.NodeView;
+import dev.skep.api.wire.rest.VolumeView;
 import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ClientCommand;
 import dev.skep.cli.command.base.ForceOption;
 import dev.skep.cli.command.base.TimeoutOption;
 import dev.skep.cli.command.base.Waiter;
+import dev.skep.cli.command.list.Listing;
 import dev.skep.cli.command.manifest.ChangeFormatter;
 import dev.skep.cli.command.manifest.WaitOptions;
 import dev.skep.cli.command.volume.BandwidthOption;
@@ -107,7 +109,8 @@ final class NodeDrainCommand extends ClientCommand {
   /** Requests steps until the node is set to drain, and returns the check of its other tasks. */
   private DrainCheck moveAll(DrainView plan, String path, DrainView.Request request) {
     Waiter waiter = waitOptions.waiter(this);
-    for (int done = 0; ; done++) {
+    int done = 0;
+    while (true) {
       // A repeated request is safe, so the waiter retries it during an outage.
       Step step =
           waiter.await(
@@ -122,6 +125,10 @@ final class NodeDrainCommand extends ClientCommand {
       if (remaining.isEmpty()) {
         return step.check;
       }
+      if (!step.view.starting().isEmpty()) {
+        awaitEarlierMove(waiter, plan.node(), step.view.starting().getFirst());
+        continue;
+      }
       DrainView.Move move = remaining.getFirst();
       MoveFollower follower =
           new MoveFollower(this, waiter, plan.node(), move.volumes(), move.nodeId());
@@ -129,7 +136,20 @@ final class NodeDrainCommand extends ClientCommand {
           follower.describe(move.node())
               + " (%d of %d)".formatted(done + 1, done + remaining.size()));
       follower.awaitServices(follower.awaitMove(Waiter.continuation("The move", "skep volume ls")));
+      done++;
     }
+  }
+
+  /** Waits for the services of a volume that an earlier command has moved. */
+  private void awaitEarlierMove(Waiter waiter, String source, String name) {
+    VolumeView moved =
+        waiter.await(
+            "",
+            _ ->
+                WaitStatus.done(
+                    clusterClient()
+                        .get(Listing.VOLUMES.path(name) + "?fresh=true", VolumeView.class)));
+    new MoveFollower(this, waiter, source, List.of(name), moved.nodeId()).awaitServices(moved);
   }
 
   private String commandLine(DrainView.Request request) {

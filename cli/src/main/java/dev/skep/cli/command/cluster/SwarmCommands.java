@@ -246,7 +246,8 @@ public final class SwarmCommands extends CommandGroup {
   static final class Leave extends ClientCommand {
     @Option(
         names = {"-f", "--force"},
-        description = "Leave even if this breaks quorum or removes the last manager")
+        description =
+            "Leave even if this breaks quorum, removes the last manager, or loses a pushed image")
     private boolean force;
 
     @Override

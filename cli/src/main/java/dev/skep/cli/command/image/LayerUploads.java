@@ -113,7 +113,9 @@ final class LayerUploads implements AutoCloseable {
         };
     try (InputStream file = new CountingStream(Files.newInputStream(layer.file()), onRead);
         InputStream body = compress ? new GzipStream(file) : file) {
-      daemon.upload("/images/layers/" + layer.diffId(), new CountingStream(body, sent::addAndGet));
+      daemon.upload(
+          "/images/layers/" + layer.diffId() + "?size=" + Files.size(layer.file()),
+          new CountingStream(body, sent::addAndGet));
       return sent.get();
     } catch (DaemonException e) {
       doneBytes.addAndGet(-read.get());

@@ -4,6 +4,7 @@ import dev.skep.api.wire.json.RecordMapper;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.api.wire.rest.ChangeReport;
 import dev.skep.api.wire.rest.NodeView;
+import dev.skep.api.wire.rest.StoredImageView;
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.client.DaemonHost;
 import dev.skep.cli.command.base.CliException;
@@ -32,7 +33,8 @@ import picocli.CommandLine.Parameters;
 public final class NodeRemoveCommand extends ClientCommand {
   @Option(
       names = {"-f", "--force"},
-      description = "Remove the node even if it is not down, or if tasks or volumes depend on it")
+      description =
+          "Remove the node even if it is not down, or if tasks, volumes, or pushed images depend on it")
   private boolean force;
 
   @Option(
@@ -96,6 +98,13 @@ public final class NodeRemoveCommand extends ClientCommand {
       check(node, hosts);
       drain(node);
       ProvisioningSteps steps = new ProvisioningSteps(invocation(), waitOptions.waiter(this));
+      if (!force) {
+        // A demoted node reconnects, and its images are not listed until it has.
+        steps.await(
+            "The node was not removed. Free disk space on another node and repeat the command, or add --force to lose the image.",
+            Duration.ZERO,
+            () -> findOnlyCopy(node));
+      }
       if (node.manager() != null) {
         println(node.hostname() + ": demoting to a worker");
         steps.retry(() -> patch(node, "worker", ""));
@@ -118,6 +127,15 @@ public final class NodeRemoveCommand extends ClientCommand {
       inventory.update(context -> context.withoutNode(node.hostname()));
       println(node.hostname() + ": removed");
     }
+  }
+
+  /** Describes a needed image that only this node stores. The leader copies such an image. */
+  private Optional<String> findOnlyCopy(NodeView node) {
+    return daemon().withLongTimeout().list("/images", StoredImageView.class).stream()
+        .filter(
+            image -> !image.usedBy().isEmpty() && image.nodes().equals(List.of(node.hostname())))
+        .map(image -> "only %s stores image %s".formatted(node.hostname(), image.name()))
+        .findFirst();
   }
 
   private void check(NodeView node, RemoteHosts hosts) {

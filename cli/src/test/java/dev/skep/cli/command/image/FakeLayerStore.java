@@ -69,7 +69,8 @@ final class FakeLayerStore implements AutoCloseable {
   private void serve(SocketChannel client) {
     try (client) {
       InputStream in = new BufferedInputStream(Channels.newInputStream(client));
-      String request = line(in).replaceFirst(" /skep/v1(\\S*) .*", " $1");
+      String request =
+          line(in).replaceFirst(" /skep/v1(\\S*) .*", " $1").replaceFirst("\\?size=\\d+$", "");
       byte[] body = body(in);
       Optional<String> fault = faults.apply(request);
       if (fault.equals(Optional.of(""))) {

@@ -3,12 +3,14 @@ package dev.skep.server.cluster.membership;
 import dev.skep.api.Id;
 import dev.skep.api.state.Backup;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.value.PushedImage;
 import dev.skep.api.wire.rest.AutoscaleView;
 import dev.skep.api.wire.rest.VolumeView;
 import dev.skep.controllers.Observations;
 import dev.skep.server.cluster.dispatcher.ImageProvider;
 import dev.skep.server.cluster.store.ClusterAccess;
 import java.time.InstantSource;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 
@@ -16,6 +18,9 @@ import java.util.function.Function;
 public interface BackgroundTasks extends AutoCloseable {
   /** Returns the receiver of the nodes' requests for pushed images. */
   ImageProvider images();
+
+  /** Returns the retained images that the cluster would lose with a node. Blocks. */
+  List<PushedImage> imagesLostWithout(Id node) throws InterruptedException;
 
   /** Returns the autoscaler's status of a service, or empty if it has made no decision for it. */
   Optional<AutoscaleView> autoscaleStatus(Id service);

@@ -2,6 +2,7 @@ package dev.skep.server.leader.image;
 
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.agent.task.ConfigErrorClassifier;
+import dev.skep.api.Id;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.RetainedImages;
 import dev.skep.api.value.Architectures;
@@ -34,6 +35,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
@@ -51,7 +53,7 @@ public final class ClusterImages implements AutoCloseable {
   /** Maximum number of nodes that are tried for an image's copies. */
   private static final int MAX_TARGETS = LayerStores.COPIES + 2;
 
-  /** The size of an upload is unknown. With less room than this, all nodes are considered. */
+  /** With less room than this, all nodes are considered even for a small upload. */
   private static final long SCARCE_BYTES = 1L << 30;
 
   /** With this much room, the manager that receives an upload stores it itself. */
@@ -100,6 +102,29 @@ public final class ClusterImages implements AutoCloseable {
     return survey.holders(name).size() == 1 && survey.replies().size() > 1
         ? Optional.of(survey.holders(name).getFirst().name())
         : Optional.empty();
+  }
+
+  /**
+   * Returns the retained images that the cluster would lose with a node. If that node does not
+   * respond, it is assumed to have every image that the others lack.
+   */
+  public List<PushedImage> findLostWithout(Id node) throws InterruptedException {
+    List<PushedImage> retained =
+        RetainedImages.of(state).flatMap(it -> PushedImage.parse(it).stream()).toList();
+    Function<LayerSurvey, List<PushedImage>> notElsewhere =
+        found -> {
+          LayerSurvey others = found.filter(reply -> !reply.node().id().equals(node));
+          return retained.stream().filter(image -> !others.isAvailable(image)).toList();
+        };
+    if (retained.isEmpty() || state.node(node).filter(it -> !it.isDown()).isEmpty()) {
+      return List.of();
+    }
+    LayerSurvey survey =
+        stores.survey(LayerQuery.ALL, found -> notElsewhere.apply(found).isEmpty(), _ -> false);
+    boolean silent = survey.unreachable().stream().anyMatch(it -> it.id().equals(node));
+    return notElsewhere.apply(survey).stream()
+        .filter(image -> silent || survey.isAvailable(image))
+        .toList();
   }
 
   private LayerSurvey find(PushedImage image, Predicate<LayerSurvey> complete) {
@@ -158,22 +183,28 @@ public final class ClusterImages implements AutoCloseable {
     }
   }
 
-  /** Verifies an untrusted layer, and stores it on one node. {@link #push} creates the copies. */
-  public Blob upload(String digest, Client client, InputStream content)
+  /**
+   * Verifies an untrusted layer, and stores it on one node. {@link #push} creates the copies.
+   *
+   * @param bytes the client's upper estimate of the content's size, or 0; it only selects the node
+   */
+  public Blob upload(String digest, long bytes, Client client, InputStream content)
       throws InterruptedException {
+    long needed = Math.max(SCARCE_BYTES, bytes);
+    long ample = Math.max(AMPLE_BYTES, bytes);
     LayerSurvey survey =
         stores.survey(
             client.keep(List.of()),
             found ->
-                found.count(reply -> stores.isSelf(reply) && comfortableRoom(reply) >= AMPLE_BYTES)
-                    > 0,
-            found -> found.count(reply -> comfortableRoom(reply) >= SCARCE_BYTES) > 0);
+                found.count(reply -> stores.isSelf(reply) && comfortableRoom(reply) >= ample) > 0,
+            found -> found.count(reply -> comfortableRoom(reply) >= needed) > 0);
     String subject = "layer " + FileLayerStore.abbreviate(digest);
     Reply target =
         survey.replies().stream()
             .min(
                 Comparator.comparingLong(
-                        (Reply reply) -> -Math.min(comfortableRoom(reply), SCARCE_BYTES))
+                        (Reply reply) -> -Math.min(reply.view().roomBytes(), bytes))
+                    .thenComparingLong(reply -> -Math.min(comfortableRoom(reply), needed))
                     .thenComparing(reply -> !reply.isManager())
                     .thenComparingLong(reply -> -Math.min(reply.view().roomBytes(), AMPLE_BYTES)))
             .orElseThrow(() -> tooFewCopies(subject, survey, List.of()));

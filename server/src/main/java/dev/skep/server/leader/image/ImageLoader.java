@@ -12,6 +12,7 @@ import dev.skep.api.wire.rest.LayerStoreView.Blob;
 import dev.skep.server.cluster.tunnel.UnreachableException;
 import dev.skep.server.leader.image.LayerSurvey.Reply;
 import java.io.BufferedOutputStream;
+import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -240,6 +241,7 @@ final class ImageLoader {
       budget.reserve(
           unpacked + missing.stream().distinct().mapToLong(layer -> layer.blob().bytes()).sum());
       AtomicReference<@Nullable IOException> writeFailure = new AtomicReference<>();
+      AtomicReference<@Nullable Source> awaited = new AtomicReference<>();
       Thread writer =
           Thread.ofVirtual()
               .name("skep-image-archive")
@@ -251,7 +253,8 @@ final class ImageLoader {
                         layers,
                         missing,
                         new BufferedOutputStream(sink, BUFFER_BYTES),
-                        budget);
+                        budget,
+                        awaited);
                   } catch (IOException e) {
                     // Record the cause before the engine sees the end of the archive.
                     if (pipe.source().isOpen()) {
@@ -266,7 +269,9 @@ final class ImageLoader {
       try {
         StallDetector.run(archive, this::load);
       } catch (IOException e) {
-        loadFailure = e;
+        @Nullable Source source = awaited.get();
+        loadFailure =
+            source != null && StallDetector.isStall(e) ? new SourceException(source, e) : e;
       } finally {
         pipe.source().close();
         writer.interrupt();
@@ -287,17 +292,31 @@ final class ImageLoader {
     }
   }
 
+  /** Writes the archive. {@code awaited} holds the source for as long as a read waits for it. */
   private void write(
       ImageConfig config,
       List<Source> layers,
       List<Source> missing,
       OutputStream output,
-      LoadBudget budget)
+      LoadBudget budget,
+      AtomicReference<@Nullable Source> awaited)
       throws IOException {
     ImageArchive archive = new ImageArchive(output);
     for (Source source : missing.stream().distinct().toList()) {
+      awaited.set(source);
       try (InputStream content = stores.of(source.node()).read(source.blob().digest())) {
-        archive.addLayer(source.blob(), content);
+        awaited.set(null);
+        archive.addLayer(
+            source.blob(),
+            new FilterInputStream(content) {
+              @Override
+              public int read(byte[] buffer, int offset, int length) throws IOException {
+                awaited.set(source);
+                int count = in.read(buffer, offset, length);
+                awaited.set(null);
+                return count;
+              }
+            });
       } catch (IOException e) {
         throw new SourceException(source, e);
       }

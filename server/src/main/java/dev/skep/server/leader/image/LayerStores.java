@@ -49,6 +49,9 @@ final class LayerStores implements AutoCloseable {
   /** The nodes that are not queried again, so that an operation waits for each only once. */
   private final Set<Id> unreachable = ConcurrentHashMap.newKeySet();
 
+  /** The nodes that have failed to deliver a blob, and may stall on the others too. */
+  private final Set<Id> failedSources = ConcurrentHashMap.newKeySet();
+
   private boolean closed;
 
   LayerStores(ClusterState state, ImageConnector connector) {
@@ -165,10 +168,15 @@ final class LayerStores implements AutoCloseable {
         nodes.stream().filter(node -> unreachable.contains(node.id())).toList());
   }
 
-  /** Returns the nodes that have a blob, starting with this one. */
+  /**
+   * Returns the nodes that have a blob, starting with this one, and ending with those that have
+   * failed.
+   */
   List<Reply> sources(LayerSurvey survey, String digest) {
     return survey.sources(digest).stream()
-        .sorted(Comparator.comparing(reply -> !isSelf(reply)))
+        .sorted(
+            Comparator.comparing((Reply reply) -> failedSources.contains(reply.node().id()))
+                .thenComparing(reply -> !isSelf(reply)))
         .toList();
   }
 
@@ -203,6 +211,7 @@ final class LayerStores implements AutoCloseable {
 
   /** Lets a node check a blob that could not be copied, so that a corrupt file stops counting. */
   void onReadFailure(Node source, String digest, IOException failure) {
+    failedSources.add(source.id());
     LOG.warn(
         "cannot copy layer {} from node {}: {}",
         digest,

@@ -9,6 +9,7 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
 
 /** Interrupts a transfer that has stalled, so that a slow peer cannot hold a permit forever. */
 final class StallDetector extends FilterInputStream {
@@ -49,6 +50,11 @@ final class StallDetector extends FilterInputStream {
     } finally {
       task.cancel(true);
     }
+  }
+
+  /** Returns whether a transfer failed because it made no progress. */
+  static boolean isStall(@Nullable Throwable failure) {
+    return failure != null && (failure instanceof TimeoutException || isStall(failure.getCause()));
   }
 
   private <T> T await(FutureTask<T> task)

@@ -104,6 +104,37 @@ class ClusterImagesTest {
   }
 
   @Test
+  void largeLayerGoesToANodeThatHasRoomForIt() throws Exception {
+    nodes.host(3).capacity = 1L << 40;
+
+    nodes.cluster().upload(digest(TOP), 200L << 30, ANN, new ByteArrayInputStream(TOP));
+
+    assertThat(nodes.host(3).files("blobs")).hasSize(1);
+  }
+
+  @Test
+  void secondHolderCanLeaveOnlyAfterTheRepair() throws Exception {
+    nodes.push(OLD, ANN);
+    nodes.push(NEW, ANN);
+    assertThat(lostWithout(1)).isEmpty();
+
+    nodes.host(0).reachable = false;
+    assertThat(lostWithout(1)).containsExactly(NEW.reference());
+    assertThat(lostWithout(2)).isEmpty();
+    nodes.host(1).reachable = false;
+    assertThat(lostWithout(1)).containsExactly(NEW.reference());
+
+    nodes.host(1).reachable = true;
+    nodes.repair(NEW);
+    assertThat(lostWithout(1)).isEmpty();
+  }
+
+  private List<PushedImage> lostWithout(int index) throws InterruptedException {
+    return new ClusterImages(nodes.stateWithService(NEW), nodes.connector())
+        .findLostWithout(nodes.host(index).node.id());
+  }
+
+  @Test
   void nodeUnderDiskPressureGetsNoCopy() throws Exception {
     setDiskPressure(1);
 
@@ -203,7 +234,7 @@ class ClusterImagesTest {
     nodes.push(NEW, ANN);
     nodes.repair(alias);
     for (byte[] blob : List.of(OLD.contents().getLast(), OLD.config())) {
-      nodes.cluster().upload(digest(blob), BOB, new ByteArrayInputStream(blob));
+      nodes.cluster().upload(digest(blob), 0, BOB, new ByteArrayInputStream(blob));
     }
     nodes.repair(OLD);
 

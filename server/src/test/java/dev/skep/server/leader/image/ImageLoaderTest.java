@@ -7,13 +7,19 @@ import static dev.skep.server.leader.image.TestNodes.ANN;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.agent.task.ConfigErrorClassifier;
 import dev.skep.api.wire.rest.LayerStoreView.Image;
 import dev.skep.server.leader.image.TestNodes.Host;
 import java.io.ByteArrayInputStream;
+import java.io.InterruptedIOException;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -33,8 +39,40 @@ class ImageLoaderTest {
   }
 
   private void pushLargeImage() throws Exception {
-    nodes.cluster().upload(NEW.layers().getFirst(), ANN, new ByteArrayInputStream(gzip(BASE)));
+    nodes.cluster().upload(NEW.layers().getFirst(), 0, ANN, new ByteArrayInputStream(gzip(BASE)));
     nodes.push(NEW, ANN);
+  }
+
+  @Test
+  void sourceThatStallsIsNotUsedForAnyLayerOfTheNextAttempt() throws Exception {
+    TestImage image = TestImage.of("two", TOP, layer(4, 1_000));
+    nodes.push(image, ANN);
+    AtomicInteger stalls = new AtomicInteger();
+    CompletableFuture<Boolean> stalled = new CompletableFuture<>();
+    nodes
+        .host(0)
+        .intercept((method, arguments) -> {
+          if (method.equals("read") && image.layers().containsAll(arguments)) {
+            stalls.incrementAndGet();
+            stalled.complete(true);
+            try {
+              new CountDownLatch(1).await();
+            } catch (InterruptedException e) {
+              throw new InterruptedIOException();
+            }
+          }
+        });
+    target.beforeLoad =
+        () -> {
+          stalled.join();
+          target.beforeLoad = () -> {};
+          throw new RuntimeFailure.Unavailable("no progress", new TimeoutException());
+        };
+
+    nodes.load(2, image);
+
+    assertThat(target.images).containsKey(image.name());
+    assertThat(stalls).hasValue(1);
   }
 
   @Test

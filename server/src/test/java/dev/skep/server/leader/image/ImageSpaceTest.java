@@ -98,8 +98,8 @@ class ImageSpaceTest {
     nodes.hosts.forEach(host -> host.capacity = 10 * SIZE);
     byte[] bomb = new byte[1 << 20];
 
-    assertThatThrownBy(
-            () -> nodes.cluster().upload(digest(bomb), ANN, new ByteArrayInputStream(gzip(bomb))))
+    assertThatThrownBy(() ->
+            nodes.cluster().upload(digest(bomb), 0, ANN, new ByteArrayInputStream(gzip(bomb))))
         .hasMessageContaining("after decompression");
   }
 

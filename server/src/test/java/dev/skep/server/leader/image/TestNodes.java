@@ -56,6 +56,16 @@ final class TestNodes {
   final List<Host> hosts = new ArrayList<>();
   final AtomicLong nanos = new AtomicLong();
 
+  /** Runs in a fake engine, and can make it fail. */
+  interface EngineHook {
+    void run() throws RuntimeFailure;
+  }
+
+  /** Sees a call of a store, and can delay it or make it fail. */
+  interface StoreHook {
+    void run(String method, List<Object> arguments) throws IOException;
+  }
+
   /** One node. */
   final class Host implements ImageArchiveStore {
     final Path directory;
@@ -70,7 +80,7 @@ final class TestNodes {
     volatile long capacity = 100L << 30;
     volatile int sparePercent = 100;
     volatile long engineSpace = Long.MAX_VALUE;
-    volatile Runnable beforeLoad = () -> {};
+    volatile EngineHook beforeLoad = () -> {};
 
     Host(Node node, Path directory) {
       this.node = node;
@@ -121,12 +131,19 @@ final class TestNodes {
 
     /** Makes one method of the store fail, as a read-only disk would. */
     void failOn(String methodName) {
+      intercept((method, _) -> {
+        if (method.equals(methodName)) {
+          throw new IOException("read-only file system");
+        }
+      });
+    }
+
+    /** Runs a hook before each call of the store. */
+    void intercept(StoreHook hook) {
       LayerStore real = store;
       InvocationHandler handler =
           (_, method, arguments) -> {
-            if (method.getName().equals(methodName)) {
-              throw new IOException("read-only file system");
-            }
+            hook.run(method.getName(), arguments == null ? List.of() : List.of(arguments));
             try {
               return method.invoke(real, arguments);
             } catch (InvocationTargetException e) {
@@ -269,6 +286,7 @@ final class TestNodes {
       cluster()
           .upload(
               digest,
+              0,
               client,
               new ByteArrayInputStream(image.contents().get(image.layers().indexOf(digest))));
     }

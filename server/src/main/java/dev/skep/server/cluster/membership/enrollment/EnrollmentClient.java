@@ -95,6 +95,23 @@ public final class EnrollmentClient {
         probeListeners);
   }
 
+  /**
+   * Asks a manager whether this member may leave.
+   *
+   * @throws LifecycleException with the reason {@code LEAVE_REJECTED} if it must stay
+   */
+  public void checkLeave(HostPort manager, ClusterTls tls, EnrollmentProtocol.Request request)
+      throws IOException, InterruptedException {
+    call(
+        tls.configureClient(options()),
+        manager,
+        EnrollmentProtocol.LEAVE_CHECK_PATH,
+        request,
+        _ -> {
+          throw new IllegalStateException("a leave check needs no probe");
+        });
+  }
+
   private static HttpClientOptions options() {
     return new HttpClientOptions()
         // The trust manager identifies the server by its certificate subject, not by its hostname.

@@ -30,6 +30,9 @@ public final class EnrollmentProtocol {
    */
   public static final String RENEW_PATH = "/skep/v1/certificate";
 
+  /** The endpoint at which a member asks whether it may leave. It changes nothing. */
+  public static final String LEAVE_CHECK_PATH = "/skep/v1/leave-check";
+
   /**
    * Maximum request size. A request contains little more than a certificate signing request and a
    * host description.
@@ -133,6 +136,11 @@ public final class EnrollmentProtocol {
      */
     public Credentials credentials(PrivateKey key) throws CertificateException {
       return Credentials.of(key, Pem.certificates(certificate + root));
+    }
+
+    /** Creates a response that accepts a request without issuing a certificate. */
+    public static Response empty() {
+      return redirectTo("");
     }
 
     /** Creates a response that redirects the node to the leader. */

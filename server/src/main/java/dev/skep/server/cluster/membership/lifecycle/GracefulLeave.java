@@ -48,6 +48,8 @@ final class GracefulLeave {
       // The store is not open, so it is unknown whether the cluster would keep its quorum without
       // this manager.
       throw LeaveRules.withoutQuorum();
+    } else if (!force) {
+      member.checkLeave();
     }
     member.disconnect();
     drain(member.agent());
@@ -78,6 +80,7 @@ final class GracefulLeave {
           .ifPresent(rejection -> {
             throw rejection;
           });
+      member.checkLeave();
     }
     if (managers.size() > 1 && hasLeader) {
       try {

@@ -402,6 +402,13 @@ public final class Member implements AutoCloseable {
     }
   }
 
+  /** Throws if a manager reports that only this node has a pushed image. This method blocks. */
+  void checkLeave() {
+    if (started) {
+      renewalClient.checkLeave(ROLE_REFRESH_TIMEOUT);
+    }
+  }
+
   /**
    * Renews a manager certificate or an expired one after a reconnect. Other nodes renew only when
    * their session requires it, so that the leader knows which root they trust.

@@ -23,7 +23,7 @@ import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Sends a member's certificate renewal request to each known manager until one accepts it. */
+/** Sends a member's requests to each known manager until one accepts them. */
 final class RenewalClient {
   private static final Logger LOG = LoggerFactory.getLogger(RenewalClient.class);
 
@@ -53,16 +53,7 @@ final class RenewalClient {
    */
   EnrollmentProtocol.Response request(Credentials credentials, KeyPair pair, Duration timeout)
       throws IOException {
-    MemberRecord current = record.get();
-    EnrollmentProtocol.Request request =
-        new EnrollmentProtocol.Request(
-            "",
-            SigningRequest.pem(pair),
-            current.advertiseHost(),
-            new Node.Manager(current.apiAddress(), current.raftAddress()),
-            Node.Availability.ACTIVE,
-            environment.host().description(),
-            false);
+    EnrollmentProtocol.Request request = newRequest(SigningRequest.pem(pair));
     EnrollmentClient client = new EnrollmentClient(environment.vertx());
     IOException lastError = new IOException("no manager addresses are known");
     long startNanos = System.nanoTime();
@@ -86,6 +77,48 @@ final class RenewalClient {
       }
     }
     throw lastError;
+  }
+
+  /**
+   * Asks the managers whether the cluster can do without this node. It returns normally if none of
+   * them responds, because the cluster cannot use the node either. This method blocks.
+   *
+   * @param timeout the time after which no more managers are tried
+   * @throws LifecycleException if the node must stay
+   */
+  void checkLeave(Duration timeout) {
+    EnrollmentClient client = new EnrollmentClient(environment.vertx());
+    long startNanos = System.nanoTime();
+    for (ManagerAddress manager : managers.leaderFirst()) {
+      if (System.nanoTime() - startNanos > timeout.toNanos()) {
+        return;
+      }
+      try {
+        client.checkLeave(HostPort.parse(manager.address(), 0), tls, newRequest(""));
+        return;
+      } catch (LifecycleException | IOException e) {
+        if (e instanceof LifecycleException rejection
+            && rejection.reason() == LifecycleException.Reason.LEAVE_REJECTED) {
+          throw rejection;
+        }
+        LOG.debug("cannot ask {} before leaving: {}", manager.address(), e.getMessage());
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+        return;
+      }
+    }
+  }
+
+  private EnrollmentProtocol.Request newRequest(String signingRequest) {
+    MemberRecord current = record.get();
+    return new EnrollmentProtocol.Request(
+        "",
+        signingRequest,
+        current.advertiseHost(),
+        new Node.Manager(current.apiAddress(), current.raftAddress()),
+        Node.Availability.ACTIVE,
+        environment.host().description(),
+        false);
   }
 
   /** Opens the listener for the leader's reachability probe during a promotion. */

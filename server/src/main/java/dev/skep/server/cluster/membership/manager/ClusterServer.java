@@ -85,6 +85,7 @@ final class ClusterServer implements AutoCloseable {
       Set.of(
           EnrollmentProtocol.ENROLL_PATH,
           EnrollmentProtocol.RENEW_PATH,
+          EnrollmentProtocol.LEAVE_CHECK_PATH,
           SessionSocket.PATH,
           NodeTunnels.PATH);
 
@@ -95,6 +96,7 @@ final class ClusterServer implements AutoCloseable {
   private final BooleanSupplier ready;
   private final Dispatcher dispatcher;
   private final EnrollmentService enrollment;
+  private final LeaveCheck leaveCheck;
   private final NodeTunnels tunnels;
   private final PushWebhook webhook;
   private final Handler<HttpServerRequest> api;
@@ -143,6 +145,7 @@ final class ClusterServer implements AutoCloseable {
       BooleanSupplier ready,
       Dispatcher dispatcher,
       EnrollmentService enrollment,
+      LeaveCheck leaveCheck,
       NodeTunnels tunnels,
       PushWebhook webhook,
       Handler<HttpServerRequest> api,
@@ -153,6 +156,7 @@ final class ClusterServer implements AutoCloseable {
     this.ready = ready;
     this.dispatcher = dispatcher;
     this.enrollment = enrollment;
+    this.leaveCheck = leaveCheck;
     this.tunnels = tunnels;
     this.webhook = webhook;
     this.api = api;
@@ -262,6 +266,13 @@ final class ClusterServer implements AutoCloseable {
       case SessionSocket.PATH -> openSession(peer, request);
       case NodeTunnels.PATH -> tunnels.onConnection(peer, request);
       case EnrollmentProtocol.RENEW_PATH -> renew(peer, request);
+      case EnrollmentProtocol.LEAVE_CHECK_PATH ->
+          readAndRespond(
+              request,
+              _ -> {
+                leaveCheck.require(peer.node());
+                return Response.empty();
+              });
       case null, default -> serveApi(peer, request);
     }
   }

@@ -208,6 +208,7 @@ public final class ManagerRole implements AutoCloseable {
                 startup::isReady,
                 dispatcher,
                 enrollment,
+                new LeaveCheck(tasks::imagesLostWithout),
                 tunnels,
                 new PushWebhook(access),
                 environment.api(),
