@@ -25,7 +25,8 @@ final class HostPrograms {
           .map(Path::of)
           .toList();
 
-  private static final List<String> CONFINED = List.of("rsync", "find", "xargs", "rm", "sh", "cat");
+  private static final List<String> CONFINED =
+      List.of("rsync", "find", "xargs", "rm", "sh", "cat", "cksum");
   private static final List<String> UNCONFINED =
       List.of("sort", "chroot", "setpriv", "nice", "ionice");
   private static final Map<String, String> PACKAGES =

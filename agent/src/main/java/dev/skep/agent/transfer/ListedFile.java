@@ -84,6 +84,11 @@ record ListedFile(
 
   /** Returns the path relative to the volume, for messages. */
   String name() {
+    return nameOf(path);
+  }
+
+  /** Returns a path in the sandbox relative to the volume, for messages. */
+  static String nameOf(String path) {
     return printable("." + path.substring(ROOT.length()));
   }
 

@@ -35,6 +35,9 @@ final class PassPlan {
   /** The hashes of the source's inodes that have hard links, one of which must be copied. */
   private final BitSet changedInodes = new BitSet();
 
+  /** The hashes of the paths whose content could not be verified after they were copied. */
+  private final BitSet rejectedPaths = new BitSet();
+
   /**
    * The work of a pass.
    *
@@ -98,7 +101,7 @@ final class PassPlan {
               NulLines.write(deletions, copy.path());
             }
             if (original.isLinked()) {
-              changedInodes.set(hash(original));
+              changedInodes.set(hash(original.inode()));
             }
             enqueue(original, copy);
           }
@@ -125,6 +128,20 @@ final class PassPlan {
       });
     }
     return new Totals(selection.files, selection.changedBytes, selection.neededBytes);
+  }
+
+  /** Leaves a file that this pass has copied out of the checkpoint. */
+  void reject(String path) {
+    rejectedPaths.set(hash(path));
+  }
+
+  /** Returns the inode number of the original that has a key. */
+  static String inodeOf(String key) {
+    int start = 1;
+    while (start < key.length() - 1 && key.charAt(start) == '0') {
+      start++;
+    }
+    return key.substring(start);
   }
 
   /**
@@ -192,16 +209,18 @@ final class PassPlan {
       return !touched || original.isDirectory() || (copy != null && copy.isLinked());
     }
     // rsync skips a file that has vanished, and it may have returned since.
-    return key(original, copy).compareTo(lastKey) <= 0 && (touched || !original.isRegular());
+    return key(original, copy).compareTo(lastKey) <= 0
+        && (touched || !original.isRegular())
+        && !rejectedPaths.get(hash(original.path()));
   }
 
   /** rsync recognizes hard links only among the files of one run, so it needs all their names. */
   private boolean isLinkedToChange(ListedFile original) {
-    return original.isLinked() && changedInodes.get(hash(original));
+    return original.isLinked() && changedInodes.get(hash(original.inode()));
   }
 
-  private static int hash(ListedFile file) {
-    return Math.floorMod(file.inode().hashCode() * 0x9E3779B1 >>> 8, FILTER_BITS);
+  private static int hash(String text) {
+    return Math.floorMod(text.hashCode() * 0x9E3779B1 >>> 8, FILTER_BITS);
   }
 
   private static String key(ListedFile original, @Nullable ListedFile copy) {

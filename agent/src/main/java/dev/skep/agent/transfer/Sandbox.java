@@ -71,6 +71,13 @@ final class Sandbox implements AutoCloseable {
     return track(confined(command).start(), isError);
   }
 
+  /** Starts a program inside the sandbox, with the lines of a file as further arguments. */
+  ChildProcess startForEach(Path lines, List<String> program) throws IOException {
+    List<String> command = new ArrayList<>(List.of(programs.path("xargs"), "-0"));
+    command.addAll(program);
+    return track(confined(command).redirectInput(lines.toFile()).start(), _ -> true);
+  }
+
   /** Passes the volume's files to a reader, as lines for {@link ListedFile} that are sorted. */
   void list(OutputReader reader) throws IOException, InterruptedException {
     List<Process> pipeline =
@@ -101,17 +108,20 @@ final class Sandbox implements AutoCloseable {
 
   /** Sorts the lines of a file outside the volume. */
   void sort(Path file) throws IOException, InterruptedException {
-    run(sorter("-o", file.toString(), file.toString()), "sort the list of files");
+    Process sort = sorter("-o", file.toString(), file.toString()).start();
+    await(track(sort, _ -> true), "sort the list of files");
   }
 
   /** Deletes the files and directories whose paths are the lines of a file. */
   void delete(Path paths) throws IOException, InterruptedException {
-    List<String> command = List.of(programs.path("xargs"), "-0", programs.path("rm"), "-rf", "--");
-    run(confined(command).redirectInput(paths.toFile()), "delete files from the copy");
+    await(
+        startForEach(paths, List.of(programs.path("rm"), "-rf", "--")),
+        "delete files from the copy");
   }
 
-  private void run(ProcessBuilder builder, String action) throws IOException, InterruptedException {
-    try (ChildProcess child = track(builder.start(), _ -> true)) {
+  private static void await(ChildProcess child, String action)
+      throws IOException, InterruptedException {
+    try (child) {
       if (child.await() != 0) {
         throw child.failure(action);
       }

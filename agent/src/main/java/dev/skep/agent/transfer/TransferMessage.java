@@ -57,11 +57,18 @@ public sealed interface TransferMessage {
   record Batch(boolean linked, boolean sparse, long doneBytes, long totalBytes)
       implements TransferMessage {}
 
-  /** Sent after a batch by the target and then by the source, if its rsync has succeeded. */
+  /**
+   * Sent after a batch by the target and then by the source, if its rsync has succeeded. The source
+   * then sends a stream with the checksums of the batch.
+   */
   record BatchDone() implements TransferMessage {}
 
-  /** Sent by the source to the manager. */
-  record Copied(long doneBytes, long totalBytes) implements TransferMessage {}
+  /**
+   * Sent by a node to the manager. The target reports only {@code checkedBytes}.
+   *
+   * @param checkedBytes the bytes of the current batch that the node has read for checksums
+   */
+  record Copied(long doneBytes, long totalBytes, long checkedBytes) implements TransferMessage {}
 
   /**
    * Sent by the target to the manager at the end of a successful pass.

@@ -24,6 +24,7 @@ import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -44,7 +45,7 @@ final class TransferSession {
   private final TransferServer server;
   private final TransferLink link;
   private final CountDownLatch finished = new CountDownLatch(1);
-  private volatile TransferMessage status = new Heartbeat();
+  private final AtomicReference<TransferMessage> status = new AtomicReference<>(new Heartbeat());
   private volatile @Nullable Sandbox sandbox;
   private volatile @Nullable String cancelReason;
   private volatile long term;
@@ -94,7 +95,7 @@ final class TransferSession {
   private void sendHeartbeats() {
     try {
       do {
-        link.send(status);
+        link.send(Objects.requireNonNull(status.get()));
       } while (!finished.await(CHECK_INTERVAL.toMillis(), TimeUnit.MILLISECONDS));
       Thread.sleep(CLOSE_TIMEOUT);
       link.close();
@@ -112,7 +113,7 @@ final class TransferSession {
     } catch (IOException | KernelException | InterruptedException e) {
       String reason = String.valueOf(e.getMessage());
       cancelReason = reason;
-      status = new Failure(reason);
+      status.set(new Failure(reason));
       stopPrograms();
     }
   }
@@ -206,11 +207,11 @@ final class TransferSession {
     try (Sandbox opened = open(volume, false, request.live())) {
       new VolumeSender(link, opened, request, this::setProgress).run(Path.of(volume.mountpoint()));
     }
-    return status;
+    return Objects.requireNonNull(status.get());
   }
 
   private void setProgress(Copied progress) {
-    status = progress;
+    status.updateAndGet(current -> current instanceof Failure ? current : progress);
   }
 
   private PassDone receive(Receive request)
@@ -226,7 +227,8 @@ final class TransferSession {
       try (Sandbox opened = open(volume, true, request.live())) {
         requireNotRestored(Objects.requireNonNull(state.getParent()));
         return new PassDone(
-            new VolumeReceiver(link, opened, state, disk, request.live()).run(this::stopPrograms));
+            new VolumeReceiver(link, opened, state, disk, request.live(), this::setProgress)
+                .run(this::stopPrograms));
       }
     } finally {
       server.writers().remove(request.volume(), this);

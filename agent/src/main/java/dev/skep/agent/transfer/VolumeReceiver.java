@@ -2,6 +2,7 @@ package dev.skep.agent.transfer;
 
 import dev.skep.agent.transfer.TransferMessage.Batch;
 import dev.skep.agent.transfer.TransferMessage.BatchDone;
+import dev.skep.agent.transfer.TransferMessage.Copied;
 import dev.skep.agent.transfer.TransferMessage.Listing;
 import dev.skep.api.util.AtomicFile;
 import dev.skep.net.netlink.Libc;
@@ -11,7 +12,13 @@ import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Consumer;
 
 /** The target's side of a pass. It decides which files are copied, and keeps the checkpoint. */
 final class VolumeReceiver {
@@ -29,6 +36,7 @@ final class VolumeReceiver {
   private static final String DELETIONS = "deletions";
   private static final String QUEUE = "queue";
   private static final String BATCH = "batch";
+  private static final String CHECKSUMS = "checksums";
   private static final String NEXT_CHECKPOINT = "checkpoint.next";
   private static final String CHECKPOINT = "checkpoint";
 
@@ -37,6 +45,7 @@ final class VolumeReceiver {
   private final Path state;
   private final DiskBudget disk;
   private final boolean live;
+  private final Checksums checksums;
 
   /** The highest key of the batches that have succeeded. */
   private String lastKey = PassPlan.NO_KEY;
@@ -46,12 +55,20 @@ final class VolumeReceiver {
    *
    * @param state a directory next to the volume's data, on the same file system
    */
-  VolumeReceiver(TransferLink link, Sandbox sandbox, Path state, DiskBudget disk, boolean live) {
+  VolumeReceiver(
+      TransferLink link,
+      Sandbox sandbox,
+      Path state,
+      DiskBudget disk,
+      boolean live,
+      Consumer<Copied> onProgress) {
     this.link = link;
     this.sandbox = sandbox;
     this.state = state;
     this.disk = disk;
     this.live = live;
+    this.checksums =
+        new Checksums(sandbox, live, bytes -> onProgress.accept(new Copied(0, 0, bytes)));
   }
 
   /**
@@ -71,7 +88,8 @@ final class VolumeReceiver {
       return run(listing, onFailure);
     } finally {
       for (String name :
-          List.of(ORIGINALS, COPIES, RESULTS, DELETIONS, QUEUE, BATCH, NEXT_CHECKPOINT)) {
+          List.of(
+              ORIGINALS, COPIES, RESULTS, DELETIONS, QUEUE, BATCH, CHECKSUMS, NEXT_CHECKPOINT)) {
         Files.deleteIfExists(state.resolve(name));
       }
     }
@@ -93,7 +111,7 @@ final class VolumeReceiver {
     }
     try {
       if (totals.files() > 0) {
-        receiveBatches(totals.changedBytes());
+        receiveBatches(plan, totals.changedBytes());
       }
     } catch (IOException e) {
       onFailure.run();
@@ -132,7 +150,8 @@ final class VolumeReceiver {
     AtomicFile.rename(state.resolve(NEXT_CHECKPOINT), state.resolve(CHECKPOINT));
   }
 
-  private void receiveBatches(long totalBytes) throws IOException, InterruptedException {
+  private void receiveBatches(PassPlan plan, long totalBytes)
+      throws IOException, InterruptedException {
     sandbox.sort(state.resolve(QUEUE));
     long doneBytes = 0;
     try (NulLines queue = new NulLines(state.resolve(QUEUE))) {
@@ -141,6 +160,7 @@ final class VolumeReceiver {
         char kind = line.charAt(0);
         String key = PassPlan.NO_KEY;
         long bytes = 0;
+        Map<String, String> inodes = new LinkedHashMap<>();
         try (OutputStream names = NulLines.create(state.resolve(BATCH))) {
           for (int files = 0, nameBytes = 0; line != null; line = queue.next(), files++) {
             String[] fields = line.split(" ", 3);
@@ -152,8 +172,13 @@ final class VolumeReceiver {
               break;
             }
             key = fields[0];
-            bytes += Long.parseLong(fields[1]);
+            long size = Long.parseLong(fields[1]);
+            bytes += size;
             nameBytes += fields[2].length();
+            Checksums.requireBounded(nameBytes);
+            if (size > 0) {
+              inodes.put(fields[2], PassPlan.inodeOf(key));
+            }
             NulLines.write(names, fields[2]);
           }
         }
@@ -163,9 +188,45 @@ final class VolumeReceiver {
                 (kind & PassPlan.SPARSE) != 0,
                 doneBytes,
                 totalBytes));
+        compareContent(plan, inodes);
         lastKey = key;
         doneBytes += bytes;
       }
+    }
+  }
+
+  /**
+   * Compares the checksums of a batch, which both nodes compute at the same time.
+   *
+   * @param inodes the listed inode of each original that has content, by path. If the source now
+   *     has another one, rsync may have read another file, for example in a renamed directory.
+   */
+  private void compareContent(PassPlan plan, Map<String, String> inodes)
+      throws IOException, InterruptedException {
+    Map<String, String> pathsByLine = new HashMap<>();
+    for (Checksums.Entry copy : checksums.read(state.resolve(BATCH), _ -> true)) {
+      String inode = inodes.get(copy.path());
+      if (inode != null) {
+        pathsByLine.put(new Checksums.Entry(inode, copy.sum(), copy.path()).line(), copy.path());
+      }
+    }
+    try (OutputStream originals = Files.newOutputStream(state.resolve(CHECKSUMS))) {
+      link.receiveStream(originals);
+    }
+    Set<String> unverified = new LinkedHashSet<>(inodes.keySet());
+    try (NulLines originals = new NulLines(state.resolve(CHECKSUMS))) {
+      for (String line = originals.next(); line != null; line = originals.next()) {
+        unverified.remove(pathsByLine.get(line));
+      }
+    }
+    for (String path : unverified) {
+      if (!live) {
+        throw new IOException(
+            ("the content of the copy differs from the original at %s; make sure that no other"
+                    + " process writes to the volume, and check rsync and the disks on both nodes")
+                .formatted(ListedFile.nameOf(path)));
+      }
+      plan.reject(path);
     }
   }
 

@@ -6,6 +6,8 @@ import dev.skep.agent.transfer.TransferMessage.Copied;
 import dev.skep.agent.transfer.TransferMessage.Listing;
 import dev.skep.agent.transfer.TransferMessage.Send;
 import dev.skep.net.netlink.Libc;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
@@ -34,6 +36,7 @@ final class VolumeSender {
   private final Sandbox sandbox;
   private final Send request;
   private final Consumer<Copied> onProgress;
+  private volatile long doneBytes;
 
   VolumeSender(TransferLink link, Sandbox sandbox, Send request, Consumer<Copied> onProgress) {
     this.link = link;
@@ -44,14 +47,17 @@ final class VolumeSender {
 
   /** Lists the files, and then sends batches until the manager closes the connection. */
   void run(Path volume) throws IOException, InterruptedException {
-    link.send(flush(volume));
+    Listing listing = flush(volume);
+    link.send(listing);
     sandbox.list(link::sendStream);
     // The stream ends before the exit codes are known.
     link.send(new BatchDone());
     // The shell opens this file for a background command.
     Files.createFile(Files.createDirectory(sandbox.root().resolve("dev")).resolve("null"));
     while (true) {
-      send(link.receive(Batch.class));
+      Batch batch = link.receive(Batch.class);
+      send(batch);
+      sendChecksums(batch, listing);
     }
   }
 
@@ -75,7 +81,7 @@ final class VolumeSender {
     try (OutputStream names = Files.newOutputStream(sandbox.root().resolve(Rsync.NAMES))) {
       link.receiveStream(names);
     }
-    onProgress.accept(new Copied(batch.doneBytes(), batch.totalBytes()));
+    report(batch.doneBytes(), batch);
     RsyncErrors errors = new RsyncErrors(request.live());
     try (ChildProcess rsync =
         sandbox.start(
@@ -91,13 +97,37 @@ final class VolumeSender {
     }
   }
 
+  private void sendChecksums(Batch batch, Listing listing)
+      throws IOException, InterruptedException {
+    long done = doneBytes;
+    Checksums checksums =
+        new Checksums(
+            sandbox,
+            request.live(),
+            bytes -> onProgress.accept(new Copied(done, batch.totalBytes(), bytes)));
+    ByteArrayOutputStream lines = new ByteArrayOutputStream();
+    // The next pass copies a file that is not settled in any case.
+    for (Checksums.Entry entry :
+        checksums.read(
+            sandbox.root().resolve(Rsync.NAMES),
+            file -> !request.live() || file.changedBefore(listing.settledSeconds()))) {
+      NulLines.write(lines, entry.line());
+    }
+    link.sendStream(new ByteArrayInputStream(lines.toByteArray()));
+  }
+
+  private void report(long done, Batch batch) {
+    doneBytes = Math.min(done, batch.totalBytes());
+    onProgress.accept(new Copied(doneBytes, batch.totalBytes(), 0));
+  }
+
   private boolean isProgress(String line, Batch batch) {
     Matcher progress = PROGRESS.matcher(line);
     if (!progress.matches()) {
       return false;
     }
     long done = batch.doneBytes() + Long.parseLong(progress.group(1));
-    onProgress.accept(new Copied(Math.min(done, batch.totalBytes()), batch.totalBytes()));
+    report(done, batch);
     return true;
   }
 }

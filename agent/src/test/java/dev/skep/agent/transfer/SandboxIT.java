@@ -25,7 +25,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs rsync with names that an honest peer would not send. */
-@Tag("soak")
 class SandboxIT {
   @TempDir private Path directory;
   private Path original;
@@ -97,6 +96,7 @@ class SandboxIT {
   }
 
   @Test
+  @Tag("soak")
   void sourceIsReadOnlyAndDevicesCannotBeOpened() throws Exception {
     assertThat(new ProcessBuilder("mknod", copy + "/null", "c", "1", "3").start().waitFor())
         .isZero();
@@ -106,6 +106,7 @@ class SandboxIT {
   }
 
   @Test
+  @Tag("soak")
   void programsEndWithTheThreadThatStartedThem() throws Exception {
     FutureTask<Process> start =
         new FutureTask<>(() -> {
@@ -123,6 +124,7 @@ class SandboxIT {
   }
 
   @Test
+  @Tag("soak")
   void programThatHangsOnAFifoIsStoppedAfterItsPeerHasEnded() throws Exception {
     // A task can replace a file between the calls of rsync to lstat(2) and open(2).
     assertThat(new ProcessBuilder("mkfifo", original + "/fifo").start().waitFor()).isZero();
@@ -139,6 +141,32 @@ class SandboxIT {
       assertThat(exchange.get(1, TimeUnit.MINUTES)).isNotZero();
       peer.receiveStream(OutputStream.nullOutputStream());
     }
+  }
+
+  @Test
+  @Tag("soak")
+  void checksumsOfALivePassDoNotWaitForAFifo() throws Exception {
+    Files.writeString(original.resolve("first"), "1");
+    Files.writeString(original.resolve("replaced"), "2");
+    assertThat(new ProcessBuilder("mkfifo", original + "/fifo").start().waitFor()).isZero();
+    Path names =
+        Files.writeString(
+            directory.resolve("names"), "/volume/fifo\0/volume/first\0/volume/replaced\0");
+
+    // The filter runs after the types have been checked, and before the files are opened.
+    List<Checksums.Entry> entries =
+        new Checksums(source, true, _ -> {})
+            .read(
+                names,
+                file ->
+                    !file.path().endsWith("replaced")
+                        || original
+                            .resolve("fifo")
+                            .toFile()
+                            .renameTo(original.resolve("replaced").toFile()));
+
+    assertThat(original.resolve("fifo")).doesNotExist();
+    assertThat(entries).noneMatch(entry -> entry.path().endsWith("replaced"));
   }
 
   private String shell(Sandbox sandbox, String script) throws Exception {

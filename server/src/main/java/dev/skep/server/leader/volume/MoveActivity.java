@@ -298,7 +298,7 @@ final class MoveActivity implements LeaderTask.Activity {
               pass,
               limit);
       long earlier = changed;
-      var latest = new AtomicReference<>(new VolumeTransfer.Progress(0, 0));
+      var latest = new AtomicReference<>(new VolumeTransfer.Progress(0, 0, 0));
       try {
         VolumeTransfer.Result result =
             task.transfer()

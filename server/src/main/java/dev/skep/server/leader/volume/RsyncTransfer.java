@@ -57,14 +57,15 @@ public final class RsyncTransfer implements VolumeTransfer {
     long start = System.nanoTime();
     boolean live = request.pass() == Pass.LIVE;
     CompletableFuture<PassDone> done = new CompletableFuture<>();
+    Reports reports = new Reports(onProgress, done);
     try (Peer source = new Peer(request.source(), done);
         Peer target = new Peer(request.target(), done)) {
       // The requests precede all relayed frames, and a node accepts only one request.
       source.send(new Send(request.volume(), live, request.bytesPerSecond()));
       target.send(new Receive(request.volume(), request.copy(), request.term(), live));
       source.read((frame, message) -> {
-        if (message instanceof Copied(long doneBytes, long totalBytes)) {
-          onProgress.accept(new Progress(Math.max(0, doneBytes), Math.max(0, totalBytes)));
+        if (message instanceof Copied copied) {
+          reports.fromSource(copied);
         } else {
           target.forward(frame);
         }
@@ -72,13 +73,15 @@ public final class RsyncTransfer implements VolumeTransfer {
       target.read((frame, message) -> {
         if (message instanceof PassDone result) {
           done.complete(result);
+        } else if (message instanceof Copied copied) {
+          reports.fromTarget(copied);
         } else {
           source.forward(frame);
         }
       });
       long changedBytes = Math.max(0, await(done, source, target).changedBytes());
       source.stop(target);
-      onProgress.accept(new Progress(changedBytes, changedBytes));
+      onProgress.accept(new Progress(changedBytes, changedBytes, 0));
       return new Result(
           changedBytes, source.streamedBytes.get(), Duration.ofNanos(System.nanoTime() - start));
     }
@@ -132,6 +135,39 @@ public final class RsyncTransfer implements VolumeTransfer {
         for (Peer peer : peers) {
           peer.checkSilence();
         }
+      }
+    }
+  }
+
+  /** Combines the progress of both nodes until the pass has ended. */
+  private static final class Reports {
+    private final Consumer<Progress> onProgress;
+    private final CompletableFuture<?> outcome;
+    private Copied source = new Copied(0, 0, 0);
+    private long targetCheckedBytes;
+
+    Reports(Consumer<Progress> onProgress, CompletableFuture<?> outcome) {
+      this.onProgress = onProgress;
+      this.outcome = outcome;
+    }
+
+    synchronized void fromSource(Copied copied) {
+      source = copied;
+      publish();
+    }
+
+    synchronized void fromTarget(Copied copied) {
+      targetCheckedBytes = copied.checkedBytes();
+      publish();
+    }
+
+    private void publish() {
+      if (!outcome.isDone()) {
+        onProgress.accept(
+            new Progress(
+                Math.max(0, source.doneBytes()),
+                Math.max(0, source.totalBytes()),
+                source.checkedBytes() + targetCheckedBytes));
       }
     }
   }

@@ -57,8 +57,12 @@ public interface VolumeTransfer {
     FINAL
   }
 
-  /** The progress of a pass, measured in the sizes of the files that it has to read. */
-  record Progress(long doneBytes, long totalBytes) {}
+  /**
+   * The progress of a pass, measured in the sizes of the files that it has to read.
+   *
+   * @param checkedBytes changes while the nodes verify files, which can take long for a large one
+   */
+  record Progress(long doneBytes, long totalBytes, long checkedBytes) {}
 
   /**
    * The result of a complete pass.

@@ -50,7 +50,7 @@ public final class FakeVolumeTransfer implements VolumeTransfer {
   public Result copy(Request request, Consumer<Progress> onProgress) throws InterruptedException {
     byte[] files = stores.apply(request.source()).get(request.volume());
     Hook hook = afterRead;
-    onProgress.accept(new Progress(files.length / 2, files.length));
+    onProgress.accept(new Progress(files.length / 2, files.length, 0));
     requests.add(request);
     hook.run(request);
     try {

@@ -31,6 +31,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
@@ -41,13 +42,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Copies local directories between two transfer servers, with the host's rsync. */
-@Tag("soak")
-@Tag("scenario")
 class RsyncTransferIT {
   private static final Id SOURCE = new Id(0, 1);
   private static final Id TARGET = new Id(0, 2);
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
   private static final long MIB = 1 << 20;
+
+  /** Overwrites bytes that rsync has already written and added to its checksum. */
+  private static final String DAMAGE = "echo damaged | dd of=big conv=notrunc";
 
   /** Prints everything about the files below the working directory that a copy must keep. */
   private static final String DESCRIBE =
@@ -230,6 +232,8 @@ class RsyncTransferIT {
   }
 
   @Test
+  @Tag("soak")
+  @Tag("scenario")
   void writesThroughAMappingOnTmpfsAreFound() throws Exception {
     mountTmpfs(original, "8m");
     shell(original, "head -c 8192 /dev/urandom > mapped");
@@ -239,8 +243,7 @@ class RsyncTransferIT {
         Arena arena = Arena.ofConfined()) {
       MemorySegment page = file.map(FileChannel.MapMode.READ_WRITE, 0, 8192, arena);
       page.set(ValueLayout.JAVA_LONG, 0, 1);
-      long written = System.currentTimeMillis();
-      await().atMost(TIMEOUT).until(() -> System.currentTimeMillis() > written + 2_000);
+      awaitSettledTimes();
       pass(Pass.LIVE);
       page.set(ValueLayout.JAVA_LONG, 0, 2);
     }
@@ -251,6 +254,8 @@ class RsyncTransferIT {
   }
 
   @Test
+  @Tag("soak")
+  @Tag("scenario")
   void finalPassAppliesRenamesDeletionsLinksAndAttributes() throws Exception {
     shell(
         original,
@@ -273,6 +278,8 @@ class RsyncTransferIT {
   }
 
   @Test
+  @Tag("soak")
+  @Tag("scenario")
   void hardLinksAndDirectoryTimesSurviveSeveralBatches() throws Exception {
     python(
         original,
@@ -289,6 +296,8 @@ class RsyncTransferIT {
   }
 
   @Test
+  @Tag("soak")
+  @Tag("scenario")
   void copyIsIdenticalAfterRandomChanges() throws Exception {
     for (int seed = 0; seed < Integer.getInteger("skep.transfer.seeds", 6); seed++) {
       python(original, MUTATE.formatted(seed));
@@ -315,6 +324,8 @@ class RsyncTransferIT {
   }
 
   @Test
+  @Tag("soak")
+  @Tag("scenario")
   void volumeThatContainsAMountIsRejected() throws Exception {
     mountTmpfs(Files.createDirectory(original.resolve("w al")), "1m");
     shell(original, "echo 1 > 'w al/log'");
@@ -325,6 +336,8 @@ class RsyncTransferIT {
   }
 
   @Test
+  @Tag("soak")
+  @Tag("scenario")
   void enginesMustMapUserIdsInTheSameWay() throws Exception {
     dataRoots.put("a", "docker/231072.231072");
     assertThatThrownBy(() -> transfer.measure("data", SOURCE, TARGET))
@@ -335,6 +348,8 @@ class RsyncTransferIT {
   }
 
   @Test
+  @Tag("soak")
+  @Tag("scenario")
   void damageToTheCopyIsRepaired() throws Exception {
     shell(original, "mkdir dir; echo 1 | tee changed deleted dir/mode; echo 22222 > idle");
     settle();
@@ -350,6 +365,44 @@ class RsyncTransferIT {
   }
 
   @Test
+  void damageThatRsyncDoesNotNoticeFailsAFinalPass() throws Exception {
+    shell(original, "head -c 8M /dev/urandom > big");
+
+    assertThatThrownBy(() -> passWith(Pass.FINAL, DAMAGE))
+        .hasMessageContaining("node b: the content of the copy differs from the original at ./big");
+  }
+
+  @Test
+  @Tag("soak")
+  @Tag("scenario")
+  void damageThatRsyncDoesNotNoticeIsCopiedAgainAfterALivePass() throws Exception {
+    shell(original, "head -c 8M /dev/urandom > big; echo 1 > intact");
+    awaitSettledTimes();
+    passWith(Pass.LIVE, DAMAGE);
+
+    assertThat(pass(Pass.FINAL).changedBytes()).isEqualTo(8 * MIB);
+    assertIdentical();
+  }
+
+  @Test
+  @Tag("soak")
+  @Tag("scenario")
+  void directoriesThatAreSwappedDuringALivePassAreCopiedAgain() throws Exception {
+    shell(original, "head -c 8M /dev/urandom > big; mkdir x y; echo 1 > x/f; echo 2 > y/f");
+    shell(original, "touch -r x/f y/f");
+    awaitSettledTimes();
+    String swap = "cd " + original + "; mv x z; mv y x; mv z y";
+    passWith(Pass.LIVE, swap);
+    shell(original, swap);
+
+    pass(Pass.FINAL);
+
+    assertIdentical();
+  }
+
+  @Test
+  @Tag("soak")
+  @Tag("scenario")
   void livePassesTolerateFilesThatVanishOrChangeTheirType() throws Exception {
     Process writer =
         new ProcessBuilder(
@@ -379,6 +432,8 @@ class RsyncTransferIT {
   }
 
   @Test
+  @Tag("soak")
+  @Tag("scenario")
   void interruptedPassContinuesInTheMiddleOfAFile() throws Exception {
     shell(original, "head -c 32M /dev/urandom > big");
     AtomicLong done = new AtomicLong();
@@ -401,11 +456,12 @@ class RsyncTransferIT {
   }
 
   @Test
+  @Tag("soak")
+  @Tag("scenario")
   void newLeaderReplacesARunningPassAndKeepsItsFinishedBatches() throws Exception {
     // Files with hard links are in a later batch.
     shell(original, "head -c 1000 /dev/urandom > first; head -c 8M /dev/urandom > a; ln a b");
-    long written = System.currentTimeMillis();
-    await().atMost(TIMEOUT).until(() -> System.currentTimeMillis() > written + 2_000);
+    awaitSettledTimes();
     AtomicLong done = new AtomicLong();
     FutureTask<Result> old =
         new FutureTask<>(
@@ -422,6 +478,8 @@ class RsyncTransferIT {
   }
 
   @Test
+  @Tag("soak")
+  @Tag("scenario")
   void errorOnTheTargetFailsALivePass() throws Exception {
     shell(original, "echo 1 > file");
     shell(copy, "touch file; chattr +i file");
@@ -432,6 +490,8 @@ class RsyncTransferIT {
   }
 
   @Test
+  @Tag("soak")
+  @Tag("scenario")
   void targetWritesOnlyToTheIncompleteCopy() throws Exception {
     shell(original, "touch new");
     assertThatThrownBy(() ->
@@ -443,6 +503,8 @@ class RsyncTransferIT {
   }
 
   @Test
+  @Tag("soak")
+  @Tag("scenario")
   void targetWithoutEnoughSpaceIsRejectedBeforeTheCopy() throws Exception {
     mountTmpfs(copy.resolveSibling(""), "8m");
     shell(original, "head -c 9M /dev/urandom > big; ln big link");
@@ -458,6 +520,8 @@ class RsyncTransferIT {
   }
 
   @Test
+  @Tag("soak")
+  @Tag("scenario")
   void passStopsWhenTheTargetFillsUpAndContinuesLater() throws Exception {
     mountTmpfs(copy.resolveSibling(""), "16m");
     Files.createDirectory(copy);
@@ -481,6 +545,26 @@ class RsyncTransferIT {
 
   private Result pass(Pass pass) throws InterruptedException {
     return transfer.copy(request(pass, 1, 0), _ -> {});
+  }
+
+  /** Runs a slow pass, and runs a script in the copy while rsync is writing the file "big". */
+  private void passWith(Pass pass, String script) throws InterruptedException {
+    FutureTask<String> action = new FutureTask<>(() -> shell(copy, script));
+    transfer.copy(
+        request(pass, 1, 4 * MIB),
+        _ -> {
+          // The relay waits for this callback, so rsync cannot finish the file in the meantime.
+          if (copy.resolve("big").toFile().length() > 0) {
+            action.run();
+          }
+        });
+    assertThat(action.state()).isEqualTo(Future.State.SUCCESS);
+  }
+
+  /** Waits until the existing files are old enough for a checkpoint. */
+  private static void awaitSettledTimes() {
+    long written = System.currentTimeMillis();
+    await().atMost(TIMEOUT).until(() -> System.currentTimeMillis() > written + 2_000);
   }
 
   /** Runs live passes until the checkpoint has all files. */
