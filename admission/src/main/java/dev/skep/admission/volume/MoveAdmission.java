@@ -48,7 +48,7 @@ public final class MoveAdmission {
    * Starts moving a volume and its {@linkplain VolumeMoves#companions companions} to a node.
    * Nothing changes if the volume is already on that node. If it is being moved there, only a new
    * bandwidth limit applies. Nothing is copied if the node has an unbound volume, or the newer copy
-   * of an outdated one.
+   * of an outdated one. In that case, the companions whose newer copies it has are bound too.
    *
    * @param replace whether to delete volumes with the same names on that node
    * @param bytesPerSecond the bandwidth limit while the tasks run, or 0 for none
@@ -71,11 +71,11 @@ public final class MoveAdmission {
     Volume volume = VolumeLookup.storedOrNew(state, tx, name);
     if (volume.newer() != null) {
       requireNewerCopy(state, volume, volume.newer(), target);
-      // The lost history may have replaced the data, so a new lineage starts.
-      tx.update(volume, volume.boundTo(target).withLineage(0));
-      return tx.event(
-              volume, "VolumeBound", "bound to the newer copy on node " + target.meta().name())
-          .build();
+      bindNewerCopy(state, tx, volume, target);
+      VolumeMoves.outdatedCompanions(state, name).stream()
+          .filter(companion -> companion.hasNewerCopyOn(target))
+          .forEach(companion -> bindNewerCopy(state, tx, companion, target));
+      return tx.build();
     }
     if (target.id().equals(volume.move() == null ? volume.node() : volume.move().target())) {
       if (bytesPerSecond > 0
@@ -103,6 +103,7 @@ public final class MoveAdmission {
           .build();
     }
     Node source = source(state, volume, others);
+    requireCurrentCompanions(state, name);
     Volume.Move move =
         new Volume.Move(
             target.id(), request.transaction(), replace, bytesPerSecond, Phase.COPYING, "");
@@ -142,17 +143,47 @@ public final class MoveAdmission {
         "moving from node %s to node %s".formatted(source.meta().name(), target.meta().name()));
   }
 
-  private static void requireNewerCopy(
-      ClusterState state, Volume volume, VolumeStamp newer, Node target) {
+  private static void bindNewerCopy(
+      ClusterState state, TransactionBuilder tx, Volume volume, Node target) {
     VolumeLookup.requireIdle(state, volume);
     VolumeRestoreAdmission.requireNone(state, volume.name());
+    // The lost history may have replaced the data, so a new lineage starts.
+    tx.update(volume, volume.boundTo(target).withLineage(0));
+    tx.event(volume, "VolumeBound", "bound to the newer copy on node " + target.meta().name());
+  }
+
+  /** An outdated volume cannot be copied, so the move would separate it from the others. */
+  private static void requireCurrentCompanions(ClusterState state, String name) {
+    List<Volume> outdated = VolumeMoves.outdatedCompanions(state, name);
+    if (!outdated.isEmpty()) {
+      Volume first = outdated.getFirst();
+      throw Rejection.failedPrecondition(
+          "volume %s must move together with volume %s, which is outdated on node %s"
+              .formatted(name, first.name(), first.hostname()),
+          newerCopyHint(state, first, Objects.requireNonNull(first.newer())));
+    }
+  }
+
+  private static String newerCopyHint(ClusterState state, Volume volume, VolumeStamp newer) {
+    boolean connected =
+        state.nodesById().stream()
+            .anyMatch(node ->
+                node.meta().name().equals(newer.hostname())
+                    && node.status().state() == Node.State.READY);
+    return "%3$s 'skep volume move %1$s %2$s' first. If the copy on that node is lost, run 'skep volume release %1$s'."
+        .formatted(
+            volume.name(),
+            newer.hostname(),
+            connected ? "Run" : "When node " + newer.hostname() + " is connected, run");
+  }
+
+  private static void requireNewerCopy(
+      ClusterState state, Volume volume, VolumeStamp newer, Node target) {
     if (!volume.hasNewerCopyOn(target)) {
       throw Rejection.failedPrecondition(
           "volume %s is outdated on node %s, and node %s has not reported the newer copy"
               .formatted(volume.name(), volume.hostname(), target.meta().name()),
-          ("When node %2$s is connected, run 'skep volume move %1$s %2$s'. If its copy is lost,"
-                  + " run 'skep volume release %1$s'.")
-              .formatted(volume.name(), newer.hostname()));
+          newerCopyHint(state, volume, newer));
     }
   }
 

@@ -13,12 +13,14 @@ import dev.skep.api.model.ServiceSpec.Mode;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeInventory;
+import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
 import dev.skep.api.state.SpecModifier;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.TaskState;
 import dev.skep.api.wire.rest.VolumeRestoreRequest;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -117,6 +119,52 @@ class VolumeAdmissionTest {
     assertThat(data().node()).isEqualTo(id("b"));
     assertThat(data().move()).isNull();
     assertThat(cluster.evaluate(move("b", false)).changesNothing()).isTrue();
+  }
+
+  /** Binds data and wal of one service to node a, and reports newer copies on node b. */
+  private void outdate(String... names) {
+    hold("a", "data", "wal");
+    cluster.and(
+        Samples.create(
+            SpecModifier.volume("wal")
+                .apply(SpecModifier.volume("data").apply(Samples.spec("db", 1)))));
+    Task task = Samples.task("db", 1);
+    apply(
+        new Mutation.Put(task),
+        new Mutation.AssignTask(task.id(), id("a"), "", List.of("data", "wal")));
+    Map<String, VolumeStamp> stamps = new HashMap<>();
+    for (String name : names) {
+      Volume volume = cluster.state().volumeByName(name).orElseThrow();
+      stamps.put(name, new VolumeStamp(volume.id(), volume.generation() + 1, "b", true));
+    }
+    VolumeInventory inventory =
+        new VolumeInventory(List.of(names), List.of(), stamps, Map.of(), Map.of(), false);
+    apply(
+        new Mutation.DescribeNode(id("b"), Samples.node("b").description().withVolumes(inventory)));
+  }
+
+  @Test
+  void outdatedVolumesOfAServiceAreBoundToTheirNewerCopiesTogether() {
+    outdate("data", "wal");
+
+    cluster.request(move("b", false));
+
+    assertThat(cluster.state().volumes())
+        .hasSize(2)
+        .allMatch(volume ->
+            id("b").equals(volume.node()) && volume.newer() == null && volume.move() == null);
+  }
+
+  @Test
+  void moveDoesNotLeaveAnOutdatedCompanionBehind() {
+    outdate("wal");
+    Operation moveWal = (state, request) -> MoveAdmission.start(state, request, "wal", "c", false);
+
+    assertThat(cluster.rejection(move("c", false)).hint())
+        .contains("Run 'skep volume move wal b' first");
+    assertThat(cluster.rejection(moveWal).hint()).contains("Run 'skep volume move wal b' first");
+    report("b", Node.State.DOWN);
+    assertThat(cluster.rejection(moveWal).hint()).contains("When node b is connected, run");
   }
 
   @Test

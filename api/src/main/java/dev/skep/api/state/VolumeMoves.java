@@ -43,12 +43,28 @@ public final class VolumeMoves {
    * data is not on the source are omitted.
    */
   public static List<Volume> companions(ClusterState state, String name, Node source) {
-    Map<String, Volume> movable =
+    return usedWith(
+        state,
+        name,
         state
             .volumes()
             .filter(volume -> source.id().equals(volume.node()) && !volume.isMissingOrOutdated())
-            .filter(volume -> !source.description().lacksLocalVolume(volume.name()))
-            .collect(Collectors.toMap(Volume::name, volume -> volume));
+            .filter(volume -> !source.description().lacksLocalVolume(volume.name())));
+  }
+
+  /**
+   * Returns the other volumes that must be on the same node as a volume and are outdated, sorted by
+   * name.
+   */
+  public static List<Volume> outdatedCompanions(ClusterState state, String name) {
+    return usedWith(state, name, state.volumes()).stream()
+        .filter(volume -> volume.newer() != null)
+        .toList();
+  }
+
+  private static List<Volume> usedWith(ClusterState state, String name, Stream<Volume> candidates) {
+    Map<String, Volume> movable =
+        candidates.collect(Collectors.toMap(Volume::name, volume -> volume));
     List<List<String>> sets =
         state
             .activeServices()
