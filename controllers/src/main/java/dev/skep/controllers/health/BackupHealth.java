@@ -12,6 +12,7 @@ import dev.skep.api.wire.rest.HealthView;
 import java.time.Instant;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** Computes the condition of a backup. It reports a wrong name before the next run fails. */
 final class BackupHealth {
@@ -30,9 +31,7 @@ final class BackupHealth {
         .or(() ->
             findFailure(
                 backup.verification().history(), "VerificationFailed", "verification", verify))
-        .or(() ->
-            findUnavailableVolume(state, backup)
-                .map(message -> HealthView.degraded("VolumeUnavailable", message, updated)))
+        .or(() -> findUnavailableVolume(state, backup))
         .orElseGet(() -> healthy(backup, updated));
   }
 
@@ -84,14 +83,29 @@ final class BackupHealth {
         .findFirst();
   }
 
-  private static Optional<String> findUnavailableVolume(
+  private static Optional<HealthView> findUnavailableVolume(
       ClusterState state, ScheduledBackup backup) {
     return BackupTargets.of(state, backup.spec()).stream()
         .flatMap(target ->
             BackupTargets.findProblem(state, target)
-                .map(problem -> target + ": " + problem)
+                .map(problem ->
+                    HealthView.degraded(
+                        "VolumeUnavailable",
+                        target + ": " + problem,
+                        downSince(
+                            BackupTargets.locate(state, target).stream(),
+                            backup.meta().updatedAt())))
                 .stream())
         .findFirst();
+  }
+
+  /** Returns when the first of some nodes went down, or the fallback if none is down. */
+  private static Instant downSince(Stream<Node> nodes, Instant fallback) {
+    return nodes
+        .filter(Node::isDown)
+        .flatMap(node -> Stream.ofNullable(node.status().downSince()))
+        .min(Instant::compareTo)
+        .orElse(fallback);
   }
 
   private static HealthView restoring(ClusterState state, VolumeRestore restore) {
@@ -101,7 +115,7 @@ final class BackupHealth {
             "VolumeUnavailable",
             "%s on a node that is down; if the node is lost, run 'skep volume restore --cancel %s'"
                 .formatted(message, restore.volume()),
-            restore.startedAt())
+            downSince(state.node(restore.node()).stream(), restore.startedAt()))
         : HealthView.progressing("Restoring", message, restore.startedAt());
   }
 

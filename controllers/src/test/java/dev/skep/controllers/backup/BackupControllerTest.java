@@ -120,6 +120,18 @@ class BackupControllerTest {
   }
 
   @Test
+  void volumeIsUnavailableSinceItsNodeWentDown() {
+    removeSecretReferences();
+    cluster.settleAfter(Duration.ofMinutes(6));
+    fixture.node("a", Node.State.DOWN);
+
+    HealthView health = new ClusterHealth(fixture.state(), fixture.now()).of(backups.backup());
+
+    assertThat(health.reason()).isEqualTo("VolumeUnavailable");
+    assertThat(health.since()).isEqualTo(fixture.now());
+  }
+
+  @Test
   void conditionReportsARestoreWhoseNodeIsDown() {
     removeSecretReferences();
     backups.startRestore(VolumeRestore.Phase.SWITCHING);
