@@ -2314,7 +2314,7 @@ paths:
       summary: Remove a pushed image
       description: >-
         Fails if a service or a rollback needs the image. A deployer can remove only an image that no other client has
-        pushed.
+        pushed. If a node is unreachable, the image is removed from the others, and the request fails.
       parameters:
         - name: name
           in: query
@@ -5435,7 +5435,7 @@ components:
         bytes:
           type: integer
           format: int64
-          description: The size of one copy of its layers, as stored.
+          description: The size of one copy of its layers, as stored, without those that no reachable node has.
         uniqueBytes:
           type: integer
           format: int64

@@ -85,10 +85,10 @@ public final class ObjectTables {
     images.forEach(image ->
         table.addRow(
             wide ? image.name() : abbreviateImage(image.name()),
-            DockerFormat.bytes(image.bytes()),
+            (image.nodes().isEmpty() ? ">=" : "") + DockerFormat.bytes(image.bytes()),
             DockerFormat.bytes(image.uniqueBytes()),
             HumanDuration.since(image.pushedAt(), now),
-            String.join(", ", image.nodes()),
+            image.nodes().isEmpty() ? "(incomplete)" : String.join(", ", image.nodes()),
             String.join(", ", image.usedBy())));
     return table;
   }

@@ -8,7 +8,8 @@ import java.util.List;
  * A pushed image in the cluster's layer store.
  *
  * @param name the reference to use in a service
- * @param bytes the size of one copy of its layers, as stored
+ * @param bytes the size of one copy of its layers, as stored, without those that no reachable node
+ *     has
  * @param uniqueBytes the part of that size that no other image shares
  * @param pushedAt the time of the latest push
  * @param nodes the names of the reachable nodes that have the whole image

@@ -332,6 +332,22 @@ class ImageCommandsTest {
   }
 
   @Test
+  void listMarksAnImageThatNoNodeHasCompletely() throws IOException {
+    try (ScriptedDaemon daemon = new ScriptedDaemon(home.resolve("scripted"))) {
+      daemon.json(
+          "GET /images",
+          200,
+          """
+          [{"name": "web", "bytes": 2048, "uniqueBytes": 1024, "nodes": [],
+            "pushedAt": "1969-12-31T23:55:00Z", "usedBy": []}]
+          """);
+
+      assertThat(run("image", "ls", "--socket=" + daemon.socket())).isZero();
+      assertThat(out.toString(UTF_8)).contains(">=2KiB", "(incomplete)");
+    }
+  }
+
+  @Test
   void imageIsRemovedByTheNameThatTheListShows() throws IOException {
     String name = "skep.invalid/web:amd64-" + "ab".repeat(32);
     String shown = "skep.invalid/web:amd64-abababababab";

@@ -570,11 +570,11 @@ public final class ClusterImages implements AutoCloseable {
   }
 
   /**
-   * Removes an image from the reachable nodes. Other copies expire when their nodes return.
+   * Removes an image from the reachable nodes, and then fails if another node may still store it.
    *
    * @param check throws if the image must stay; it receives the clients that pushed the image, and
    *     runs immediately before the removal
-   * @return the image before its removal, or empty if no reachable node has it
+   * @return the image before its removal, or empty if no node has it
    */
   public Optional<StoredImageView> remove(PushedImage image, Consumer<Set<String>> check)
       throws InterruptedException {
@@ -599,6 +599,7 @@ public final class ClusterImages implements AutoCloseable {
         }
       }
     }
+    List<String> problems = new ArrayList<>();
     for (Reply reply : survey.replies()) {
       Optional<Image> record = reply.image(name);
       try {
@@ -606,10 +607,19 @@ public final class ClusterImages implements AutoCloseable {
           stores.of(reply.node()).remove(record.get());
         }
       } catch (IOException e) {
-        throw new ImageTransferException(
-            "cannot remove image %s from node %s: %s; try again"
-                .formatted(image.displayName(), reply.name(), e.getMessage()));
+        problems.add("node %s: %s".formatted(reply.name(), e.getMessage()));
       }
+    }
+    // Only a node itself knows what it stores.
+    state.nodesById().stream()
+        .filter(node -> survey.count(reply -> reply.node().id().equals(node.id())) == 0)
+        .map(node -> "node " + node.meta().name() + " is unreachable")
+        .sorted()
+        .forEach(problems::add);
+    if (!problems.isEmpty()) {
+      throw new ImageTransferException(
+          "image %s may still be stored (%s), but no other node has it now; when the nodes are available, run 'skep image rm %s' again, or remove a lost node with 'skep node rm --force NODE'"
+              .formatted(image.displayName(), String.join("; ", problems), name));
     }
     return view;
   }

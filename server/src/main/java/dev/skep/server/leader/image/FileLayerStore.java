@@ -384,10 +384,17 @@ public final class FileLayerStore implements LayerStore {
     }
     try {
       BasicFileAttributes file = Files.readAttributes(file(stored.blob), BasicFileAttributes.class);
-      return file.size() == stored.blob.bytes() && file.lastModifiedTime().equals(stored.modified)
-          ? stored
-          : null;
+      if (file.size() == stored.blob.bytes() && file.lastModifiedTime().equals(stored.modified)) {
+        return stored;
+      } else if (!stored.modified.equals(UNVERIFIED)) {
+        LOG.warn(
+            "layer {} was modified and may be corrupt, so it is not used until it is verified; check the disk",
+            file(stored.blob));
+        stored.modified = UNVERIFIED;
+      }
+      return null;
     } catch (NoSuchFileException e) {
+      LOG.warn("layer {} has disappeared; check the disk", file(stored.blob));
       blobs.remove(digest);
       return null;
     }

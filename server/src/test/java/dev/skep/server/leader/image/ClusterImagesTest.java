@@ -196,6 +196,30 @@ class ClusterImagesTest {
   }
 
   @Test
+  void removalFreesWhatItCanAndFailsWhileANodeMayStillStoreTheImage() throws Exception {
+    nodes.push(NEW, ANN);
+    NEW.storeIn(nodes.host(2).store, ANN);
+    nodes.host(0).failOn("remove");
+    nodes.host(1).markDown();
+    nodes.host(3).reachable = false;
+
+    assertThatThrownBy(() -> nodes.cluster().remove(NEW.reference(), _ -> {}))
+        .hasMessageContainingAll(
+            nodes.host(0).name() + ": read-only",
+            nodes.host(1).name() + " is unreachable",
+            nodes.host(3).name() + " is unreachable",
+            "'skep image rm " + NEW.name() + "'");
+    assertThat(nodes.host(2).files("refs")).isEmpty();
+
+    nodes.host(0).store = nodes.host(0).open();
+    for (int attempt = 0; attempt < 2; attempt++) {
+      assertThatThrownBy(() -> nodes.cluster().remove(NEW.reference(), _ -> {}))
+          .hasMessageContaining(nodes.host(1).name() + " is unreachable");
+      assertThat(nodes.cluster().list()).isEmpty();
+    }
+  }
+
+  @Test
   void copyOnAWorkerDoesNotReplaceOneOnAManagerThatHasRoom() throws Exception {
     NEW.storeIn(nodes.host(0).store, ANN);
     NEW.storeIn(nodes.host(3).store, ANN);
