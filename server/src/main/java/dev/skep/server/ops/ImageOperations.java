@@ -158,7 +158,8 @@ public final class ImageOperations {
         RetainedImages.servicesByImage(latest).getOrDefault(image.toString(), List.of());
     if (!services.isEmpty()) {
       throw Rejection.failedPrecondition(
-          "image %s is in use by %s, or a rollback needs it; skep removes it when it is no longer needed"
+          ("image %s is in use by %s, or a rollback needs it, which includes the stacks in"
+                  + " 'skep stack ls --removed'; skep removes it when it is no longer needed")
               .formatted(image.displayName(), String.join(", ", services)));
     }
   }
