@@ -12,7 +12,7 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/** Tells a node whether the cluster would lose a pushed image if it left. Thread-safe. */
+/** Checks whether the cluster would lose a pushed image if a node left. Thread-safe. */
 final class LeaveCheck {
   /** Shorter than the time after which the node assumes that this manager is unreachable. */
   private static final Duration TIMEOUT = Duration.ofSeconds(12);
