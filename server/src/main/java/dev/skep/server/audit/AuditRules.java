@@ -19,7 +19,10 @@ public final class AuditRules {
               + "|(?:containers|tasks)/.+/(?:archive|export|attach/ws)|images/(?:.+/)?get)/?",
           Pattern.DOTALL);
 
-  /** Matches the writes that only continue a session whose start was recorded. */
+  /**
+   * Matches the writes that only continue a session whose start was recorded, and the periodic
+   * requests of managers to a layer store.
+   */
   private static final Pattern CONTINUATION =
       Pattern.compile(
           "/skep/v1/(?:node|tasks/\\w+)/exec/\\w+/(?:start|resize)"

@@ -238,7 +238,9 @@ class RouteAccessTest {
     if (response.status() == 403 && !as.equals(Access.NONE)) {
       assertThat(records).as(request).extracting(AuditRecord::outcome).contains(AuditRecord.DENIED);
     } else if (response.status() != 403
-        && !request.matches("(GET|HEAD) .*|POST /skep/v1/.*/exec/x/(start|resize)")) {
+        && !request.matches("(GET|HEAD) .*|POST /skep/v1/.*/exec/x/(start|resize)")
+        // Managers send these periodically, and neither changes an image.
+        && !request.matches("POST /skep/v1/node/images/(query|maintain)")) {
       assertThat(records).as("the audit records of %s", request).isNotEmpty();
     }
   }
