@@ -43,6 +43,8 @@ final class Rsync {
     command.add(
         "--rsh=%1$s -c 'exec 5<&0; %2$s <&5 >&4 & exec %2$s <&3 4>&- 5<&-'"
             .formatted(shell, programs.path("cat")));
+    // Otherwise, the output of the remote shell is nonblocking, and cat fails when it is full.
+    command.add("--blocking-io");
     command.addAll(List.of("--files-from=/" + NAMES, "--from0", "--ignore-missing-args"));
     command.addAll(List.of("--info=progress2", "--no-human-readable"));
     if (bytesPerSecond > 0) {

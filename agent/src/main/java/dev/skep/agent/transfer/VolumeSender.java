@@ -30,7 +30,9 @@ final class VolumeSender {
   /** Covers coarse file times and small steps of the clock. */
   private static final long MARGIN_MILLIS = 1_000;
 
-  private static final Pattern PROGRESS = Pattern.compile("\\s*(\\d{1,18})\\s+\\d+%.*");
+  /** A progress report has no line ending, so an error of another process can follow it. */
+  private static final Pattern PROGRESS =
+      Pattern.compile("\\s*(\\d{1,18})\\s+\\d+%\\s+\\S+/s\\s+[\\d?:]+(?: \\(xfr[^)]*\\))?\\s*(.*)");
 
   private final TransferLink link;
   private final Sandbox sandbox;
@@ -86,7 +88,7 @@ final class VolumeSender {
     try (ChildProcess rsync =
         sandbox.start(
             Rsync.client(sandbox.programs(), batch, request.bytesPerSecond()),
-            line -> !isProgress(line, batch) && errors.test(line))) {
+            line -> !isOnlyProgress(line, batch) && errors.test(line))) {
       int code = Rsync.exchange(rsync, link);
       // A failure of the target makes this side fail too, so the target reports first.
       link.receive(BatchDone.class);
@@ -121,13 +123,13 @@ final class VolumeSender {
     onProgress.accept(new Copied(doneBytes, batch.totalBytes(), 0));
   }
 
-  private boolean isProgress(String line, Batch batch) {
+  private boolean isOnlyProgress(String line, Batch batch) {
     Matcher progress = PROGRESS.matcher(line);
     if (!progress.matches()) {
       return false;
     }
     long done = batch.doneBytes() + Long.parseLong(progress.group(1));
     report(done, batch);
-    return true;
+    return progress.group(2).isEmpty();
   }
 }

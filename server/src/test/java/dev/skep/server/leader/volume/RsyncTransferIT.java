@@ -309,6 +309,19 @@ class RsyncTransferIT {
     }
   }
 
+  /** The block checksums of the later files exceed a socket buffer while the source is busy. */
+  @Test
+  void targetMaySendChecksumsFasterThanTheSourceReadsThem() throws Exception {
+    shell(
+        original,
+        "head -c 4M /dev/urandom > big; mkdir d; head -c 64M /dev/zero | split -b 256K - d/");
+    shell(copy, "mkdir d; head -c 64M /dev/zero | split -b 256K - d/");
+
+    transfer.copy(request(Pass.FINAL, 1, 4 * MIB), _ -> {});
+
+    assertIdentical();
+  }
+
   @Test
   void zerosAtTheEndOfAFileReplaceOldData() throws Exception {
     shell(original, "head -c 1M /dev/urandom | tee zeros > hole");
@@ -500,6 +513,15 @@ class RsyncTransferIT {
     incomplete = false;
     assertThatThrownBy(() -> pass(Pass.FINAL)).hasMessageContaining("no incomplete copy c1");
     assertThat(copy).isEmptyDirectory();
+  }
+
+  @Test
+  void targetDoesNotWriteToACopyThatARestoreHasReplaced() throws Exception {
+    shell(original, "touch new");
+    shell(copy, "touch restored ../skep-restored-1");
+
+    assertThatThrownBy(() -> pass(Pass.FINAL)).hasMessageContaining("a restore has replaced");
+    assertThat(shell(copy, "ls")).isEqualTo("restored\n");
   }
 
   @Test
