@@ -5090,6 +5090,13 @@ components:
           description: The bandwidth limit while the tasks run, at least 1024. The default of 0 sets no limit.
           type: integer
           format: int64
+        replaces:
+          description: >-
+            The copies that `replace` may delete, as the ID of the node by the volume's name. A step deletes no other
+            copy. A dry run ignores this, and proposes them in the `replaces` of its moves.
+          type: object
+          additionalProperties:
+            type: string
     VolumeViewOutcome:
       type: object
       description: The result of a request that changes a volume.

@@ -263,18 +263,23 @@ final class SimEngine {
     }
   }
 
-  private void updateInventory() {
+  void updateInventory() {
     Map<String, VolumeStamp> stamps = new HashMap<>();
     volumes.forEach((name, volume) ->
         Optional.ofNullable(volume.stamp).ifPresent(stamp -> stamps.put(name, stamp)));
     Map<String, Id> owners = new HashMap<>();
     volumes.forEach((name, volume) ->
         Volume.ownerIn(volume.labels).ifPresent(owner -> owners.put(name, owner)));
+    Map<String, String> incomplete = new HashMap<>();
+    volumes.values().stream()
+        .filter(it -> it.incomplete)
+        .forEach(it -> incomplete.put(it.name, it.copy));
     inventory =
         VolumeInventory.of(
                 volumes.values().stream().filter(it -> !it.incomplete).map(it -> it.name).toList(),
                 Set.of())
             .withStamps(stamps)
+            .withIncomplete(incomplete)
             .withOwners(owners);
     volumeListener.run();
   }

@@ -26,7 +26,6 @@ final class SimVolumeMove extends SimLeaderActivity {
   private final Volume.Move move;
   private final Id source;
   private MoveProgress progress;
-  private boolean ended;
   private boolean finished;
   private long inspectedAt;
 
@@ -39,7 +38,7 @@ final class SimVolumeMove extends SimLeaderActivity {
     source = progress.source();
   }
 
-  /** Returns whether the move and its cleanup have ended. */
+  /** Returns whether the move has ended. */
   boolean isFinished() {
     return finished;
   }
@@ -47,29 +46,20 @@ final class SimVolumeMove extends SimLeaderActivity {
   @Override
   void step() {
     MoveStep step =
-        ended
-            ? MovePlanner.cleanUp(state(), progress, now())
-            : MovePlanner.next(
-                state(),
-                manager.dispatcher().map(SimDispatcher::observations).orElse(Observations.none()),
-                progress,
-                now());
+        MovePlanner.next(
+            state(),
+            manager.dispatcher().map(SimDispatcher::observations).orElse(Observations.none()),
+            progress,
+            now());
     if (!(step instanceof MoveStep.Wait
         || step instanceof MoveStep.Retry
         || step instanceof MoveStep.Done)) {
-      note((ended ? "cleans up " : "moves ") + name + ": " + step);
-      invariant.observe((ended ? "move cleanup " : "move ") + step.getClass().getSimpleName());
+      note("moves " + name + ": " + step);
+      invariant.observe("move " + step.getClass().getSimpleName());
       disturb(step instanceof MoveStep.Delete ? 0.6 : 0.03);
     }
     switch (step) {
-      case MoveStep.Done _ -> {
-        finished = ended;
-        if (!ended) {
-          ended = true;
-          progress = progress.ended();
-          step();
-        }
-      }
+      case MoveStep.Done _ -> finished = true;
       case MoveStep.Wait _ -> schedule(POLL_INTERVAL, () -> succeed(step));
       case MoveStep.Retry _ -> schedule(RETRY_DELAY, () -> succeed(step));
       case MoveStep.Stop _ ->
@@ -149,6 +139,7 @@ final class SimVolumeMove extends SimLeaderActivity {
     SimVolume copy = createCopy(move.target(), name, id);
     copy.labels = original.labels;
     copy.creator = original.creator;
+    connect(move.target()).engine().updateInventory();
   }
 
   /** A pass delivers the content from its start, and a running task writes in the meantime. */

@@ -47,6 +47,9 @@ final class SimVolumeTasks {
       Leadership.View view = manager.store().leadership().view();
       ClusterState state = manager.store().state();
       if (manager.store().isResponsive() && view.isSelf() && view.term() == state.term()) {
+        if (operations.add("cleanup " + view.term())) {
+          new SimCopyCleanup(world, manager, data).step();
+        }
         state
             .backups()
             .sorted(Comparator.comparing(ScheduledBackup::id))
@@ -76,7 +79,7 @@ final class SimVolumeTasks {
     }
   }
 
-  /** A move waits until the previous move of the volume in the same term has cleaned up. */
+  /** A move waits until the previous move of the volume in the same term has ended. */
   private void startMove(SimManager manager, Volume volume, long term) {
     String key = volume.name() + " " + term;
     @Nullable SimVolumeMove previous = moves.get(key);

@@ -107,14 +107,13 @@ final class StackExpiryInvariant implements Invariant {
 
   /** Returns whether a volume belongs to an ended stack, and is not recorded as kept. */
   boolean isLeaked(ClusterState state, SimVolume volume) {
-    return !volume.incomplete
-        && Volume.ownerIn(volume.labels)
-            .filter(ended::contains)
-            .filter(owner ->
-                state
-                    .resource(Kind.VOLUME_CLEANUP, owner)
-                    .filter(cleanup -> ((VolumeCleanup) cleanup).kept().contains(volume.name))
-                    .isEmpty())
-            .isPresent();
+    return Volume.ownerIn(volume.labels)
+        .filter(ended::contains)
+        .filter(owner ->
+            state
+                .resource(Kind.VOLUME_CLEANUP, owner)
+                .filter(cleanup -> ((VolumeCleanup) cleanup).kept().contains(volume.name))
+                .isEmpty())
+        .isPresent();
   }
 }

@@ -5,6 +5,8 @@ import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeRestore;
 import dev.skep.api.state.Change;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.value.StoredVolume;
 import dev.skep.simulation.SimVolume.Content;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -73,6 +75,35 @@ final class VolumeDataInvariant implements Invariant {
     } else {
       requireOtherCopy(volume, existing().filter(other -> other.content.includes(volume.content)));
     }
+  }
+
+  /** Returns the number of volumes that users have deleted so far. */
+  int userDeletions() {
+    return deletedByUsers.size();
+  }
+
+  /** Checks the decision to delete a node's copy against the state on which it is based. */
+  void checkAbandoned(ClusterState state, Id node, StoredVolume copy) {
+    if (!copy.incomplete()
+        || state
+            .volumeByName(copy.name())
+            .map(Volume::move)
+            .filter(it -> it.target().equals(node))
+            .isPresent()) {
+      throw new InvariantViolation("a cleanup deletes only abandoned copies", copy.toString());
+    }
+  }
+
+  /**
+   * Checks an abandoned copy that the cleanup is about to delete.
+   *
+   * @param earlierDeletions the {@link #userDeletions} at the time of the inspection
+   */
+  void checkCleanupDeletes(SimVolume volume, int earlierDeletions) {
+    Stream<SimVolume> deletedSince =
+        deletedByUsers.stream().skip(earlierDeletions).map(Deletion::volume);
+    requireOtherCopy(
+        volume, Stream.concat(existing(), deletedSince).filter(it -> it.name.equals(volume.name)));
   }
 
   /** Checks a volume that a restore is about to delete. Its own download can be repeated. */

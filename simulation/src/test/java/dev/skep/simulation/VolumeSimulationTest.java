@@ -8,6 +8,7 @@ import dev.skep.api.model.Node;
 import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.ClusterState;
+import dev.skep.controllers.volume.CleanupPlanner;
 import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
@@ -86,6 +87,7 @@ class VolumeSimulationTest implements FeatureSimulation {
           .as("every restore ends")
           .isEmpty();
       assertThat(state().volumes()).as("every move and hold ends").noneMatch(Volume::isBusy);
+      assertThat(CleanupPlanner.abandoned(state())).as("every abandoned copy is deleted").isEmpty();
     }
 
     private void act() {

@@ -88,8 +88,7 @@ public final class MoveAdmission {
       }
       return tx.build();
     }
-    VolumeLookup.requireIdle(state, volume);
-    VolumeRestoreAdmission.requireNone(state, name);
+    requireMovable(state, volume);
     requireAvailable(target);
     List<Node> others =
         VolumeLookup.holders(state, name).stream()
@@ -109,12 +108,19 @@ public final class MoveAdmission {
             target.id(), request.transaction(), replace, bytesPerSecond, Phase.COPYING, "");
     begin(state, tx, volume, source, target, move);
     for (Volume companion : VolumeMoves.companions(state, name, source)) {
-      VolumeLookup.requireIdle(state, companion);
-      VolumeRestoreAdmission.requireNone(state, companion.name());
+      requireMovable(state, companion);
       begin(state, tx, companion, source, target, move);
       DataLossWarnings.ofCompanionReplacement(companion, name, target).ifPresent(tx::warn);
     }
     return tx.build();
+  }
+
+  /** A backup of the bound instance is no obstacle, because {@link #stop} waits for it. */
+  private static void requireMovable(ClusterState state, Volume volume) {
+    boolean backup =
+        volume.node() != null && volume.hold() != null && volume.hold().until() != null;
+    VolumeLookup.requireIdle(state, backup ? volume.withHold(null) : volume);
+    VolumeRestoreAdmission.requireNone(state, volume.name());
   }
 
   private static void begin(

@@ -13,6 +13,7 @@ import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.ScheduledBackup.Result;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.Volume;
+import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.model.VolumeRestore;
 import dev.skep.api.model.VolumeRestore.Phase;
 import dev.skep.api.state.Mutation;
@@ -125,7 +126,13 @@ class BackupAdmissionTest {
     assertThat(cluster.evaluate(hold(run, B)).changesNothing()).isTrue();
     cluster.request(hold(run, A));
     assertThat(cluster.evaluate(hold(run, A)).changesNothing()).isTrue();
-    assertThat(cluster.rejection(MOVE_TO_B).message()).contains("is being backed up");
+    cluster.and(
+        List.of(
+            new Mutation.DescribeNode(
+                A.id(),
+                A.description().withVolumes(VolumeInventory.of(List.of("data"), List.of())))));
+    cluster.request(MOVE_TO_B);
+    assertThat(data().isHeldBy(run)).isTrue();
   }
 
   @Test

@@ -138,7 +138,7 @@ class VolumeAdmissionTest {
       stamps.put(name, new VolumeStamp(volume.id(), volume.generation() + 1, "b", true));
     }
     VolumeInventory inventory =
-        new VolumeInventory(List.of(names), List.of(), stamps, Map.of(), Map.of(), false);
+        new VolumeInventory(List.of(names), List.of(), stamps, Map.of(), Map.of(), Map.of(), false);
     apply(
         new Mutation.DescribeNode(id("b"), Samples.node("b").description().withVolumes(inventory)));
   }

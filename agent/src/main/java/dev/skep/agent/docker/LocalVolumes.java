@@ -49,18 +49,20 @@ final class LocalVolumes {
     List<String> local = new ArrayList<>();
     List<String> nonLocal = new ArrayList<>();
     Set<String> unfinished = listing.incomplete();
+    Map<String, String> unfinishedIds = new HashMap<>();
     Set<String> copies = new HashSet<>();
     Map<String, VolumeStamp> stamps = new HashMap<>();
     Map<String, String> digests = new HashMap<>();
     Map<String, Id> owners = new HashMap<>();
     for (Entry volume : listing.named()) {
+      Volume.ownerIn(EngineModel.orEmpty(volume.labels()))
+          .ifPresent(owner -> owners.put(volume.name(), owner));
       if (unfinished.contains(volume.name())) {
+        unfinishedIds.put(volume.name(), volume.copy());
         continue;
       }
       (volume.isLocal() ? local : nonLocal).add(volume.name());
       StampFile.read(volume).ifPresent(stamp -> stamps.put(volume.name(), stamp));
-      Volume.ownerIn(EngineModel.orEmpty(volume.labels()))
-          .ifPresent(owner -> owners.put(volume.name(), owner));
       VolumeOptions.digest(EngineModel.orEmpty(volume.options()))
           .ifPresent(digest -> digests.put(volume.name(), digest));
       if (!volume.copy().isEmpty()
@@ -74,6 +76,7 @@ final class LocalVolumes {
     return VolumeInventory.of(local, nonLocal)
         .withStamps(stamps)
         .withOptionDigests(digests)
+        .withIncomplete(unfinishedIds)
         .withOwners(owners);
   }
 

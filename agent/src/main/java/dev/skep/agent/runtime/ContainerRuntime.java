@@ -55,7 +55,10 @@ public interface ContainerRuntime extends AutoCloseable {
   /** Lists all of this node's containers, including those of unknown tasks. */
   List<ContainerSummary> list() throws RuntimeFailure;
 
-  /** Lists the engine's named volumes, except for incomplete copies (see {@link VolumeStore}). */
+  /**
+   * Lists the engine's named volumes, and its incomplete copies separately (see {@link
+   * VolumeStore}).
+   */
   VolumeInventory volumes() throws RuntimeFailure;
 
   /**

@@ -10,7 +10,7 @@ import java.util.Optional;
  *
  * <p>A volume that receives a copy of another volume is <em>incomplete</em> from {@link
  * #createCopy} until {@link #markComplete}. The mark is stored on the engine, so it survives
- * crashes. The node neither reports an incomplete volume nor starts tasks on it.
+ * crashes. The node reports an incomplete volume separately, and starts no task on it.
  */
 public interface VolumeStore extends AutoCloseable {
   /**

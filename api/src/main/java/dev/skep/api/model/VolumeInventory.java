@@ -17,8 +17,10 @@ import java.util.Set;
  * @param stamps the stamps of the local volumes that have one, by name
  * @param optionDigests the digests of the driver options of the local volumes that have any, by
  *     name. The options themselves can be large or confidential.
- * @param owners the {@linkplain Volume#OWNER_LABEL owners} of the local volumes that have one, by
- *     name
+ * @param owners the {@linkplain Volume#OWNER_LABEL owners} of the local volumes and incomplete
+ *     copies that have one, by name
+ * @param incomplete the IDs of at most {@link #MAX_NAMES} incomplete copies, by name. No task can
+ *     use these volumes, so neither list has them.
  * @param truncated whether names were omitted because a list exceeded {@link #MAX_NAMES}
  */
 public record VolumeInventory(
@@ -27,13 +29,14 @@ public record VolumeInventory(
     Map<String, VolumeStamp> stamps,
     Map<String, String> optionDigests,
     Map<String, Id> owners,
+    Map<String, String> incomplete,
     boolean truncated) {
   /** Maximum number of names in each list, because every change is written to the Raft log. */
   public static final int MAX_NAMES = 1_000;
 
   /** The inventory of a node that has no named volumes. */
   public static final VolumeInventory EMPTY =
-      new VolumeInventory(List.of(), List.of(), Map.of(), Map.of(), Map.of(), false);
+      new VolumeInventory(List.of(), List.of(), Map.of(), Map.of(), Map.of(), Map.of(), false);
 
   public VolumeInventory {
     local = Immutable.list(local);
@@ -41,6 +44,7 @@ public record VolumeInventory(
     stamps = Immutable.map(stamps);
     optionDigests = Immutable.map(optionDigests);
     owners = Immutable.map(owners);
+    incomplete = Immutable.map(incomplete);
   }
 
   /** Creates an inventory from names in any order, and truncates it if it is too large. */
@@ -51,22 +55,35 @@ public record VolumeInventory(
         Map.of(),
         Map.of(),
         Map.of(),
+        Map.of(),
         local.size() > MAX_NAMES || nonLocal.size() > MAX_NAMES);
   }
 
   /** Returns a copy with those of the given stamps whose volumes are listed. */
   public VolumeInventory withStamps(Map<String, VolumeStamp> all) {
-    return new VolumeInventory(local, nonLocal, listed(all), optionDigests, owners, truncated);
+    return new VolumeInventory(
+        local, nonLocal, listed(all), optionDigests, owners, incomplete, truncated);
   }
 
   /** Returns a copy with those of the given option digests whose volumes are listed. */
   public VolumeInventory withOptionDigests(Map<String, String> all) {
-    return new VolumeInventory(local, nonLocal, stamps, listed(all), owners, truncated);
+    return new VolumeInventory(local, nonLocal, stamps, listed(all), owners, incomplete, truncated);
   }
 
   /** Returns a copy with those of the given owners whose volumes are listed. */
   public VolumeInventory withOwners(Map<String, Id> all) {
-    return new VolumeInventory(local, nonLocal, stamps, optionDigests, listed(all), truncated);
+    Map<String, Id> listed = new HashMap<>(all);
+    listed.keySet().retainAll(incomplete.keySet());
+    listed.putAll(listed(all));
+    return new VolumeInventory(
+        local, nonLocal, stamps, optionDigests, listed, incomplete, truncated);
+  }
+
+  /** Returns a copy with the first {@link #MAX_NAMES} of the given incomplete copies. */
+  public VolumeInventory withIncomplete(Map<String, String> all) {
+    Map<String, String> first = new HashMap<>();
+    all.keySet().stream().sorted().limit(MAX_NAMES).forEach(name -> first.put(name, all.get(name)));
+    return new VolumeInventory(local, nonLocal, stamps, optionDigests, owners, first, truncated);
   }
 
   private <T> Map<String, T> listed(Map<String, T> all) {

@@ -155,7 +155,9 @@ class VolumeRulesTest {
     assertThat(data().missing()).as("not listed yet").isFalse();
 
     list(withData);
-    list(new VolumeInventory(List.of("other"), List.of(), Map.of(), Map.of(), Map.of(), true));
+    list(
+        new VolumeInventory(
+            List.of("other"), List.of(), Map.of(), Map.of(), Map.of(), Map.of(), true));
     assertThat(data().missing()).as("truncated").isFalse();
 
     list(withData);

@@ -95,7 +95,7 @@ final class MutationSize {
     VolumeInventory volumes =
         Objects.requireNonNullElse(description.volumes(), VolumeInventory.EMPTY);
     int names = volumes.local().size() + volumes.nonLocal().size() + volumes.optionDigests().size();
-    return DESCRIPTION
-        + LABEL * (entries + names + 2 * (volumes.stamps().size() + volumes.owners().size()));
+    int pairs = volumes.stamps().size() + volumes.owners().size() + volumes.incomplete().size();
+    return DESCRIPTION + LABEL * (entries + names + 2 * pairs);
   }
 }

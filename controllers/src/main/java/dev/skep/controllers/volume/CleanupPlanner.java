@@ -2,15 +2,19 @@ package dev.skep.controllers.volume;
 
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Volume;
+import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.IncompleteCopies;
+import dev.skep.api.state.IncompleteCopies.IncompleteCopy;
 import dev.skep.api.state.OwnedVolumes;
 import dev.skep.api.state.OwnedVolumes.Copy;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.api.value.StoredVolume;
 import java.util.List;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
-/** Decides which volumes of ended stacks are deleted, and when. */
+/** Decides when the volumes of ended stacks and abandoned incomplete copies are deleted. */
 public final class CleanupPlanner {
   private CleanupPlanner() {}
 
@@ -22,6 +26,7 @@ public final class CleanupPlanner {
     return OwnedVolumes.awaitingDeletion(state).stream()
         .filter(copy -> copy.node().status().state() == Node.State.READY)
         .filter(copy -> VolumeUse.usersOn(state, copy.node().id(), copy.name()).isEmpty())
+        .filter(copy -> !IncompleteCopies.isOwned(state, copy.node().id(), copy.name()))
         .filter(copy -> state.volumeByName(copy.name()).filter(Volume::isBusy).isEmpty())
         .filter(copy ->
             state
@@ -43,5 +48,70 @@ public final class CleanupPlanner {
                 it.owner().equals(copy.owner())
                     && it.node().id().equals(copy.node().id())
                     && it.name().equals(observed.name()));
+  }
+
+  /**
+   * An incomplete copy that no operation owns.
+   *
+   * @param original the binding of the volume from which it was copied, which is on another node
+   */
+  public record Abandoned(IncompleteCopy copy, Volume original) {}
+
+  /**
+   * What the engines have shown of an abandoned copy.
+   *
+   * @param copy the volume on the copy's node
+   * @param original the volume on the bound node, or empty if it does not exist
+   * @param stamp the stamp of that volume, or null
+   */
+  public record Inspection(
+      StoredVolume copy, Optional<StoredVolume> original, @Nullable VolumeStamp stamp) {}
+
+  /**
+   * Returns the abandoned copies whose originals are safe according to the state. Without the
+   * original, even an incomplete copy is all that is left of the data.
+   */
+  public static List<Abandoned> abandoned(ClusterState state) {
+    return IncompleteCopies.all(state).stream()
+        .filter(copy -> copy.node().status().state() == Node.State.READY)
+        .filter(copy -> !IncompleteCopies.isOwned(state, copy.node().id(), copy.name()))
+        .flatMap(copy ->
+            state.volumeByName(copy.name()).stream()
+                .filter(volume -> copy.isCopyOf(volume) && isSafeElsewhere(state, volume, copy))
+                .map(volume -> new Abandoned(copy, volume)))
+        .toList();
+  }
+
+  private static boolean isSafeElsewhere(ClusterState state, Volume volume, IncompleteCopy copy) {
+    return volume.stamped()
+        && !volume.isMissingOrOutdated()
+        && Optional.ofNullable(volume.node())
+            .filter(node -> !node.equals(copy.node().id()))
+            .flatMap(state::node)
+            .filter(node -> node.status().state() == Node.State.READY)
+            .isPresent();
+  }
+
+  /**
+   * Returns whether to delete an abandoned copy. The reports are not enough, because the copy can
+   * have been completed or replaced since, and the original can have been deleted.
+   *
+   * @param confirmed a state that a quorum has confirmed after the inspection
+   */
+  public static boolean mayDelete(ClusterState confirmed, Abandoned abandoned, Inspection seen) {
+    IncompleteCopy copy = abandoned.copy();
+    return seen.copy().incomplete()
+        && seen.copy().copy().equals(copy.id())
+        && hasOriginal(abandoned.original(), seen)
+        && abandoned(confirmed).stream()
+            .anyMatch(it ->
+                it.copy().id().equals(copy.id())
+                    && it.copy().node().id().equals(copy.node().id())
+                    && it.original().stamp().equals(abandoned.original().stamp()));
+  }
+
+  private static boolean hasOriginal(Volume volume, Inspection seen) {
+    return seen.original().filter(it -> !it.incomplete()).isPresent()
+        && volume.matches(seen.stamp());
   }
 }

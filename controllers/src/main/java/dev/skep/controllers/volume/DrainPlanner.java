@@ -22,6 +22,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.BiPredicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -40,6 +41,7 @@ public final class DrainPlanner {
   private final ClusterState state;
   private final Node source;
   private final Replace replace;
+  private final BiPredicate<String, Node> agreed;
   private final Map<Id, Target> targets = new LinkedHashMap<>();
   private final Map<Id, MoveTargets> rules = new HashMap<>();
   private final List<DrainPlan.Move> moves = new ArrayList<>();
@@ -83,10 +85,12 @@ public final class DrainPlanner {
     }
   }
 
-  private DrainPlanner(ClusterState state, Node source, Replace replace) {
+  private DrainPlanner(
+      ClusterState state, Node source, Replace replace, BiPredicate<String, Node> agreed) {
     this.state = state;
     this.source = source;
     this.replace = replace;
+    this.agreed = agreed;
     state.nodesById().stream()
         .filter(node -> !node.id().equals(source.id()))
         .forEach(node -> targets.put(node.id(), new Target(state, node, targets.size())));
@@ -99,7 +103,21 @@ public final class DrainPlanner {
    */
   public static DrainPlan plan(
       ClusterState state, Node source, Replace replace, Measurements measurements) {
-    DrainPlanner planner = new DrainPlanner(state, source, replace);
+    return plan(state, source, replace, (_, _) -> true, measurements);
+  }
+
+  /**
+   * Plans the remaining moves of a drain whose plan the user has seen.
+   *
+   * @param agreed whether that plan deletes a node's copy of the volume with the given name
+   */
+  public static DrainPlan plan(
+      ClusterState state,
+      Node source,
+      Replace replace,
+      BiPredicate<String, Node> agreed,
+      Measurements measurements) {
+    DrainPlanner planner = new DrainPlanner(state, source, replace, agreed);
     List<VolumeGroup> groups = VolumeGroup.on(state, source);
     groups.stream()
         .filter(group -> !group.users().isEmpty() || group.isMoving())
@@ -263,7 +281,9 @@ public final class DrainPlanner {
             .filter(stamp -> stamp.volume().equals(volume.id()))
             .isPresent();
     if (replace == Replace.ANY || (isPreviousCopy && replace == Replace.PREVIOUS_COPIES)) {
-      return Optional.empty();
+      return agreed.test(name, node)
+          ? Optional.empty()
+          : Optional.of("has a copy of %s that the plan did not list for deletion".formatted(name));
     }
     return Optional.of(
         isPreviousCopy

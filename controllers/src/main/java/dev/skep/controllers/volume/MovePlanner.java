@@ -34,12 +34,13 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A move never changes the original. On the target, it deletes only an unfinished copy or a
  * volume that the user asked to replace, and only after it has seen the original. It never deletes
- * a copy that it has completed, because users can see that copy and may already rely on it.
+ * a copy that it has completed, because users can see that copy and may already rely on it. {@link
+ * CleanupPlanner} deletes the incomplete copies of a move that has failed.
  */
 public final class MovePlanner {
   /**
-   * Time that a node has to become reachable while the tasks are stopped, and during a cleanup.
-   * Nodes reconnect within seconds of an election.
+   * Time that a node has to become reachable while the tasks are stopped. Nodes reconnect within
+   * seconds of an election.
    */
   static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(15);
 
@@ -104,14 +105,6 @@ public final class MovePlanner {
   public static Optional<MoveStep> interruption(
       ClusterState state, MoveProgress progress, Instant now) {
     return new MovePlanner(state, progress, now).interruption();
-  }
-
-  /**
-   * Returns the next step that removes the leftovers of a move that has {@linkplain
-   * MoveProgress#ended ended}.
-   */
-  public static MoveStep cleanUp(ClusterState state, MoveProgress progress, Instant now) {
-    return new MovePlanner(state, progress, now).planCleanUp();
   }
 
   private Optional<MoveStep> interruption() {
@@ -220,7 +213,8 @@ public final class MovePlanner {
             .<MoveStep>map(MoveStep.Delete::new)
             .orElseGet(() ->
                 new MoveStep.Create(
-                    observed.source().orElseThrow(), progress.newCopy(observed.name())));
+                    observed.source().orElseThrow(),
+                    progress.newCopy(state.volumeByName(observed.name()).orElseThrow())));
       }
     }
     return needsLivePass()
@@ -407,38 +401,6 @@ public final class MovePlanner {
             .isPresent()
         ? Optional.empty()
         : Optional.of(ReasonCode.VOLUME_COPY_DELETED.of(hostname(target)));
-  }
-
-  private MoveStep planCleanUp() {
-    if (state.term() != progress.term()
-        || !volumes.isEmpty()
-        || progress.volumes().stream().noneMatch(this::isBoundToSource)) {
-      return new MoveStep.Done();
-    }
-    @Nullable StepFailure failure = progress.failure();
-    if (failure != null) {
-      // A later move of the volume waits for this cleanup.
-      boolean awaited =
-          progress.volumes().stream()
-              .anyMatch(name -> state.volumeByName(name).map(Volume::move).isPresent());
-      return mayRetry(failure, CONNECT_TIMEOUT) && !awaited
-          ? new MoveStep.Retry()
-          : new MoveStep.Done();
-    } else if (progress.observed().isEmpty()) {
-      return new MoveStep.Inspect(false);
-    }
-    // Without the original, even an unfinished copy is all that is left of the data.
-    return progress.observed().stream()
-        .filter(observed -> isBoundToSource(observed.name()))
-        .filter(observed -> hasOriginal(observed) && hasUnfinishedCopy(observed))
-        .findFirst()
-        .flatMap(Observation::target)
-        .<MoveStep>map(MoveStep.Delete::new)
-        .orElseGet(MoveStep.Done::new);
-  }
-
-  private boolean isBoundToSource(String name) {
-    return state.volumeByName(name).map(Volume::node).equals(Optional.of(progress.source()));
   }
 
   private boolean hasUnfinishedCopy(Observation observed) {

@@ -5,6 +5,7 @@ import dev.skep.api.Withers;
 import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.IncompleteCopies;
 import dev.skep.api.state.VolumeMoves;
 import dev.skep.api.value.StoredVolume;
 import java.time.Instant;
@@ -162,11 +163,6 @@ public record MoveProgress(
     return time.isBefore(progressAt) ? this : withFailingSince(null).withProgressAt(time);
   }
 
-  /** Returns the progress with which {@link MovePlanner#cleanUp} starts. */
-  public MoveProgress ended() {
-    return withObserved(List.of()).withFailure(null).withFailingSince(null);
-  }
-
   private MoveProgress deleting(MoveStep.Delete delete) {
     return withReplaced(replaced || !delete.observed().incomplete());
   }
@@ -178,8 +174,13 @@ public record MoveProgress(
   }
 
   /** Returns the ID for a new copy. A deposed leader cannot mistake it for one that it has seen. */
-  String newCopy(String volume) {
-    return move.attempt() + "-" + term + "-" + volumes.indexOf(volume);
+  String newCopy(Volume volume) {
+    return move.attempt()
+        + "-"
+        + term
+        + "-"
+        + volumes.indexOf(volume.name())
+        + IncompleteCopies.idSuffix(volume);
   }
 
   /** Returns whether this move has created a volume, in this term or an earlier one. */

@@ -74,6 +74,16 @@ class CleanupPlannerTest {
   }
 
   @Test
+  void incompleteCopyIsDeletedWithoutItsOriginal() {
+    report(
+        VolumeInventory.EMPTY
+            .withIncomplete(Map.of("pr_data", "copy"))
+            .withOwners(Map.of("pr_data", OWNER)));
+
+    assertThat(deletable()).isEqualTo("pr_data");
+  }
+
+  @Test
   void volumeStaysExemptAfterItsOtherUserIsRemoved() {
     cluster.service("guest", 0, SpecModifier.volume("pr_data"));
     assertThat(deletable()).isEmpty();

@@ -7,10 +7,12 @@ import dev.skep.api.model.Node;
 import dev.skep.api.model.ServiceSpec.Mode;
 import dev.skep.api.model.Volume;
 import dev.skep.api.model.Volume.Move.Phase;
+import dev.skep.api.state.IncompleteCopies;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
 import dev.skep.api.state.SpecModifier;
 import dev.skep.api.state.VolumeMoves;
+import dev.skep.api.value.StoredVolume;
 import dev.skep.api.wire.agent.SessionMessage.PullResult;
 import dev.skep.controllers.ClusterFixture;
 import dev.skep.controllers.Observations;
@@ -92,14 +94,20 @@ class MovePlannerTest {
     return MovePlanner.next(fixture.state(), nodes, progress, now);
   }
 
-  private MoveStep cleanUp() {
-    return MovePlanner.cleanUp(fixture.state(), progress, now);
-  }
-
   /** Checks a step, and records that it has succeeded. */
   private void perform(MoveStep step, String expected) {
     assertThat(describe(step)).isEqualTo(expected);
-    progress = progress.after(step, now);
+    progress = progress.after(withoutLineage(step), now);
+  }
+
+  /** Shortens the ID of a new copy to the form that the observations of these tests use. */
+  private MoveStep withoutLineage(MoveStep step) {
+    if (step instanceof MoveStep.Create(StoredVolume original, String copy)) {
+      String suffix = IncompleteCopies.idSuffix(cluster.volume("data"));
+      assertThat(copy).endsWith(suffix);
+      return new MoveStep.Create(original, copy.replace(suffix, ""));
+    }
+    return step;
   }
 
   private void inspectAndPerform(String target, String expected) {
@@ -108,8 +116,8 @@ class MovePlannerTest {
     perform(next(), expected);
   }
 
-  private static String describe(MoveStep step) {
-    return switch (step) {
+  private String describe(MoveStep step) {
+    return switch (withoutLineage(step)) {
       case MoveStep.Abort abort -> "Abort " + abort.cause().code();
       case MoveStep.Wait(MoveStep.Awaited awaited) -> "Wait " + awaited;
       case MoveStep.Create(_, String copy) -> "Create " + copy.replace(ATTEMPT.toString(), "ID");
@@ -119,7 +127,6 @@ class MovePlannerTest {
 
   private void cancel() {
     fixture.put(cluster.volume("data").withMove(null));
-    progress = progress.ended();
   }
 
   @Test
@@ -164,8 +171,6 @@ class MovePlannerTest {
     inspectAndPerform("complete ID-2-0", "Complete");
     fixture.put(cluster.volume("data").boundTo(fixture.node("b")));
     perform(next(), "Done");
-    progress = progress.ended();
-    perform(cleanUp(), "Done");
   }
 
   @ParameterizedTest
@@ -429,55 +434,6 @@ class MovePlannerTest {
     assertThat(describe(next())).isEqualTo("Abort " + code);
   }
 
-  @ParameterizedTest
-  @CsvSource(
-      textBlock =
-          """
-          # source,          target,           verified, step
-          complete,          incomplete ID-2,  false,    Delete
-          complete,          incomplete ID-2,  true,     Delete
-          complete,          incomplete ID-1,  false,    Delete
-          complete,          complete ID-2,    false,    Done
-          complete,          complete ID-2,    true,     Done
-          complete,          complete ID-1,    false,    Done
-          complete,          complete,         false,    Done
-          complete,          incomplete other, false,    Done
-          complete,          none,             false,    Done
-          none,              incomplete ID-2,  true,     Done
-          incomplete other,  incomplete ID-2,  true,     Done
-          """)
-  void cleanupDeletesOnlyAnUnfinishedCopyWhoseOriginalExists(
-      String source, String target, boolean verified, String step) {
-    if (verified) {
-      progress = progress.after(new MoveStep.FinalPass(), now);
-    }
-    cancel();
-    perform(cleanUp(), "Inspect");
-
-    observe(source, target);
-
-    perform(cleanUp(), step);
-  }
-
-  @Test
-  void cleanupKeepsTheCopyOfAReleasedVolume() {
-    cancel();
-    fixture.put(cluster.volume("data").released(List.of()));
-
-    perform(cleanUp(), "Done");
-  }
-
-  @Test
-  void cleanupDoesNotDelayALaterMove() {
-    cancel();
-    progress = progress.afterFailure(cleanUp(), UNREACHABLE, now);
-    assertThat(describe(cleanUp())).isEqualTo("Retry");
-
-    fixture.put(cluster.volume("data").withMove(new Volume.Move(Samples.id("c"), Samples.id("2"))));
-
-    assertThat(describe(cleanUp())).isEqualTo("Done");
-  }
-
   @Test
   void deposedLeaderDoesNothing() {
     observe("complete", "incomplete other");
@@ -485,8 +441,6 @@ class MovePlannerTest {
     fixture.apply(new Mutation.StartTerm(3, Samples.id("b")));
 
     assertThat(describe(next())).isEqualTo("Done");
-    cancel();
-    assertThat(describe(cleanUp())).isEqualTo("Done");
   }
 
   @Test

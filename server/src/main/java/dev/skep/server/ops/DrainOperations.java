@@ -28,6 +28,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BiPredicate;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -76,7 +77,7 @@ public final class DrainOperations {
       AdmissionFunction step =
           plan.moves().isEmpty()
               ? ImpactReview.withEligibilityCheck((latest, request) -> drain(latest, request, node))
-              : start(plan.moves().getFirst(), options);
+              : startAgreed(plan.moves().getFirst(), options);
       AdmittedRequest done = change.submitConfirmed(step).toCompletableFuture().join().admitted();
       return view(node, plan, starting, ImpactReview.warnings(done, true));
     });
@@ -106,10 +107,11 @@ public final class DrainOperations {
   }
 
   private DrainPlan plan(
-      ClusterState state, Node node, DrainView.Request options, boolean force, boolean all) {
+      ClusterState state, Node node, DrainView.Request options, boolean force, boolean dryRun) {
     Replace replace =
         !options.replace() ? Replace.NONE : force ? Replace.ANY : Replace.PREVIOUS_COPIES;
-    DrainPlan unmeasured = DrainPlanner.plan(state, node, replace, UNMEASURED);
+    BiPredicate<String, Node> agreed = (name, target) -> dryRun || isAgreed(options, name, target);
+    DrainPlan unmeasured = DrainPlanner.plan(state, node, replace, agreed, UNMEASURED);
     // These checks come first, because a problem on the drained node would exclude every target.
     requireNone(
         node,
@@ -121,12 +123,13 @@ public final class DrainOperations {
       return unmeasured;
     }
     Predicate<String> measured =
-        all ? _ -> true : unmeasured.moves().getFirst().volumes()::contains;
+        dryRun ? _ -> true : unmeasured.moves().getFirst().volumes()::contains;
     DrainPlan plan =
         DrainPlanner.plan(
             state,
             node,
             replace,
+            agreed,
             (name, target) -> measured.test(name) ? measure(name, node, target) : Space.UNMEASURED);
     requireNone(node, plan.obstacles());
     List<DrainPlan.Move> redirected =
@@ -179,6 +182,19 @@ public final class DrainOperations {
                   String.join(
                       "\n  ", AdmissionWarning.truncate(obstacles.stream().distinct().toList()))));
     }
+  }
+
+  private static boolean isAgreed(DrainView.Request options, String volume, Node target) {
+    return target.id().toString().equals(options.replaces().get(volume));
+  }
+
+  /** The target can have a copy that it has not reported yet, which the move must not delete. */
+  private static AdmissionFunction startAgreed(DrainPlan.Move move, DrainView.Request options) {
+    boolean replace =
+        options.replace()
+            && move.volumes().stream().anyMatch(name -> isAgreed(options, name, move.target()));
+    return start(
+        move, new DrainView.Request(replace, options.bytesPerSecond(), options.replaces()));
   }
 
   private static AdmissionFunction start(DrainPlan.Move move, DrainView.Request options) {

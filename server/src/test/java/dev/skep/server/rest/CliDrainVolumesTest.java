@@ -148,6 +148,27 @@ class CliDrainVolumesTest {
   }
 
   @Test
+  void replaceDeletesOnlyTheCopiesThatThePrintedPlanNames() {
+    byte[] other = FakeVolumeStore.archive("other", _ -> {});
+    manager
+        .transfer()
+        .setAfterRead(_ -> {
+          manager.volumes(OTHER).put("queue", other);
+          Polling.until(
+              () -> state().node(OTHER).orElseThrow().description().hasLocalVolume("queue"));
+        });
+
+    CliResult first = run(1, DRAIN + " --replace --force");
+
+    assertThat(first.out()).doesNotContain("deletes its copy");
+    assertThat(first.err()).contains("node-2 has a copy of queue that the plan did not list");
+    assertThat(manager.volumes(OTHER).get("queue")).isEqualTo(other);
+    manager.transfer().setAfterRead(_ -> {});
+    assertThat(run(0, DRAIN + " --replace --force").out()).contains("deletes its copy of queue");
+    assertDrained();
+  }
+
+  @Test
   void serviceThatTheLastStepWouldStopRequiresForceFromTheStart() {
     run(0, "service create -d --name=tool --constraint=node.hostname==node-1 tool:1");
     awaitRunning("db@node-1", "mq@node-1", "tool@node-1");

@@ -270,14 +270,18 @@ class CliVolumeBackupTest {
   }
 
   @Test
-  void moveIsRejectedWhileABackupHoldsTheVolume() throws IOException {
+  void moveWaitsForABackupThatHoldsTheVolume() throws IOException {
     deploy(STOP);
     CountDownLatch resume = runUntil("backup", "backup", "run", name);
 
-    assertThat(error(1, "volume", "move", name, "node-2")).contains("is being backed up");
+    cli.runOk("volume", "move", "--detach", name, "node-2");
+    Polling.until(() ->
+        manager.moves().status(name).filter(it -> it.waitingFor().equals("backup")).isPresent());
 
     resume.countDown();
     assertThat(awaitRun().state()).isEqualTo(JobHistory.State.SUCCEEDED);
+    assertThat(backup().lastSnapshots().getFirst().node()).isEqualTo(SELF);
+    awaitRunningOn(OTHER);
   }
 
   @Test

@@ -17,6 +17,7 @@ import dev.skep.api.value.TaskState;
 import dev.skep.controllers.network.ClusterNetworks;
 import dev.skep.server.leader.runtime.LeaderTaskRunner;
 import dev.skep.server.leader.volume.FakeVolumeStore;
+import dev.skep.server.leader.volume.VolumeCleanupTask;
 import dev.skep.server.leader.volume.VolumeException;
 import dev.skep.server.leader.volume.VolumeTransfer.Pass;
 import dev.skep.server.leader.volume.VolumeTransfer.Request;
@@ -64,7 +65,9 @@ class CliVolumesTest {
 
   private LeaderTaskRunner startMover() {
     return new LeaderTaskRunner(
-        manager.cluster(), List.of(manager.moves()), new PrometheusRegistry());
+        manager.cluster(),
+        List.of(manager.moves(), new VolumeCleanupTask(manager::volumes)),
+        new PrometheusRegistry());
   }
 
   @AfterEach
@@ -155,8 +158,10 @@ class CliVolumesTest {
         });
   }
 
+  /** Stamps the original as its agent would, which the deletion of a copy requires. */
   private void awaitResumedWithoutLeftovers() {
     awaitRunningOn(SELF);
+    reportStamp(SELF, state().volumeByName("data").orElseThrow().stamp());
     Polling.until(() -> manager.volumes(OTHER).measure().isEmpty());
     assertThat(manager.volumes(SELF).get("data")).isEqualTo(ROWS);
   }
@@ -201,7 +206,7 @@ class CliVolumesTest {
   @Test
   void movesAVolumeWithItsTaskAndKeepsThePreviousCopy() {
     assertThat(cli.runOk("volume", "move", "data", "node-2"))
-        .contains("Moved volume data to node-2", "skep volume rm --node node-1 data");
+        .containsSubsequence("Moved volume data to node-2", "skep volume rm --node node-1 data");
 
     assertThat(running()).extracting(Task::node).containsExactly(OTHER);
     assertThat(manager.volumes(OTHER).get("data")).isEqualTo(ROWS);
@@ -553,8 +558,26 @@ class CliVolumesTest {
         "--image=" + InMemoryManager.BROKEN_IMAGE,
         "db");
 
-    assertThat(failure("volume", "move", "data", "node-2"))
+    CliResult result = cli.skep("volume", "move", "data", "node-2");
+
+    assertThat(result.code()).isEqualTo(3);
+    assertThat(result.err())
         .contains("service db failed to start: task: non-zero exit", "move --replace data node-1");
+    assertThat(result.out())
+        .contains("previous copy remains on node-1")
+        .doesNotContain("volume rm");
+  }
+
+  @Test
+  void nextLeaderDeletesTheCopyOfAMoveThatHasEnded() {
+    startBlockedMove(Pass.LIVE);
+    mover.close();
+    cli.runOk("volume", "move", "--cancel", "data");
+    assertThat(manager.volumes(OTHER).measure()).hasSize(1);
+
+    mover = startMover();
+
+    awaitResumedWithoutLeftovers();
   }
 
   @Test

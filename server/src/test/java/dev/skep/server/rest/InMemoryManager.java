@@ -465,7 +465,7 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
   /** Returns the volumes of a node, which reports them like an agent. */
   FakeVolumeStore volumes(Id node) {
     return volumes.computeIfAbsent(
-        node, _ -> new FakeVolumeStore(names -> reportVolumes(node, names)));
+        node, _ -> new FakeVolumeStore(inventory -> reportVolumes(node, inventory)));
   }
 
   /** Reports the names of a node's volumes like an agent. */

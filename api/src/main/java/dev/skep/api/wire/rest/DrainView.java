@@ -2,6 +2,7 @@ package dev.skep.api.wire.rest;
 
 import dev.skep.api.value.Immutable;
 import java.util.List;
+import java.util.Map;
 
 /**
  * The remaining steps of a drain that moves a node's pinned volumes first.
@@ -59,6 +60,12 @@ public record DrainView(
    * @param replace whether a move may delete a previous copy of the volume on its target. A forced
    *     request may also delete another volume with that name.
    * @param bytesPerSecond the bandwidth limit while the tasks run, or 0 for none
+   * @param replaces the copies that the user has agreed to delete, as the ID of the node by the
+   *     volume's name. A step deletes no other copy. A dry run ignores this, and proposes them.
    */
-  public record Request(boolean replace, long bytesPerSecond) {}
+  public record Request(boolean replace, long bytesPerSecond, Map<String, String> replaces) {
+    public Request {
+      replaces = Immutable.map(replaces);
+    }
+  }
 }

@@ -18,6 +18,7 @@ import dev.skep.cli.progress.DrainCheck;
 import dev.skep.cli.progress.WaitStatus;
 import dev.skep.cli.text.DockerFormat;
 import dev.skep.cli.text.TextTable;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -64,7 +65,7 @@ final class NodeDrainCommand extends ClientCommand {
   @Override
   public Integer call() {
     if (moveVolumes) {
-      drainWithVolumes(new DrainView.Request(replace, bandwidth.bytesPerSecond()));
+      drainWithVolumes(new DrainView.Request(replace, bandwidth.bytesPerSecond(), Map.of()));
     } else if (replace || bandwidth.bytesPerSecond() != 0) {
       throw CliException.usage("--replace and --bwlimit require --move-volumes");
     } else if (dryRun) {
@@ -97,9 +98,13 @@ final class NodeDrainCommand extends ClientCommand {
     String resume =
         "Node %s is not drained yet. To continue, run '%s'."
             .formatted(plan.node(), commandLine(request));
+    Map<String, String> replaces = new HashMap<>();
+    plan.moves()
+        .forEach(move -> move.replaces().forEach(name -> replaces.put(name, move.nodeId())));
     DrainCheck check;
     try (var _ = invocation().interrupts().register(() -> invocation().printNotice(resume))) {
-      check = moveAll(plan, path, request);
+      check =
+          moveAll(plan, path, new DrainView.Request(replace, request.bytesPerSecond(), replaces));
     } catch (CliException e) {
       throw new CliException(e.code(), e.getMessage() + "\n" + resume);
     }

@@ -66,14 +66,13 @@ public final class MoveFollower {
       moved = waiter.await(continuation, _ -> check(progress));
     }
     command.println("Moved %s to %s".formatted(names(), moved.node()));
-    command.println(
-        "The previous copy remains on %s. To delete it, run: skep volume rm --node %s %s"
-            .formatted(source, source, String.join(" ", volumes)));
+    command.println("The previous copy remains on " + source);
     return moved;
   }
 
   /**
-   * Waits until the services of all volumes run on the target, and prints the pause.
+   * Waits until the services of all volumes run on the target, and prints the pause. Only then does
+   * it suggest deleting the previous copy, which a service that fails there still needs.
    *
    * @param moved the result of {@link #awaitMove}
    */
@@ -98,6 +97,9 @@ public final class MoveFollower {
               "The pause lasted %.1f s, including the time to stop and start",
               pause / 1000.0));
     }
+    command.println(
+        "To delete the previous copy, run: skep volume rm --node %s %s"
+            .formatted(source, String.join(" ", volumes)));
   }
 
   private WaitStatus<VolumeView> check(TransferProgress progress) {

@@ -38,7 +38,7 @@ final class MoveActivity implements LeaderTask.Activity {
   private final VolumeMoveTask task;
   private final String name;
 
-  /** The progress of the latest move, or null once its cleanup has finished. */
+  /** The progress of the latest move, or null once its last step has ended. */
   private @Nullable MoveProgress current;
 
   /** The connections for the next step. An interrupted or failed step closes them. */
@@ -85,7 +85,6 @@ final class MoveActivity implements LeaderTask.Activity {
         default -> current = supervise(step, progress);
       }
     } catch (InterruptedException e) {
-      // No cleanup follows the end of a term.
       disconnect();
       task.clearStatus(name);
       throw e;
@@ -124,16 +123,6 @@ final class MoveActivity implements LeaderTask.Activity {
     try {
       if (stepThread != null) {
         stepThread.join();
-      }
-      MoveProgress progress = current.ended();
-      MoveStep step = MovePlanner.cleanUp(context.state(), progress, now());
-      while (!(step instanceof MoveStep.Done)) {
-        progress = perform(step, progress, nodes(progress));
-        step = MovePlanner.cleanUp(context.state(), progress, now());
-      }
-      if (progress.failure() != null) {
-        LOG.warn(
-            "cannot clean up after the move of volume {}: {}", name, progress.failure().error());
       }
       current = null;
     } finally {

@@ -1,6 +1,7 @@
 package dev.skep.server.leader.volume;
 
 import dev.skep.admission.stack.ExpiryRules;
+import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.Task;
@@ -8,27 +9,36 @@ import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeCleanup;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.IncompleteCopies.IncompleteCopy;
 import dev.skep.api.state.OwnedVolumes;
 import dev.skep.api.state.OwnedVolumes.Copy;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.StoredVolume;
 import dev.skep.controllers.volume.CleanupPlanner;
+import dev.skep.controllers.volume.CleanupPlanner.Abandoned;
+import dev.skep.controllers.volume.CleanupPlanner.Inspection;
 import dev.skep.server.leader.runtime.LeaderTask;
 import dev.skep.server.leader.runtime.NextStep;
 import dev.skep.server.leader.runtime.TermContext;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * Deletes the volumes of expiring stacks that have ended, as {@link CleanupPlanner} decides. It has
- * one key, so that the nodes' reports of the deletions do not interrupt it.
+ * Deletes the volumes of expiring stacks that have ended, and abandoned incomplete copies, as
+ * {@link CleanupPlanner} decides. It has one key, so that the nodes' reports of the deletions do
+ * not interrupt it.
  */
 public final class VolumeCleanupTask implements LeaderTask<String> {
   /** Delay after a failure. Changes do not shorten it, so that no engine is queried in a loop. */
   private static final Duration RETRY_DELAY = Duration.ofSeconds(10);
+
+  private static final Logger LOG = LoggerFactory.getLogger(VolumeCleanupTask.class);
 
   private final NodeVolumes.Connector connector;
 
@@ -43,14 +53,13 @@ public final class VolumeCleanupTask implements LeaderTask<String> {
 
   @Override
   public Set<String> keys(ClusterState state) {
-    return state.count(Kind.VOLUME_CLEANUP) == 0 ? Set.of() : Set.of("ended stacks");
+    return Set.of("volumes");
   }
 
   @Override
   public boolean affects(Change change, ClusterState state) {
     return switch (change.resource()) {
-      case VolumeCleanup _ -> true;
-      case Node _, Volume _, ScheduledBackup _ -> state.count(Kind.VOLUME_CLEANUP) > 0;
+      case VolumeCleanup _, Node _, Volume _, ScheduledBackup _ -> true;
       case Task task ->
           (!task.shouldRun() || task.state().isTerminal()) && state.count(Kind.VOLUME_CLEANUP) > 0;
       case null, default -> false;
@@ -96,6 +105,20 @@ public final class VolumeCleanupTask implements LeaderTask<String> {
           }
         }
       }
+      List<Abandoned> abandoned = CleanupPlanner.abandoned(context.state());
+      for (Abandoned entry : abandoned) {
+        IncompleteCopy copy = entry.copy();
+        try {
+          delete(entry);
+        } catch (VolumeException e) {
+          String key = copy.node().id() + "/" + copy.name();
+          failed.add(key);
+          if (!failing.contains(key)) {
+            LOG.warn(
+                "cannot delete an incomplete copy of volume {}: {}", copy.name(), e.getMessage());
+          }
+        }
+      }
       failing = failed;
       if (!failed.isEmpty()) {
         context.sleep(RETRY_DELAY);
@@ -103,7 +126,33 @@ public final class VolumeCleanupTask implements LeaderTask<String> {
       }
       // A container that was being created can bring a volume back before its node reports a
       // change.
-      return copies.isEmpty() ? NextStep.ON_CHANGE : NextStep.after(RETRY_DELAY);
+      return copies.isEmpty() && abandoned.isEmpty()
+          ? NextStep.ON_CHANGE
+          : NextStep.after(RETRY_DELAY);
+    }
+
+    private void delete(Abandoned abandoned) throws InterruptedException {
+      IncompleteCopy copy = abandoned.copy();
+      Id bound = Objects.requireNonNull(abandoned.original().node());
+      try (NodeVolumes node = new NodeVolumes(connector, copy.node());
+          NodeVolumes source = NodeVolumes.connect(connector, context.state(), bound)) {
+        Optional<StoredVolume> observed = node.get(volumes -> volumes.inspect(copy.name()));
+        if (observed.isEmpty()) {
+          return;
+        }
+        Inspection seen =
+            new Inspection(
+                observed.get(),
+                source.get(volumes -> volumes.inspect(copy.name())),
+                source.stampOf(abandoned.original()));
+        if (CleanupPlanner.mayDelete(context.confirmedState(), abandoned, seen)) {
+          node.run(volumes -> volumes.removeIfUnchanged(seen.copy()));
+          LOG.info(
+              "deleted the incomplete copy of volume {} on node {}",
+              copy.name(),
+              copy.node().meta().name());
+        }
+      }
     }
 
     private boolean delete(Copy copy) throws InterruptedException {

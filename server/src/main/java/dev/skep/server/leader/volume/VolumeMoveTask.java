@@ -17,8 +17,8 @@ import java.util.stream.Stream;
 
 /**
  * Performs the volume moves that are in progress. The key of a move is the name of its first
- * volume, so a later move of the same volumes waits until the earlier one has cleaned up. This
- * class is thread-safe.
+ * volume, so a later move of the same volumes waits until the earlier one has ended its last step.
+ * This class is thread-safe.
  */
 public final class VolumeMoveTask implements LeaderTask<String> {
   private final NodeVolumes.Connector connector;

@@ -249,7 +249,6 @@ final class Transfers {
    */
   static void awaitCleanup(Workload workload) {
     ChaosCluster cluster = workload.cluster();
-    removeListedCopies(cluster);
     List<String> items = new ArrayList<>();
     var _ =
         Wait.until(
@@ -262,15 +261,6 @@ final class Transfers {
               return items.isEmpty() || retryLater();
             });
     workload.recorder().add(new Leftovers(Instant.now(), items));
-  }
-
-  /** A move that fails while a node is unreachable leaves its copy for the operator. */
-  private static void removeListedCopies(ChaosCluster cluster) {
-    cluster.getFromAny("/volumes/" + Workload.VOLUME + "?size=true").stream()
-        .flatMap(volume -> volume.path("copies").valueStream())
-        .filter(copy -> copy.path("status").asString().equals("incomplete"))
-        .map(copy -> copy.path("node").asString())
-        .forEach(node -> cluster.operate("volume", "rm", "--node", node, Workload.VOLUME));
   }
 
   private static List<String> leftovers(ChaosCluster cluster, Host host) {

@@ -3,12 +3,14 @@ package dev.skep.server.leader.volume;
 import dev.skep.agent.runtime.ContainerRunner;
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.agent.runtime.VolumeStore;
+import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.value.StoredVolume;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -26,7 +28,7 @@ public final class FakeVolumeStore implements VolumeStore {
   private final Map<String, String> copies = new ConcurrentHashMap<>();
   private final Set<String> incompleteCopies = ConcurrentHashMap.newKeySet();
   private final Map<String, Boolean> standaloneIsRunning = new ConcurrentHashMap<>();
-  private final Consumer<List<String>> inventory;
+  private final Consumer<VolumeInventory> inventory;
   private volatile Function<String, List<String>> writingTasks = _ -> List.of();
   private volatile Function<String, Optional<VolumeStamp>> stamps = _ -> Optional.empty();
   private volatile Disk disk = archive -> archive;
@@ -39,8 +41,8 @@ public final class FakeVolumeStore implements VolumeStore {
     byte[] write(byte[] archive) throws RuntimeFailure, InterruptedException;
   }
 
-  /** Creates a store that reports the names of its complete volumes after each change. */
-  public FakeVolumeStore(Consumer<List<String>> inventory) {
+  /** Creates a store that reports its volumes after each change. */
+  public FakeVolumeStore(Consumer<VolumeInventory> inventory) {
     this.inventory = inventory;
   }
 
@@ -88,7 +90,10 @@ public final class FakeVolumeStore implements VolumeStore {
   }
 
   private synchronized void report() {
-    inventory.accept(archives.keySet().stream().filter(name -> !isIncomplete(name)).toList());
+    Map<String, String> incomplete = new HashMap<>(copies);
+    incomplete.values().retainAll(incompleteCopies);
+    List<String> complete = archives.keySet().stream().filter(name -> !isIncomplete(name)).toList();
+    inventory.accept(VolumeInventory.of(complete, List.of()).withIncomplete(incomplete));
   }
 
   @Override

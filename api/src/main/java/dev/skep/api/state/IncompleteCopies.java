@@ -1,0 +1,64 @@
+package dev.skep.api.state;
+
+import dev.skep.api.Id;
+import dev.skep.api.model.Node;
+import dev.skep.api.model.ScheduledBackup;
+import dev.skep.api.model.Volume;
+import java.util.Comparator;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** The rules for the incomplete copies of volumes that the nodes report. */
+public final class IncompleteCopies {
+  private IncompleteCopies() {}
+
+  /**
+   * An incomplete copy, as last reported by its node.
+   *
+   * @param name the volume's name
+   * @param id the ID of the copy
+   */
+  public record IncompleteCopy(Node node, String name, String id) {
+    /**
+     * Returns whether this is a copy of a volume's current data. That is false for the download of
+     * a restore, and for a copy from before a release.
+     */
+    public boolean isCopyOf(Volume volume) {
+      return name.equals(volume.name()) && id.endsWith(idSuffix(volume));
+    }
+  }
+
+  /** Returns the end of the ID of each copy of a volume, which names its {@link Volume#lineage}. */
+  public static String idSuffix(Volume volume) {
+    return "-of-" + volume.lineage();
+  }
+
+  /** Returns the incomplete copies on all nodes, sorted by name and node. */
+  public static List<IncompleteCopy> all(ClusterState state) {
+    return state
+        .nodes()
+        .flatMap(node ->
+            Stream.ofNullable(node.description().volumes())
+                .flatMap(inventory -> inventory.incomplete().entrySet().stream())
+                .map(entry -> new IncompleteCopy(node, entry.getKey(), entry.getValue())))
+        .sorted(Comparator.comparing(IncompleteCopy::name).thenComparing(it -> it.node().id()))
+        .toList();
+  }
+
+  /**
+   * Returns whether an operation in progress owns a node's copy of a volume, so that no cleanup may
+   * delete it. An operation also owns a copy that it has found there, and replaces that itself.
+   */
+  public static boolean isOwned(ClusterState state, Id node, String name) {
+    return state
+            .volumeByName(name)
+            .map(Volume::move)
+            .filter(it -> it.target().equals(node))
+            .isPresent()
+        || state
+            .backups()
+            .flatMap(ScheduledBackup::activeRestores)
+            .filter(restore -> restore.node().equals(node))
+            .anyMatch(it -> it.volume().equals(name) || it.stagingVolume().equals(name));
+  }
+}
