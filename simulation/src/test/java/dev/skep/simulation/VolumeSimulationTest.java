@@ -34,7 +34,7 @@ class VolumeSimulationTest implements FeatureSimulation {
   void lastCompleteCopyIsNeverDeletedDespiteFaults() {
     checkSeeds(
         0,
-        3,
+        4,
         "move succeeded",
         "write during a pass",
         "move continues the copy of an earlier leader",
