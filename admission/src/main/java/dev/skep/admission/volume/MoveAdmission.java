@@ -115,7 +115,7 @@ public final class MoveAdmission {
     return tx.build();
   }
 
-  /** A backup of the bound instance is no obstacle, because {@link #stop} waits for it. */
+  /** A backup of the bound instance does not prevent a move, because {@link #stop} waits for it. */
   private static void requireMovable(ClusterState state, Volume volume) {
     boolean backup =
         volume.node() != null && volume.hold() != null && volume.hold().until() != null;

@@ -58,7 +58,7 @@ public final class CleanupPlanner {
   public record Abandoned(IncompleteCopy copy, Volume original) {}
 
   /**
-   * What the engines have shown of an abandoned copy.
+   * An abandoned copy and its original, as their engines have shown them.
    *
    * @param copy the volume on the copy's node
    * @param original the volume on the bound node, or empty if it does not exist
