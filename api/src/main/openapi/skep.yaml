@@ -3624,7 +3624,7 @@ components:
       properties:
         kind:
           type: string
-          description: One of `image`, `container`, `log`, `volume`, or `archived logs`.
+          description: One of `image`, `container`, `log`, `volume`, `archived logs`, or `layer store`.
         name:
           type: string
           description: The name of the image, task, or volume.
@@ -5349,7 +5349,7 @@ components:
     LayerStoreView:
       description: The selected part of a node's layer store.
       type: object
-      required: [roomBytes, spareBytes, blobs, images]
+      required: [roomBytes, spareBytes, blobs, images, leaving]
       properties:
         roomBytes:
           type: integer
@@ -5367,6 +5367,9 @@ components:
           type: array
           items: { $ref: "#/components/schemas/LayerStoreViewImage" }
           description: The selected images.
+        leaving:
+          type: boolean
+          description: Whether the node is about to leave the cluster, so that its copies do not count.
     LayerStoreViewBlob:
       description: A layer or an image configuration.
       type: object

@@ -94,6 +94,11 @@ public record Node(
     return availability == Availability.DRAIN || isShuttingDown();
   }
 
+  /** Returns whether this is a drained worker, which is a node's last state before its removal. */
+  public boolean isDrainedWorker() {
+    return role == Role.WORKER && availability == Availability.DRAIN;
+  }
+
   /** Returns whether this node's tasks must be rescheduled because the node is down or drained. */
   public boolean evictsTasks() {
     return isDown() || isDrained();

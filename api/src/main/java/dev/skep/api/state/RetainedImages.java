@@ -1,12 +1,15 @@
 package dev.skep.api.state;
 
+import dev.skep.api.Id;
 import dev.skep.api.model.RemovedStack;
+import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.PushedImage;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -28,6 +31,30 @@ public final class RetainedImages {
                 Collectors.collectingAndThen(
                     Collectors.mapping(ServiceSpec::name, Collectors.toList()),
                     names -> names.stream().distinct().sorted().toList())));
+  }
+
+  /** Returns whether a service that is not being removed uses an image or can roll back to it. */
+  public static boolean isNeededByActiveService(ClusterState state, String image) {
+    Set<Id> active = state.activeServices().map(Service::id).collect(Collectors.toSet());
+    return state
+        .resources(Kind.SERVICE_REVISION)
+        .map(ServiceRevision.class::cast)
+        .anyMatch(it -> active.contains(it.service()) && uses(it.spec(), image));
+  }
+
+  /** Returns the sorted names of the removed stacks whose services used an image. */
+  public static List<String> removedStacksWith(ClusterState state, String image) {
+    return state
+        .resources(Kind.REMOVED_STACK)
+        .map(RemovedStack.class::cast)
+        .filter(stack -> stack.services().stream().anyMatch(spec -> uses(spec, image)))
+        .map(stack -> stack.meta().name())
+        .sorted()
+        .toList();
+  }
+
+  private static boolean uses(ServiceSpec spec, String image) {
+    return spec.task().container().image().equals(image);
   }
 
   private static Stream<ServiceSpec> specs(ClusterState state) {

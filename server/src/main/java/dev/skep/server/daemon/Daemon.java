@@ -306,13 +306,14 @@ final class Daemon implements AutoCloseable {
   /**
    * The store is outside the membership files, so a host keeps its layers for a restored cluster.
    */
-  private static FileLayerStore layerStore(Settings settings) {
+  private FileLayerStore layerStore(Settings settings) {
     return new FileLayerStore(
         settings.dataDir().resolve("images"),
         () ->
             DiskUsage.of(settings.dataDir())
                 .map(disk -> ImageSpace.of(disk, settings.diskLimit()))
                 .orElse(new ImageSpaceView(0, 0)),
+        () -> node.isLeaving(),
         System::nanoTime,
         Thread::startVirtualThread);
   }

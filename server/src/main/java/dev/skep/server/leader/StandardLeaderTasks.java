@@ -3,6 +3,7 @@ package dev.skep.server.leader;
 import dev.skep.api.Id;
 import dev.skep.api.state.Backup;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.RetainedImages;
 import dev.skep.api.value.PushedImage;
 import dev.skep.api.wire.rest.AutoscaleView;
 import dev.skep.api.wire.rest.VolumeView;
@@ -26,6 +27,7 @@ import dev.skep.server.leader.volume.VolumeCleanupTask;
 import dev.skep.server.leader.volume.VolumeMoveTask;
 import dev.skep.server.leader.volume.VolumeTransfer;
 import dev.skep.server.leader.webhook.NotificationTask;
+import dev.skep.server.metrics.MetricGroup;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import io.vertx.core.Vertx;
 import java.time.InstantSource;
@@ -64,6 +66,7 @@ public record StandardLeaderTasks(
     ImageTransferTask transfers = new ImageTransferTask(images);
     NotificationTask notifications = new NotificationTask(vertx, clock);
     VolumeMoveTask moves = new VolumeMoveTask(volumes, transfer);
+    ImageReplicationTask replication = new ImageReplicationTask(images, clock);
     LeaderTaskRunner runner =
         new LeaderTaskRunner(
             cluster,
@@ -72,12 +75,17 @@ public record StandardLeaderTasks(
                 new BackupTask(volumes, new BackupTask.Manager(node, clock, export)),
                 new CertificateTask(clock, random),
                 new GitSyncTask(gitSync, clock),
-                new ImageReplicationTask(images, clock),
+                replication,
                 transfers,
                 notifications,
                 new VolumeCleanupTask(volumes),
                 moves),
             metrics);
+    MetricGroup gauges = new MetricGroup(metrics);
+    gauges.addCallback(() ->
+        cluster.store().leadership().view().leader().filter(node::equals).isPresent()
+            ? replication.metrics()
+            : List.of());
     return new BackgroundTasks() {
       @Override
       public ImageProvider images() {
@@ -86,7 +94,12 @@ public record StandardLeaderTasks(
 
       @Override
       public List<PushedImage> imagesLostWithout(Id leaving) throws InterruptedException {
-        try (ClusterImages stored = new ClusterImages(cluster.store().state(), images)) {
+        if (RetainedImages.of(cluster.store().state()).noneMatch(PushedImage::matches)) {
+          return List.of();
+        }
+        // A stale state could omit that the removal of another node has begun.
+        ClusterState state = cluster.store().latest().toCompletableFuture().join();
+        try (ClusterImages stored = new ClusterImages(state, images)) {
           return stored.findLostWithout(leaving);
         }
       }
@@ -108,6 +121,7 @@ public record StandardLeaderTasks(
 
       @Override
       public void close() {
+        gauges.close();
         runner.close();
         notifications.close();
       }

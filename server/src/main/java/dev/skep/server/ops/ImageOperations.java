@@ -157,11 +157,28 @@ public final class ImageOperations {
     List<String> services =
         RetainedImages.servicesByImage(latest).getOrDefault(image.toString(), List.of());
     if (!services.isEmpty()) {
-      throw Rejection.failedPrecondition(
-          ("image %s is in use by %s, or a rollback needs it, which includes the stacks in"
-                  + " 'skep stack ls --removed'; skep removes it when it is no longer needed")
-              .formatted(image.displayName(), String.join(", ", services)));
+      throw Rejection.failedPrecondition(describeUse(latest, image, services));
     }
+  }
+
+  /** Explains why an image must stay, and names the command that releases it, if there is one. */
+  private static String describeUse(ClusterState state, PushedImage image, List<String> services) {
+    String name = image.toString();
+    String users = String.join(", ", services);
+    List<String> stacks = RetainedImages.removedStacksWith(state, name);
+    // For a stack that still has services, a purge would remove them too.
+    if (RetainedImages.isNeededByActiveService(state, name)
+        || stacks.stream().anyMatch(state.activeStackNames()::contains)) {
+      return "image %s is in use by %s, or a rollback needs it; skep removes it when it is no longer needed"
+          .formatted(image.displayName(), users);
+    } else if (stacks.isEmpty()) {
+      return "image %s is in use by %s until the removal of its tasks has finished; try again shortly"
+          .formatted(image.displayName(), users);
+    }
+    return ("image %s is kept so that a rollback can restore the removed stack %s; to release it, run"
+            + " 'skep stack rm --purge %s', which deletes the stack's saved definition, secrets, and"
+            + " archived logs, and then repeat this command")
+        .formatted(image.displayName(), String.join(", ", stacks), String.join(" ", stacks));
   }
 
   /** Calls this node's layer store on another thread. Managers do so through a tunnel. */

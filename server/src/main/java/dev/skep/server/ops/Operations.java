@@ -89,7 +89,7 @@ public record Operations(
           new ImageOperations(authorizer, endpoints.images(), imageLimits, clock),
           new BackupOperations(authorizer, endpoints.volumes()),
           new ContainerOperations(authorizer, endpoints, terminalHangup),
-          new UsageOperations(authorizer, usage),
+          new UsageOperations(authorizer, usage, endpoints.images().local()),
           new AutoscaleOperations(authorizer, daemons, clock),
           new StatusOperations(authorizer, nodeChecker, lostImages, clock),
           new AuditOperations(authorizer, daemons),

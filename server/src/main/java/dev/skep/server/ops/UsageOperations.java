@@ -8,16 +8,22 @@ import dev.skep.api.wire.rest.TaskUsageView;
 import dev.skep.api.wire.rest.UsageView;
 import dev.skep.server.cluster.membership.NodeInfo;
 import dev.skep.server.cluster.membership.NodeLifecycle;
+import dev.skep.server.leader.image.LocalLayers;
 import dev.skep.server.ops.usage.ClusterUsage;
 import dev.skep.server.ops.usage.UsageViews;
+import java.io.IOException;
+import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletionStage;
 
 /** Reports the resource usage of nodes and tasks. */
 public final class UsageOperations {
   private final Authorizer authorizer;
   private final ClusterUsage usage;
+  private final Optional<LocalLayers> layers;
 
-  UsageOperations(Authorizer authorizer, ClusterUsage usage) {
+  UsageOperations(Authorizer authorizer, ClusterUsage usage, Optional<LocalLayers> layers) {
+    this.layers = layers;
     this.authorizer = authorizer;
     this.usage = usage;
   }
@@ -39,7 +45,30 @@ public final class UsageOperations {
 
   /** Returns what uses the disks of this node. */
   public CompletionStage<DiskUsageView> ofLocalDisks() {
-    return authorizer.node(Permission.NODE_READ).diskUsage();
+    return authorizer
+        .node(Permission.NODE_READ)
+        .diskUsage()
+        .thenApplyAsync(this::withLayerStore, Thread::startVirtualThread);
+  }
+
+  private DiskUsageView withLayerStore(DiskUsageView view) {
+    long bytes = layerStoreBytes().orElse(0);
+    return bytes == 0
+        ? view
+        : view.with(
+            new DiskUsageView.Item("layer store", "pushed images", bytes, "see 'skep image ls'"));
+  }
+
+  /** Returns the size of this node's layer store in bytes, or empty if it is unknown. May block. */
+  public OptionalLong layerStoreBytes() {
+    authorizer.node(Permission.NODE_READ);
+    try {
+      return layers.isEmpty()
+          ? OptionalLong.empty()
+          : OptionalLong.of(layers.get().store().sizeBytes());
+    } catch (IOException e) {
+      return OptionalLong.empty();
+    }
   }
 
   private ClusterState state() {

@@ -115,7 +115,12 @@ public final class NodeMetrics {
         new GaugeBuilder("skep_disk_free_bytes", "Free space on the filesystem, in bytes.", "disk");
     DiskUsage.of(data).ifPresent(disk -> add(disk, "state", size, free));
     images.get().ifPresent(disk -> add(disk, "images", size, free));
-    return Stream.of(node.snapshot(), size.snapshot(), free.snapshot());
+    GaugeBuilder layers =
+        new GaugeBuilder(
+            "skep_layer_store_bytes",
+            "Size of the layers of pushed images on this node, in bytes.");
+    ops.usage().layerStoreBytes().ifPresent(bytes -> layers.addSeries(bytes));
+    return Stream.of(node.snapshot(), size.snapshot(), free.snapshot(), layers.snapshot());
   }
 
   private static String role(NodeInfo info) {

@@ -9,6 +9,7 @@ import dev.skep.api.Id;
 import dev.skep.api.model.Access;
 import dev.skep.api.value.PushedImage;
 import dev.skep.api.wire.codec.ApiCodec;
+import dev.skep.api.wire.rest.DiskUsageView;
 import dev.skep.api.wire.rest.ImagePushRequest;
 import dev.skep.api.wire.rest.ImageSpaceView;
 import dev.skep.api.wire.rest.LayerQuery;
@@ -30,7 +31,10 @@ import dev.skep.server.ops.NodeEndpoints;
 import dev.skep.server.ops.Operations;
 import dev.skep.server.ops.Principal;
 import dev.skep.server.ops.images.ImageLookup;
+import dev.skep.server.prometheus.NodeMetrics;
 import dev.skep.testbed.process.ExecResult;
+import io.prometheus.metrics.model.registry.PrometheusRegistry;
+import io.prometheus.metrics.model.snapshots.GaugeSnapshot;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpClientAgent;
@@ -89,6 +93,7 @@ class PushedImagesApiTest {
         new FileLayerStore(
             directory.resolve("images"),
             () -> new ImageSpaceView(1L << 40, 1L << 40),
+            () -> false,
             System::nanoTime,
             Runnable::run);
     // All nodes share this store, and are reached through this daemon's own API.
@@ -234,6 +239,94 @@ class PushedImagesApiTest {
     assertThat(ann.list().toCompletableFuture().join())
         .singleElement()
         .satisfies(image -> assertThat(image.usedBy()).containsExactly("shop_web"));
+  }
+
+  @Test
+  void imageOfARemovedStackIsReleasedByTheCommandInTheError() throws IOException {
+    OLD_IMAGE.storeIn(stored, LayerStore.Client.CLUSTER);
+    deploy(OLD);
+    assertThat(skep("image", "rm", OLD.toString()).stderr())
+        .contains("in use by shop_web")
+        .doesNotContain("--purge");
+
+    skep("stack", "rm", "shop").orThrow();
+    assertThat(skep("image", "rm", OLD.toString()).stderr())
+        .contains("'skep stack rm --purge shop'");
+    skep("stack", "rm", "--purge", "shop").orThrow();
+
+    await().atMost(TIMEOUT).until(() -> skep("image", "rm", OLD.toString()).succeeded());
+    assertThat(stored.sizeBytes()).isZero();
+  }
+
+  @Test
+  void nodeIsRemovedOnlyWhenARemainingNodeHasItsImage() throws IOException {
+    OLD_IMAGE.storeIn(stored, LayerStore.Client.CLUSTER);
+    deploy(OLD);
+    daemons = node -> node.equals(InMemoryManager.SELF) ? unreachable(node) : workingDaemon(node);
+
+    // On a busy machine, an earlier step can time out.
+    await()
+        .atMost(TIMEOUT)
+        .untilAsserted(() ->
+            assertThat(skep("node", "rm", "--drain", "--timeout=1s", "node-2").stderr())
+                .contains("store image " + OLD, "was not removed"));
+
+    daemons = this::workingDaemon;
+    assertThat(skep("node", "rm", "--drain", "node-2").orThrow().stdout())
+        .contains("node-2: removed");
+  }
+
+  @Test
+  void backupNamesTheServicesWhoseImagesItOmits() throws IOException {
+    String key = skep("backup", "keygen", "-o", "key").orThrow().text();
+    deploy("web:1");
+    assertThat(skep("cluster", "backup", "-r", key, "-o", "first").orThrow().stderr()).isEmpty();
+
+    deploy(OLD);
+    String warning = "the pushed images of shop_web are not saved";
+    assertThat(skep("cluster", "backup", "-r", key, "-o", "second").orThrow().stderr())
+        .contains(warning);
+
+    Files.writeString(directory.resolve("password"), "secret");
+    skep("secret", "create", "pw", "password").orThrow();
+    Files.writeString(
+        directory.resolve("backup.yml"),
+        """
+        apiVersion: skep.dev/v1
+        kind: Backup
+        metadata: {name: nightly}
+        spec:
+          repository: {url: "s3:host/bucket", secrets: {password: pw}}
+          cluster: {recipients: [%s]}
+        """
+            .formatted(key));
+    skep("apply", "-f", "backup.yml").orThrow();
+    assertThat(skep("backup", "run", "nightly").orThrow().stderr()).contains(warning);
+  }
+
+  @Test
+  void nodeReportsTheSizeOfItsLayerStore() throws IOException {
+    assertThat(send(HttpMethod.GET, "/node/disk", new byte[0])).doesNotContain("layer store");
+    NEW_IMAGE.storeIn(stored, LayerStore.Client.CLUSTER);
+    long bytes = (long) NEW_IMAGE.contents().getFirst().length + NEW_IMAGE.config().length;
+
+    DiskUsageView usage =
+        ApiCodec.decode(send(HttpMethod.GET, "/node/disk", new byte[0]), DiskUsageView.class);
+    assertThat(usage.totals().getLast())
+        .isEqualTo(new DiskUsageView.Item("layer store", "", bytes, ""));
+    assertThat(usage.largest().getLast().name()).isEqualTo("pushed images");
+
+    PrometheusRegistry registry = new PrometheusRegistry();
+    NodeMetrics.register(
+        registry, operations.forPrincipal(Principal.METRICS), directory, Optional::empty, "1");
+    assertThat(
+            registry.scrape().stream()
+                .filter(it -> it.getMetadata().getName().equals("skep_layer_store_bytes")))
+        .singleElement()
+        .isInstanceOfSatisfying(
+            GaugeSnapshot.class,
+            gauge ->
+                assertThat(gauge.getDataPoints().getFirst().getValue()).isEqualTo((double) bytes));
   }
 
   @Test

@@ -1,10 +1,12 @@
 package dev.skep.api.wire.rest;
 
 import dev.skep.api.value.Immutable;
+import dev.skep.api.value.PushedImage;
 import dev.skep.api.wire.json.Tree;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,12 +40,39 @@ public record BackupView(
     Verification verification,
     List<String> warnings,
     Instant createdAt) {
+  private static final int MAX_NAMED_SERVICES = 20;
+
   public BackupView {
     labels = WireDefaults.map(labels);
     runs = Immutable.list(runs);
     results = Immutable.list(results);
     restores = Immutable.list(restores);
     warnings = Immutable.list(warnings);
+  }
+
+  /**
+   * Returns the warning that a backup of the cluster state omits pushed images, or empty if no
+   * service uses one.
+   *
+   * @param images the image of each service, by the service's name
+   */
+  public static Optional<String> omittedImages(Map<String, String> images) {
+    List<String> services =
+        images.entrySet().stream()
+            .filter(entry -> PushedImage.matches(entry.getValue()))
+            .map(Map.Entry::getKey)
+            .sorted()
+            .toList();
+    if (services.isEmpty()) {
+      return Optional.empty();
+    }
+    int shown = Math.min(services.size(), MAX_NAMED_SERVICES);
+    return Optional.of(
+        ("the pushed images of %s%s are not saved; to restore the cluster on new hosts, keep the builds"
+                + " for 'skep image push', or copy images/ from a manager's data directory")
+            .formatted(
+                String.join(", ", services.subList(0, shown)),
+                shown < services.size() ? " (and " + (services.size() - shown) + " more)" : ""));
   }
 
   /**

@@ -2,7 +2,9 @@ package dev.skep.api.wire.rest;
 
 import dev.skep.api.value.Immutable;
 import dev.skep.api.value.Strings;
+import java.util.Comparator;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * The disks of a node, and what uses them.
@@ -31,6 +33,18 @@ public record DiskUsageView(List<Disk> disks, List<Item> totals, List<Item> larg
     return new DiskUsageView(List.of(), List.of(), List.of(), error);
   }
 
+  /** Returns this view with the only item of a further kind, at its position in both lists. */
+  public DiskUsageView with(Item item) {
+    Item total = new Item(item.kind(), "", item.bytes(), "");
+    return new DiskUsageView(disks, insert(totals, total), insert(largest, item), error);
+  }
+
+  private static List<Item> insert(List<Item> items, Item item) {
+    return Stream.concat(items.stream(), Stream.of(item))
+        .sorted(Comparator.comparingLong(Item::inodes).thenComparingLong(Item::bytes).reversed())
+        .toList();
+  }
+
   private static String line(String text) {
     return Strings.storedLine(Immutable.string(text), MAX_TEXT_LENGTH);
   }
@@ -54,8 +68,8 @@ public record DiskUsageView(List<Disk> disks, List<Item> totals, List<Item> larg
   /**
    * Something that uses disk space.
    *
-   * @param kind {@code image}, {@code container}, {@code log}, {@code volume}, or {@code archived
-   *     logs}
+   * @param kind {@code image}, {@code container}, {@code log}, {@code volume}, {@code archived
+   *     logs}, or {@code layer store}
    * @param name the name of the image, task or volume
    * @param bytes the size; a layer counts for each image that has it
    * @param inodes the number of inodes of a task's container or a volume, or 0 if they were not

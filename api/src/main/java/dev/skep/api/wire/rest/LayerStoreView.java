@@ -14,9 +14,10 @@ import java.util.stream.Stream;
  *
  * @param roomBytes how many more bytes the query's client may store
  * @param spareBytes how many more bytes fit without approaching disk pressure
+ * @param leaving whether the node is about to leave the cluster, so that its copies do not count
  */
 public record LayerStoreView(
-    long roomBytes, long spareBytes, List<Blob> blobs, List<Image> images) {
+    long roomBytes, long spareBytes, List<Blob> blobs, List<Image> images, boolean leaving) {
   /** Maximum size of a layer, both as stored and after decompression. */
   public static final long MAX_LAYER_BYTES = 64L << 30;
 

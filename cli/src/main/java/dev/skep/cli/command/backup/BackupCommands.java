@@ -4,8 +4,11 @@ import com.exceptionfactory.jagged.x25519.X25519KeyPairGenerator;
 import dev.skep.api.util.AtomicFile;
 import dev.skep.api.wire.codec.BackupCodec;
 import dev.skep.api.wire.json.RecordMapper;
+import dev.skep.api.wire.rest.BackupView;
 import dev.skep.api.wire.rest.RestoreView;
+import dev.skep.api.wire.rest.ServiceView;
 import dev.skep.cli.client.DaemonClient;
+import dev.skep.cli.client.DaemonException;
 import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ClientCommand;
 import dev.skep.cli.command.base.CommandGroup;
@@ -33,8 +36,10 @@ import java.security.KeyPair;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -167,7 +172,23 @@ public final class BackupCommands extends CommandGroup {
       } catch (IOException e) {
         throw CliException.failed("cannot create backup " + output + ": " + describe(e));
       }
+      findOmittedImages().ifPresent(warning -> invocation().printNotice("warning: " + warning));
       return ok();
+    }
+
+    private Optional<String> findOmittedImages() {
+      try {
+        Map<String, String> images = new HashMap<>();
+        daemon().list("/services", ServiceView.class).stream()
+            .filter(service -> !service.removing())
+            .forEach(service -> images.put(service.name(), service.image()));
+        return BackupView.omittedImages(images);
+      } catch (CliException | DaemonException e) {
+        // The backup is complete, so the command must not fail.
+        return Optional.of(
+            "pushed images are not saved, and the services that use them cannot be listed: "
+                + e.getMessage());
+      }
     }
 
     private void writeToStandardOutput() throws IOException {

@@ -98,13 +98,8 @@ public final class NodeRemoveCommand extends ClientCommand {
       check(node, hosts);
       drain(node);
       ProvisioningSteps steps = new ProvisioningSteps(invocation(), waitOptions.waiter(this));
-      if (!force) {
-        // A demoted node reconnects, and its images are not listed until it has.
-        steps.await(
-            "The node was not removed. Free disk space on another node and repeat the command, or add --force to lose the image.",
-            Duration.ZERO,
-            () -> findOnlyCopy(node));
-      }
+      // A demoted node reconnects, and its images are not listed until it has.
+      List<String> images = force ? List.of() : neededImagesOn(node);
       if (node.manager() != null) {
         println(node.hostname() + ": demoting to a worker");
         steps.retry(() -> patch(node, "worker", ""));
@@ -113,6 +108,12 @@ public final class NodeRemoveCommand extends ClientCommand {
             () ->
                 Optional.ofNullable(get(node.id()).manager())
                     .map(_ -> node.hostname() + " is still a member of the Raft cluster"));
+      }
+      if (!images.isEmpty()) {
+        steps.await(
+            "The node was not removed. Free disk space on another node and repeat the command, or add --force to lose the image.",
+            Duration.ZERO,
+            () -> findOnlyCopy(node, images));
       }
       hosts.inParallel(host -> {
         host.report("uninstalling skep");
@@ -129,12 +130,39 @@ public final class NodeRemoveCommand extends ClientCommand {
     }
   }
 
-  /** Describes a needed image that only this node stores. The leader copies such an image. */
-  private Optional<String> findOnlyCopy(NodeView node) {
-    return daemon().withLongTimeout().list("/images", StoredImageView.class).stream()
-        .filter(
-            image -> !image.usedBy().isEmpty() && image.nodes().equals(List.of(node.hostname())))
-        .map(image -> "only %s stores image %s".formatted(node.hostname(), image.name()))
+  private List<StoredImageView> storedImages() {
+    return daemon().withLongTimeout().list("/images", StoredImageView.class);
+  }
+
+  private List<String> neededImagesOn(NodeView node) {
+    return storedImages().stream()
+        .filter(image -> !image.usedBy().isEmpty() && image.nodes().contains(node.hostname()))
+        .map(StoredImageView::name)
+        .toList();
+  }
+
+  /**
+   * Describes one of a node's images that no remaining node stores. The leader copies such an
+   * image. The node is a drained worker by now, and those do not count, so two concurrent removals
+   * cannot rely on each other's copy.
+   */
+  private Optional<String> findOnlyCopy(NodeView node, List<String> images) {
+    List<StoredImageView> stored = storedImages();
+    List<String> remaining =
+        inventory.nodes().stream()
+            .filter(it -> !(it.role().equals("worker") && it.availability().equals("drain")))
+            .map(NodeView::hostname)
+            .toList();
+    List<String> safe =
+        stored.stream()
+            .filter(
+                it -> it.usedBy().isEmpty() || it.nodes().stream().anyMatch(remaining::contains))
+            .map(StoredImageView::name)
+            .toList();
+    return images.stream()
+        .filter(image -> !safe.contains(image))
+        .map(image ->
+            "only drained workers, such as %s, store image %s".formatted(node.hostname(), image))
         .findFirst();
   }
 

@@ -106,14 +106,16 @@ public final class ClusterImages implements AutoCloseable {
 
   /**
    * Returns the retained images that the cluster would lose with a node. If that node does not
-   * respond, it is assumed to have every image that the others lack.
+   * respond, it is assumed to have every image that the others lack. Nodes that may be leaving too
+   * do not count.
    */
   public List<PushedImage> findLostWithout(Id node) throws InterruptedException {
     List<PushedImage> retained =
         RetainedImages.of(state).flatMap(it -> PushedImage.parse(it).stream()).toList();
     Function<LayerSurvey, List<PushedImage>> notElsewhere =
         found -> {
-          LayerSurvey others = found.filter(reply -> !reply.node().id().equals(node));
+          LayerSurvey others =
+              found.filter(reply -> !reply.node().id().equals(node) && !reply.mayLeave());
           return retained.stream().filter(image -> !others.isAvailable(image)).toList();
         };
     if (retained.isEmpty() || state.node(node).filter(it -> !it.isDown()).isEmpty()) {
@@ -304,10 +306,13 @@ public final class ClusterImages implements AutoCloseable {
     int required = stores.requiredCopies();
     return stores.survey(
         client.keep(config.digests()),
-        found -> found.count(reply -> reply.hasAll(config.digests())) >= required,
+        found ->
+            found.count(reply -> !reply.mayLeave() && reply.hasAll(config.digests())) >= required,
         found ->
             found.missing(config.layers()).isEmpty()
-                && found.count(reply -> bytesToCopy(config, found, reply) <= comfortableRoom(reply))
+                && found.count(reply ->
+                    !reply.mayLeave()
+                        && bytesToCopy(config, found, reply) <= comfortableRoom(reply))
                     >= required);
   }
 
@@ -364,6 +369,7 @@ public final class ClusterImages implements AutoCloseable {
     ranked.sort(
         Comparator.comparing((Reply reply) -> isCrowded(config, survey, reply))
             .thenComparing(reply -> !reply.isManager())
+            .thenComparing(Reply::mayLeave)
             .thenComparing(reply -> !present.contains(reply))
             .thenComparingLong(reply -> bytesToCopy(config, survey, reply)));
     Deque<Reply> candidates =
@@ -483,15 +489,19 @@ public final class ClusterImages implements AutoCloseable {
 
   /**
    * Replaces the lost copies of an image, and returns whether it has all of them. A manager with
-   * room also replaces a worker, which may be about to leave or may lie. Failures are logged.
+   * room also replaces a worker, which may be about to leave or may lie. Any node replaces a worker
+   * if all holders are drained workers. Failures are logged.
    */
   boolean repair(PushedImage image, LayerSurvey all, Instant now) throws InterruptedException {
     String name = image.toString();
     List<Reply> holders = all.holders(name);
     boolean enough = holders.size() >= stores.requiredCopies();
-    LayerSurvey otherManagers = all.filter(reply -> reply.isManager() && !holders.contains(reply));
+    boolean endangered = holders.stream().allMatch(Reply::mayLeave);
+    LayerSurvey better =
+        all.filter(reply ->
+            (reply.isManager() || endangered) && !reply.mayLeave() && !holders.contains(reply));
     if (enough
-        && (otherManagers.replies().isEmpty()
+        && (better.replies().isEmpty()
             || holders.stream().filter(Reply::isManager).count() >= stores.requiredCopies())) {
       return true;
     }
@@ -500,7 +510,7 @@ public final class ClusterImages implements AutoCloseable {
       Optional<ImageConfig> config = stores.config(all, image);
       if (config.isEmpty() || !all.missing(config.get().layers()).isEmpty()) {
         return false;
-      } else if (enough && otherManagers.count(it -> !isCrowded(config.get(), all, it)) == 0) {
+      } else if (enough && better.count(it -> !isCrowded(config.get(), all, it)) == 0) {
         return true;
       }
       Optional<Image> known = all.records(name).stream().findFirst();

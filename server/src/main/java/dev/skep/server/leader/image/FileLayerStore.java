@@ -34,6 +34,7 @@ import java.util.UUID;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -90,6 +91,7 @@ public final class FileLayerStore implements LayerStore {
 
   private final Path root;
   private final Supplier<ImageSpaceView> space;
+  private final BooleanSupplier leaving;
   private final LongSupplier nanoTime;
   private final Executor background;
   private final AtomicBoolean verifying = new AtomicBoolean();
@@ -129,16 +131,28 @@ public final class FileLayerStore implements LayerStore {
    *
    * @param root the directory, which is created on first use
    * @param space measures the disk of that directory
+   * @param leaving tests whether this node is about to leave the cluster; it must not block
    * @param nanoTime a monotonic clock, such as {@link System#nanoTime}
    * @param background runs the periodic verification
    */
   public FileLayerStore(
-      Path root, Supplier<ImageSpaceView> space, LongSupplier nanoTime, Executor background) {
+      Path root,
+      Supplier<ImageSpaceView> space,
+      BooleanSupplier leaving,
+      LongSupplier nanoTime,
+      Executor background) {
     this.root = root;
     this.space = space;
+    this.leaving = leaving;
     this.nanoTime = nanoTime;
     this.background = background;
     this.used = Files.isDirectory(root);
+  }
+
+  /** Returns the total size of the stored layers and configurations, in bytes. May block. */
+  public synchronized long sizeBytes() throws IOException {
+    load();
+    return blobs.values().stream().mapToLong(stored -> stored.blob.bytes()).sum();
   }
 
   /** Returns whether this node has seen a push or maintenance, even if it stores nothing. */
@@ -182,7 +196,8 @@ public final class FileLayerStore implements LayerStore {
         room(new Client(query.client(), query.administrator()), free),
         free.spareBytes(),
         found,
-        selected);
+        selected,
+        leaving.getAsBoolean());
   }
 
   @Override
@@ -237,6 +252,9 @@ public final class FileLayerStore implements LayerStore {
 
   @Override
   public synchronized void commit(Image image, Client client) throws IOException {
+    if (leaving.getAsBoolean()) {
+      throw new IOException("the node is leaving the cluster");
+    }
     load();
     List<StoredBlob> needed = new ArrayList<>();
     for (String digest : image.digests()) {

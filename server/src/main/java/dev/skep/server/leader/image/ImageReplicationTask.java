@@ -12,10 +12,14 @@ import dev.skep.api.wire.rest.LayerQuery;
 import dev.skep.server.leader.runtime.LeaderTask;
 import dev.skep.server.leader.runtime.NextStep;
 import dev.skep.server.leader.runtime.TermContext;
+import dev.skep.server.metrics.GaugeBuilder;
+import io.prometheus.metrics.model.snapshots.GaugeSnapshot;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -36,9 +40,9 @@ public final class ImageReplicationTask implements LeaderTask<ImageReplicationTa
   private static final Duration REMOVAL_TIME = Duration.ofSeconds(30);
 
   /** The properties of a node that determine where copies belong. */
-  private record NodeState(Node.State state, boolean manager) {
+  private record NodeState(Node.State state, boolean manager, boolean drainedWorker) {
     static NodeState of(Node node) {
-      return new NodeState(node.status().state(), node.manager() != null);
+      return new NodeState(node.status().state(), node.manager() != null, node.isDrainedWorker());
     }
   }
 
@@ -52,9 +56,23 @@ public final class ImageReplicationTask implements LeaderTask<ImageReplicationTa
   private final ImageConnector connector;
   private final InstantSource clock;
 
+  /** The result of the latest check of this term, or empty before the first one. */
+  private volatile OptionalLong underReplicated = OptionalLong.empty();
+
   public ImageReplicationTask(ImageConnector connector, InstantSource clock) {
     this.clock = clock;
     this.connector = connector;
+  }
+
+  /** Returns the metrics of the latest check, if any. They are current only on the leader. */
+  public List<GaugeSnapshot> metrics() {
+    return underReplicated.stream()
+        .mapToObj(count ->
+            GaugeBuilder.single(
+                "skep_images_under_replicated",
+                "Number of needed pushed images that have too few copies after the latest repair.",
+                count))
+        .toList();
   }
 
   @Override
@@ -128,6 +146,7 @@ public final class ImageReplicationTask implements LeaderTask<ImageReplicationTa
 
   @Override
   public Activity start(Scope key, TermContext context) {
+    underReplicated = OptionalLong.empty();
     return new Activity() {
       // A push creates its own copies, and the nodes need time to connect to a new leader.
       private Map<Id, NodeState> checkedNodes = nodeStates(context.state());
@@ -143,9 +162,13 @@ public final class ImageReplicationTask implements LeaderTask<ImageReplicationTa
         }
         try (ClusterImages images = new ClusterImages(state, connector)) {
           LayerSurvey survey = images.stores().survey(LayerQuery.ALL);
+          long failed = 0;
           for (PushedImage image : imagesToKeep(state).toList()) {
-            images.repair(image, survey, clock.instant());
+            if (!images.repair(image, survey, clock.instant())) {
+              failed++;
+            }
           }
+          underReplicated = OptionalLong.of(failed);
           expiry = expiry.next(survey, retained(context), System.nanoTime());
           collect(images.stores(), survey, expiry, context);
         }

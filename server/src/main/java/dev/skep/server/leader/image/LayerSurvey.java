@@ -38,6 +38,11 @@ record LayerSurvey(List<Reply> replies, List<Node> unreachable) {
       return node.manager() != null;
     }
 
+    /** Returns whether the node may be removed without a further check of its images. */
+    boolean mayLeave() {
+      return view.leaving() || node.isDrainedWorker();
+    }
+
     boolean hasAll(List<String> digests) {
       return blobs.keySet().containsAll(digests);
     }
@@ -72,9 +77,10 @@ record LayerSurvey(List<Reply> replies, List<Node> unreachable) {
     return replies.stream().flatMap(reply -> reply.image(name).stream()).toList();
   }
 
-  /** Returns the nodes that have the record and all blobs of an image. */
+  /** Returns the nodes that have the record and all blobs of an image, and are not leaving. */
   List<Reply> holders(String name) {
     return replies.stream()
+        .filter(reply -> !reply.view().leaving())
         .filter(
             reply -> reply.image(name).filter(image -> reply.hasAll(image.digests())).isPresent())
         .toList();

@@ -16,7 +16,10 @@ import dev.skep.api.wire.rest.BackupView;
 import dev.skep.api.wire.rest.JobView;
 import dev.skep.api.wire.rest.ReasonView;
 import dev.skep.controllers.health.ClusterHealth;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /** Builds the API views of scheduled backups. */
@@ -51,8 +54,23 @@ public final class BackupViews {
             .toList(),
         backup.restores().reversed().stream().map(restore -> of(health.state(), restore)).toList(),
         of(backup.spec(), backup.verification()),
-        BackupCoverage.warnings(health.state(), backup),
+        warnings(health.state(), backup),
         backup.meta().createdAt());
+  }
+
+  /**
+   * No setting saves pushed images, so their warning appears here and not in the cluster status.
+   */
+  private static List<String> warnings(ClusterState state, ScheduledBackup backup) {
+    List<String> warnings = new ArrayList<>(BackupCoverage.warnings(state, backup));
+    if (!backup.spec().recipients().isEmpty()) {
+      Map<String, String> images = new HashMap<>();
+      BackupCoverage.servicesOf(state)
+          .values()
+          .forEach(spec -> images.put(spec.name(), spec.task().container().image()));
+      BackupView.omittedImages(images).ifPresent(warnings::add);
+    }
+    return warnings;
   }
 
   private static List<JobView.RunView> runs(JobHistory history) {

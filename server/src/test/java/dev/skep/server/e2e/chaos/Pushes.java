@@ -1,5 +1,6 @@
 package dev.skep.server.e2e.chaos;
 
+import static dev.skep.server.e2e.chaos.ChaosCluster.await;
 import static dev.skep.server.e2e.chaos.ChaosCluster.docker;
 import static dev.skep.server.e2e.chaos.ChaosCluster.retryLater;
 import static dev.skep.server.e2e.chaos.ChaosCluster.write;
@@ -154,7 +155,21 @@ final class Pushes {
     }
     cluster.boot(lost);
     // The disks are small.
-    pushes.forEach(push -> cluster.operate("image", "rm", push.reference));
+    for (Attempt push : pushes) {
+      await("the removal of " + push.reference, () -> remove(push) || retryLater());
+    }
+  }
+
+  /**
+   * Tries to remove an image, follows the advice of a rejection, and returns whether it is gone.
+   */
+  private boolean remove(Attempt push) {
+    ExecResult removal = cluster.operate("image", "rm", push.reference);
+    if (removal.stderr().contains("'skep stack rm --purge " + push.name + "'")) {
+      cluster.operate("stack", "rm", "--purge", push.name);
+    }
+    // An attempt that failed for an unreachable node may have removed all copies.
+    return removal.succeeded() || removal.stderr().contains("no reachable node has image");
   }
 
   private static boolean isRunning(Host host, Attempt push) {

@@ -22,6 +22,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -126,6 +127,41 @@ class ClusterImagesTest {
 
     nodes.host(1).reachable = true;
     nodes.repair(NEW);
+    assertThat(lostWithout(1)).isEmpty();
+  }
+
+  @Test
+  void holdersThatLeaveTogetherDoNotRelyOnEachOther() throws Exception {
+    nodes.push(NEW, ANN);
+    nodes.host(0).leaving = true;
+    assertThat(lostWithout(0)).isEmpty();
+
+    nodes.host(1).leaving = true;
+    assertThat(lostWithout(1)).containsExactly(NEW.reference());
+    assertThat(nodes.cluster().list().getFirst().nodes()).isEmpty();
+
+    assertThat(nodes.repair(NEW)).isEqualTo(nodes.names(2, 3));
+    assertThat(lostWithout(1)).isEmpty();
+  }
+
+  @Test
+  void leavingNodeConfirmsNoPush() throws Exception {
+    IntStream.range(0, 3).forEach(index -> nodes.host(index).leaving = true);
+
+    assertThatThrownBy(() -> nodes.push(NEW, ANN)).hasMessageContaining("is leaving the cluster");
+  }
+
+  @Test
+  void imageThatOnlyDrainedWorkersStoreIsCopiedToAnotherWorker() throws Exception {
+    nodes.push(NEW, ANN);
+    nodes.host(2).capacity = 0;
+    for (TestNodes.Host host : nodes.hosts.subList(0, 2)) {
+      host.demote();
+      host.node = host.node.withAvailability(Node.Availability.DRAIN);
+    }
+    assertThat(lostWithout(1)).containsExactly(NEW.reference());
+
+    assertThat(nodes.repair(NEW)).contains(nodes.host(3).name());
     assertThat(lostWithout(1)).isEmpty();
   }
 

@@ -19,7 +19,7 @@ class ImageExpiryTest {
   private static LayerSurvey survey(long version, long spareBytes) {
     Image record =
         new Image(IMAGE.name(), IMAGE.layers(), Instant.ofEpochSecond(version), List.of());
-    LayerStoreView view = new LayerStoreView(1, spareBytes, List.of(), List.of(record));
+    LayerStoreView view = new LayerStoreView(1, spareBytes, List.of(), List.of(record), false);
     return new LayerSurvey(List.of(new LayerSurvey.Reply(Samples.node("a"), view)), List.of());
   }
 

@@ -26,6 +26,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -181,6 +182,74 @@ class ImageTasksTest {
     await()
         .atMost(Duration.ofMinutes(1))
         .until(() -> !nodes.host(2).store.query(LayerQuery.ALL).images().isEmpty());
+  }
+
+  /** Starts the task for a service's image, which the first two nodes store. */
+  private ImageReplicationTask replicate(TestNodes nodes) throws InterruptedException {
+    TestImage image = TestImage.of("web", TestImage.layer(1, 100));
+    nodes.push(image, TestNodes.ANN);
+    leader.commit(nodes.puts().toArray(Mutation[]::new));
+    ServiceSpec spec = Samples.spec("web", 1);
+    leader.commit(
+        Samples.create(
+            spec.withTask(
+                spec.task().withContainer(spec.task().container().withImage(image.name())))));
+    ImageReplicationTask task = new ImageReplicationTask(nodes.connector(), InstantSource.system());
+    leader.run(task);
+    await().atMost(Duration.ofMinutes(1)).until(() -> leader.metric("step_duration_seconds") > 0);
+    return task;
+  }
+
+  private void changeNode(TestNodes.Host host, UnaryOperator<Node> change) {
+    leader.commit(
+        new Mutation.Put(
+            change.apply(leader.access().store().state().node(host.node.id()).orElseThrow())));
+  }
+
+  private static void awaitUnderReplicated(ImageReplicationTask task, Double... values) {
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .untilAsserted(() ->
+            assertThat(
+                    task.metrics().stream()
+                        .map(gauge -> gauge.getDataPoints().getFirst().getValue()))
+                .containsExactly(values));
+  }
+
+  @Test
+  void copiesFollowDemotionsAndPromotions(@TempDir Path directory) throws Exception {
+    TestNodes nodes = new TestNodes(directory, 3, 1);
+    ImageReplicationTask task = replicate(nodes);
+
+    changeNode(nodes.host(0), node -> node.withRole(Node.Role.WORKER).withManager(null));
+    awaitUnderReplicated(task, 0.0);
+    assertThat(nodes.host(2).files("refs")).hasSize(1);
+    assertThat(nodes.host(3).files("refs")).isEmpty();
+
+    changeNode(nodes.host(0), node -> node.withStatus(node.status().withState(Node.State.DOWN)));
+    changeNode(nodes.host(1), node -> node.withRole(Node.Role.WORKER).withManager(null));
+    changeNode(
+        nodes.host(3),
+        node -> node.withRole(Node.Role.MANAGER).withManager(nodes.host(1).node.manager()));
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .until(() -> !nodes.host(3).store.query(LayerQuery.ALL).images().isEmpty());
+  }
+
+  @Test
+  void imageWhoseCopyCannotBeReplacedIsCountedUntilTheNextTerm(@TempDir Path directory)
+      throws Exception {
+    TestNodes nodes = new TestNodes(directory, 3, 0);
+    ImageReplicationTask task = replicate(nodes);
+    nodes.host(2).capacity = 0;
+
+    leader.commit(new Mutation.Delete(Kind.NODE, nodes.host(0).node.id()));
+    awaitUnderReplicated(task, 1.0);
+
+    leader.depose();
+    awaitActive(0);
+    leader.elect();
+    awaitUnderReplicated(task);
   }
 
   @Test

@@ -77,6 +77,7 @@ final class TestNodes {
     volatile Node node;
     volatile LayerStore store;
     volatile boolean reachable = true;
+    volatile boolean leaving;
     volatile long capacity = 100L << 30;
     volatile int sparePercent = 100;
     volatile long engineSpace = Long.MAX_VALUE;
@@ -89,7 +90,8 @@ final class TestNodes {
     }
 
     FileLayerStore open() {
-      return new FileLayerStore(directory, this::storeSpace, nanos::get, Runnable::run);
+      return new FileLayerStore(
+          directory, this::storeSpace, () -> leaving, nanos::get, Runnable::run);
     }
 
     private ImageSpaceView storeSpace() {
@@ -154,6 +156,10 @@ final class TestNodes {
           (LayerStore)
               Proxy.newProxyInstance(
                   LayerStore.class.getClassLoader(), new Class<?>[] {LayerStore.class}, handler);
+    }
+
+    void demote() {
+      node = node.withRole(Node.Role.WORKER).withManager(null);
     }
 
     void markDown() {

@@ -78,6 +78,7 @@ public final class NodeDaemon implements NodeLifecycle, AutoCloseable {
   private volatile @Nullable LockedManager locked;
   private volatile @Nullable ClusterJoiner pendingJoin;
   private volatile @Nullable Thread joinThread;
+  private volatile boolean leaving;
   private volatile String error = "";
   private volatile String dockerError = "";
 
@@ -354,17 +355,30 @@ public final class NodeDaemon implements NodeLifecycle, AutoCloseable {
             () -> {
               @Nullable Member currentMember = member;
               @Nullable LockedManager lockedManager = locked;
-              if (lockedManager != null) {
-                lockedManager.prepareToLeave(force);
-              } else if (currentMember != null) {
-                new GracefulLeave(currentMember).prepare(force);
-              } else {
-                throw LifecycleException.notMember();
+              leaving = true;
+              try {
+                if (lockedManager != null) {
+                  lockedManager.prepareToLeave(force);
+                } else if (currentMember != null) {
+                  new GracefulLeave(currentMember).prepare(force);
+                } else {
+                  throw LifecycleException.notMember();
+                }
+                removeMembership();
+              } finally {
+                leaving = false;
               }
-              removeMembership();
               return true;
             })
         .thenAccept(done -> {});
+  }
+
+  /**
+   * Returns whether this node is trying to leave the cluster. It is true before the node asks for
+   * permission, so two nodes that leave together cannot both rely on the other's copy of an image.
+   */
+  public boolean isLeaving() {
+    return leaving;
   }
 
   /** Stops the member and deletes its files. */

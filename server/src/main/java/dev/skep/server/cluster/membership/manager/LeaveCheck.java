@@ -60,7 +60,8 @@ final class LeaveCheck {
     }
     if (!lost.isEmpty()) {
       throw reject(
-          ("no other reachable node stores image %s, which a service or a rollback needs. skep"
+          ("no other reachable node stores image %s, which a service or a rollback needs."
+                  + " Drained workers and nodes that are leaving do not count. skep"
                   + " copies it within 5 minutes if another node has enough free disk space. Try again"
                   + " when 'skep image ls' on a manager lists another node, or use --force to lose the image")
               .formatted(lost.getFirst().displayName()));
