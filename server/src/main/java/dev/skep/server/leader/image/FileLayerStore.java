@@ -30,7 +30,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.UUID;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
@@ -38,8 +37,6 @@ import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -84,12 +81,9 @@ public final class FileLayerStore implements LayerStore {
   /** A modification time that matches no file. */
   private static final FileTime UNVERIFIED = FileTime.fromMillis(Long.MIN_VALUE);
 
-  private static final Pattern BLOB_NAME =
-      Pattern.compile("([0-9a-f]{64})\\.([0-9a-f]{64})\\.([0-9]{1,11})\\.([0-9]{1,11})");
-
   private static final Logger LOG = LoggerFactory.getLogger(FileLayerStore.class);
 
-  private final Path root;
+  private final LayerFiles files;
   private final Supplier<ImageSpaceView> space;
   private final BooleanSupplier leaving;
   private final LongSupplier nanoTime;
@@ -141,7 +135,7 @@ public final class FileLayerStore implements LayerStore {
       BooleanSupplier leaving,
       LongSupplier nanoTime,
       Executor background) {
-    this.root = root;
+    this.files = new LayerFiles(root);
     this.space = space;
     this.leaving = leaving;
     this.nanoTime = nanoTime;
@@ -207,7 +201,7 @@ public final class FileLayerStore implements LayerStore {
     if (stored == null) {
       throw new IOException("the node no longer has the layer");
     }
-    return Files.newInputStream(file(stored.blob));
+    return Files.newInputStream(files.of(stored.blob));
   }
 
   @Override
@@ -225,8 +219,7 @@ public final class FileLayerStore implements LayerStore {
   private synchronized Upload startUpload(Client client) throws IOException {
     load();
     createDirectories();
-    Upload upload =
-        new Upload(client, root.resolve("uploads").resolve(UUID.randomUUID().toString()));
+    Upload upload = new Upload(client, files.newUpload());
     uploads.add(upload);
     return upload;
   }
@@ -239,8 +232,8 @@ public final class FileLayerStore implements LayerStore {
       if (modified != null) {
         delete(modified);
       }
-      AtomicFile.rename(upload.file, file(blob));
-      stored = new StoredBlob(blob, Files.getLastModifiedTime(file(blob)), now);
+      AtomicFile.rename(upload.file, files.of(blob));
+      stored = new StoredBlob(blob, Files.getLastModifiedTime(files.of(blob)), now);
       stored.writer = upload.client.name();
       stored.writtenAt = now;
       blobs.put(blob.digest(), stored);
@@ -286,7 +279,7 @@ public final class FileLayerStore implements LayerStore {
       record = new Image(image.name(), image.layers(), image.pushedAt(), clients);
     }
     createDirectories();
-    AtomicFile.write(file(record), ApiCodec.encode(record).getBytes(UTF_8));
+    AtomicFile.write(files.of(record), ApiCodec.encode(record).getBytes(UTF_8));
     images.put(record.name(), record);
     needed.forEach(stored -> stored.leases.remove(client.name()));
   }
@@ -296,8 +289,8 @@ public final class FileLayerStore implements LayerStore {
     load();
     @Nullable Image current = images.get(image.name());
     if (current != null && current.pushedAt().equals(image.pushedAt())) {
-      Files.deleteIfExists(file(current));
-      AtomicFile.syncParent(file(current));
+      Files.deleteIfExists(files.of(current));
+      AtomicFile.syncParent(files.of(current));
       images.remove(image.name());
       deleteUnused();
     }
@@ -359,7 +352,7 @@ public final class FileLayerStore implements LayerStore {
     if (stored == null) {
       return;
     }
-    Path file = file(stored.blob);
+    Path file = files.of(stored.blob);
     @Nullable FileTime verified = null;
     try (InputStream content = Files.newInputStream(file)) {
       FileTime modified = Files.getLastModifiedTime(file);
@@ -401,18 +394,19 @@ public final class FileLayerStore implements LayerStore {
       return null;
     }
     try {
-      BasicFileAttributes file = Files.readAttributes(file(stored.blob), BasicFileAttributes.class);
+      BasicFileAttributes file =
+          Files.readAttributes(files.of(stored.blob), BasicFileAttributes.class);
       if (file.size() == stored.blob.bytes() && file.lastModifiedTime().equals(stored.modified)) {
         return stored;
       } else if (!stored.modified.equals(UNVERIFIED)) {
         LOG.warn(
             "layer {} was modified and may be corrupt, so it is not used until it is verified; check the disk",
-            file(stored.blob));
+            files.of(stored.blob));
         stored.modified = UNVERIFIED;
       }
       return null;
     } catch (NoSuchFileException e) {
-      LOG.warn("layer {} has disappeared; check the disk", file(stored.blob));
+      LOG.warn("layer {} has disappeared; check the disk", files.of(stored.blob));
       blobs.remove(digest);
       return null;
     }
@@ -422,7 +416,7 @@ public final class FileLayerStore implements LayerStore {
    * If an image's file was deleted, keeps its blobs for a while, so that it can be recorded again.
    */
   private boolean isRecorded(Image image) {
-    if (!Files.notExists(file(image))) {
+    if (!Files.notExists(files.of(image))) {
       return true;
     }
     images.remove(image.name());
@@ -435,7 +429,7 @@ public final class FileLayerStore implements LayerStore {
   }
 
   private void delete(StoredBlob stored) throws IOException {
-    Files.deleteIfExists(file(stored.blob));
+    Files.deleteIfExists(files.of(stored.blob));
     blobs.remove(stored.blob.digest());
   }
 
@@ -501,87 +495,32 @@ public final class FileLayerStore implements LayerStore {
     if (loaded) {
       return;
     }
-    AtomicFile.deleteTree(root.resolve("uploads"));
-    for (Path file : list("refs")) {
-      try {
-        Image image = ApiCodec.decodeUntrusted(AtomicFile.read(file), Image.class);
-        if (file.equals(file(image))) {
-          images.put(image.name(), image);
-          continue;
-        }
-      } catch (IllegalArgumentException e) {
-        LOG.warn("deleting corrupt image record {}: {}", file, e.getMessage());
-      }
-      Files.delete(file);
-    }
+    files.deleteUploads();
+    files.readImages().forEach(image -> images.put(image.name(), image));
     Set<String> referenced = digestsOf(_ -> true);
     long due = nanoTime.getAsLong() - VERIFY_INTERVAL.toNanos();
-    for (Path file : list("blobs")) {
-      Matcher name = BLOB_NAME.matcher(String.valueOf(file.getFileName()));
-      if (name.matches()) {
-        Blob blob =
-            new Blob(
-                "sha256:" + name.group(1),
-                "sha256:" + name.group(2),
-                Math.min(Long.parseLong(name.group(3)), LayerStoreView.MAX_LAYER_BYTES),
-                Math.min(Long.parseLong(name.group(4)), LayerStoreView.MAX_LAYER_BYTES));
-        StoredBlob stored = new StoredBlob(blob, Files.getLastModifiedTime(file), due);
-        blobs.put(blob.digest(), stored);
-        if (!referenced.contains(blob.digest())) {
-          // The restart may have interrupted a push.
-          keepUnclaimed(stored);
-        }
+    for (Blob blob : files.listBlobs()) {
+      StoredBlob stored = new StoredBlob(blob, Files.getLastModifiedTime(files.of(blob)), due);
+      blobs.put(blob.digest(), stored);
+      if (!referenced.contains(blob.digest())) {
+        // The restart may have interrupted a push.
+        keepUnclaimed(stored);
       }
     }
     loaded = true;
   }
 
-  private List<Path> list(String directory) throws IOException {
-    try (Stream<Path> files = Files.list(root.resolve(directory))) {
-      return files.filter(Files::isRegularFile).toList();
-    } catch (NoSuchFileException e) {
-      return List.of();
-    }
-  }
-
   private void createDirectories() throws IOException {
-    for (String name : List.of("blobs", "refs", "uploads")) {
-      if (!Files.isDirectory(root.resolve(name))) {
-        AtomicFile.syncParent(AtomicFile.directory(root.resolve(name)));
-        AtomicFile.syncParent(root);
-      }
-    }
+    files.createDirectories();
     if (!used) {
       used = true;
       onFirstUse.run();
     }
   }
 
-  /** The name holds all of a blob's metadata, so one rename stores both. */
-  private Path file(Blob blob) {
-    return root.resolve("blobs")
-        .resolve(
-            hex(blob.digest())
-                + "."
-                + hex(blob.storedDigest())
-                + "."
-                + blob.bytes()
-                + "."
-                + blob.unpackedBytes());
-  }
-
-  private Path file(Image image) {
-    return root.resolve("refs")
-        .resolve(hex(BlobVerifier.digestOf(image.name().getBytes(UTF_8))) + ".json");
-  }
-
-  private static String hex(String digest) {
-    return digest.substring(digest.indexOf(':') + 1);
-  }
-
   /** Abbreviates a digest as Docker does. */
   static String abbreviate(String digest) {
-    return hex(digest).substring(0, 12);
+    return LayerFiles.hex(digest).substring(0, 12);
   }
 
   /** A temporary file that cannot grow beyond its client's space. Closing it deletes the file. */

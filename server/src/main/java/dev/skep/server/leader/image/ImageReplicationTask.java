@@ -164,7 +164,7 @@ public final class ImageReplicationTask implements LeaderTask<ImageReplicationTa
           LayerSurvey survey = images.stores().survey(LayerQuery.ALL);
           long failed = 0;
           for (PushedImage image : imagesToKeep(state).toList()) {
-            if (!images.repair(image, survey, clock.instant())) {
+            if (!images.replicator().repair(image, survey, clock.instant())) {
               failed++;
             }
           }

@@ -43,6 +43,11 @@ record LayerSurvey(List<Reply> replies, List<Node> unreachable) {
       return view.leaving() || node.isDrainedWorker();
     }
 
+    /** Returns how many more bytes the client may store without causing disk pressure. */
+    long comfortableRoom() {
+      return Math.min(view.roomBytes(), view.spareBytes());
+    }
+
     boolean hasAll(List<String> digests) {
       return blobs.keySet().containsAll(digests);
     }

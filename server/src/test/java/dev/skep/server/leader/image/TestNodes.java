@@ -302,7 +302,9 @@ final class TestNodes {
   /** Replaces an image's lost copies, and returns the nodes that have it afterward. */
   List<String> repair(TestImage image) throws InterruptedException {
     ClusterImages cluster = cluster();
-    cluster.repair(image.reference(), cluster.stores().survey(LayerQuery.ALL), Instant.EPOCH);
+    cluster
+        .replicator()
+        .repair(image.reference(), cluster.stores().survey(LayerQuery.ALL), Instant.EPOCH);
     return cluster.stores().survey(LayerQuery.ALL).holders(image.name()).stream()
         .map(LayerSurvey.Reply::name)
         .sorted()
