@@ -150,6 +150,7 @@ public final class NodeRemoveCommand extends ClientCommand {
     List<StoredImageView> stored = storedImages();
     List<String> remaining =
         inventory.nodes().stream()
+            .filter(it -> !it.id().equals(node.id()))
             .filter(it -> !(it.role().equals("worker") && it.availability().equals("drain")))
             .map(NodeView::hostname)
             .toList();
