@@ -42,6 +42,28 @@ class ClusterLifecycleIT {
       wait
       """;
 
+  /** Creates files that skepd can copy only with the capabilities and devices of its unit. */
+  private static final String CREATE_FILES =
+      """
+      mkdir private; echo secret > private/file; ln private/file link; ln -s private/file symlink
+      chown -hR 999:998 .; chmod 2750 .; chmod 700 private
+      setfacl -m user:1234:rw link; setfacl -d -m group:77:rx private
+      setfattr -n user.color -v blue link; setfattr -n trusted.color -v red private
+      install -o 70000 -g 70001 -m 6755 /bin/busybox program; setcap cap_net_raw=ep program
+      mkfifo fifo; mknod char c 1 1; mknod block b 8 0
+      truncate -s 32M sparse; echo data >> sparse; truncate -s 64M sparse
+      """;
+
+  /** Prints everything about the files that a move must keep. ACLs are extended attributes. */
+  private static final String DESCRIBE_FILES =
+      """
+      find . | sort | xargs stat -c '%N %A %u:%g %h %t:%T %y'
+      find . | sort | xargs getfattr --no-dereference --dump --match - --encoding hex
+      find . -type f | sort | xargs sha256sum
+      echo linked: $(find . -samefile link | sort)
+      echo holes: $(find . -type f -printf '%S %p\\n' | awk '$1 < 0.1 { print $2 }')
+      """;
+
   private static SshTestBed hosts;
 
   @BeforeAll
@@ -209,10 +231,7 @@ class ClusterLifecycleIT {
 
   @Test
   @Order(9)
-  void removesWorkerAndManagerWithoutLeavingAnything() {
-    assertThat(fails("skep node rm --drain --uninstall --ssh node-2 node-4"))
-        .contains("nothing was changed");
-
+  void movesVolumeWithAllAttributesOffNodeBeforeItsRemoval() {
     succeeds(
         """
         echo 'services: {db: {image: "busybox:1.37-musl", init: true, volumes: ["data:/data"],
@@ -222,8 +241,26 @@ class ClusterLifecycleIT {
         """);
     assertThat(fails("skep node rm --drain --uninstall node-4"))
         .contains("nothing was changed", "volume db_data is bound to node");
+    inVolume(4, CREATE_FILES);
+    String original = inVolume(4, DESCRIBE_FILES);
+
     succeeds(
         "skep service update --constraint-rm node.hostname==node-4 db_db; skep volume move db_data node-2");
+
+    assertThat(inVolume(2, DESCRIBE_FILES))
+        .isEqualTo(original)
+        .contains(
+            "security.capability",
+            "system.posix_acl_access",
+            "linked: ./link ./private/file",
+            "holes: ./sparse");
+  }
+
+  @Test
+  @Order(10)
+  void removesWorkerAndManagerWithoutLeavingAnything() {
+    assertThat(fails("skep node rm --drain --uninstall --ssh node-2 node-4"))
+        .contains("nothing was changed");
     hosts.root(1, "apt-mark hold skep");
     assertThat(fails("skep node rm --drain --uninstall node-1"))
         .contains("nothing was changed", "on hold");
@@ -244,7 +281,7 @@ class ClusterLifecycleIT {
   }
 
   @Test
-  @Order(10)
+  @Order(11)
   void installScriptSetsUpAndRemovesSingleHost() {
     assertThat(fails("ssh node-1 sh /test/release/install.sh")).contains("requires root");
     succeeds("ssh node-1 sudo sh /test/release/install.sh --user ann; ssh node-1 skep swarm init");
@@ -261,6 +298,10 @@ class ClusterLifecycleIT {
                 host,
                 "docker ps -q | sort | xargs docker inspect -f '{{.Id}} {{.State.StartedAt}}'"))
         .toList();
+  }
+
+  private static String inVolume(int host, String script) {
+    return hosts.root(host, "cd /var/lib/docker/volumes/db_data/_data\n" + script);
   }
 
   private static String skepFiles(int host) {
