@@ -21,6 +21,7 @@ import dev.skep.server.cluster.membership.enrollment.MemberAddresses;
 import dev.skep.server.cluster.tunnel.UnreachableException;
 import dev.skep.server.leader.StandardLeaderTasks;
 import dev.skep.server.leader.image.ImageConnector;
+import dev.skep.server.leader.image.LayerStore;
 import dev.skep.server.leader.volume.FakeVolumeTransfer;
 import dev.skep.server.ops.usage.NodeLoadSource;
 import dev.skep.store.atomix.transport.RejectionLogger;
@@ -39,6 +40,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
 
 /** A node on loopback whose agent runs no tasks. */
 final class TestNode implements AutoCloseable {
@@ -48,18 +50,25 @@ final class TestNode implements AutoCloseable {
   final HostPort listen;
   final HostPort raft;
   private final Path data;
+  private final Function<Id, LayerStore> layers;
   private final Vertx vertx;
 
   private final RejectionLogger rejections;
 
   private TestNode(
-      Vertx vertx, RejectionLogger rejections, Path data, HostPort listen, HostPort raft)
+      Vertx vertx,
+      RejectionLogger rejections,
+      Path data,
+      HostPort listen,
+      HostPort raft,
+      Function<Id, LayerStore> layers)
       throws IOException {
     this.vertx = vertx;
     this.rejections = rejections;
     this.data = Files.createDirectories(data);
     this.listen = listen;
     this.raft = raft;
+    this.layers = layers;
     this.daemon =
         new NodeDaemon(
             new NodeEnvironment(
@@ -82,9 +91,7 @@ final class TestNode implements AutoCloseable {
                       throw new UnreachableException("test nodes have no volumes");
                     }),
                     new ImageConnector(
-                        _ -> {
-                          throw new UnreachableException("test nodes have no layers");
-                        },
+                        layers,
                         _ -> {
                           throw new UnreachableException("test nodes have no images");
                         },
@@ -111,19 +118,33 @@ final class TestNode implements AutoCloseable {
   }
 
   static TestNode start(Vertx vertx, RejectionLogger rejections, Path data) throws IOException {
+    return start(
+        vertx,
+        rejections,
+        data,
+        _ -> {
+          throw new UnreachableException("test nodes have no layers");
+        });
+  }
+
+  /** Starts a node that finds the layer store of any node with the given function. */
+  static TestNode start(
+      Vertx vertx, RejectionLogger rejections, Path data, Function<Id, LayerStore> layers)
+      throws IOException {
     HostPort any = new HostPort("127.0.0.1", 0);
     return new TestNode(
         vertx,
         rejections,
         data,
         MemberAddresses.withResolvedPort(any),
-        MemberAddresses.withResolvedPort(any));
+        MemberAddresses.withResolvedPort(any),
+        layers);
   }
 
   /** Stops this node and starts a new instance on the same data directory. */
   TestNode restart() throws IOException {
     close();
-    return new TestNode(vertx, rejections, data, listen, raft);
+    return new TestNode(vertx, rejections, data, listen, raft, layers);
   }
 
   Id init() {
