@@ -231,6 +231,7 @@ final class SpecGenerator {
         null,
         List.of(),
         null,
+        null,
         null);
   }
 

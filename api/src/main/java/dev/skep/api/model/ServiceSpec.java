@@ -46,6 +46,8 @@ import org.jspecify.annotations.Nullable;
  *     Changing them does not restart tasks.
  * @param backup the preparation for backups of its volumes, or null. Changing it does not restart
  *     tasks.
+ * @param standby the request for a standby copy of its pinned volumes, or null. Changing it does
+ *     not restart tasks.
  */
 @Withers
 public record ServiceSpec(
@@ -61,7 +63,8 @@ public record ServiceSpec(
     @Nullable JobSpec job,
     List<SwarmSyntax> swarmSyntax,
     @Nullable Autoscale autoscale,
-    @Nullable BackupHook backup)
+    @Nullable BackupHook backup,
+    @Nullable StandbySpec standby)
     implements ServiceSpecBuilder.With {
   public ServiceSpec {
     labels = Immutable.map(labels);
@@ -92,6 +95,7 @@ public record ServiceSpec(
         List.of(),
         null,
         List.of(),
+        null,
         null,
         null);
   }

@@ -42,6 +42,7 @@ import org.jspecify.annotations.Nullable;
  * @param restore the ID of the latest restore that replaced the data of this lineage, or null
  * @param networks the names of the networks that the target of a move joins ahead of the tasks, so
  *     that they need not wait for them. The list is kept until the target has reported the stamp.
+ * @param standby the state of the standby copy, or null if no service asks for one
  */
 @Withers
 public record Volume(
@@ -59,7 +60,8 @@ public record Volume(
     boolean stamped,
     @Nullable VolumeStamp newer,
     @Nullable Id restore,
-    List<String> networks)
+    List<String> networks,
+    @Nullable Standby standby)
     implements Resource, VolumeBuilder.With {
   /** The volume label that opts a mount out of pinning if its value is {@code false}. */
   public static final String PIN_LABEL = "dev.skep.pin";
@@ -149,7 +151,7 @@ public record Volume(
   public static Volume unbound(Metadata meta) {
     return new Volume(
         meta, null, "", false, false, null, List.of(), null, null, 0, 0, false, null, null,
-        List.of());
+        List.of(), null);
   }
 
   /** Creates a volume that is bound to the given node. */

@@ -81,7 +81,8 @@ public final class ServiceCodec {
                 .withRoutes(current.routes())
                 .withJob(current.job())
                 .withAutoscale(current.autoscale())
-                .withBackup(current.backup()));
+                .withBackup(current.backup())
+                .withStandby(current.standby()));
     // Clients that edit the spec that they have read, such as 'docker service scale', send back its
     // runtime. 'docker stack deploy' builds the spec from a file, and must not reset the count.
     if (tree.at("TaskTemplate").at("Runtime").text().isEmpty() && read.replicas().isPresent()) {
@@ -130,7 +131,8 @@ public final class ServiceCodec {
         value.job(),
         List.of(),
         value.autoscale(),
-        value.backup());
+        value.backup(),
+        value.standby());
   }
 
   private static Mode mode(FieldCodec codec, Mode value) {

@@ -1,0 +1,70 @@
+package dev.skep.server.leader.volume;
+
+import dev.skep.api.Id;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/**
+ * Operates on the standby copies of volumes. Such a copy is an incomplete volume with the
+ * original's name. Its node records which rounds it holds completely, and it holds at most two.
+ *
+ * <p>Calls block, and an interrupt stops them. Each can be repeated after a crash of either side at
+ * any point, and fails with a {@link VolumeException}. A node rejects a lower term than it has
+ * seen.
+ */
+public interface StandbyCopies {
+  /**
+   * Sends the source's standby capture. Afterward, the copy holds that round, verified and on disk.
+   *
+   * @param round the capture that the source must have, and the time that the copy records for it
+   * @param keep the round that the copy must still hold afterward and after any failure. If it is
+   *     empty or the copy does not hold it, the copy keeps its newest round.
+   */
+  VolumeTransfer.Result send(
+      Id source,
+      Target target,
+      Round round,
+      Optional<Id> keep,
+      Consumer<VolumeTransfer.Progress> onProgress)
+      throws InterruptedException;
+
+  /** Returns the rounds that a copy holds, newest first, or none if the copy does not exist. */
+  List<Round> rounds(Target target) throws InterruptedException;
+
+  /**
+   * Makes a round the volume's data, durably. The volume stays incomplete until the caller marks
+   * it, and a later pass of the same or a later term makes it an ordinary standby copy again.
+   */
+  void promote(Target target, Id round) throws InterruptedException;
+
+  /**
+   * Creates the copy in place of a complete volume with the same name, whose files it inherits so
+   * that the first round sends only the differences. The volume's own content is given up.
+   *
+   * @param generation the volume must have the stamp of an outdated copy of at most this generation
+   */
+  void createFromPrevious(Target target, long generation) throws InterruptedException;
+
+  /**
+   * Gives a complete volume another name without copying its files. No crash loses them.
+   *
+   * @param newName a name that no other volume on the node has
+   * @param generation the volume must not have the stamp of a bound copy of this generation or
+   *     later
+   */
+  void rename(Id node, String volume, String newName, long generation, long term)
+      throws InterruptedException;
+
+  /**
+   * Identifies a copy.
+   *
+   * @param copy the ID with which the incomplete volume was created
+   * @param term the Raft term of the calling leader
+   */
+  record Target(Id node, String volume, String copy, long term) {}
+
+  /** A complete state of a copy, with the ID and the time of its capture. */
+  record Round(Id capture, Instant capturedAt) {}
+}

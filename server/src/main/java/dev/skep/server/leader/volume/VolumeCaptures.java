@@ -1,0 +1,71 @@
+package dev.skep.server.leader.volume;
+
+import dev.skep.api.Id;
+import dev.skep.api.model.VolumeStamp;
+import java.time.Duration;
+import java.util.Map;
+
+/**
+ * Takes crash-consistent local copies of a node's volumes. A <em>capture</em> is a directory next
+ * to a volume's data, which is deleted with the volume. A later capture for the same purpose
+ * updates it, and reads only the files that have changed.
+ */
+public interface VolumeCaptures {
+  /**
+   * Copies most changes while the writers run, and does not pause them. The capture is invalid
+   * afterward. This shortens a later {@link #capture} of volumes whose tasks are stopped first.
+   *
+   * @throws VolumeException if the node fails or has no room; the volumes are unchanged
+   */
+  void prepare(Request request) throws InterruptedException;
+
+  /**
+   * Copies most changes while the writers run, freezes all containers that can write to one of the
+   * volumes, copies the rest, and thaws them. Volumes that have not changed since their previous
+   * capture cause no pause. The node thaws the writers in time even if the caller or its daemon
+   * fails.
+   *
+   * @throws VolumeException if no capture was taken, with a reason code if the pause would have
+   *     been too long or the node has no room. The previous capture may be invalid afterward.
+   */
+  Result capture(Request request) throws InterruptedException;
+
+  /** The user of a capture. Each has its own directory, so neither waits for the other. */
+  enum Purpose {
+    STANDBY,
+    BACKUP
+  }
+
+  /**
+   * The parameters of a capture.
+   *
+   * @param volumes the stamp that each volume must have, by name
+   * @param id the ID that the capture gets if a volume has changed
+   * @param term the Raft term of the leader. The node rejects a lower term than it has seen.
+   */
+  record Request(
+      Id node,
+      Map<String, VolumeStamp> volumes,
+      Purpose purpose,
+      Id id,
+      long term,
+      Duration maxPause) {}
+
+  /**
+   * A capture of all requested volumes at one moment.
+   *
+   * @param id the requested ID, or that of the previous capture if no volume has changed
+   * @param offset the capture has every write until this long after the start of the call
+   * @param pause how long the writers were frozen, or zero
+   * @param volumes the captured files of each volume, by name
+   */
+  record Result(Id id, Duration offset, Duration pause, Map<String, Captured> volumes) {}
+
+  /**
+   * The captured files of one volume.
+   *
+   * @param directory their path on the node, which a container can mount
+   * @param bytes their disk usage
+   */
+  record Captured(String directory, long bytes) {}
+}
