@@ -56,6 +56,8 @@ import dev.skep.server.cluster.tunnel.UnreachableException;
 import dev.skep.server.engineproxy.EngineAddress;
 import dev.skep.server.engineproxy.EngineAddressResolver;
 import dev.skep.server.leader.git.GitClient;
+import dev.skep.server.leader.volume.FakeStandbyCopies;
+import dev.skep.server.leader.volume.FakeVolumeCaptures;
 import dev.skep.server.leader.volume.FakeVolumeStore;
 import dev.skep.server.leader.volume.FakeVolumeTransfer;
 import dev.skep.server.leader.volume.VolumeMoveTask;
@@ -129,6 +131,8 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
   private Future<?> timer = CompletableFuture.completedFuture(null);
   private final Map<Id, FakeVolumeStore> volumes = new ConcurrentHashMap<>();
   private final FakeVolumeTransfer transfer = new FakeVolumeTransfer(this::volumes);
+  private final FakeVolumeCaptures captures = new FakeVolumeCaptures(this::volumes);
+  private final FakeStandbyCopies standbyCopies = new FakeStandbyCopies(this::volumes);
   private final VolumeMoveTask moves = new VolumeMoveTask(this::volumes, transfer);
   private final Set<String> brokenImages = new CopyOnWriteArraySet<>(Set.of(BROKEN_IMAGE));
   private final AuditLog auditLog = new InMemoryAuditLog();
@@ -451,6 +455,14 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
   void changeSession(Id node, UnaryOperator<Observations.NodeObservation> change) {
     observe(node, change.apply(Objects.requireNonNull(observations.get(node))));
     thread.execute(() -> simulateAgents(store.state().tasksOnNode(node)));
+  }
+
+  FakeVolumeCaptures captures() {
+    return captures;
+  }
+
+  FakeStandbyCopies standbyCopies() {
+    return standbyCopies;
   }
 
   FakeVolumeTransfer transfer() {

@@ -2,6 +2,7 @@ package dev.skep.server.leader.volume;
 
 import dev.skep.api.Id;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
@@ -38,6 +39,8 @@ public interface VolumeTransfer {
    * @param copy the ID with which the target's volume was created
    * @param term the Raft term of the leader that runs the pass
    * @param bytesPerSecond the bandwidth limit, or 0 for none
+   * @param keep the round that a standby copy must still hold, as for {@link StandbyCopies#send}.
+   *     The first pass sets it aside, so a live pass keeps that work out of the final one.
    */
   record Request(
       String volume,
@@ -46,7 +49,20 @@ public interface VolumeTransfer {
       String copy,
       long term,
       Pass pass,
-      long bytesPerSecond) {}
+      long bytesPerSecond,
+      Optional<Id> keep) {
+    /** Creates a request that names no round to keep. */
+    public Request(
+        String volume,
+        Id source,
+        Id target,
+        String copy,
+        long term,
+        Pass pass,
+        long bytesPerSecond) {
+      this(volume, source, target, copy, term, pass, bytesPerSecond, Optional.empty());
+    }
+  }
 
   /** The kind of a pass. */
   enum Pass {

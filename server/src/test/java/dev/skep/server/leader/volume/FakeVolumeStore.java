@@ -3,9 +3,12 @@ package dev.skep.server.leader.volume;
 import dev.skep.agent.runtime.ContainerRunner;
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.agent.runtime.VolumeStore;
+import dev.skep.api.Id;
 import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.value.StoredVolume;
+import dev.skep.server.leader.volume.StandbyCopies.Round;
+import dev.skep.server.leader.volume.VolumeCaptures.Purpose;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -17,8 +20,10 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.apache.commons.compress.archivers.tar.TarArchiveEntry;
 import org.apache.commons.compress.archivers.tar.TarArchiveOutputStream;
 
@@ -28,11 +33,21 @@ public final class FakeVolumeStore implements VolumeStore {
   private final Map<String, String> copies = new ConcurrentHashMap<>();
   private final Set<String> incompleteCopies = ConcurrentHashMap.newKeySet();
   private final Map<String, Boolean> standaloneIsRunning = new ConcurrentHashMap<>();
+  private final Map<String, Map<Purpose, Capture>> captures = new ConcurrentHashMap<>();
+  private final Map<String, List<HeldRound>> rounds = new ConcurrentHashMap<>();
+  private final AtomicLong highestTerm = new AtomicLong();
   private final Consumer<VolumeInventory> inventory;
   private volatile Function<String, List<String>> writingTasks = _ -> List.of();
   private volatile Function<String, Optional<VolumeStamp>> stamps = _ -> Optional.empty();
   private volatile Disk disk = archive -> archive;
   private volatile Optional<ContainerRunner> containers = Optional.empty();
+
+  /** The content of a volume at the time of a capture. */
+  @SuppressWarnings("ArrayRecordComponent")
+  public record Capture(Id id, byte[] archive) {}
+
+  @SuppressWarnings("ArrayRecordComponent")
+  private record HeldRound(Round round, byte[] archive) {}
 
   /** Decides what happens when an archive is written. */
   @FunctionalInterface
@@ -157,6 +172,8 @@ public final class FakeVolumeStore implements VolumeStore {
   public void remove(String name) {
     archives.remove(name);
     copies.remove(name);
+    captures.remove(name);
+    rounds.remove(name);
     report();
   }
 
@@ -185,12 +202,73 @@ public final class FakeVolumeStore implements VolumeStore {
   }
 
   /** Writes the files of an incomplete copy, as a pass of a transfer does. */
-  void receive(String name, String copy, byte[] archive)
+  void receive(String name, String copy, byte[] archive, Optional<Id> keep)
       throws RuntimeFailure, InterruptedException {
-    if (!copy.equals(copies.get(name)) || !isIncomplete(name)) {
+    if (!isCopy(name, copy)) {
       throw new RuntimeFailure.Rejected("the volume is not the incomplete copy");
     }
+    rounds.computeIfPresent(
+        name,
+        (_, held) -> List.of(keep.flatMap(id -> findRound(name, id)).orElse(held.getFirst())));
     archives.put(name, disk.write(archive));
+  }
+
+  boolean isCopy(String name, String copy) {
+    return copy.equals(copies.get(name)) && isIncomplete(name);
+  }
+
+  /** Rejects a lower term than that of an earlier capture or operation on a standby copy. */
+  void requireTerm(long term) {
+    if (term < highestTerm.accumulateAndGet(term, Math::max)) {
+      throw new VolumeException("a newer leader has taken over the volume", false);
+    }
+  }
+
+  public Optional<Capture> capture(String name, Purpose purpose) {
+    return Optional.ofNullable(captures.getOrDefault(name, Map.of()).get(purpose));
+  }
+
+  void putCapture(String name, Purpose purpose, Capture capture) {
+    captures.computeIfAbsent(name, _ -> new ConcurrentHashMap<>()).put(purpose, capture);
+  }
+
+  void dropCapture(String name, Purpose purpose) {
+    captures.getOrDefault(name, new HashMap<>()).remove(purpose);
+  }
+
+  /** Returns the rounds of an incomplete copy, newest first. */
+  public List<Round> rounds(String name) {
+    return isIncomplete(name)
+        ? rounds.getOrDefault(name, List.of()).stream().map(HeldRound::round).toList()
+        : List.of();
+  }
+
+  /** Makes a copy hold a round in addition to its newest one. */
+  public void putRound(String name, Round round, byte[] archive) {
+    Stream<HeldRound> others =
+        rounds.getOrDefault(name, List.of()).stream()
+            .filter(held -> !held.round().capture().equals(round.capture()));
+    rounds.put(
+        name, Stream.concat(Stream.of(new HeldRound(round, archive)), others).limit(2).toList());
+  }
+
+  /** Makes a copy lose its rounds, as it does when something else modifies its files. */
+  public void dropRounds(String name) {
+    rounds.remove(name);
+  }
+
+  private Optional<HeldRound> findRound(String name, Id capture) {
+    return rounds.getOrDefault(name, List.of()).stream()
+        .filter(held -> held.round().capture().equals(capture))
+        .findFirst();
+  }
+
+  void promote(String name, String copy, Id round) throws RuntimeFailure {
+    HeldRound held =
+        findRound(name, round)
+            .filter(_ -> isCopy(name, copy))
+            .orElseThrow(() -> new RuntimeFailure.Rejected("the copy does not hold the round"));
+    archives.put(name, held.archive());
   }
 
   @Override

@@ -54,7 +54,9 @@ public final class FakeVolumeTransfer implements VolumeTransfer {
     requests.add(request);
     hook.run(request);
     try {
-      stores.apply(request.target()).receive(request.volume(), request.copy(), files);
+      stores
+          .apply(request.target())
+          .receive(request.volume(), request.copy(), files, request.keep());
     } catch (RuntimeFailure e) {
       throw new VolumeException(e.message(), false);
     }
