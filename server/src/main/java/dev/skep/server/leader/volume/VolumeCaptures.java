@@ -12,6 +12,12 @@ import java.util.Map;
  */
 public interface VolumeCaptures {
   /**
+   * Stands in a {@link Request} for the stamp of a volume that is not bound, or that has no stamp
+   * yet. The node then accepts any complete volume with that name.
+   */
+  VolumeStamp ANY_STAMP = new VolumeStamp(new Id(0, 0), 0, "", false);
+
+  /**
    * Copies most changes while the writers run, and does not pause them. The capture is invalid
    * afterward. This shortens a later {@link #capture} of volumes whose tasks are stopped first.
    *
@@ -29,6 +35,15 @@ public interface VolumeCaptures {
    *     been too long or the node has no room. The previous capture may be invalid afterward.
    */
   Result capture(Request request) throws InterruptedException;
+
+  /**
+   * Returns whether the capture of every requested volume still has the request's ID. A capture
+   * loses its ID before its files are changed or deleted, so this proves that a reader who has
+   * finished saw all of it. Nothing is changed or paused.
+   *
+   * @throws VolumeException if the node fails
+   */
+  boolean isValid(Request request) throws InterruptedException;
 
   /** The user of a capture. Each has its own directory, so neither waits for the other. */
   enum Purpose {

@@ -76,6 +76,17 @@ public final class FakeVolumeCaptures implements VolumeCaptures {
     return new Result(id, Duration.ZERO, id.equals(request.id()) ? PAUSE : Duration.ZERO, volumes);
   }
 
+  @Override
+  public boolean isValid(Request request) {
+    FakeVolumeStore store = stores.apply(request.node());
+    return request.volumes().keySet().stream()
+        .allMatch(name ->
+            store
+                .capture(name, request.purpose())
+                .filter(it -> it.id().equals(request.id()))
+                .isPresent());
+  }
+
   /** A volume without a stamp is accepted, because most tests have no agent that writes one. */
   private FakeVolumeStore open(Request request) {
     FakeVolumeStore store = stores.apply(request.node());
@@ -84,7 +95,8 @@ public final class FakeVolumeCaptures implements VolumeCaptures {
         .volumes()
         .forEach((name, expected) -> {
           if (store.inspect(name).filter(volume -> !volume.incomplete()).isEmpty()
-              || !store.stamp(name).map(expected::isSameInstance).orElse(true)) {
+              || !(expected.equals(ANY_STAMP)
+                  || store.stamp(name).map(expected::isSameInstance).orElse(true))) {
             throw new VolumeException("the node does not have the bound volume " + name, false);
           }
         });

@@ -232,7 +232,7 @@ public final class FakeVolumeStore implements VolumeStore {
     captures.computeIfAbsent(name, _ -> new ConcurrentHashMap<>()).put(purpose, capture);
   }
 
-  void dropCapture(String name, Purpose purpose) {
+  public void dropCapture(String name, Purpose purpose) {
     captures.getOrDefault(name, new HashMap<>()).remove(purpose);
   }
 
