@@ -154,7 +154,7 @@ public final class MoveAdmission {
     VolumeLookup.requireIdle(state, volume);
     VolumeRestoreAdmission.requireNone(state, volume.name());
     // The lost history may have replaced the data, so a new lineage starts.
-    tx.update(volume, volume.boundTo(target).withLineage(0));
+    tx.update(volume, volume.boundTo(target).withLineage(0).withRetiredStandby());
     tx.event(volume, "VolumeBound", "bound to the newer copy on node " + target.meta().name());
   }
 

@@ -161,7 +161,8 @@ public final class VolumeAdmission {
     if (node.id().equals(volume.node())
         && !volume.isBusy()
         && VolumeUse.usersOn(state, node.id(), name).isEmpty()) {
-      if (volume.releasedNodes().stream().noneMatch(id -> state.node(id).isPresent())) {
+      if (!volume.hasStandbyRounds()
+          && volume.releasedNodes().stream().noneMatch(id -> state.node(id).isPresent())) {
         tx.delete(volume);
       } else {
         tx.update(volume, volume.released(List.of()));

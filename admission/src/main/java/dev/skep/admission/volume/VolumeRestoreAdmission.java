@@ -17,6 +17,7 @@ import dev.skep.api.model.VolumeRestore.Phase;
 import dev.skep.api.state.BackupTargets;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.RestorePhases;
+import dev.skep.api.state.Standbys;
 import dev.skep.api.validation.engine.VolumeOptions;
 import dev.skep.api.wire.rest.VolumeRestoreRequest;
 import java.util.ArrayList;
@@ -183,7 +184,7 @@ public final class VolumeRestoreAdmission {
     if (replaced) {
       message += "; the node's previous data is in volume " + restore.stagingVolume();
     }
-    Volume restored = volume.boundTo(node);
+    Volume restored = Standbys.restoredOn(state, volume, node);
     if (volume.node() != null && !node.id().equals(volume.node())) {
       message +=
           "; the copy on node "

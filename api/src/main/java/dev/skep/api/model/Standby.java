@@ -5,6 +5,7 @@ import dev.skep.api.Withers;
 import dev.skep.api.value.Immutable;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -17,13 +18,33 @@ import org.jspecify.annotations.Nullable;
  *     is on another node than the target while a new target receives its first round.
  * @param problem why the latest attempt did not complete a round, or null
  * @param skippedRounds the number of rounds that have been skipped or have failed
+ * @param previousNodes the nodes on which a switchover left the volume's previous copy, which a
+ *     standby copy may therefore replace
+ * @param retained the rounds of data that the volume no longer has, at most one for each node. They
+ *     cannot be promoted. The leader turns each into an ordinary volume with another name.
  */
 @Withers
 public record Standby(
-    @Nullable Copy target, @Nullable Round latest, @Nullable Reason problem, long skippedRounds)
+    @Nullable Copy target,
+    @Nullable Round latest,
+    @Nullable Reason problem,
+    long skippedRounds,
+    List<Id> previousNodes,
+    List<Round> retained)
     implements StandbyBuilder.With {
   /** A standby that has no node yet. */
   public static final Standby NONE = new Standby(null, null, null, 0);
+
+  public Standby {
+    previousNodes = Immutable.list(previousNodes);
+    retained = Immutable.list(retained);
+  }
+
+  /** Creates a standby without previous copies and retained rounds. */
+  public Standby(
+      @Nullable Copy target, @Nullable Round latest, @Nullable Reason problem, long skippedRounds) {
+    this(target, latest, problem, skippedRounds, List.of(), List.of());
+  }
 
   /**
    * An incomplete volume with the original's name on another node.
@@ -53,7 +74,31 @@ public record Standby(
 
   /** Returns the distinct copies that the standby needs, which nothing else may delete. */
   public Stream<Copy> copies() {
-    return Stream.concat(Stream.ofNullable(target), Stream.ofNullable(latest).map(Round::copy))
-        .distinct();
+    return Stream.concat(Stream.ofNullable(target), rounds().map(Round::copy)).distinct();
+  }
+
+  /** Returns the latest round, if there is one, followed by the retained rounds. */
+  public Stream<Round> rounds() {
+    return Stream.concat(Stream.ofNullable(latest), retained.stream());
+  }
+
+  /** Returns the standby without anything that it has on a node. */
+  public Standby without(Id node) {
+    return new Standby(
+        target == null || target.node().equals(node) ? null : target,
+        latest == null || latest.copy().node().equals(node) ? null : latest,
+        problem,
+        skippedRounds,
+        previousNodes.stream().filter(id -> !id.equals(node)).toList(),
+        retained.stream().filter(round -> !round.copy().node().equals(node)).toList());
+  }
+
+  /**
+   * Returns the standby of a volume that continues with other data. It has only retained rounds,
+   * which include the latest one. Returns null if there are none.
+   */
+  public @Nullable Standby retired() {
+    List<Round> all = rounds().toList();
+    return all.isEmpty() ? null : NONE.withRetained(all);
   }
 }

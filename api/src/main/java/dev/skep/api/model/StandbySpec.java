@@ -20,6 +20,21 @@ public record StandbySpec(Duration every, Duration maxPause, Failover failover, 
   /** Default value of {@code max_pause}. */
   public static final Duration DEFAULT_MAX_PAUSE = Duration.ofSeconds(2);
 
+  /** The shortest interval. Each round flushes a file system and writes to the Raft log. */
+  public static final Duration MIN_INTERVAL = Duration.ofSeconds(5);
+
+  /** The longest interval. An older copy is a backup rather than a standby. */
+  public static final Duration MAX_INTERVAL = Duration.ofDays(1);
+
+  /** The lowest {@code max_pause}. Freezing and thawing alone can take about this long. */
+  public static final Duration MIN_MAX_PAUSE = Duration.ofMillis(10);
+
+  /** The highest {@code max_pause}. Health checks and clients give up during a longer pause. */
+  public static final Duration MAX_MAX_PAUSE = Duration.ofMinutes(1);
+
+  /** The highest {@code max_age}. */
+  public static final Duration MAX_MAX_AGE = Duration.ofDays(30);
+
   /** The default of {@code max_age} is this many intervals, and at least {@link #MIN_MAX_AGE}. */
   private static final int DEFAULT_MAX_AGE_INTERVALS = 5;
 

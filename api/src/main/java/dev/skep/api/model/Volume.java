@@ -219,7 +219,8 @@ public record Volume(
 
   /**
    * Returns a copy that is bound to whichever instance the given node has, and has no move in
-   * progress. Its commit starts a new generation.
+   * progress. Its commit starts a new generation. The standby keeps its copies on other nodes, so a
+   * caller that also changes the data must use {@link #withRetiredStandby}.
    */
   public Volume boundTo(Node target) {
     return unbound(meta)
@@ -228,7 +229,18 @@ public record Volume(
         .withReleasedNodes(releasedNodes.stream().filter(id -> !id.equals(target.id())).toList())
         .withHold(hold)
         .withLineage(lineage)
-        .withRestore(restore);
+        .withRestore(restore)
+        .withStandby(standby == null ? null : standby.without(target.id()).withProblem(null));
+  }
+
+  /** Returns a copy whose standby no longer belongs to its data. See {@link Standby#retired}. */
+  public Volume withRetiredStandby() {
+    return withStandby(standby == null ? null : standby.retired());
+  }
+
+  /** Returns whether a standby copy holds a round, so that the volume's record must be kept. */
+  public boolean hasStandbyRounds() {
+    return standby != null && standby.rounds().findAny().isPresent();
   }
 
   /** Returns a copy that is bound to the same instance under the new node ID of its host. */
@@ -243,7 +255,12 @@ public record Volume(
 
   /** Returns an unbound copy that also ignores the data on the given nodes. */
   public Volume released(Collection<Id> nodes) {
-    return unbound(meta).withHold(hold).withReleasedNodes(releasedNodes).ignoring(nodes);
+    return unbound(meta)
+        .withHold(hold)
+        .withStandby(standby)
+        .withRetiredStandby()
+        .withReleasedNodes(releasedNodes)
+        .ignoring(nodes);
   }
 
   /** Returns a copy with the same binding that also ignores the data on the given nodes. */

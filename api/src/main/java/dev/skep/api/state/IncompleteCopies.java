@@ -3,6 +3,7 @@ package dev.skep.api.state;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.ScheduledBackup;
+import dev.skep.api.model.Standby;
 import dev.skep.api.model.Volume;
 import java.util.Comparator;
 import java.util.List;
@@ -45,11 +46,19 @@ public final class IncompleteCopies {
         .toList();
   }
 
+  /** Returns whether a standby or an operation in progress owns a node's copy of a volume. */
+  public static boolean isOwned(ClusterState state, Id node, String name) {
+    return isOwnedByOperation(state, node, name)
+        || state.volumeByName(name).map(Volume::standby).stream()
+            .flatMap(Standby::copies)
+            .anyMatch(copy -> Standbys.isOn(state, copy, node));
+  }
+
   /**
    * Returns whether an operation in progress owns a node's copy of a volume, so that no cleanup may
    * delete it. An operation also owns a copy that it has found there, and replaces that itself.
    */
-  public static boolean isOwned(ClusterState state, Id node, String name) {
+  public static boolean isOwnedByOperation(ClusterState state, Id node, String name) {
     return state
             .volumeByName(name)
             .map(Volume::move)

@@ -1,5 +1,7 @@
 package dev.skep.api.state;
 
+import dev.skep.api.model.Standby;
+import dev.skep.api.model.Volume;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.RecordComponent;
 import java.time.Duration;
@@ -75,9 +77,21 @@ record TimeRewind(Instant cutoff, Duration amount) {
   /** Returns the object with its timestamps corrected. */
   @SuppressWarnings("unchecked") // Mapping preserves the type.
   <T> T apply(T object) {
-    return (T)
-        Objects.requireNonNull(
-            map(object, time -> time.isAfter(cutoff) ? time.minus(amount) : time));
+    T corrected =
+        (T)
+            Objects.requireNonNull(
+                map(object, time -> time.isAfter(cutoff) ? time.minus(amount) : time));
+    return object instanceof Volume volume && volume.standby() != null
+        ? (T) ((Volume) corrected).withStandby(shift(volume.standby()))
+        : corrected;
+  }
+
+  /**
+   * Shifts the times of rounds regardless of the cutoff, which is only an estimate. A time that is
+   * too late would promise writes that the copy does not have.
+   */
+  private Standby shift(Standby standby) {
+    return (Standby) mapRecord(standby, time -> time.minus(amount));
   }
 
   /** Maps all timestamps in a value. Returns the same instance if none of them changes. */

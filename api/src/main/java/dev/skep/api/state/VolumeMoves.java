@@ -62,7 +62,7 @@ public final class VolumeMoves {
         .toList();
   }
 
-  private static List<Volume> usedWith(ClusterState state, String name, Stream<Volume> candidates) {
+  static List<Volume> usedWith(ClusterState state, String name, Stream<Volume> candidates) {
     Map<String, Volume> movable =
         candidates.collect(Collectors.toMap(Volume::name, volume -> volume));
     List<List<String>> sets =

@@ -150,6 +150,7 @@ record VolumeRules(StateDraft draft) {
       if (after.id().equals(volume.node())
           && updated.missing()
           && !volume.isBusy()
+          && !volume.hasStandbyRounds()
           && !isMounted(volume.name())) {
         drop(volume);
       } else if (!updated.equals(volume)) {
@@ -183,7 +184,11 @@ record VolumeRules(StateDraft draft) {
     }
     // The lost history may have replaced the data, so the lineage does not continue.
     return found.bound() && node.id().equals(volume.node())
-        ? volume.withGeneration(found.generation()).withLineage(found.generation()).withNewer(null)
+        ? volume
+            .withGeneration(found.generation())
+            .withLineage(found.generation())
+            .withNewer(null)
+            .withRetiredStandby()
         : volume.withNewer(found);
   }
 
@@ -273,7 +278,7 @@ record VolumeRules(StateDraft draft) {
   private void drop(Volume volume) {
     if (volume.isBusy()) {
       confirm(volume);
-    } else if (volume.releasedNodes().isEmpty()) {
+    } else if (volume.releasedNodes().isEmpty() && !volume.hasStandbyRounds()) {
       draft.remove(volume);
     } else {
       store(Optional.of(volume), volume.released(List.of()));

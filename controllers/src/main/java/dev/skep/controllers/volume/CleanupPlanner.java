@@ -26,7 +26,7 @@ public final class CleanupPlanner {
     return OwnedVolumes.awaitingDeletion(state).stream()
         .filter(copy -> copy.node().status().state() == Node.State.READY)
         .filter(copy -> VolumeUse.usersOn(state, copy.node().id(), copy.name()).isEmpty())
-        .filter(copy -> !IncompleteCopies.isOwned(state, copy.node().id(), copy.name()))
+        .filter(copy -> !IncompleteCopies.isOwnedByOperation(state, copy.node().id(), copy.name()))
         .filter(copy -> state.volumeByName(copy.name()).filter(Volume::isBusy).isEmpty())
         .filter(copy ->
             state

@@ -12,6 +12,7 @@ import dev.skep.api.model.Network;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.Dependency;
 import dev.skep.api.model.ServiceSpec.Dependency.Condition;
+import dev.skep.api.model.StandbySpec;
 import dev.skep.api.model.TaskSpec;
 import dev.skep.api.validation.rules.PayloadRules;
 import dev.skep.api.value.FileArchive;
@@ -126,7 +127,20 @@ public final class StackConverter {
             .withAutoscale(
                 extension.inner("autoscale").map(AutoscaleConverter::convert).orElse(null))
             .withBackup(extension.inner("backup").map(StackConverter::backupHook).orElse(null))
+            .withStandby(extension.inner("standby").map(StackConverter::standby).orElse(null))
         : spec;
+  }
+
+  private static StandbySpec standby(Fields standby) {
+    StandbySpec defaults =
+        StandbySpec.every(standby.duration("every").orElse(StandbySpec.DEFAULT_INTERVAL));
+    return new StandbySpec(
+        defaults.every(),
+        standby.duration("max_pause").orElse(defaults.maxPause()),
+        standby.text("failover").equals("automatic")
+            ? StandbySpec.Failover.AUTOMATIC
+            : StandbySpec.Failover.MANUAL,
+        standby.duration("max_age").orElse(defaults.maxAge()));
   }
 
   private static BackupHook backupHook(Fields hook) {

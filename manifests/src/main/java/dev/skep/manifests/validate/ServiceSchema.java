@@ -242,12 +242,18 @@ final class ServiceSchema {
           .with(flag(), "stop")
           .with(text(Format.DURATION), "timeout");
 
+  private static final ValueSchema STANDBY =
+      objectSchema()
+          .with(text(Format.DURATION), "every", "max_pause", "max_age")
+          .with(new EnumSchema(List.of("manual", "automatic")), "failover");
+
   /** The skep-specific settings of a service, under {@code x-skep}. */
   static final ValueSchema.ObjectSchema SKEP =
       objectSchema()
           .with(listOf(ROUTE), "routes")
           .with(AUTOSCALE, "autoscale")
           .with(BACKUP, "backup")
+          .with(STANDBY, "standby")
           .with(text(), "disconnect")
           .with(text(Format.DURATION), "disconnect_after")
           .with(flag(), "singleton")

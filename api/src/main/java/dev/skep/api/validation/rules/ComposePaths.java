@@ -67,6 +67,7 @@ public final class ComposePaths {
           Map.entry("job.timeout", "x-skep.timeout"),
           Map.entry("job.history", "x-skep.history"),
           Map.entry("backup", "x-skep.backup"),
+          Map.entry("standby", "x-skep.standby"),
           Map.entry("autoscale", "x-skep.autoscale"),
           Map.entry("autoscale.cpuPercent", "x-skep.autoscale.cpu"),
           Map.entry("autoscale.memoryPercent", "x-skep.autoscale.memory"),

@@ -129,6 +129,22 @@ public enum Rule {
           + " raise the limit"),
   AUTOSCALE_ROUTE("'requests_per_second' counts the requests of routes; add one to x-skep.routes"),
   AUTOSCALE_WINDOW("'%s' must be between 0s and 1h"),
+  STANDBY_MODE("'standby' applies only to replicated services, not to global services or jobs"),
+  STANDBY_VOLUME(
+      "'standby' requires a pinned volume; mount a named local volume that is writable and does not"
+          + " set 'pin: false'"),
+  STANDBY_NETWORK_VOLUME(
+      "'standby' copies only local volumes, but the driver or the options of volume %s store its"
+          + " data elsewhere; use a local volume, or remove 'standby'"),
+  STANDBY_SHARED(
+      "'standby' cannot copy volume %s, because several replicas share its name; keep one replica,"
+          + " or put {{.Task.Slot}} in the volume's name"),
+  STANDBY_SINGLETON(
+      "'failover: automatic' requires 'singleton: true', which stops the task on a lost node before"
+          + " another one starts"),
+  STANDBY_INTERVAL("'every' must be between 5s and 24h"),
+  STANDBY_PAUSE("'max_pause' must be between 10ms and 1m, and not longer than 'every'"),
+  STANDBY_AGE("'max_age' must be between 'every' (%ss) and 720h"),
   BACKUP_ACTION("'backup' requires a 'command', 'stop: true' or both"),
   BACKUP_JOB("'backup' applies only to services, not to jobs"),
   BACKUP_VOLUME("'backup' has no effect, because the service does not mount a named local volume"),

@@ -215,6 +215,7 @@ public final class ServiceRules {
         "mode.replicas",
         Rule.TRIGGERED_JOB_REPLICAS);
     IsolationRules.check(spec, violations);
+    StandbyRules.check(spec, violations);
   }
 
   private void checkTaskLimit(long tasks, String unit) {

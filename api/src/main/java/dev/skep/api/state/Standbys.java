@@ -1,0 +1,261 @@
+package dev.skep.api.state;
+
+import dev.skep.api.Id;
+import dev.skep.api.model.Node;
+import dev.skep.api.model.Reason;
+import dev.skep.api.model.Service;
+import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.Standby;
+import dev.skep.api.model.StandbySpec;
+import dev.skep.api.model.Volume;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Determines which volumes need a standby copy, and what their standbys guarantee. */
+public final class Standbys {
+  /** The time that a round may take, in addition to two intervals, before its copy is stale. */
+  public static final Duration STALE_MARGIN = Duration.ofSeconds(30);
+
+  private Standbys() {}
+
+  /**
+   * Volumes on one node that are captured together, because tasks need them together.
+   *
+   * @param primary the ID of the bound node, which may be down or may have left the cluster
+   * @param volumes the volumes, sorted by name. Some of them may be missing or outdated.
+   * @param services the services that follow their bindings, sorted by name. This includes those
+   *     that do not ask for a standby, and those that are scaled to 0.
+   * @param spec the strictest settings of those services: the shortest durations, and an automatic
+   *     failover only if all that ask for a standby allow it
+   */
+  public record Group(Id primary, List<Volume> volumes, List<Service> services, StandbySpec spec) {
+    /** Returns the name of the first volume, which identifies the group. */
+    public String name() {
+      return volumes.getFirst().name();
+    }
+
+    /** Returns the names of the volumes, sorted. */
+    public List<String> names() {
+      return volumes.stream().map(Volume::name).toList();
+    }
+
+    /** Returns the round that can be promoted. See {@link Standbys#latest}. */
+    public Optional<Standby.Round> latest() {
+      return Standbys.latest(volumes);
+    }
+
+    /** Returns why the latest attempt did not complete a round. */
+    public Optional<Reason> problem() {
+      return volumes.stream().flatMap(it -> Stream.ofNullable(of(it).problem())).findFirst();
+    }
+
+    /** Returns the time after which the latest round is stale, or empty if there is no round. */
+    public Optional<Instant> staleAt() {
+      return latest()
+          .map(round -> round.capturedAt().plus(spec.every().multipliedBy(2)).plus(STALE_MARGIN));
+    }
+
+    /**
+     * Returns whether the latest round is clearly older than two intervals. A group without a round
+     * is stale once an attempt has failed, so a first copy may take as long as it makes progress.
+     */
+    public boolean isStale(Instant now) {
+      return staleAt().map(now::isAfter).orElseGet(() -> problem().isPresent());
+    }
+  }
+
+  /** Returns a volume's standby, or {@link Standby#NONE} if it has none. */
+  public static Standby of(Volume volume) {
+    return Objects.requireNonNullElse(volume.standby(), Standby.NONE);
+  }
+
+  /** Returns the groups of bound volumes for which a service asks for a standby, sorted by name. */
+  public static List<Group> groups(ClusterState state) {
+    List<Service> asking =
+        state.activeServices().filter(it -> specOf(state, it).standby() != null).toList();
+    if (asking.isEmpty()) {
+      return List.of();
+    }
+    List<Group> groups = new ArrayList<>();
+    Set<String> grouped = new HashSet<>();
+    state
+        .volumes()
+        .filter(volume -> asking.stream().anyMatch(service -> follows(state, service, volume)))
+        .sorted(Comparator.comparing(Volume::name))
+        .forEachOrdered(volume -> {
+          if (!grouped.contains(volume.name())) {
+            groupOf(state, volume.name())
+                .ifPresent(group -> {
+                  groups.add(group);
+                  grouped.addAll(group.names());
+                });
+          }
+        });
+    groups.sort(Comparator.comparing(Group::name));
+    return groups;
+  }
+
+  /** Returns the group of a volume, or empty if it is not bound or needs no standby. */
+  public static Optional<Group> groupOf(ClusterState state, String name) {
+    @Nullable Volume volume = state.volumeByName(name).orElse(null);
+    if (volume == null
+        || volume.node() == null
+        || state.activeSpecs().allMatch(spec -> spec.standby() == null)) {
+      return Optional.empty();
+    }
+    Id primary = volume.node();
+    List<Volume> volumes = members(state, volume);
+    List<Service> services =
+        state
+            .activeServices()
+            .filter(service -> volumes.stream().anyMatch(it -> follows(state, service, it)))
+            .sorted(Comparator.comparing(service -> service.meta().name()))
+            .toList();
+    return services.stream()
+        .flatMap(service -> Stream.ofNullable(specOf(state, service).standby()))
+        .reduce(Standbys::stricter)
+        .map(spec -> new Group(primary, volumes, services, spec));
+  }
+
+  /**
+   * Returns a bound volume and those on its node that tasks need with it, sorted by name. Unlike
+   * the companions of a move, they can be missing or outdated. No service needs to ask for a
+   * standby.
+   */
+  public static List<Volume> members(ClusterState state, Volume volume) {
+    Stream<Volume> neighbors =
+        state.volumes().filter(it -> it.node() != null && it.node().equals(volume.node()));
+    return Stream.concat(
+            Stream.of(volume), VolumeMoves.usedWith(state, volume.name(), neighbors).stream())
+        .sorted(Comparator.comparing(Volume::name))
+        .toList();
+  }
+
+  /**
+   * Returns the first volume's latest round if all volumes have that capture on the same node.
+   * Otherwise their copies are not from one moment, for example because a volume has been added.
+   */
+  public static Optional<Standby.Round> latest(List<Volume> volumes) {
+    return Optional.ofNullable(of(volumes.getFirst()).latest())
+        .filter(first ->
+            volumes.stream()
+                .map(volume -> of(volume).latest())
+                .allMatch(round ->
+                    round != null
+                        && round.capture().equals(first.capture())
+                        && round.copy().node().equals(first.copy().node())));
+  }
+
+  /** Returns whether a volume belongs to a group whose standby {@link Group#isStale}. */
+  public static boolean isStale(ClusterState state, Volume volume, Instant now) {
+    return groupOf(state, volume.name()).filter(group -> group.isStale(now)).isPresent();
+  }
+
+  /**
+   * Returns whether the bound node is ready and has reported the current data. Otherwise a standby
+   * copy may be the only good copy, so nothing may overwrite or delete it.
+   */
+  public static boolean isPrimaryIntact(ClusterState state, Volume volume) {
+    return volume.stamped()
+        && !volume.isMissingOrOutdated()
+        && Optional.ofNullable(volume.node())
+            .flatMap(state::node)
+            .filter(node -> node.status().state() == Node.State.READY)
+            .isPresent();
+  }
+
+  /** Returns whether a copy is on a node, or on its host under an earlier node ID. */
+  public static boolean isOn(ClusterState state, Standby.Copy copy, Id node) {
+    return copy.node().equals(node)
+        || (state.node(copy.node()).map(Node::isDown).orElse(true)
+            && state.node(node).filter(it -> it.meta().name().equals(copy.hostname())).isPresent());
+  }
+
+  /**
+   * Returns a new copy of a bound volume on a node.
+   *
+   * @param unique an ID that no other copy of the volume has been created with
+   */
+  public static Standby.Copy newCopy(Volume volume, Id node, String hostname, Id unique) {
+    return new Standby.Copy(node, hostname, unique + IncompleteCopies.idSuffix(volume));
+  }
+
+  /**
+   * Returns the standby of a volume after a switchover. The old primary becomes the target, and its
+   * previous copy may be reused.
+   *
+   * @param volume the volume before the switchover
+   * @param newPrimary the node to which the same commit binds the volume
+   * @param attempt the ID of the switchover
+   */
+  public static Standby reversed(Volume volume, Id newPrimary, Id attempt) {
+    Id old = Objects.requireNonNull(volume.node());
+    Standby standby = of(volume).without(newPrimary).without(old);
+    return standby
+        .withTarget(newCopy(volume, old, volume.hostname(), Id.derive(attempt, "standby")))
+        .withProblem(null)
+        .withPreviousNodes(
+            Stream.concat(standby.previousNodes().stream(), Stream.of(old)).toList());
+  }
+
+  /**
+   * Returns a volume that is bound to restored data on a node. Its latest round is of other data.
+   * That round is retained, unless the old primary still has that data.
+   */
+  public static Volume restoredOn(ClusterState state, Volume volume, Node node) {
+    Volume restored = volume.boundTo(node);
+    @Nullable Standby standby = restored.standby();
+    return standby != null && isPrimaryIntact(state, volume)
+        ? restored.withStandby(standby.withLatest(null))
+        : restored.withRetiredStandby();
+  }
+
+  /**
+   * Returns whether a change only records the result of a round in existing copies. Such changes
+   * are frequent, and affect no task and no node's assignment.
+   */
+  public static boolean isRoundResult(Change change) {
+    return change instanceof Change.Updated(Volume before, Volume after)
+        && before.standby() != null
+        && after.standby() != null
+        && !before.standby().equals(after.standby())
+        && before.withMeta(after.meta()).withStandby(after.standby()).equals(after)
+        && Objects.equals(before.standby().target(), after.standby().target())
+        && before
+            .standby()
+            .rounds()
+            .map(Standby.Round::copy)
+            .toList()
+            .equals(after.standby().rounds().map(Standby.Round::copy).toList());
+  }
+
+  private static boolean follows(ClusterState state, Service service, Volume volume) {
+    ServiceSpec spec = specOf(state, service);
+    return VolumeUse.slotOf(service.id(), spec, volume.name()).stream()
+        .boxed()
+        .flatMap(slot -> VolumeUse.of(service.id(), spec, spec.mode(), slot).stream())
+        .anyMatch(use -> use.name().equals(volume.name()) && use.followsBinding());
+  }
+
+  private static ServiceSpec specOf(ClusterState state, Service service) {
+    return state.spec(service.id()).orElseThrow();
+  }
+
+  private static StandbySpec stricter(StandbySpec first, StandbySpec second) {
+    return new StandbySpec(
+        Collections.min(List.of(first.every(), second.every())),
+        Collections.min(List.of(first.maxPause(), second.maxPause())),
+        first.failover() == second.failover() ? first.failover() : StandbySpec.Failover.MANUAL,
+        Collections.min(List.of(first.maxAge(), second.maxAge())));
+  }
+}

@@ -1,0 +1,73 @@
+package dev.skep.api.validation.rules;
+
+import dev.skep.api.Id;
+import dev.skep.api.model.ContainerSpec.Mount;
+import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.StandbySpec;
+import dev.skep.api.state.VolumeUse;
+import dev.skep.api.validation.engine.VolumeOptions;
+import java.time.Duration;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/** Validates a service's request for a standby copy of its volumes. */
+final class StandbyRules {
+  private static final String PATH = "standby";
+
+  private StandbyRules() {}
+
+  static void check(ServiceSpec spec, Violations violations) {
+    @Nullable StandbySpec standby = spec.standby();
+    if (standby == null) {
+      return;
+    }
+    if (spec.replicas().isEmpty()) {
+      violations.add(PATH, Rule.STANDBY_MODE);
+      return;
+    }
+    checkVolumes(spec, violations);
+    violations.require(
+        standby.failover() == StandbySpec.Failover.MANUAL
+            || spec.task().isolation().lease() != null,
+        PATH + ".failover",
+        Rule.STANDBY_SINGLETON);
+    if (!isBetween(standby.every(), StandbySpec.MIN_INTERVAL, StandbySpec.MAX_INTERVAL)) {
+      // The other limits depend on the interval.
+      violations.add(PATH + ".every", Rule.STANDBY_INTERVAL);
+      return;
+    }
+    violations.require(
+        isBetween(standby.maxPause(), StandbySpec.MIN_MAX_PAUSE, StandbySpec.MAX_MAX_PAUSE)
+            && standby.maxPause().compareTo(standby.every()) <= 0,
+        PATH + ".maxPause",
+        Rule.STANDBY_PAUSE);
+    violations.require(
+        isBetween(standby.maxAge(), standby.every(), StandbySpec.MAX_MAX_AGE),
+        PATH + ".maxAge",
+        Rule.STANDBY_AGE,
+        standby.every().toSeconds());
+  }
+
+  private static void checkVolumes(ServiceSpec spec, Violations violations) {
+    Optional<VolumeUse> shared =
+        VolumeUse.of(new Id(0, 0), spec, spec.mode(), 1).stream()
+            .filter(use -> use.writable() && use.scope() == VolumeUse.Scope.SHARED)
+            .findFirst();
+    if (shared.isPresent()) {
+      violations.add(PATH, Rule.STANDBY_SHARED, shared.get().name());
+    } else if (!VolumeUse.pinsVolumes(spec)) {
+      spec.task().container().mounts().stream()
+          .filter(mount -> mount.type() == Mount.Type.VOLUME && !mount.source().isEmpty())
+          .filter(
+              mount -> !VolumeOptions.storesDataOnNode(mount.volumeDriver(), mount.volumeOptions()))
+          .findFirst()
+          .ifPresentOrElse(
+              mount -> violations.add(PATH, Rule.STANDBY_NETWORK_VOLUME, mount.source()),
+              () -> violations.add(PATH, Rule.STANDBY_VOLUME));
+    }
+  }
+
+  private static boolean isBetween(Duration value, Duration min, Duration max) {
+    return value.compareTo(min) >= 0 && value.compareTo(max) <= 0;
+  }
+}
