@@ -37,15 +37,33 @@ record DiskBudget(Path directory, int limit) {
     FileSystemCalls.Inodes inodes = FileSystemCalls.inodes(directory.toString());
     boolean noInodes = available(inodes.used(), inodes.free()) < 0;
     if (noInodes || available == 0 || available < bytes) {
-      throw new IOException(
+      String resource = noInodes ? "inodes" : "disk space";
+      String sizes =
+          bytes > available
+              ? " (%d MiB needed, %d MiB available)"
+                  .formatted(Math.ceilDiv(bytes, 1 << 20), available >> 20)
+              : "";
+      throw new ExceededException(
           "not enough %s for the copy, which may fill the disk up to %d%%%s; free some space, or choose another node"
-              .formatted(
-                  noInodes ? "inodes" : "disk space",
-                  percent(),
-                  bytes > available
-                      ? " (%d MiB needed, %d MiB available)"
-                          .formatted(Math.ceilDiv(bytes, 1 << 20), available >> 20)
-                      : ""));
+              .formatted(resource, percent(), sizes),
+          "not enough %s below the limit of %d%%%s".formatted(resource, percent(), sizes));
+    }
+  }
+
+  /** Thrown if a copy does not fit. */
+  static final class ExceededException extends IOException {
+    private static final long serialVersionUID = 1L;
+
+    private final String shortage;
+
+    ExceededException(String message, String shortage) {
+      super(message);
+      this.shortage = shortage;
+    }
+
+    /** Returns what is missing, without a remedy. */
+    String shortage() {
+      return shortage;
     }
   }
 }

@@ -1,5 +1,7 @@
 package dev.skep.agent.transfer;
 
+import dev.skep.net.netlink.FileHandle;
+import java.math.BigDecimal;
 import java.net.ProtocolException;
 
 /**
@@ -105,6 +107,21 @@ record ListedFile(
     } catch (NumberFormatException _) {
       return false;
     }
+  }
+
+  /** Returns whether a file is the listed one. A new file can reuse the number of an inode. */
+  boolean isSameFile(FileHandle.Status status) {
+    return inode.equals(Long.toUnsignedString(status.inode()))
+        && isDirectory() == status.isDirectory()
+        && isRegular() == status.isRegular();
+  }
+
+  /** Returns whether a file is the listed one, and still has its ctime. */
+  boolean isSameVersion(FileHandle.Status status) {
+    FileHandle.Time time = status.changed();
+    BigDecimal seconds =
+        BigDecimal.valueOf(time.seconds()).add(BigDecimal.valueOf(time.nanos(), 9));
+    return isSameFile(status) && seconds.compareTo(new BigDecimal(changed)) == 0;
   }
 
   boolean isDirectory() {

@@ -16,6 +16,12 @@ final class PassPlan {
   /** The key that precedes those of all files. */
   static final String NO_KEY = "";
 
+  /**
+   * The key that follows those of all files. It stands for a {@link MirrorPass}, which rejects each
+   * file that it skips, and does not touch a copy that is already equal.
+   */
+  static final String ALL_KEYS = "~";
+
   /** A bit in the first character of the key of a file that has hard links on either node. */
   static final int LINKED = 1;
 
@@ -130,6 +136,17 @@ final class PassPlan {
     return new Totals(selection.files, selection.changedBytes, selection.neededBytes);
   }
 
+  /** Visits the originals in order. A file is unchanged unless {@link #select} has queued it. */
+  void visit(Visitor visitor) throws IOException {
+    merge((original, copy, unchanged) ->
+        visitor.visit(original, copy, unchanged && !isLinkedToChange(original)));
+  }
+
+  /** Returns whether an original with hard links must be copied. */
+  boolean hasLinkedChanges() {
+    return !changedInodes.isEmpty();
+  }
+
   /** Leaves a file that this pass has copied out of the checkpoint. */
   void reject(String path) {
     rejectedPaths.set(hash(path));
@@ -210,7 +227,7 @@ final class PassPlan {
     }
     // rsync skips a file that has vanished, and it may have returned since.
     return key(original, copy).compareTo(lastKey) <= 0
-        && (touched || !original.isRegular())
+        && (touched || !original.isRegular() || lastKey.equals(ALL_KEYS))
         && !rejectedPaths.get(hash(original.path()));
   }
 
@@ -219,7 +236,8 @@ final class PassPlan {
     return original.isLinked() && changedInodes.get(hash(original.inode()));
   }
 
-  private static int hash(String text) {
+  /** Returns the index of a string in a bit set of bounded size. */
+  static int hash(String text) {
     return Math.floorMod(text.hashCode() * 0x9E3779B1 >>> 8, FILTER_BITS);
   }
 

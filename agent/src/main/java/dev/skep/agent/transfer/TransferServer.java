@@ -35,6 +35,8 @@ public final class TransferServer implements AutoCloseable {
   /** The session that writes to each volume, by the volume's name. */
   private final Map<String, TransferSession> writers = new ConcurrentHashMap<>();
 
+  private final CaptureLocks captureLocks = new CaptureLocks();
+
   private volatile @Nullable HostPrograms programs;
 
   private TransferServer(
@@ -112,6 +114,10 @@ public final class TransferServer implements AutoCloseable {
 
   Map<String, TransferSession> writers() {
     return writers;
+  }
+
+  CaptureLocks captureLocks() {
+    return captureLocks;
   }
 
   DiskBudget budget(Path path) {

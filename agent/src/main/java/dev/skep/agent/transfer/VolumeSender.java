@@ -49,7 +49,7 @@ final class VolumeSender {
 
   /** Lists the files, and then sends batches until the manager closes the connection. */
   void run(Path volume) throws IOException, InterruptedException {
-    Listing listing = flush(volume);
+    Listing listing = listing(volume, request.live());
     link.send(listing);
     sandbox.list(link::sendStream);
     // The stream ends before the exit codes are known.
@@ -67,11 +67,11 @@ final class VolumeSender {
    * A write to a dirty page of a mapping changes no time. After a flush, the first write does, so
    * only a file with an earlier ctime can be recognized as unchanged later.
    */
-  private Listing flush(Path volume) throws IOException {
+  static Listing listing(Path volume, boolean flush) throws IOException {
     long now = System.currentTimeMillis();
     long offset = now - TimeUnit.NANOSECONDS.toMillis(System.nanoTime());
     long settled = 0;
-    if (request.live() && TRACKING_FILE_SYSTEMS.contains(Files.getFileStore(volume).type())) {
+    if (flush && TRACKING_FILE_SYSTEMS.contains(Files.getFileStore(volume).type())) {
       Libc.syncFileSystem(volume.toString());
       settled = TimeUnit.MILLISECONDS.toSeconds(now - MARGIN_MILLIS);
     }

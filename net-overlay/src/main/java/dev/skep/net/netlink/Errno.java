@@ -16,9 +16,11 @@ public enum Errno {
   EBUSY(16, "device or resource busy"),
   EEXIST(17, "already exists"),
   ENODEV(19, "no such device"),
+  ENOTDIR(20, "not a directory"),
   EINVAL(22, "invalid argument"),
   ENOSPC(28, "no space left"),
   ERANGE(34, "out of range"),
+  ENODATA(61, "no data available"),
   EPROTONOSUPPORT(93, "protocol not supported by the kernel"),
   EOPNOTSUPP(95, "operation not supported by the kernel"),
   EAFNOSUPPORT(97, "address family not supported by the kernel"),
@@ -27,6 +29,7 @@ public enum Errno {
   ENETDOWN(100, "network is down"),
   ENETUNREACH(101, "network is unreachable"),
   ENOBUFS(105, "no buffer space available"),
+  EDQUOT(122, "disk quota exceeded"),
   /** Any other error. {@link KernelException#number} returns the numeric code. */
   OTHER(0, "rejected by the kernel");
 

@@ -83,6 +83,16 @@ public final class Libc {
         Linker.Option.captureCallState("errno"));
   }
 
+  /** Links a function whose parameters are variadic from an index on. */
+  static MethodHandle variadic(
+      String name, int firstVariadic, MemoryLayout result, MemoryLayout... parameters) {
+    return LINKER.downcallHandle(
+        LINKER.defaultLookup().findOrThrow(name),
+        FunctionDescriptor.of(result, parameters),
+        Linker.Option.firstVariadicArg(firstVariadic),
+        Linker.Option.captureCallState("errno"));
+  }
+
   /** A native function call. It receives the memory segment in which errno is captured. */
   interface Call {
     long invoke(MemorySegment errno) throws Throwable;
@@ -94,12 +104,17 @@ public final class Libc {
    * @throws KernelException if the function returns a negative value
    */
   static int call(String operation, Call call) {
+    return (int) callLong(operation, call);
+  }
+
+  /** Like {@link #call}, for a result that can exceed 32 bits. */
+  static long callLong(String operation, Call call) {
     try (Arena arena = Arena.ofConfined()) {
       MemorySegment errno = arena.allocate(STATE);
       while (true) {
         long result = call.invoke(errno);
         if (result >= 0) {
-          return (int) result;
+          return result;
         }
         int number = (int) ERRNO.get(errno, 0L);
         if (Errno.of(number) != Errno.EINTR) {

@@ -1,0 +1,142 @@
+package dev.skep.net.netlink;
+
+import static java.lang.foreign.ValueLayout.ADDRESS;
+import static java.lang.foreign.ValueLayout.JAVA_INT;
+import static java.lang.foreign.ValueLayout.JAVA_LONG;
+
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+import java.lang.invoke.MethodHandle;
+
+/**
+ * An open regular file, with the operations on holes and shared blocks that the JDK does not
+ * expose. Offsets and lengths are in bytes. Methods throw a {@link KernelException}.
+ */
+public final class OpenFile implements AutoCloseable {
+  private static final int SEEK_DATA = 3;
+  private static final int SEEK_HOLE = 4;
+  private static final int PUNCH_HOLE_AND_KEEP_SIZE = 3;
+  private static final long FICLONERANGE = 0x4020940dL;
+
+  private static final MethodHandle PREAD =
+      Libc.downcall("pread", JAVA_LONG, JAVA_INT, ADDRESS, JAVA_LONG, JAVA_LONG);
+  private static final MethodHandle PWRITE =
+      Libc.downcall("pwrite", JAVA_LONG, JAVA_INT, ADDRESS, JAVA_LONG, JAVA_LONG);
+  private static final MethodHandle LSEEK =
+      Libc.downcall("lseek", JAVA_LONG, JAVA_INT, JAVA_LONG, JAVA_INT);
+  private static final MethodHandle FTRUNCATE =
+      Libc.downcall("ftruncate", JAVA_INT, JAVA_INT, JAVA_LONG);
+  private static final MethodHandle FALLOCATE =
+      Libc.downcall("fallocate", JAVA_INT, JAVA_INT, JAVA_INT, JAVA_LONG, JAVA_LONG);
+  private static final MethodHandle IOCTL =
+      Libc.variadic("ioctl", 2, JAVA_INT, JAVA_INT, JAVA_LONG, ADDRESS);
+
+  private final int descriptor;
+
+  OpenFile(int descriptor) {
+    this.descriptor = descriptor;
+  }
+
+  /** Fills a native buffer, and returns the length, which is shorter only at the file's end. */
+  public long read(MemorySegment buffer, long offset) {
+    long done = 0;
+    while (done < buffer.byteSize()) {
+      MemorySegment rest = buffer.asSlice(done);
+      long position = offset + done;
+      int length =
+          Libc.call(
+              "read the file",
+              errno ->
+                  (long) PREAD.invokeExact(errno, descriptor, rest, rest.byteSize(), position));
+      if (length == 0) {
+        break;
+      }
+      done += length;
+    }
+    return done;
+  }
+
+  /** Writes all of a native buffer. */
+  public void write(MemorySegment buffer, long offset) {
+    for (long done = 0; done < buffer.byteSize(); ) {
+      MemorySegment rest = buffer.asSlice(done);
+      long position = offset + done;
+      done +=
+          Libc.call(
+              "write the file",
+              errno ->
+                  (long) PWRITE.invokeExact(errno, descriptor, rest, rest.byteSize(), position));
+    }
+  }
+
+  /** Returns the first offset from a given one that has data, or the maximum value if none has. */
+  public long nextData(long offset) {
+    return seek(offset, SEEK_DATA, Long.MAX_VALUE);
+  }
+
+  /** Returns the first offset from a given one that is in a hole or beyond the last byte. */
+  public long nextHole(long offset) {
+    return seek(offset, SEEK_HOLE, offset);
+  }
+
+  private long seek(long offset, int whence, long beyondEnd) {
+    try {
+      return Libc.callLong(
+          "find the holes of the file",
+          errno -> (long) LSEEK.invokeExact(errno, descriptor, offset, whence));
+    } catch (KernelException e) {
+      if (e.errno() == Errno.ENXIO) {
+        return beyondEnd;
+      }
+      throw e;
+    }
+  }
+
+  /** Shortens the file, or extends it with a hole. */
+  public void setSize(long size) {
+    Libc.call("resize the file", errno -> (int) FTRUNCATE.invokeExact(errno, descriptor, size));
+  }
+
+  /** Replaces a range with a hole, and returns false if the file system cannot do that. */
+  public boolean punchHole(long offset, long length) {
+    try {
+      Libc.call(
+          "create a hole in the file",
+          errno ->
+              (int)
+                  FALLOCATE.invokeExact(
+                      errno, descriptor, PUNCH_HOLE_AND_KEEP_SIZE, offset, length));
+      return true;
+    } catch (KernelException e) {
+      if (e.errno() == Errno.EOPNOTSUPP) {
+        return false;
+      }
+      throw e;
+    }
+  }
+
+  /**
+   * Makes the start of this file share the blocks of another file (ioctl_ficlonerange(2)).
+   *
+   * @param length a multiple of the block size, or 0 for the whole source
+   * @return false if the file system cannot do that for these files
+   */
+  public boolean cloneFrom(OpenFile source, long length) {
+    try (Arena arena = Arena.ofConfined()) {
+      MemorySegment range = arena.allocateFrom(JAVA_LONG, source.descriptor, 0, length, 0);
+      Libc.call(
+          "clone the file",
+          errno -> (int) IOCTL.invokeExact(errno, descriptor, FICLONERANGE, range));
+      return true;
+    } catch (KernelException _) {
+      // File systems use many codes for this. Any other cause also makes an ordinary copy fail.
+      return false;
+    }
+  }
+
+  /** Closes the file. Must be called only once. */
+  @Override
+  public void close() {
+    Libc.close(descriptor);
+  }
+}
