@@ -152,6 +152,20 @@ public final class Prerequisites {
                 List.of(new Tool("rsync", "rsync"), new Tool("/usr/bin/python3", "python3"))));
   }
 
+  /** Installs the tools that tests of captures need, in addition to those for transfers. */
+  public static void ensureForCaptures() {
+    ensureForTransfers();
+    ensure(
+        "the volume capture",
+        () ->
+            findMissing(
+                List.of(
+                    new Tool("mkfs.xfs", "xfsprogs"),
+                    new Tool("mkfs.ext4", "e2fsprogs"),
+                    new Tool("setfacl", "acl"),
+                    new Tool("setfattr", "attr"))));
+  }
+
   /** Installs {@code eatmydata}, which turns a process's fsync calls into no-ops. */
   public static void ensureEatMyData() {
     ensure("the test that disables fsync", () -> findMissing(List.of(EATMYDATA)));
