@@ -1477,6 +1477,44 @@ paths:
             application/json:
               schema: { type: object }
         default: { $ref: "#/components/responses/Error" }
+  /volumes/{name}/failover:
+    get:
+      tags: [volumes]
+      operationId: previewVolumeFailover
+      summary: Show what the failover of a volume loses
+      description: >-
+        Returns the failover that can start or is in progress, and otherwise the error that prevents it.
+      parameters:
+        - $ref: "#/components/parameters/VolumeName"
+      responses:
+        "200":
+          description: The failover.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/FailoverView" }
+        default: { $ref: "#/components/responses/Error" }
+    post:
+      tags: [volumes]
+      operationId: failOverVolume
+      summary: Promote the standby copy of a lost volume
+      description: >-
+        Starts a failover that the leader performs in the background. To follow it, inspect the volume's `move`. The
+        request requires `force` if a task on the lost node cannot be fenced. Only for administrators.
+      parameters:
+        - $ref: "#/components/parameters/VolumeName"
+        - $ref: "#/components/parameters/Force"
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: { $ref: "#/components/schemas/FailoverViewRequest" }
+      responses:
+        "200":
+          description: The failover has started, or was already in progress.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/FailoverView" }
+        default: { $ref: "#/components/responses/Error" }
   /volumes/{name}/release:
     post:
       tags: [volumes]
@@ -4910,6 +4948,10 @@ components:
           description: The copies, starting with the bound one.
           type: array
           items: { $ref: "#/components/schemas/VolumeViewCopy" }
+        divergedCopies:
+          description: The names of the volumes in which former primaries keep the data that they had at a failover.
+          type: array
+          items: { type: string }
         lastBackup:
           description: The latest complete snapshot that the cluster has recorded, or null.
           oneOf: [{ $ref: "#/components/schemas/VolumeViewSnapshot" }, { type: "null" }]
@@ -4943,9 +4985,9 @@ components:
           description: The hostname of that node.
           type: string
         phase:
-          description: The tasks run while the move is `copying`. It is `finishing` once they have stopped.
+          description: The tasks run while the move is `copying`. It is `finishing` once they have stopped. A failover is `fencing`, and then `promoting`.
           type: string
-          enum: [copying, stopping, finishing]
+          enum: [copying, stopping, finishing, fencing, promoting]
         volumes:
           description: The names of all volumes that move together, sorted.
           type: array
@@ -4992,7 +5034,7 @@ components:
         status:
           description: The copy's relation to the binding.
           type: string
-          enum: [bound, missing, recreated, outdated, newer, unbound, released, incomplete]
+          enum: [bound, missing, recreated, outdated, newer, diverged, unbound, released, incomplete]
         sizeBytes:
           description: The total size of the files, or null if it was not requested or is unknown.
           type: [integer, "null"]
@@ -5019,6 +5061,40 @@ components:
           description: The bandwidth limit while the tasks run, at least 1024. The default of 0 sets no limit.
           type: integer
           format: int64
+    FailoverView:
+      type: object
+      description: A failover that can start, or that is in progress.
+      required: [volumes, primary, nodeId, node, capturedAt, downSince]
+      properties:
+        volumes:
+          description: The names of the volumes that fail over together, sorted.
+          type: array
+          items: { type: string }
+        primary:
+          description: The hostname of the node to which they are bound.
+          type: string
+        nodeId:
+          description: The ID of the node that has the standby copy.
+          type: string
+        node:
+          description: The hostname of that node.
+          type: string
+        capturedAt:
+          description: The copy has every write that was acknowledged before this time.
+          type: string
+          format: date-time
+        downSince:
+          description: The time at which the primary went down, or null if it is up or was removed.
+          type: [string, "null"]
+          format: date-time
+    FailoverViewRequest:
+      type: object
+      description: A request to start a failover.
+      properties:
+        notBefore:
+          description: The earliest `capturedAt` to accept. By default, any complete copy is accepted.
+          type: [string, "null"]
+          format: date-time
     DrainView:
       type: object
       description: The remaining steps of a drain that moves a node's pinned volumes first.

@@ -95,6 +95,7 @@
  * <tr><td>Task.waitingOn</td><td>assigned</td><td>SetWaitReason</td><td>RestartController</td></tr>
  * <tr><td>Volume</td><td>a running task uses it</td><td>Put</td><td>VolumeAdoptionController</td></tr>
  * <tr><td>Volume</td><td>its host joined again</td><td>Put</td><td>VolumeTakeoverController</td></tr>
+ * <tr><td>Volume</td><td>it fails over</td><td>Put</td><td>FailoverController</td></tr>
  * <tr><td>Volume.hold</td><td>no longer needed</td><td>Put</td><td>VolumeHoldController</td></tr>
  * <tr><td>Volume</td><td>garbage-collected</td><td>Delete</td><td>VolumeHoldController</td></tr>
  * <tr><td>ScheduledBackup.history</td><td>always</td><td>Put</td><td>BackupController</td></tr>

@@ -9,6 +9,7 @@ import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.state.BackupTargets;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.DivergedCopies;
 import dev.skep.api.state.LastBackup;
 import dev.skep.api.state.OneTimeWork;
 import dev.skep.api.state.VolumeRecovery;
@@ -17,6 +18,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -67,6 +69,7 @@ public final class DataLossWarnings {
     List<Node> others =
         VolumeLookup.holders(state, name).stream()
             .filter(node -> !released.contains(node.id()))
+            .filter(node -> !DivergedCopies.awaitsRename(state, node, name))
             .toList();
     return switch (others.size()) {
       case 0 -> "the next task that uses volume " + name + " starts with an empty volume";
@@ -103,9 +106,19 @@ public final class DataLossWarnings {
     } else if (volume.newer() != null) {
       return harm(outdated(volume, volume.newer()), loss);
     }
-    return target.id().equals(volume.node()) || isOnReadyNode(state, volume)
-        ? Optional.empty()
-        : harm(unavailable(state, volume), loss, writers(state, volume));
+    String standby = VolumeRecovery.failover(state, name).map(Reason::message).orElse("");
+    if (target.id().equals(volume.node()) || isOnReadyNode(state, volume)) {
+      return standby.isEmpty()
+          ? Optional.empty()
+          : harm(
+              "a restore of volume %s discards its standby copy. To keep it, %s."
+                  .formatted(name, standby),
+              loss);
+    }
+    return harm(
+        unavailable(state, volume) + (standby.isEmpty() ? "" : " If it cannot, " + standby + "."),
+        loss,
+        writers(state, volume));
   }
 
   /**
@@ -113,6 +126,12 @@ public final class DataLossWarnings {
    * if the bound copy supersedes it, as it does after a move.
    */
   static Optional<AdmissionWarning> ofDeletion(ClusterState state, String name, Node node) {
+    if (DivergedCopies.isOn(state, node, name)) {
+      return harm(
+          "volume %s on node %s has the writes that a failover has left behind."
+              .formatted(name, node.meta().name()),
+          "Recover them first, because they are lost when it is deleted.");
+    }
     List<String> services = VolumeLookup.pinnedServices(state, name);
     Optional<Volume> volume = state.volumeByName(name);
     boolean superseded =
@@ -199,12 +218,22 @@ public final class DataLossWarnings {
    * force unless the node is down and no service mounts the volume.
    */
   public static List<AdmissionWarning> ofNodeRemoval(ClusterState state, Node node) {
-    return state
-        .volumes()
-        .filter(volume -> node.id().equals(volume.node()))
-        .sorted(Comparator.comparing(Volume::name))
-        .flatMap(volume -> ofNodeRemoval(state, node, volume).stream())
-        .toList();
+    Stream<AdmissionWarning> bound =
+        state
+            .volumes()
+            .filter(volume -> node.id().equals(volume.node()))
+            .sorted(Comparator.comparing(Volume::name))
+            .flatMap(volume -> ofNodeRemoval(state, node, volume).stream());
+    Stream<AdmissionWarning> diverged =
+        Stream.ofNullable(node.description().volumes())
+            .flatMap(inventory -> inventory.local().stream())
+            .filter(name -> DivergedCopies.isOn(state, node, name))
+            .map(name ->
+                new AdmissionWarning(
+                    "volume %s on node %s has the writes that a failover has left behind, and stays on that host"
+                        .formatted(name, node.meta().name()),
+                    false));
+    return Stream.concat(bound, diverged).toList();
   }
 
   private static Optional<AdmissionWarning> ofNodeRemoval(

@@ -15,6 +15,7 @@ import dev.skep.api.model.Volume.Move.Phase;
 import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.DivergedCopies;
 import dev.skep.api.state.VolumeMoves;
 import dev.skep.api.state.VolumeRecovery;
 import dev.skep.api.state.VolumeUse;
@@ -69,7 +70,9 @@ public final class MoveAdmission {
     TransactionBuilder tx = new TransactionBuilder(request, OPERATION);
     Node target = ObjectLookup.node(state, node);
     Volume volume = VolumeLookup.storedOrNew(state, tx, name);
-    if (volume.newer() != null) {
+    if (volume.failover().isPresent()) {
+      VolumeLookup.requireIdle(state, volume);
+    } else if (volume.newer() != null) {
       requireNewerCopy(state, volume, volume.newer(), target);
       bindNewerCopy(state, tx, volume, target);
       VolumeMoves.outdatedCompanions(state, name).stream()
@@ -105,7 +108,7 @@ public final class MoveAdmission {
     requireCurrentCompanions(state, name);
     Volume.Move move =
         new Volume.Move(
-            target.id(), request.transaction(), replace, bytesPerSecond, Phase.COPYING, "");
+            target.id(), request.transaction(), replace, bytesPerSecond, Phase.COPYING, "", null);
     begin(state, tx, volume, source, target, move);
     for (Volume companion : VolumeMoves.companions(state, name, source)) {
       requireMovable(state, companion);
@@ -154,7 +157,9 @@ public final class MoveAdmission {
     VolumeLookup.requireIdle(state, volume);
     VolumeRestoreAdmission.requireNone(state, volume.name());
     // The lost history may have replaced the data, so a new lineage starts.
-    tx.update(volume, volume.boundTo(target).withLineage(0).withRetiredStandby());
+    Volume bound = volume.boundTo(target).withLineage(0).withRetiredStandby();
+    tx.update(
+        volume, DivergedCopies.recordIfFailedOver(state, volume, bound, tx.request().receivedAt()));
     tx.event(volume, "VolumeBound", "bound to the newer copy on node " + target.meta().name());
   }
 
@@ -268,6 +273,12 @@ public final class MoveAdmission {
           "Remove it with 'docker volume rm' on that node first.");
     }
     VolumeLookup.requireUnused(state, target, name);
+    if (DivergedCopies.awaitsRename(state, target, name)) {
+      throw Rejection.failedPrecondition(
+          "node %s has the data that volume %s had before a failover"
+              .formatted(target.meta().name(), name),
+          "Wait until that copy has been renamed. To check it, run 'skep volume ls'.");
+    }
     if (target.description().hasLocalVolume(name) && !replace) {
       throw Rejection.failedPrecondition(
           "node %s already has a volume named %s, for example from before an earlier move"
@@ -288,6 +299,9 @@ public final class MoveAdmission {
             .map(Volume::move)
             .orElseThrow(
                 () -> Rejection.failedPrecondition("volume " + name + " is not being moved"));
+    if (move.failover() != null) {
+      FailoverAdmission.requireCancelable(state, move);
+    }
     return abort(state, request, move.attempt(), ReasonCode.VOLUME_OPERATION_CANCELED.of());
   }
 
@@ -328,6 +342,9 @@ public final class MoveAdmission {
   /** Ends a move without changing its bindings. Does nothing if the move has already ended. */
   public static AdmittedRequest abort(
       ClusterState state, Request request, Id attempt, Reason cause) {
+    if (VolumeMoves.of(state, attempt).stream().anyMatch(it -> it.failover().isPresent())) {
+      return FailoverAdmission.abort(state, request, attempt, cause);
+    }
     TransactionBuilder tx = new TransactionBuilder(request, OPERATION);
     for (Volume volume : VolumeMoves.of(state, attempt)) {
       Reason failure =

@@ -162,6 +162,7 @@ public final class VolumeAdmission {
         && !volume.isBusy()
         && VolumeUse.usersOn(state, node.id(), name).isEmpty()) {
       if (!volume.hasStandbyRounds()
+          && volume.diverged().isEmpty()
           && volume.releasedNodes().stream().noneMatch(id -> state.node(id).isPresent())) {
         tx.delete(volume);
       } else {

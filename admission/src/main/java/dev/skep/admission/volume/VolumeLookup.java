@@ -85,8 +85,8 @@ public final class VolumeLookup {
     }
     if (volume.move() != null) {
       throw Rejection.failedPrecondition(
-          "volume %s is being moved to node %s"
-              .formatted(volume.name(), hostname(state, volume.move().target())),
+          "volume %s is %s to node %s"
+              .formatted(volume.name(), volume.activity(), hostname(state, volume.move().target())),
           "Wait until the move has ended, or run 'skep volume move --cancel %s'."
               .formatted(volume.name()));
     }

@@ -56,6 +56,11 @@ public final class EventReasons {
           "VerificationFailed",
           "VerificationSkipped",
           "VolumeCleanupFailed",
+          "VolumeDiverged",
+          "VolumeFailedOver",
+          "VolumeFailoverFailed",
+          "VolumeFailoverRefused",
+          "VolumeFailoverStarted",
           "VolumeMoveFailed",
           "VolumeRestoreFailed",
           "WaitingForVolume");

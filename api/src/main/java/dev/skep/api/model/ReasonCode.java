@@ -194,6 +194,11 @@ public enum ReasonCode {
       "The task's volume is being moved.",
       "volume, node",
       "waiting for volume {volume}, which is being moved from node {node}"),
+  VOLUME_FAILING_OVER(
+      Category.VOLUME_BUSY,
+      "The standby copy of the task's volume is being promoted. `time` is that of the copy.",
+      "volume, node, time",
+      "waiting for volume {volume}, which is failing over from node {node} to the standby copy of {time}"),
   VOLUME_BACKING_UP(
       Category.VOLUME_BUSY,
       "A backup has stopped the tasks that use the volume.",
@@ -211,6 +216,23 @@ public enum ReasonCode {
 
   // ---- ways to continue without the bound copy of a volume
 
+  VOLUME_FAILOVER_AVAILABLE(
+      "Another node has a complete standby copy of the unavailable volume. `time` is that of the copy.",
+      "volume, node, time",
+      "run '{remedy1}' to continue with the standby copy of {time} on node {node}[, {causes}]",
+      destructive("skep volume failover {volume}", "continue without the writes after {time}")),
+  VOLUME_STANDBY_NODE_DOWN(
+      "The node that has the standby copy of the unavailable volume is down too.",
+      "node, time",
+      "wait for node {node}, which is down but has a standby copy of {time}[, {causes}]"),
+  VOLUME_NOT_PROMOTED(
+      "The automatic failover was refused or has failed.",
+      "",
+      "which skep has not promoted because {causes}"),
+  VOLUME_LAST_RESORT(
+      "The way to continue if the standby copy cannot be used.",
+      "",
+      "or as a last resort, {causes}"),
   VOLUME_RESTORABLE(
       "A backup has a complete snapshot of the unavailable volume. `time` is that of the latest one, and `backup` is set if a restore must name it.",
       "volume, backup, time",
@@ -321,6 +343,63 @@ public enum ReasonCode {
       "A step of the move or restore has failed on a node. `error` has the details.",
       "error",
       "{error}"),
+
+  // ---- failovers
+
+  VOLUME_FAILOVER_STARTED(
+      "A failover has started. `time` is that of the standby copy.",
+      "primary, node, time",
+      "failing over from node {primary} to the standby copy of {time} on node {node}"),
+  VOLUME_FAILED_OVER(
+      "The standby copy has been promoted. It has every write that was acknowledged before `time`.",
+      "primary, node, time",
+      "failed over from node {primary} to the standby copy of {time} on node {node}; later writes are missing"),
+  VOLUME_FAILOVER_REFUSED(
+      "The primary is down, but skep does not promote the standby copy without a command. It does so once the cause has ended.",
+      "",
+      "the automatic failover was refused because {causes}"),
+  VOLUME_FAILOVER_CANCELED(
+      "A condition of the failover has ended before the binding changed. No data was lost.",
+      "",
+      "the failover was canceled because {causes}"),
+  VOLUME_FAILOVER_FAILED(
+      "The failover has failed or a user has canceled it. It does not start again automatically during this outage.",
+      "",
+      "the failover failed: {causes}"),
+  VOLUME_PRIMARY_RETURNED(
+      "The primary is available again.", "node", "node {node} has returned with all of the data"),
+  VOLUME_WITHOUT_STANDBY_COPY(
+      "No node has a complete round of a volume that must fail over.",
+      "volume",
+      "volume {volume} has no complete standby copy"),
+  VOLUME_STANDBY_COPIES_DIFFER(
+      "Two volumes that must fail over together have no round in common.",
+      "volume, other",
+      "the standby copies of volumes {volume} and {other} are not from the same round"),
+  VOLUME_ROUND_MISSING(
+      "The standby's node has neither the recorded round nor a newer one of all volumes.",
+      "node, time",
+      "node {node} no longer has the complete copy of {time}, or a newer one"),
+  VOLUME_STANDBY_TOO_OLD(
+      "When the primary went down, the standby copy was older than `max_age`.",
+      "age, maxAge",
+      "it would lose the writes of {age}, and max_age is {maxAge}"),
+  VOLUME_WRITER_NOT_FENCED(
+      "A task that is not a singleton may still be writing to the volume on the unreachable primary.",
+      "service, node",
+      "service {service} may still have a task on node {node} that is not a singleton"),
+  VOLUME_BINDING_SUPERSEDED(
+      "The cluster state was restored from a backup, and the volume has had another primary since.",
+      "volume, node",
+      "node {node} has a newer copy of volume {volume}"),
+  VOLUME_BINDING_UNCONFIRMED(
+      "The cluster state was restored from a backup, and a node has not reported its volumes since.",
+      "node",
+      "node {node} has not reconnected since the cluster was restored, and may have a newer copy"),
+  VOLUME_DIVERGED(
+      "A former primary has returned, and its data has been renamed to `copy`. `time` is that of the promoted standby copy.",
+      "copy, node, time",
+      "the data of node {node}, with the writes after {time}, is kept as volume {copy}"),
 
   // ---- addresses and ports
 

@@ -43,6 +43,8 @@ import org.jspecify.annotations.Nullable;
  * @param networks the names of the networks that the target of a move joins ahead of the tasks, so
  *     that they need not wait for them. The list is kept until the target has reported the stamp.
  * @param standby the state of the standby copy, or null if no service asks for one
+ * @param diverged the copies that failovers have left on former primaries and that have not been
+ *     renamed yet, oldest first and at most {@link #MAX_RELEASED_NODES}
  */
 @Withers
 public record Volume(
@@ -61,7 +63,8 @@ public record Volume(
     @Nullable VolumeStamp newer,
     @Nullable Id restore,
     List<String> networks,
-    @Nullable Standby standby)
+    @Nullable Standby standby,
+    List<DivergedCopy> diverged)
     implements Resource, VolumeBuilder.With {
   /** The volume label that opts a mount out of pinning if its value is {@code false}. */
   public static final String PIN_LABEL = "dev.skep.pin";
@@ -89,11 +92,19 @@ public record Volume(
    * @param replace whether a volume with the same name on the target may be deleted
    * @param bytesPerSecond the bandwidth limit while the tasks run, or 0 for none
    * @param phase the current phase
-   * @param copy the ID of the verified copy in {@link Phase#SWITCHING}, and otherwise empty
+   * @param copy the ID of the verified copy in {@link Phase#SWITCHING}, and otherwise empty. A
+   *     failover has the ID of the standby copy in all phases.
+   * @param failover the state of a failover, or null if the move copies the data
    */
   @Withers
   public record Move(
-      Id target, Id attempt, boolean replace, long bytesPerSecond, Phase phase, String copy)
+      Id target,
+      Id attempt,
+      boolean replace,
+      long bytesPerSecond,
+      Phase phase,
+      String copy,
+      @Nullable Failover failover)
       implements VolumeMoveBuilder.With {
     /** The phases. A move never returns to an earlier one, so a verified copy stays current. */
     public enum Phase {
@@ -111,7 +122,7 @@ public record Volume(
 
     /** Creates a move without a bandwidth limit that fails if the target already has the volume. */
     public Move(Id target, Id attempt) {
-      this(target, attempt, false, 0, Phase.COPYING, "");
+      this(target, attempt, false, 0, Phase.COPYING, "", null);
     }
 
     /** Returns whether the tasks that follow the binding must not run. */
@@ -132,6 +143,7 @@ public record Volume(
     hostname = Immutable.string(hostname);
     releasedNodes = Immutable.list(releasedNodes);
     networks = Immutable.list(networks);
+    diverged = Immutable.list(diverged);
   }
 
   /**
@@ -151,7 +163,7 @@ public record Volume(
   public static Volume unbound(Metadata meta) {
     return new Volume(
         meta, null, "", false, false, null, List.of(), null, null, 0, 0, false, null, null,
-        List.of(), null);
+        List.of(), null, List.of());
   }
 
   /** Creates a volume that is bound to the given node. */
@@ -174,6 +186,11 @@ public record Volume(
     return move != null || hold != null;
   }
 
+  /** Returns the failover in progress, or empty if there is none. */
+  public Optional<Failover> failover() {
+    return Optional.ofNullable(move).map(Move::failover);
+  }
+
   /** Returns the node that joins the {@link #networks}, or empty if there are none. */
   public Optional<Id> joiningNode() {
     return Optional.ofNullable(move == null ? node : move.target())
@@ -188,7 +205,7 @@ public record Volume(
   /** Returns why the volume {@link #isBusy}, for example {@code being moved}. */
   public String activity() {
     return hold == null
-        ? "being moved"
+        ? failover().isPresent() ? "failing over" : "being moved"
         : hold.until() == null ? "being restored" : "being backed up";
   }
 
@@ -227,6 +244,7 @@ public record Volume(
         .withNode(target.id())
         .withHostname(target.meta().name())
         .withReleasedNodes(releasedNodes.stream().filter(id -> !id.equals(target.id())).toList())
+        .withDiverged(diverged.stream().filter(it -> !it.node().equals(target.id())).toList())
         .withHold(hold)
         .withLineage(lineage)
         .withRestore(restore)
@@ -257,10 +275,17 @@ public record Volume(
   public Volume released(Collection<Id> nodes) {
     return unbound(meta)
         .withHold(hold)
+        .withDiverged(diverged)
         .withStandby(standby)
         .withRetiredStandby()
         .withReleasedNodes(releasedNodes)
         .ignoring(nodes);
+  }
+
+  /** Returns a copy that also records a diverged copy. */
+  public Volume leaving(DivergedCopy copy) {
+    int excess = Math.max(0, diverged.size() + 1 - MAX_RELEASED_NODES);
+    return withDiverged(Stream.concat(diverged.stream(), Stream.of(copy)).skip(excess).toList());
   }
 
   /** Returns a copy with the same binding that also ignores the data on the given nodes. */

@@ -121,7 +121,9 @@ public final class BackupTargets {
         .orElseGet(() ->
             state.nodesById().stream()
                 .filter(node ->
-                    node.description().hasLocalVolume(name) && !released.contains(node.id())))
+                    node.description().hasLocalVolume(name)
+                        && !released.contains(node.id())
+                        && !DivergedCopies.awaitsRename(state, node, name)))
         .toList();
   }
 

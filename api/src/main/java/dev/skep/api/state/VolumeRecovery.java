@@ -11,7 +11,9 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.Comparator;
+import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,10 +30,56 @@ public final class VolumeRecovery {
   private VolumeRecovery() {}
 
   /**
-   * Returns how to continue without the bound copy of a volume: with a restore if a snapshot is
-   * known, and otherwise with a release. The message is a clause that starts with {@code run}.
+   * Returns how to continue without the bound copy of a volume: with a failover if it has a standby
+   * copy, with a restore if a snapshot is known, and otherwise with a release. The message is a
+   * clause that starts with a verb.
    */
   public static Reason options(ClusterState state, String volume) {
+    Reason fallback = withoutStandby(state, volume);
+    return failover(state, volume)
+        .map(failover ->
+            failover.causedBy(
+                Stream.concat(
+                        failover.causes().stream(),
+                        Stream.of(ReasonCode.VOLUME_LAST_RESORT.of().causedBy(fallback)))
+                    .toList()))
+        .orElse(fallback);
+  }
+
+  /**
+   * Returns the advice to use the standby copy, with its {@code node} and {@code time}. The result
+   * is empty unless the primary is lost, and all volumes of the group have a complete copy.
+   */
+  public static Optional<Reason> failover(ClusterState state, String name) {
+    @Nullable Volume volume = state.volumeByName(name).orElse(null);
+    if (volume == null
+        || volume.standby() == null
+        || volume.node() == null
+        || volume.newer() != null) {
+      return Optional.empty();
+    }
+    List<Volume> group = Standbys.members(state, volume);
+    if (!Failovers.isPrimaryLost(state, group)
+        || Failovers.findMissingCopy(state, group).isPresent()) {
+      return Optional.empty();
+    }
+    Node standby = Failovers.standby(state, group);
+    Instant time = Failovers.seconds(Failovers.round(state, group).capturedAt());
+    return Optional.of(
+        standby.isDown()
+            ? ReasonCode.VOLUME_STANDBY_NODE_DOWN.of(standby.meta().name(), time)
+            : ReasonCode.VOLUME_FAILOVER_AVAILABLE
+                .of(name, standby.meta().name(), time)
+                .causedBy(
+                    Stream.ofNullable(volume.moveFailure())
+                        .filter(it ->
+                            it.is(ReasonCode.VOLUME_FAILOVER_REFUSED)
+                                || it.is(ReasonCode.VOLUME_FAILOVER_FAILED))
+                        .map(it -> ReasonCode.VOLUME_NOT_PROMOTED.of().causedBy(it.causes()))
+                        .toList()));
+  }
+
+  private static Reason withoutStandby(ClusterState state, String volume) {
     boolean hasDisk = BackupTargets.locate(state, volume).stream().anyMatch(node -> !node.isDown());
     return (hasDisk ? LastBackup.of(state, volume) : LastBackup.offNode(state, volume))
         .map(last ->

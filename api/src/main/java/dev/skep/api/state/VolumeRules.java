@@ -278,7 +278,9 @@ record VolumeRules(StateDraft draft) {
   private void drop(Volume volume) {
     if (volume.isBusy()) {
       confirm(volume);
-    } else if (volume.releasedNodes().isEmpty() && !volume.hasStandbyRounds()) {
+    } else if (volume.releasedNodes().isEmpty()
+        && volume.diverged().isEmpty()
+        && !volume.hasStandbyRounds()) {
       draft.remove(volume);
     } else {
       store(Optional.of(volume), volume.released(List.of()));

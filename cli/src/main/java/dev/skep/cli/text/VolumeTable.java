@@ -37,10 +37,18 @@ public final class VolumeTable {
         : HumanDuration.since(last.time(), now) + (last.onVolumeDisk() ? " (same disk)" : "");
   }
 
+  private static boolean isFailover(VolumeView.Move move) {
+    return move.phase().equals("fencing") || move.phase().equals("promoting");
+  }
+
   private static String status(VolumeView volume, VolumeView.Copy copy) {
     String status =
         volume.move() != null && copy.nodeId().equals(volume.nodeId())
-            ? "moving to " + volume.move().node() + " (" + volume.move().phase() + ")"
+            ? (isFailover(volume.move()) ? "failing over to " : "moving to ")
+                + volume.move().node()
+                + " ("
+                + volume.move().phase()
+                + ")"
             : copy.status();
     if (!volume.hold().isEmpty()
         && (volume.nodeId().isEmpty() || copy.nodeId().equals(volume.nodeId()))) {

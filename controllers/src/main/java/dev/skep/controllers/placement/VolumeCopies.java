@@ -5,6 +5,7 @@ import dev.skep.api.model.Node;
 import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.DivergedCopies;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -23,8 +24,8 @@ public final class VolumeCopies {
 
   /**
    * Returns the nodes that have a copy of a volume, sorted by ID. Nodes that are down count,
-   * because their data still exists. Released copies and the previous identities of hosts that have
-   * joined again do not.
+   * because their data still exists. Released and diverged copies, and the previous identities of
+   * hosts that have joined again do not.
    */
   static List<Node> holders(ClusterState state, String name) {
     List<Id> released = state.volumeByName(name).map(Volume::releasedNodes).orElse(List.of());
@@ -32,6 +33,7 @@ public final class VolumeCopies {
         state.nodesById().stream()
             .filter(node -> node.description().hasLocalVolume(name))
             .filter(node -> !released.contains(node.id()))
+            .filter(node -> !DivergedCopies.awaitsRename(state, node, name))
             .toList();
     return listing.stream()
         .filter(old -> listing.stream().noneMatch(node -> isNewIdentity(node, old)))

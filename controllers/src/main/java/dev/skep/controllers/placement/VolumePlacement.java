@@ -55,7 +55,7 @@ final class VolumePlacement {
       @Nullable Volume volume = state.volumeByName(use.name()).orElse(null);
       if (volume != null && volume.node() != null) {
         Optional<Node> node = state.node(volume.node());
-        if (node.isEmpty() && volume.newer() == null) {
+        if (node.isEmpty() && volume.newer() == null && volume.failover().isEmpty()) {
           return new Blocked(VolumeWaitReasons.nodeRemoved(state, volume));
         }
         if (volume.move() != null && volume.move().stopsTasks()) {

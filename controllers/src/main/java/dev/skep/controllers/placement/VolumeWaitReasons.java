@@ -6,6 +6,7 @@ import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.Failovers;
 import dev.skep.api.state.VolumeRecovery;
 import java.util.List;
 import java.util.Locale;
@@ -62,7 +63,12 @@ public final class VolumeWaitReasons {
   }
 
   static Reason moving(Volume volume) {
-    return ReasonCode.VOLUME_MOVING.of(volume.name(), volume.hostname());
+    return volume
+        .failover()
+        .map(failover ->
+            ReasonCode.VOLUME_FAILING_OVER.of(
+                volume.name(), volume.hostname(), Failovers.seconds(failover.capturedAt())))
+        .orElseGet(() -> ReasonCode.VOLUME_MOVING.of(volume.name(), volume.hostname()));
   }
 
   static Reason held(Volume volume) {

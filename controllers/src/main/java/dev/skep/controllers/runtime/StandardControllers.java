@@ -27,6 +27,7 @@ import dev.skep.controllers.service.TriggeredJobController;
 import dev.skep.controllers.stack.StackExpiryController;
 import dev.skep.controllers.stack.StackRevisionController;
 import dev.skep.controllers.task.ConstraintEnforcementController;
+import dev.skep.controllers.task.FailoverController;
 import dev.skep.controllers.task.RebalanceController;
 import dev.skep.controllers.task.RestartController;
 import dev.skep.controllers.task.SchedulerController;
@@ -67,6 +68,7 @@ public final class StandardControllers {
         new RebalanceController(timeouts),
         new VolumeAdoptionController(),
         new VolumeTakeoverController(),
+        new FailoverController(),
         new BackupController(),
         new VolumeHoldController(),
         new TaskGcController(),

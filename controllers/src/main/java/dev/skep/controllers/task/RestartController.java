@@ -88,8 +88,9 @@ public final class RestartController implements Controller<SlotId, SlotView> {
     if (change.resource() instanceof Volume volume) {
       VolumeUsers.followersOf(state, volume.name()).forEach(task -> affected.add(SlotId.of(task)));
     }
-    if (change.resource() instanceof ScheduledBackup) {
-      // The wait reason of a pinned task on a node that is down names the latest snapshot.
+    if (change.resource() instanceof ScheduledBackup || canAffectStandby(change, state)) {
+      // The wait reason of a pinned task on a node that is down names the standby copy and the
+      // latest snapshot.
       state
           .nodes()
           .filter(Node::isDown)
@@ -104,6 +105,18 @@ public final class RestartController implements Controller<SlotId, SlotView> {
           .forEach(task -> affected.add(SlotId.of(task)));
     }
     return affected;
+  }
+
+  private static boolean canAffectStandby(Change change, ClusterState state) {
+    boolean relevant =
+        switch (change) {
+          case Change.Updated(Node before, Node after) -> before.isDown() != after.isDown();
+          case Change.Deleted(Node _) -> true;
+          case Change.Updated(Service before, Service after) ->
+              !before.revision().equals(after.revision()) || after.isRemoving();
+          default -> false;
+        };
+    return relevant && state.volumes().anyMatch(volume -> volume.standby() != null);
   }
 
   /**

@@ -4,6 +4,7 @@ import dev.skep.api.model.Node;
 import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.DivergedCopies;
 import dev.skep.api.state.IncompleteCopies;
 import dev.skep.api.state.IncompleteCopies.IncompleteCopy;
 import dev.skep.api.state.OwnedVolumes;
@@ -20,13 +21,15 @@ public final class CleanupPlanner {
 
   /**
    * Returns the copies that can be deleted now. A copy waits for its node, for its tasks to stop,
-   * and for the end of a move or backup.
+   * and for the end of a move or backup. A diverged copy is renamed instead, which ends its
+   * ownership.
    */
   public static List<Copy> deletable(ClusterState state) {
     return OwnedVolumes.awaitingDeletion(state).stream()
         .filter(copy -> copy.node().status().state() == Node.State.READY)
         .filter(copy -> VolumeUse.usersOn(state, copy.node().id(), copy.name()).isEmpty())
         .filter(copy -> !IncompleteCopies.isOwnedByOperation(state, copy.node().id(), copy.name()))
+        .filter(copy -> !DivergedCopies.awaitsRename(state, copy.node(), copy.name()))
         .filter(copy -> state.volumeByName(copy.name()).filter(Volume::isBusy).isEmpty())
         .filter(copy ->
             state

@@ -91,7 +91,7 @@ public record MoveProgress(
 
   /** Returns the initial progress of a volume's move, or empty if it is not being moved. */
   public static Optional<MoveProgress> start(ClusterState state, Volume volume, Instant now) {
-    return volume.node() == null || volume.move() == null
+    return volume.node() == null || volume.move() == null || volume.failover().isPresent()
         ? Optional.empty()
         : Optional.of(
             new MoveProgress(

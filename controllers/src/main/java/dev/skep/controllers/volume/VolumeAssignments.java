@@ -10,6 +10,7 @@ import dev.skep.api.model.VolumeRestore;
 import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.DivergedCopies;
 import dev.skep.api.state.VolumeRecovery;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.api.value.Kind;
@@ -93,7 +94,8 @@ public final class VolumeAssignments {
             .flatMap(ScheduledBackup::activeRestores)
             .filter(restore -> restore.node().equals(node.id()))
             .flatMap(restore -> Stream.of(restore.volume(), restore.stagingVolume()));
-    Stream.concat(restoring, abandonedCopies())
+    Stream.of(restoring, abandonedCopies(), DivergedCopies.protectedNames(state, node))
+        .flatMap(names -> names)
         .forEach(name ->
             assigned.merge(name, unbound(name, true, null), (known, _) -> known.withProtect(true)));
     return List.copyOf(assigned.values());
@@ -152,7 +154,10 @@ public final class VolumeAssignments {
         .orElse("");
   }
 
-  /** A copy that was bound earlier records that it is outdated. */
+  /**
+   * A copy that was bound earlier records that it is outdated. A diverged copy does not, so that
+   * its node never gives it up for a standby copy.
+   */
   private Optional<AssignedVolume> otherCopy(Volume volume) {
     @Nullable VolumeStamp found = node.description().volumeStamp(volume.name());
     // The host may have joined again, and be about to take over the binding.
@@ -162,7 +167,10 @@ public final class VolumeAssignments {
         (volume.move() != null && volume.move().target().equals(node.id()))
             || ((sameHost || newer) && isMounted(volume.name()));
     @Nullable VolumeStamp stamp =
-        !sameHost && found != null && volume.stamp().supersedes(found)
+        !sameHost
+                && DivergedCopies.heldBy(volume, node).isEmpty()
+                && found != null
+                && volume.stamp().supersedes(found)
             ? new VolumeStamp(volume.id(), volume.generation(), volume.hostname(), false)
             : null;
     return protect || stamp != null

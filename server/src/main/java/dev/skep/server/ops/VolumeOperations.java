@@ -92,6 +92,11 @@ public final class VolumeOperations {
     return new VolumeViews(state, VolumeSizes.measure(connector, nodes));
   }
 
+  /** Returns the operations that promote standby copies. */
+  public FailoverOperations failovers() {
+    return new FailoverOperations(authorizer);
+  }
+
   /** Starts a move, which the leader performs in the background. */
   public CompletionStage<VolumeView.Outcome> move(
       String name, String node, boolean replace, long bytesPerSecond, boolean force) {

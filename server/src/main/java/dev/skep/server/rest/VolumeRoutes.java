@@ -4,6 +4,7 @@ import static io.vertx.core.http.HttpMethod.DELETE;
 import static io.vertx.core.http.HttpMethod.GET;
 import static io.vertx.core.http.HttpMethod.POST;
 
+import dev.skep.api.wire.rest.FailoverView;
 import dev.skep.api.wire.rest.VolumeView;
 import dev.skep.server.ops.VolumeOperations;
 import dev.skep.server.rest.ApiRoute.Command;
@@ -35,6 +36,11 @@ final class VolumeRoutes {
         new Command(
             DELETE, "/volumes/{name}/move", context -> volumes(context).cancelMove(context.name())),
         new Command(
+            GET,
+            "/volumes/{name}/failover",
+            context -> volumes(context).failovers().preview(context.name())),
+        new Command(POST, "/volumes/{name}/failover", VolumeRoutes::failover),
+        new Command(
             POST,
             "/volumes/{name}/release",
             context -> volumes(context).release(context.name(), context.force())));
@@ -50,6 +56,11 @@ final class VolumeRoutes {
       throw ApiException.invalid("specify either one node or all nodes, not both");
     }
     return volumes(context).remove(context.name(), node, context.isSet("all"), context.force());
+  }
+
+  private static CompletionStage<?> failover(RequestContext context) {
+    FailoverView.Request body = context.body(FailoverView.Request.class);
+    return volumes(context).failovers().start(context.name(), body.notBefore(), context.force());
   }
 
   private static CompletionStage<?> move(RequestContext context) {

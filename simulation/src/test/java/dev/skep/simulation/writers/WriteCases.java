@@ -81,6 +81,8 @@ final class WriteCases {
           when volume.hold() == null
               && state.volumeByName(volume.name()).map(Volume::hold).isPresent() ->
           writeCase("Volume.hold", "no longer needed", mutation);
+      case Mutation.Put(Volume volume) when volume.move() != null || volume.moveFailure() != null ->
+          writeCase("Volume", "it fails over", mutation);
       case Mutation.Put(Volume volume) ->
           writeCase(
               "Volume",

@@ -25,6 +25,7 @@ import dev.skep.api.model.ApplySet;
 import dev.skep.api.model.ApplySet.Member;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.ContainerSpec;
+import dev.skep.api.model.Failover;
 import dev.skep.api.model.GitSync;
 import dev.skep.api.model.IsolationPolicy;
 import dev.skep.api.model.JobSpec;
@@ -158,6 +159,8 @@ class WritersTest {
           "Volume.networks",
           "Volume.restore",
           "Volume.releasedNodes",
+          "Volume.diverged",
+          "Volume.standby",
           "ScheduledBackup.spec",
           "ScheduledBackup.results",
           "ScheduledBackup.restores",
@@ -302,6 +305,7 @@ class WritersTest {
     failUpdateWithoutRollbackTarget(cluster);
     adoptAndTakeOverVolume(cluster);
     runBackupAndReleaseHolds(cluster);
+    cancelFailover(cluster);
     concludeSync(cluster);
     addAndRemoveRoute(cluster);
     runTriggeredJob(cluster);
@@ -454,6 +458,14 @@ class WritersTest {
             .withDescription(
                 N2.description().withVolumes(VolumeInventory.of(List.of("data"), List.of())));
     cluster.commit(List.of(new Mutation.Put(volume.boundTo(N2)), new Mutation.Put(again)));
+    cluster.settle();
+  }
+
+  private static void cancelFailover(RecordingCluster cluster) {
+    Failover failover = new Failover(Samples.id("round"), Instant.EPOCH, true, false, false);
+    Volume.Move move = new Volume.Move(N2.id(), Samples.id("failover")).withFailover(failover);
+    Volume volume = Volume.bound(Metadata.of(Samples.id("returned"), "returned", Map.of()), N1);
+    cluster.commit(List.of(new Mutation.Put(volume.withMove(move))));
     cluster.settle();
   }
 

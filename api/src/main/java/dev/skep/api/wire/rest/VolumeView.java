@@ -22,6 +22,8 @@ import org.jspecify.annotations.Nullable;
  * @param pauseMillis the longest time from the request to stop a task until its replacement was
  *     running, among the running tasks that were replaced for a reason such as a move; or null
  * @param copies the copies, starting with the bound one
+ * @param divergedCopies the names of the volumes in which former primaries keep the data that they
+ *     had at a failover, sorted. This includes those that still await their name.
  * @param lastBackup the latest complete snapshot that the cluster has recorded, or null
  */
 public record VolumeView(
@@ -36,10 +38,12 @@ public record VolumeView(
     String startError,
     @Nullable Long pauseMillis,
     List<Copy> copies,
+    List<String> divergedCopies,
     @Nullable Snapshot lastBackup) {
   public VolumeView {
     startingServices = Immutable.list(startingServices);
     copies = Immutable.list(copies);
+    divergedCopies = Immutable.list(divergedCopies);
   }
 
   /**
@@ -48,7 +52,7 @@ public record VolumeView(
    * @param nodeId the ID of the node that receives the data
    * @param node the hostname of that node
    * @param phase {@code copying} while the tasks run, {@code stopping} until they have stopped, and
-   *     then {@code finishing}
+   *     then {@code finishing}. A failover is {@code fencing}, and then {@code promoting}.
    * @param volumes the names of all volumes that move together, sorted
    * @param bytesPerSecond the bandwidth limit while the tasks run, or 0 for none
    */
@@ -85,7 +89,7 @@ public record VolumeView(
    * @param node the node's hostname
    * @param nodeState the node's state, or {@code removed} if it has left the cluster
    * @param status {@code bound}, {@code missing}, {@code recreated}, {@code outdated}, {@code
-   *     newer}, {@code unbound}, {@code released} or {@code incomplete}
+   *     newer}, {@code diverged}, {@code unbound}, {@code released} or {@code incomplete}
    * @param sizeBytes the total size of the files, or null if it was not requested or is unknown
    * @param sizeError why the node could not be queried for the size, or empty
    * @param services the names of the services that use this copy

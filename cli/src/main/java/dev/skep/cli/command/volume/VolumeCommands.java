@@ -25,6 +25,7 @@ public final class VolumeCommands extends CommandGroup {
   public VolumeCommands() {
     commands.put("ls", Ls::new);
     commands.put("inspect", Inspect::new);
+    commands.put("failover", VolumeFailoverCommand::new);
     commands.put("move", VolumeMoveCommand::new);
     commands.put("release", Release::new);
     commands.put("restore", VolumeRestoreCommand::new);
@@ -93,6 +94,9 @@ public final class VolumeCommands extends CommandGroup {
     protected String pretty(Tree detail) {
       VolumeView volume = RecordMapper.read(detail, VolumeView.class);
       return VolumeTable.of(List.of(volume), now())
+          + (volume.divergedCopies().isEmpty()
+              ? ""
+              : "\nDiverged copies: " + String.join(", ", volume.divergedCopies()) + "\n")
           + (volume.moveError().isEmpty() ? "" : "\nLatest move: " + volume.moveError() + "\n");
     }
   }

@@ -71,6 +71,7 @@ public final class VolumeMoveTask implements LeaderTask<String> {
     return state
         .volumes()
         .flatMap(volume -> Stream.ofNullable(volume.move()))
+        .filter(move -> move.failover() == null)
         .map(move -> VolumeMoves.of(state, move.attempt()).getFirst().name())
         .collect(Collectors.toSet());
   }

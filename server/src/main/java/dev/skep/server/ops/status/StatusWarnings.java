@@ -6,6 +6,8 @@ import dev.skep.api.model.Volume;
 import dev.skep.api.state.BackupCoverage;
 import dev.skep.api.state.ClusterLimits;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.DivergedCopies;
+import dev.skep.api.state.Failovers;
 import dev.skep.api.state.UnmountedVolumes;
 import dev.skep.api.state.index.Usage.Measure;
 import dev.skep.api.value.Kind;
@@ -27,6 +29,8 @@ final class StatusWarnings {
     return Stream.of(
             managerCount(state),
             stateSize(state),
+            failovers(state),
+            divergedCopies(state),
             abandonedCopies(state),
             unmountedVolumes(state),
             backups(state),
@@ -82,6 +86,36 @@ final class StatusWarnings {
                     command)));
   }
 
+  /** Reports each failover until its former primary has renamed its data, or is removed. */
+  private static Stream<Warning> failovers(ClusterState state) {
+    return state
+        .volumes()
+        .sorted(Comparator.comparing(Volume::name))
+        .flatMap(volume ->
+            DivergedCopies.pending(state, volume)
+                .map(copy ->
+                    new Warning(
+                        "VolumeFailedOver",
+                        ("volume %s failed over at %s, and lacks the writes after %s; node %s keeps"
+                                + " them as volume %s once it is ready and has stopped its containers")
+                            .formatted(
+                                volume.name(),
+                                Failovers.seconds(copy.failedOverAt()),
+                                Failovers.seconds(copy.capturedAt()),
+                                copy.hostname(),
+                                copy.nameFor(volume.name())))));
+  }
+
+  private static Stream<Warning> divergedCopies(ClusterState state) {
+    return DivergedCopies.renamed(state).stream()
+        .map(copy ->
+            new Warning(
+                "DivergedVolumeCopy",
+                ("volume %1$s on node %2$s has the writes that volume %3$s lost in a failover;"
+                        + " recover them, and then delete it with 'skep volume rm %1$s'")
+                    .formatted(copy.name(), copy.node().meta().name(), copy.volume())));
+  }
+
   /** Reports the copies that a release or restore gave up, once their nodes are available. */
   private static Stream<Warning> abandonedCopies(ClusterState state) {
     return state
@@ -91,6 +125,7 @@ final class StatusWarnings {
             volume.releasedNodes().stream()
                 .flatMap(id -> state.node(id).stream())
                 .filter(node -> !node.isDown() && node.description().hasLocalVolume(volume.name()))
+                .filter(node -> DivergedCopies.heldBy(volume, node).isEmpty())
                 .map(node -> abandonedCopy(volume.name(), node.meta().name())));
   }
 

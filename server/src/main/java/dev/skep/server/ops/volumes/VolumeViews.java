@@ -12,6 +12,7 @@ import dev.skep.api.model.Task;
 import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.DivergedCopies;
 import dev.skep.api.state.LastBackup;
 import dev.skep.api.state.VolumeMoves;
 import dev.skep.api.state.VolumeRecovery;
@@ -46,6 +47,7 @@ public final class VolumeViews {
   private final Map<Location, Set<String>> mountedBy = new HashMap<>();
   private final Map<String, Set<String>> followedBy = new HashMap<>();
   private final Map<String, Set<String>> starting = new HashMap<>();
+  private final Map<String, Set<String>> diverged = new HashMap<>();
   private final Map<String, String> startErrors = new HashMap<>();
   private final Map<String, Long> pauses = new HashMap<>();
 
@@ -62,6 +64,12 @@ public final class VolumeViews {
         .forEach(volume -> copies.putIfAbsent(volume.name(), Map.of()));
     state.tasks().filter(task -> !task.state().isTerminal()).forEach(this::addUser);
     state.activeServices().forEach(this::addUser);
+    DivergedCopies.renamed(state).forEach(copy -> add(diverged, copy.volume(), copy.name()));
+    state
+        .volumes()
+        .forEach(volume ->
+            DivergedCopies.pending(state, volume)
+                .forEach(copy -> add(diverged, volume.name(), copy.nameFor(volume.name()))));
     state
         .tasks()
         .filter(task -> task.state() == TaskState.FAILED || task.state() == TaskState.REJECTED)
@@ -157,6 +165,7 @@ public final class VolumeViews {
                 Comparator.comparing((VolumeView.Copy copy) -> !copy.nodeId().equals(boundId))
                     .thenComparing(VolumeView.Copy::node))
             .toList(),
+        List.copyOf(diverged.getOrDefault(name, Set.of())),
         LastBackup.of(state, name)
             .filter(last -> volume.filter(it -> isNewerThan(it, last)).isEmpty())
             .map(VolumeViews::snapshot)
@@ -186,7 +195,10 @@ public final class VolumeViews {
     return new VolumeView.Move(
         move.target().toString(),
         VolumeLookup.hostname(state, move.target()),
-        !move.stopsTasks() ? "copying" : mounted ? "stopping" : "finishing",
+        volume
+            .failover()
+            .map(failover -> failover.fenced() ? "promoting" : "fencing")
+            .orElse(!move.stopsTasks() ? "copying" : mounted ? "stopping" : "finishing"),
         names,
         move.bytesPerSecond());
   }
@@ -234,6 +246,8 @@ public final class VolumeViews {
     }
     if (volume.isPresent() && state.node(node).filter(volume.get()::hasNewerCopyOn).isPresent()) {
       return "newer";
+    } else if (state.node(node).filter(it -> DivergedCopies.isOn(state, it, name)).isPresent()) {
+      return "diverged";
     } else if (state
             .node(node)
             .flatMap(it -> VolumeRecovery.findLeftBehind(state, name, it))

@@ -1,0 +1,243 @@
+package dev.skep.admission.volume;
+
+import dev.skep.admission.decision.AdmissionWarning;
+import dev.skep.admission.decision.AdmittedRequest;
+import dev.skep.admission.decision.RejectedException;
+import dev.skep.admission.decision.Rejection;
+import dev.skep.admission.decision.Request;
+import dev.skep.admission.decision.TransactionBuilder;
+import dev.skep.api.Id;
+import dev.skep.api.model.DivergedCopy;
+import dev.skep.api.model.Failover;
+import dev.skep.api.model.Node;
+import dev.skep.api.model.Reason;
+import dev.skep.api.model.ReasonCode;
+import dev.skep.api.model.Volume;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.DivergedCopies;
+import dev.skep.api.state.Failovers;
+import dev.skep.api.state.Standbys;
+import dev.skep.api.state.VolumeMoves;
+import dev.skep.api.state.VolumeRecovery;
+import java.time.Instant;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Starts manual failovers, and records the steps of all failovers. Only {@link #complete} changes
+ * the bindings. A report for a failover that has ended changes nothing.
+ */
+public final class FailoverAdmission {
+  /** The source of the events of a failover. */
+  public static final String OPERATION = "volume failover";
+
+  private FailoverAdmission() {}
+
+  /**
+   * Returns the volumes that fail over with the named one, or that are already failing over.
+   *
+   * @throws dev.skep.admission.decision.RejectedException if they cannot fail over
+   */
+  public static List<Volume> select(ClusterState state, String name) {
+    @Nullable Volume volume = state.volumeByName(name).orElse(null);
+    if (volume == null || volume.node() == null) {
+      throw VolumeLookup.holders(state, name).isEmpty()
+          ? VolumeLookup.notFound(name)
+          : Rejection.failedPrecondition(
+              "volume %s is not bound to a node, so it has no standby copy".formatted(name));
+    } else if (volume.move() != null && volume.failover().isPresent()) {
+      return VolumeMoves.of(state, volume.move().attempt());
+    }
+    List<Volume> group = Standbys.members(state, volume);
+    Optional<Reason> newer = Failovers.findNewerBinding(state, group);
+    if (newer.isPresent()) {
+      throw refusal(name, newer.get(), "Run 'skep status' for the next step.");
+    }
+    requirePrimaryLost(state, volume, group);
+    Optional<Reason> missing = Failovers.findMissingCopy(state, group);
+    if (missing.isPresent()) {
+      throw refusal(
+          name,
+          missing.get(),
+          "If the data on node %s is lost, %s."
+              .formatted(volume.hostname(), VolumeRecovery.options(state, name)));
+    }
+    Failovers.findBusy(state, group)
+        .ifPresent(busy -> {
+          VolumeRestoreAdmission.requireNone(state, busy.name());
+          VolumeLookup.requireIdle(state, busy);
+        });
+    Node standby = Failovers.standby(state, group);
+    if (standby.status().state() != Node.State.READY) {
+      throw Rejection.failedPrecondition(
+          "the standby copy of volume %s is on node %s, which is not ready"
+              .formatted(name, standby.meta().name()),
+          "Wait for that node or for node %s. To check them, run 'skep node ls'."
+              .formatted(volume.hostname()));
+    }
+    return group;
+  }
+
+  private static void requirePrimaryLost(ClusterState state, Volume volume, List<Volume> group) {
+    if (Failovers.isPrimaryLost(state, group)) {
+      return;
+    }
+    VolumeLookup.requireConnected(Failovers.primary(state, group).orElseThrow(), volume.name());
+    throw Rejection.failedPrecondition(
+        "volume %s is available on node %s, so a failover would lose its latest writes"
+            .formatted(volume.name(), volume.hostname()),
+        "To change the node without a loss, run 'skep volume %s'."
+            .formatted(
+                volume.standby() == null
+                    ? "move " + volume.name() + " NODE"
+                    : "switchover " + volume.name()));
+  }
+
+  /** Returns the rejection of a failover for a reason. */
+  public static RejectedException refusal(String name, Reason cause, String hint) {
+    return Rejection.failedPrecondition(
+        "volume %s cannot fail over: %s".formatted(name, cause), hint);
+  }
+
+  /**
+   * Starts the failover of a volume's group, unless it has already started. The request requires
+   * force if a task on the primary cannot be fenced.
+   *
+   * @param notBefore the time of the copy that the user has accepted, or null to accept any
+   * @throws dev.skep.admission.decision.RejectedException if the volumes cannot fail over
+   */
+  public static AdmittedRequest start(
+      ClusterState state, Request request, String name, @Nullable Instant notBefore) {
+    TransactionBuilder tx = new TransactionBuilder(request, OPERATION);
+    List<Volume> group = select(state, name);
+    if (group.getFirst().failover().isPresent()) {
+      return tx.build();
+    }
+    Instant capturedAt = Failovers.round(state, group).capturedAt();
+    if (notBefore != null && capturedAt.isBefore(notBefore)) {
+      throw Rejection.failedPrecondition(
+          "the standby copy of volume %s is from %s, which is earlier than %s"
+              .formatted(name, Failovers.seconds(capturedAt), Failovers.seconds(notBefore)),
+          "To use that copy, repeat the command.");
+    }
+    Optional<Reason> unfenced = Failovers.findUnfencedWriter(state, group);
+    unfenced.ifPresent(cause ->
+        tx.warn(
+            new AdmissionWarning(
+                ("%s, so skep cannot fence it. If the node can return, wait for it. After a failover,"
+                        + " the writes since %s are lost to the services. If the node is only"
+                        + " disconnected, its task keeps accepting writes until it reconnects, and"
+                        + " those are lost too. Power off that host first.")
+                    .formatted(cause, Failovers.seconds(capturedAt)),
+                true)));
+    Failovers.primary(state, group).ifPresent(tx::requireUnchanged);
+    state.backups().forEach(tx::requireUnchanged);
+    for (Volume volume : group) {
+      tx.update(
+          volume,
+          Failovers.started(state, volume, request.transaction(), false, unfenced.isPresent()));
+      tx.event(volume, "VolumeFailoverStarted", Failovers.describeStart(state, group));
+    }
+    return tx.build();
+  }
+
+  /**
+   * Records the round that all copies have as their data. Does nothing unless the primary is fenced
+   * and still lost.
+   */
+  public static AdmittedRequest recordPromoted(
+      ClusterState state, Request request, Id attempt, Id capture, Instant capturedAt) {
+    TransactionBuilder tx = new TransactionBuilder(request, OPERATION);
+    List<Volume> group = VolumeMoves.of(state, attempt);
+    for (Volume volume : group) {
+      Volume.Move move = Objects.requireNonNull(volume.move());
+      Failover failover = volume.failover().orElseThrow();
+      if (failover.fenced()
+          && !Failovers.isSwitching(volume)
+          && Failovers.isPrimaryLost(state, group)
+          && Failovers.findNewerBinding(state, group).isEmpty()) {
+        tx.update(
+            volume,
+            volume.withMove(
+                move.withPhase(Volume.Move.Phase.SWITCHING)
+                    .withFailover(failover.withCapture(capture).withCapturedAt(capturedAt))));
+      }
+    }
+    return tx.build();
+  }
+
+  /** Binds the volumes to the promoted copies, and records the primary's data as diverged. */
+  public static AdmittedRequest complete(ClusterState state, Request request, Id attempt) {
+    TransactionBuilder tx = new TransactionBuilder(request, OPERATION);
+    for (Volume volume : VolumeMoves.of(state, attempt)) {
+      @Nullable Node target =
+          state.node(Objects.requireNonNull(volume.move()).target()).orElse(null);
+      if (target != null && Failovers.isSwitching(volume)) {
+        Instant capturedAt = volume.failover().orElseThrow().capturedAt();
+        Volume bound =
+            Failovers.withoutStandbyCopy(volume).boundTo(target).withNetworks(volume.networks());
+        tx.update(
+            volume, DivergedCopies.record(state, volume, bound, capturedAt, request.receivedAt()));
+        tx.event(
+            volume,
+            "VolumeFailedOver",
+            ReasonCode.VOLUME_FAILED_OVER.of(
+                volume.hostname(), target.meta().name(), Failovers.seconds(capturedAt)));
+      }
+    }
+    return tx.build();
+  }
+
+  /** Ends a failover without changing the bindings. */
+  public static AdmittedRequest abort(
+      ClusterState state, Request request, Id attempt, Reason cause) {
+    TransactionBuilder tx = new TransactionBuilder(request, OPERATION);
+    Reason failure = ReasonCode.VOLUME_FAILOVER_FAILED.of().causedBy(cause);
+    for (Volume volume : VolumeMoves.of(state, attempt)) {
+      tx.update(volume, Failovers.aborted(volume, failure));
+      tx.event(volume, "VolumeFailoverFailed", failure);
+    }
+    return tx.build();
+  }
+
+  /** Rejects the cancellation of a failover whose standby copy is the only available data. */
+  static void requireCancelable(ClusterState state, Volume.Move move) {
+    List<Volume> group = VolumeMoves.of(state, move.attempt());
+    if (Failovers.isSwitching(group.getFirst()) && Failovers.isPrimaryLost(state, group)) {
+      throw Rejection.failedPrecondition(
+          "volume %s is already switching to its standby copy".formatted(group.getFirst().name()),
+          "Wait for node %1$s. If that node is lost too, run 'skep node rm %1$s'."
+              .formatted(VolumeLookup.hostname(state, move.target())));
+    }
+  }
+
+  /**
+   * Ends the record of a diverged copy, and reports its new name.
+   *
+   * @param node the node that has renamed the copy, or that no longer has it
+   */
+  public static AdmittedRequest recordRename(
+      ClusterState state, Request request, String name, DivergedCopy copy, Node node) {
+    TransactionBuilder tx = new TransactionBuilder(request, OPERATION);
+    state
+        .volumeByName(name)
+        .filter(volume -> volume.diverged().contains(copy))
+        .ifPresent(volume -> {
+          tx.update(volume, without(volume, copy));
+          if (node.description().hasLocalVolume(copy.nameFor(name))) {
+            tx.event(
+                volume,
+                "VolumeDiverged",
+                ReasonCode.VOLUME_DIVERGED.of(
+                    copy.nameFor(name), node.meta().name(), Failovers.seconds(copy.capturedAt())));
+          }
+        });
+    return tx.build();
+  }
+
+  private static Volume without(Volume volume, DivergedCopy copy) {
+    return volume.withDiverged(volume.diverged().stream().filter(it -> !it.equals(copy)).toList());
+  }
+}

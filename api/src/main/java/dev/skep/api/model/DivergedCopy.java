@@ -1,0 +1,49 @@
+package dev.skep.api.model;
+
+import dev.skep.api.Id;
+import dev.skep.api.value.Immutable;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * The data that a primary had at a failover, for as long as it has the volume's name. Afterward,
+ * only its new name identifies it, so it does not depend on the cluster state.
+ *
+ * @param node the ID of the former primary
+ * @param hostname its hostname
+ * @param generation the {@link Volume#generation} in which it was bound
+ * @param capturedAt the time of the promoted round. Only the diverged copy has the later writes.
+ * @param failedOverAt the time at which the volume was bound to the standby
+ */
+public record DivergedCopy(
+    Id node, String hostname, long generation, Instant capturedAt, Instant failedOverAt) {
+  private static final String INFIX = "-diverged-";
+  private static final Pattern NAME = Pattern.compile("(.+)" + INFIX + "\\d{8}T\\d{6}Z");
+  private static final DateTimeFormatter TIME =
+      DateTimeFormatter.ofPattern("uuuuMMdd'T'HHmmss'Z'", Locale.ROOT).withZone(ZoneOffset.UTC);
+
+  /** A volume's name is a file name. */
+  private static final int MAX_NAME_LENGTH = 255;
+
+  public DivergedCopy {
+    hostname = Immutable.string(hostname);
+  }
+
+  /** Returns the name that the copy receives, such as {@code data-diverged-20260102T030405Z}. */
+  public String nameFor(String volume) {
+    String suffix = INFIX + TIME.format(failedOverAt);
+    return volume.substring(0, Math.min(volume.length(), MAX_NAME_LENGTH - suffix.length()))
+        + suffix;
+  }
+
+  /** Returns the volume that failed over, if the name is that of a diverged copy. */
+  public static Optional<String> volumeOf(String name) {
+    Matcher matcher = NAME.matcher(name);
+    return matcher.matches() ? Optional.of(matcher.group(1)) : Optional.empty();
+  }
+}

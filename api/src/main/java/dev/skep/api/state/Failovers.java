@@ -1,0 +1,266 @@
+package dev.skep.api.state;
+
+import dev.skep.api.Id;
+import dev.skep.api.model.Failover;
+import dev.skep.api.model.Node;
+import dev.skep.api.model.Reason;
+import dev.skep.api.model.ReasonCode;
+import dev.skep.api.model.ScheduledBackup;
+import dev.skep.api.model.Service;
+import dev.skep.api.model.ServiceRevision;
+import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.Standby;
+import dev.skep.api.model.Task;
+import dev.skep.api.model.Volume;
+import dev.skep.api.value.TaskState;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The rules that manual and automatic failovers share. A <em>group</em> is a non-empty list of
+ * bound volumes that fail over together, as {@link Standbys#members} or {@link VolumeMoves#of}
+ * return it.
+ */
+public final class Failovers {
+  private Failovers() {}
+
+  /** Returns the node to which a group is bound, or empty if it has left the cluster. */
+  public static Optional<Node> primary(ClusterState state, List<Volume> group) {
+    return Optional.ofNullable(group.getFirst().node()).flatMap(state::node);
+  }
+
+  /** Returns whether the primary is down, has left the cluster, or has lost one of the volumes. */
+  public static boolean isPrimaryLost(ClusterState state, List<Volume> group) {
+    return primary(state, group).filter(node -> !node.isDown()).isEmpty()
+        || group.stream().anyMatch(Volume::missing);
+  }
+
+  /**
+   * Returns the latest round of a volume, unless its node has left the cluster. If that host has
+   * joined again and still has the copy, the round names its new node.
+   */
+  public static Optional<Standby.Round> latestRound(ClusterState state, Volume volume) {
+    return Optional.ofNullable(volume.standby())
+        .map(Standby::latest)
+        .map(round -> round.withCopy(locate(state, volume, round.copy())))
+        .filter(round -> state.node(round.copy().node()).isPresent());
+  }
+
+  private static Standby.Copy locate(ClusterState state, Volume volume, Standby.Copy copy) {
+    return state.nodesById().stream()
+        .filter(node -> !node.isDown() && !node.id().equals(volume.node()))
+        .filter(node -> Standbys.isOn(state, copy, node.id()))
+        .filter(node ->
+            node.description().volumes() != null
+                && copy.id().equals(node.description().volumes().incomplete().get(volume.name())))
+        .findFirst()
+        .map(node -> new Standby.Copy(node.id(), copy.hostname(), copy.id()))
+        .orElse(copy);
+  }
+
+  /** Returns why a group has no complete copy, or empty if one node has a round of all volumes. */
+  public static Optional<Reason> findMissingCopy(ClusterState state, List<Volume> group) {
+    Optional<Volume> without =
+        group.stream().filter(volume -> latestRound(state, volume).isEmpty()).findFirst();
+    if (without.isPresent()) {
+      return Optional.of(ReasonCode.VOLUME_WITHOUT_STANDBY_COPY.of(without.get().name()));
+    }
+    Standby.Round first = round(state, group);
+    return group.stream()
+        .filter(volume -> {
+          Standby.Round round = latestRound(state, volume).orElseThrow();
+          return !round.capture().equals(first.capture())
+              || !round.copy().node().equals(first.copy().node());
+        })
+        .findFirst()
+        .map(volume ->
+            ReasonCode.VOLUME_STANDBY_COPIES_DIFFER.of(group.getFirst().name(), volume.name()));
+  }
+
+  /** Returns the round of a group that has a complete copy. */
+  public static Standby.Round round(ClusterState state, List<Volume> group) {
+    return latestRound(state, group.getFirst()).orElseThrow();
+  }
+
+  /** Returns the node that has the round of a group that has a complete copy. */
+  public static Node standby(ClusterState state, List<Volume> group) {
+    return state.node(round(state, group).copy().node()).orElseThrow();
+  }
+
+  /**
+   * Returns why the bindings of a group may be older than those that a restore of the cluster state
+   * has lost, or empty if they are current.
+   */
+  public static Optional<Reason> findNewerBinding(ClusterState state, List<Volume> group) {
+    for (Volume volume : group) {
+      if (volume.newer() != null) {
+        return Optional.of(
+            ReasonCode.VOLUME_BINDING_SUPERSEDED.of(volume.name(), volume.newer().hostname()));
+      }
+    }
+    return VolumeRecovery.findAwaitedNode(state, Objects.requireNonNull(group.getFirst().node()))
+        .map(node -> ReasonCode.VOLUME_BINDING_UNCONFIRMED.of(node.meta().name()));
+  }
+
+  /**
+   * Returns a volume that a restore or the end of a move is changing. A move that is still copying
+   * does not count, because a failover replaces it.
+   */
+  public static Optional<Volume> findBusy(ClusterState state, List<Volume> group) {
+    return group.stream()
+        .filter(volume ->
+            (volume.move() != null && volume.move().stopsTasks())
+                || state
+                    .backups()
+                    .flatMap(ScheduledBackup::activeRestores)
+                    .anyMatch(restore -> restore.volume().equals(volume.name())))
+        .findFirst();
+  }
+
+  /** Returns the services that mount a volume of a group, sorted by name. */
+  public static List<Service> services(ClusterState state, List<Volume> group) {
+    return state
+        .activeServices()
+        .filter(service -> mounts(service.id(), state.spec(service.id()).orElseThrow(), group))
+        .sorted(Comparator.comparing(service -> service.meta().name()))
+        .toList();
+  }
+
+  private static boolean mounts(Id service, ServiceSpec spec, List<Volume> group) {
+    return group.stream().anyMatch(volume -> VolumeUse.isMountedBy(service, spec, volume.name()));
+  }
+
+  /**
+   * Returns the tasks of any service or job that may write to a group on its primary, sorted by ID.
+   * An orphaned task counts, because its node never confirmed that it stopped. A primary that is up
+   * can have tasks that are not pinned. They do not count, because a failover does not replace
+   * them.
+   */
+  public static List<Task> writers(ClusterState state, List<Volume> group) {
+    Set<String> names = group.stream().map(Volume::name).collect(Collectors.toSet());
+    boolean up = primary(state, group).filter(node -> !node.isDown()).isPresent();
+    return state
+        .tasksOnNode(Objects.requireNonNull(group.getFirst().node()))
+        .filter(task -> !task.state().isTerminal() || task.state() == TaskState.ORPHANED)
+        .filter(task ->
+            VolumeUse.of(state, task).stream()
+                .anyMatch(use -> names.contains(use.name()) && (up ? use.pins() : use.writable())))
+        .sorted(Comparator.comparing(Task::id))
+        .toList();
+  }
+
+  /**
+   * Returns why a task may keep writing on an unreachable primary, or empty if all writers have
+   * stopped or need a lease. A primary that is up stops its tasks and reports that.
+   */
+  public static Optional<Reason> findUnfencedWriter(ClusterState state, List<Volume> group) {
+    Optional<Node> primary = primary(state, group);
+    if (primary.filter(node -> !node.isDown()).isPresent()) {
+      return Optional.empty();
+    }
+    Stream<ServiceRevision> revisions =
+        writers(state, group).stream()
+            .flatMap(task -> state.serviceRevision(task.revision()).stream());
+    if (primary.isEmpty()) {
+      // Only the tasks of singletons outlive their node, so any revision may have had a task there.
+      revisions =
+          Stream.concat(
+              revisions,
+              state
+                  .activeServices()
+                  .flatMap(service -> state.revisionsOf(service.id()))
+                  .filter(revision -> mayWrite(revision, group)));
+    }
+    return revisions
+        .map(ServiceRevision::spec)
+        .filter(spec -> spec.task().isolation().lease() == null)
+        .map(ServiceSpec::name)
+        .min(Comparator.naturalOrder())
+        .map(service ->
+            ReasonCode.VOLUME_WRITER_NOT_FENCED.of(service, group.getFirst().hostname()));
+  }
+
+  private static boolean mayWrite(ServiceRevision revision, List<Volume> group) {
+    return group.stream()
+        .flatMap(volume -> VolumeUse.mountsOf(revision.service(), revision.spec(), volume.name()))
+        .anyMatch(mount -> !mount.readOnly());
+  }
+
+  /**
+   * Returns a volume whose failover has started, which stops its tasks. Its group must have a
+   * complete copy.
+   */
+  public static Volume started(
+      ClusterState state, Volume volume, Id attempt, boolean automatic, boolean forced) {
+    Standby.Round round = latestRound(state, volume).orElseThrow();
+    Failover failover = new Failover(round.capture(), round.capturedAt(), automatic, forced, false);
+    return volume
+        .withMove(
+            new Volume.Move(round.copy().node(), attempt)
+                .withPhase(Volume.Move.Phase.STOPPING)
+                .withCopy(round.copy().id())
+                .withFailover(failover))
+        .withMoveFailure(null)
+        .withNetworks(
+            services(state, List.of(volume)).stream()
+                .flatMap(service -> state.spec(service.id()).stream())
+                .flatMap(spec -> spec.addressedNetworks().stream())
+                .distinct()
+                .sorted()
+                .toList());
+  }
+
+  /** Returns the detail of the event that reports the start of a group's failover. */
+  public static Reason describeStart(ClusterState state, List<Volume> group) {
+    return ReasonCode.VOLUME_FAILOVER_STARTED.of(
+        group.getFirst().hostname(),
+        standby(state, group).meta().name(),
+        seconds(round(state, group).capturedAt()));
+  }
+
+  /** Returns whether the failover of a volume may have marked its copy as complete. */
+  public static boolean isSwitching(Volume volume) {
+    return volume.move() != null && volume.move().phase() == Volume.Move.Phase.SWITCHING;
+  }
+
+  /**
+   * Returns a volume whose failover has ended without a new binding. A copy that was about to be
+   * marked as complete is no longer its standby copy, because a deposed leader can still mark it in
+   * the middle of a later round.
+   */
+  public static Volume aborted(Volume volume, Reason failure) {
+    return (isSwitching(volume) ? withoutStandbyCopy(volume) : volume)
+        .withMove(null)
+        .withNetworks(List.of())
+        .withMoveFailure(failure);
+  }
+
+  /** Returns a volume whose standby has neither a round nor the copy that its failover promotes. */
+  public static Volume withoutStandbyCopy(Volume volume) {
+    @Nullable Standby standby = volume.standby();
+    if (standby == null) {
+      return volume;
+    }
+    String promoted = Objects.requireNonNull(volume.move()).copy();
+    return volume.withStandby(
+        standby
+            .withLatest(null)
+            .withTarget(
+                standby.target() == null || standby.target().id().equals(promoted)
+                    ? null
+                    : standby.target()));
+  }
+
+  /** Returns a time as messages show it. It is rounded down, so a copy is never older than that. */
+  public static Instant seconds(Instant time) {
+    return time.truncatedTo(ChronoUnit.SECONDS);
+  }
+}

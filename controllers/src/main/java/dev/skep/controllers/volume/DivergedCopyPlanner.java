@@ -1,0 +1,76 @@
+package dev.skep.controllers.volume;
+
+import dev.skep.api.model.DivergedCopy;
+import dev.skep.api.model.Node;
+import dev.skep.api.model.ScheduledBackup;
+import dev.skep.api.model.Volume;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.DivergedCopies;
+import dev.skep.api.state.Failovers;
+import dev.skep.api.state.VolumeUse;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** Decides when the data on a former primary receives its own name. */
+public final class DivergedCopyPlanner {
+  private DivergedCopyPlanner() {}
+
+  /** A diverged copy of a volume, and the node that has it. */
+  public record Entry(Volume volume, DivergedCopy copy, Node node) {
+    /** Returns the name that the copy receives. */
+    public String newName() {
+      return copy.nameFor(volume.name());
+    }
+  }
+
+  /**
+   * Returns the copies to rename now. A copy waits until its node is ready and has stopped the
+   * tasks that use it, and for the end of a restore on that node.
+   */
+  public static List<Entry> renamable(ClusterState state) {
+    return entries(state)
+        .filter(it -> DivergedCopies.heldBy(it.volume(), it.node()).equals(Optional.of(it.copy())))
+        .filter(it -> it.volume().newer() == null)
+        .filter(it -> VolumeUse.usersOn(state, it.node().id(), it.volume().name()).isEmpty())
+        .filter(it ->
+            state
+                .backups()
+                .flatMap(ScheduledBackup::activeRestores)
+                .noneMatch(restore ->
+                    restore.node().equals(it.node().id())
+                        && restore.volume().equals(it.volume().name())))
+        .toList();
+  }
+
+  /**
+   * Returns the copies whose records are no longer needed: their host reports the new name, or has
+   * lost the data and has become the standby. No other node can end a record.
+   */
+  public static List<Entry> finished(ClusterState state) {
+    return entries(state)
+        .filter(it -> DivergedCopies.isHostOf(it.copy(), it.node()))
+        .filter(it -> DivergedCopies.heldBy(it.volume(), it.node()).isEmpty())
+        .filter(it ->
+            it.node().description().hasLocalVolume(it.newName())
+                || (it.node().id().equals(it.copy().node())
+                    && Failovers.latestRound(state, it.volume())
+                        .filter(round -> round.copy().node().equals(it.node().id()))
+                        .isPresent()))
+        .toList();
+  }
+
+  private static Stream<Entry> entries(ClusterState state) {
+    return state
+        .volumes()
+        .filter(volume -> !volume.diverged().isEmpty())
+        .sorted(Comparator.comparing(Volume::name))
+        .flatMap(volume ->
+            volume.diverged().stream()
+                .flatMap(copy ->
+                    state.nodesById().stream()
+                        .filter(node -> node.status().state() == Node.State.READY)
+                        .map(node -> new Entry(volume, copy, node))));
+  }
+}

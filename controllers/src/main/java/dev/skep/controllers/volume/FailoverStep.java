@@ -1,0 +1,38 @@
+package dev.skep.controllers.volume;
+
+import dev.skep.api.Id;
+import dev.skep.api.model.Reason;
+import dev.skep.api.model.Volume;
+import java.util.List;
+
+/** The next step of a failover. */
+public sealed interface FailoverStep {
+  /** Ends the work of this leader. */
+  record Done() implements FailoverStep {}
+
+  /** Waits for the fence, or for a report of the standby's node. */
+  record Wait() implements FailoverStep {}
+
+  /** Waits for a fixed time after a failure. */
+  record Retry() implements FailoverStep {}
+
+  /** Observes the copies and their rounds, and then has a quorum confirm the term. */
+  record Inspect() implements FailoverStep {}
+
+  /** Makes a round the data of each of the given volumes. They stay standby copies. */
+  record Promote(List<Volume> volumes, Id capture) implements FailoverStep {}
+
+  /**
+   * Commits the promoted round. A primary that returns afterward no longer cancels the failover.
+   */
+  record RecordPromoted(FailoverProgress.Round round) implements FailoverStep {}
+
+  /** Marks the copies with the given IDs as complete, so that their node reports them. */
+  record MarkComplete(List<String> copies) implements FailoverStep {}
+
+  /** Binds the volumes to the standby's node. */
+  record Complete() implements FailoverStep {}
+
+  /** Ends the failover without changing the bindings. */
+  record Abort(Reason cause) implements FailoverStep {}
+}

@@ -1,0 +1,329 @@
+package dev.skep.server.rest;
+
+import static dev.skep.server.rest.InMemoryManager.OTHER;
+import static dev.skep.server.rest.InMemoryManager.SELF;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.skep.agent.runtime.RuntimeFailure;
+import dev.skep.api.Id;
+import dev.skep.api.model.Event;
+import dev.skep.api.model.Standby;
+import dev.skep.api.model.Volume;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.DivergedCopies;
+import dev.skep.api.state.Failovers;
+import dev.skep.api.state.Mutation;
+import dev.skep.api.state.Standbys;
+import dev.skep.api.value.TaskState;
+import dev.skep.server.leader.runtime.LeaderTaskRunner;
+import dev.skep.server.leader.volume.DivergedCopyTask;
+import dev.skep.server.leader.volume.FailoverTask;
+import dev.skep.server.leader.volume.FakeVolumeStore;
+import dev.skep.server.leader.volume.StandbyCopies;
+import dev.skep.server.rest.CliFixture.CliResult;
+import io.prometheus.metrics.model.registry.PrometheusRegistry;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Fails over the volumes of a database from node-2 to their standby copies on node-1. */
+class CliFailoverTest {
+  private static final byte[] COPIED = FakeVolumeStore.archive("copied rows", _ -> {});
+  private static final byte[] LATEST = FakeVolumeStore.archive("latest rows", _ -> {});
+  private static final List<String> VOLUMES = List.of("data", "wal");
+  private static final Id ROUND = new Id(1, 1);
+  private static final String MANUAL = "standby: {}";
+  private static final String SINGLETON = "singleton: true, singleton_lease: 3s, ";
+  private static final String STACK =
+      """
+      name: shop
+      volumes: {data: {name: data}, wal: {name: wal}}
+      services:
+        db:
+          image: "db:1"
+          stop_grace_period: 1s
+          volumes: ["data:/data", "wal:/wal"]
+          x-skep: {%s}
+      """;
+
+  private CliFixture cli;
+  private InMemoryManager manager;
+  private LeaderTaskRunner leader;
+
+  /** The time of the standby copy, as messages show it. */
+  private String time = "";
+
+  @BeforeEach
+  void start(@TempDir Path directory) throws IOException {
+    cli = new CliFixture(directory);
+    manager = cli.manager();
+    leader =
+        new LeaderTaskRunner(
+            manager.cluster(),
+            List.of(
+                new FailoverTask(manager::volumes, manager.standbyCopies()),
+                new DivergedCopyTask(manager.standbyCopies()),
+                manager.moves()),
+            new PrometheusRegistry());
+  }
+
+  @AfterEach
+  void stop() {
+    leader.close();
+    cli.close();
+  }
+
+  private ClusterState state() {
+    return manager.store().state();
+  }
+
+  private Volume volume(String name) {
+    return state().volumeByName(name).orElseThrow();
+  }
+
+  private void deploy(String extension) throws IOException, RuntimeFailure {
+    VOLUMES.forEach(name -> manager.volumes(OTHER).put(name, LATEST));
+    Polling.until(() -> state().node(OTHER).orElseThrow().description().hasLocalVolume("wal"));
+    cli.write("stack.yml", STACK.formatted(extension));
+    run("apply -f stack.yml");
+    awaitRunningOn(OTHER);
+    Instant capturedAt = state().time();
+    time = Failovers.seconds(capturedAt).toString();
+    for (String name : VOLUMES) {
+      Standby.Copy copy = Standbys.newCopy(volume(name), SELF, "node-1", Id.derive(ROUND, name));
+      manager
+          .volumes(SELF)
+          .createCopy(manager.volumes(OTHER).inspect(name).orElseThrow(), copy.id());
+      manager.volumes(SELF).putRound(name, new StandbyCopies.Round(ROUND, capturedAt), COPIED);
+      Standby.Round round = new Standby.Round(copy, ROUND, capturedAt, Duration.ZERO, 0);
+      manager.commit(
+          new Mutation.Put(
+              volume(name).withStandby(Standby.NONE.withTarget(copy).withLatest(round))));
+    }
+    Polling.until(() -> VOLUMES.stream().allMatch(name -> volume(name).hasStandbyRounds()));
+  }
+
+  private boolean isRunningOn(Id node) {
+    return state()
+        .tasks()
+        .anyMatch(
+            it -> it.state() == TaskState.RUNNING && it.shouldRun() && node.equals(it.node()));
+  }
+
+  private void awaitRunningOn(Id node) {
+    Polling.until(() -> isRunningOn(node));
+  }
+
+  /** Advances the clock in small steps, because the driver treats a large one as a stall. */
+  private void skipUntil(BooleanSupplier condition) {
+    Polling.until(() -> {
+      manager.skipTime(Duration.ofMillis(200));
+      return condition.getAsBoolean();
+    });
+  }
+
+  private void failPrimary() {
+    manager.failNode(OTHER);
+    skipUntil(() -> state().node(OTHER).orElseThrow().isDown());
+  }
+
+  private void restartPrimary() {
+    manager.changeSession(OTHER, it -> it.withLeaseExpiry(state().time().plus(Duration.ofDays(1))));
+  }
+
+  private String run(String command) {
+    return cli.runOk(command.split(" "));
+  }
+
+  /** Runs a command that must be rejected without a change, and returns all of its output. */
+  private String rejected(String command) {
+    List<?> before = bindings();
+    CliResult result = cli.skep(command.split(" "));
+    assertThat(result.code()).as(result.out() + result.err()).isEqualTo(1);
+    assertThat(bindings()).isEqualTo(before);
+    return result.out() + result.err();
+  }
+
+  private List<?> bindings() {
+    return state().volumes().map(it -> List.of(it.stamp(), it.isBusy())).toList();
+  }
+
+  private String awaitStatus(String text) {
+    Polling.until(() -> cli.skep("status").out().contains(text));
+    return cli.skep("status").out();
+  }
+
+  private void assertPromoted() {
+    awaitRunningOn(SELF);
+    VOLUMES.forEach(name -> assertThat(manager.volumes(SELF).get(name)).isEqualTo(COPIED));
+  }
+
+  @Test
+  void failsOverWithForceAndKeepsTheDataOfThePrimary() throws Exception {
+    deploy(MANUAL);
+    assertThat(rejected("volume failover --force data")).contains("'skep volume switchover data'");
+    failPrimary();
+    assertThat(awaitStatus("skep volume failover"))
+        .containsSubsequence(
+            "wait for the node", "'skep volume failover data'", time, "'skep volume release data'");
+    assertThat(rejected("volume release data"))
+        .contains("'skep volume failover data'", time, "--force");
+    assertThat(rejected("volume failover data"))
+        .contains("is from " + time, "cannot fence", "lost", "--force");
+    run("volume failover --dry-run --force data");
+    assertThat(volume("data").isBusy()).isFalse();
+
+    assertThat(run("volume failover --force wal"))
+        .containsSubsequence(
+            "volumes data, wal on node-1 is from " + time, "Failing over from node-2 to node-1");
+
+    assertPromoted();
+    assertThat(awaitStatus("failed over")).contains("lacks the writes after " + time);
+    String diverged = volume("data").diverged().getFirst().nameFor("data");
+    restartPrimary();
+    Polling.until(() -> VOLUMES.stream().allMatch(name -> volume(name).diverged().isEmpty()));
+    assertThat(manager.volumes(OTHER).get(diverged)).isEqualTo(LATEST);
+    assertThat(run("volume ls")).containsPattern(diverged + " +node-2 +diverged");
+    assertThat(run("volume inspect --pretty data")).contains(diverged);
+    assertThat(
+            state().events().filter(it -> it.reason().equals("VolumeDiverged")).map(Event::message))
+        .anyMatch(message -> message.contains(diverged));
+    assertThat(awaitStatus(diverged)).contains("'skep volume rm " + diverged + "'");
+    assertThat(rejected("volume rm " + diverged)).contains("lost", "--force");
+    run("volume rm --force " + diverged);
+    assertThat(manager.volumes(OTHER).inspect(diverged)).isEmpty();
+  }
+
+  @Test
+  void serviceCanGoBackToTheDivergedCopy() throws Exception {
+    deploy(MANUAL);
+    failPrimary();
+    run("volume failover --force data");
+    String suffix = volume("data").diverged().getFirst().nameFor("");
+    manager.volumes(OTHER).addStandaloneContainer("data", true);
+    restartPrimary();
+    Polling.until(() -> volume("wal").diverged().isEmpty());
+    assertThat(rejected("volume move --replace --force data node-2")).contains("before a failover");
+    assertThat(rejected("volume rm --node node-2 data")).contains("lost", "--force");
+    manager.volumes(OTHER).addStandaloneContainer("data", false);
+    Polling.until(() -> volume("data").diverged().isEmpty());
+
+    cli.write(
+        "stack.yml", STACK.formatted(MANUAL).replaceAll("name: (data|wal)", "name: $1" + suffix));
+    run("apply --force -f stack.yml");
+
+    awaitRunningOn(OTHER);
+    assertThat(manager.volumes(OTHER).get("data" + suffix)).isEqualTo(LATEST);
+    assertThat(cli.skep("status").out()).doesNotContain("lost in a failover");
+  }
+
+  @Test
+  void singletonOnARemovedNodeNeedsNoForceButWaitsForItsLease() throws Exception {
+    deploy(SINGLETON + MANUAL);
+    failPrimary();
+    run("node rm --force node-2");
+    assertThat(awaitStatus("skep volume failover")).contains("left the cluster");
+
+    CompletableFuture<String> command =
+        CompletableFuture.supplyAsync(
+            () -> run("volume failover data"), Thread::startVirtualThread);
+    skipUntil(command::isDone);
+
+    assertThat(command.join()).contains("Promoted the standby copy on node-1");
+    assertPromoted();
+  }
+
+  @Test
+  void taskOfARemovedNodeThatIsNotASingletonNeedsForce() throws Exception {
+    deploy(MANUAL);
+    failPrimary();
+    run("node rm --force node-2");
+    Polling.until(() -> state().tasksOnNode(OTHER).findAny().isEmpty());
+
+    assertThat(rejected("volume failover data")).contains("cannot fence", "--force");
+    run("volume failover --force data");
+
+    assertPromoted();
+  }
+
+  @Test
+  void failsOverAutomatically() throws Exception {
+    deploy(SINGLETON + "standby: {failover: automatic}");
+
+    failPrimary();
+    skipUntil(() -> isRunningOn(SELF));
+
+    assertPromoted();
+    assertThat(
+            state()
+                .events()
+                .filter(it -> it.reason().equals("VolumeFailedOver"))
+                .map(Event::message))
+        .hasSize(2)
+        .allMatch(message -> message.contains(time));
+    assertThat(awaitStatus("failed over")).contains("lacks the writes after " + time);
+  }
+
+  @Test
+  void deletedVolumeOfARunningNodeNeedsNoForce() throws Exception {
+    deploy(MANUAL);
+    manager.volumes(OTHER).remove("wal");
+    Polling.until(() -> volume("wal").missing());
+
+    run("volume failover data");
+
+    assertPromoted();
+    Polling.until(() -> volume("data").diverged().isEmpty());
+    assertThat(DivergedCopies.renamed(state()))
+        .extracting(DivergedCopies.Renamed::volume)
+        .containsExactly("data");
+  }
+
+  @Test
+  void rejectsAFailoverThatCannotSucceed() throws Exception {
+    deploy(MANUAL);
+    assertThat(rejected("volume failover other")).contains("not found");
+    failPrimary();
+
+    run("node update --availability pause node-1");
+    assertThat(rejected("volume failover --force data"))
+        .contains("cannot run on node node-1, which is paused");
+    run("node update --availability active node-1");
+
+    manager.volumes(SELF).dropRounds("wal");
+    CliResult lost = cli.skep("volume", "failover", "--force", "data");
+    assertThat(lost.code()).isNotZero();
+    assertThat(lost.err())
+        .contains("no longer has the complete copy", "still bound to node node-2");
+
+    manager.commit(new Mutation.Put(volume("wal").withStandby(Standby.NONE)));
+    Polling.until(() -> !volume("wal").hasStandbyRounds());
+    assertThat(rejected("volume failover --force data"))
+        .contains("volume wal has no complete standby copy");
+
+    restartPrimary();
+    awaitRunningOn(OTHER);
+  }
+
+  @Test
+  void canBeCanceledWhileItWaitsForTheFence() throws Exception {
+    deploy("singleton: true, singleton_lease: 10m, " + MANUAL);
+    failPrimary();
+    run("volume failover --detach data");
+    assertThat(run("volume ls --no-size")).contains("failing over to node-1 (fencing)");
+    assertThat(rejected("volume release --force data")).contains("is failing over to node node-1");
+
+    run("volume move --cancel wal");
+
+    assertThat(volume("data").isBusy()).isFalse();
+    assertThat(volume("data").hasStandbyRounds()).isTrue();
+  }
+}
