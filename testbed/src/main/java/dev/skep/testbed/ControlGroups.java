@@ -52,6 +52,16 @@ final class ControlGroups {
     thaw(ROOT.resolve("freezer").resolve(name));
   }
 
+  /** Returns whether the named cgroup exists, and is being frozen or is frozen. */
+  static boolean isFrozen(String name) {
+    String setting = isUnified() ? "cgroup.freeze" : "freezer.self_freezing";
+    try {
+      return Files.readString(group("freezer", name).resolve(setting)).startsWith("1");
+    } catch (IOException _) {
+      return false;
+    }
+  }
+
   private static void thaw(Path group) {
     try (Stream<Path> children = Files.list(group)) {
       children.filter(Files::isDirectory).forEach(ControlGroups::thaw);

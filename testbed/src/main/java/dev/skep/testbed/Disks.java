@@ -52,8 +52,16 @@ public final class Disks implements AutoCloseable {
       this.forceFlag = forceFlag;
     }
 
-    private List<String> mkfsCommand(Path image) {
-      return List.of("mkfs." + name().toLowerCase(Locale.ROOT), "-q", forceFlag, image.toString());
+    /** Creates a sparse image file with an empty file system of this format. */
+    void createImage(Path image, long bytes) {
+      try (RandomAccessFile file = new RandomAccessFile(image.toFile(), "rw")) {
+        file.setLength(bytes);
+      } catch (IOException e) {
+        throw new TestBedException("cannot create disk image %s: %s".formatted(image, e), e);
+      }
+      Command.of("mkfs." + name().toLowerCase(Locale.ROOT), "-q", forceFlag, image.toString())
+          .run()
+          .orThrow();
     }
   }
 
@@ -88,13 +96,12 @@ public final class Disks implements AutoCloseable {
   /** Creates an empty disk and mounts it at the given path. */
   public void add(Format format, Path mountPoint) {
     Disk disk = new Disk(directory.resolve("disk-" + disks.size()), mountPoint.toAbsolutePath());
-    try (RandomAccessFile file = new RandomAccessFile(disk.image.toFile(), "rw")) {
-      file.setLength(DISK_BYTES);
+    try {
       Files.createDirectories(disk.mountPoint);
     } catch (IOException e) {
-      throw new TestBedException("cannot create disk image %s: %s".formatted(disk.image, e), e);
+      throw new TestBedException("cannot create %s: %s".formatted(disk.mountPoint, e), e);
     }
-    Command.of(format.mkfsCommand(disk.image)).run().orThrow();
+    format.createImage(disk.image, DISK_BYTES);
     mount(disk);
     disks.add(disk);
   }

@@ -70,6 +70,14 @@ public record ExampleImages(
               "MARIADB_IMAGE",
               Image.of("skep/wordpress:mariadb", "skep-mariadb")));
 
+  /** The MariaDB image of {@link #WORDPRESS} without the packages of the blog. */
+  public static final ExampleImages MARIADB =
+      new ExampleImages(
+          WORDPRESS.name(),
+          List.of("mariadb-server-core", "mariadb-client-core"),
+          List.of("bin/skep-mariadb"),
+          Map.of("MARIADB_IMAGE", Image.of("skep/mariadb:10", "skep-mariadb")));
+
   /** The images for {@code examples/monitoring}: Prometheus and a placeholder for Grafana. */
   public static final ExampleImages MONITORING =
       new ExampleImages(

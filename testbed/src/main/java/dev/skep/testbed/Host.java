@@ -3,9 +3,11 @@ package dev.skep.testbed;
 import dev.skep.testbed.process.Command;
 import dev.skep.testbed.process.DetachedProcess;
 import dev.skep.testbed.process.ExecResult;
+import dev.skep.testbed.process.Prerequisites;
 import dev.skep.testbed.process.ProcessIdentity;
 import dev.skep.testbed.process.ProcessSpec;
 import dev.skep.testbed.process.TestBedException;
+import dev.skep.testbed.process.Wait;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -95,11 +97,21 @@ public final class Host {
    * visible only inside the host.
    */
   public Path disk() {
-    if (bed.spec().diskMebibytes() == 0) {
+    if (bed.spec().diskMebibytes() == 0 && !Files.exists(files.diskImage())) {
       throw new TestBedException(
           "the hosts of this test bed have no disks; call disks(MEBIBYTES) on the builder");
     }
     return files.disk();
+  }
+
+  /**
+   * Gives the host a {@linkplain #disk() disk} with a real file system, whose unflushed data {@link
+   * #losePower} discards.
+   */
+  public void formatDisk(Disks.Format format, int mebibytes) {
+    Prerequisites.ensureForDisks();
+    format.createImage(files.diskImage(), (long) mebibytes << 20);
+    exec("mount", "-o", "loop", files.diskImage().toString(), disk().toString()).orThrow();
   }
 
   /** Returns whether the host has been booted and has not been killed since. */
@@ -249,10 +261,39 @@ public final class Host {
       return;
     }
     bed.bridge().unplug(name);
-    init.get().signal("KILL");
+    kill(init.get());
+  }
+
+  /**
+   * Simulates a power failure like {@link #killHard}, and also discards the unflushed data of a
+   * {@linkplain #formatDisk formatted disk}, as {@link Disks} does.
+   */
+  public void losePower() {
+    bed.bridge().unplug(name);
+    exec("xfs_io", "-x", "-c", "shutdown", disk().toString()).orThrow();
+    kill(files.init().orElseThrow());
+    // Until then, a boot would attach to the file system that has been shut down.
+    Command users = Command.of("losetup", "--associated", files.diskImage().toString());
+    if (!Wait.until(Command.DEFAULT_TIMEOUT, () -> users.run().orThrow().text().isEmpty())) {
+      throw new TestBedException("the disk of %s is still mounted".formatted(name));
+    }
+  }
+
+  private void kill(ProcessIdentity init) {
+    init.signal("KILL");
     ControlGroups.thaw(controlGroup());
     files.awaitExit();
     ControlGroups.remove(controlGroup());
+  }
+
+  /**
+   * Returns whether a container's cgroup is being frozen or is frozen, which the engine knows only
+   * if it has paused the container itself.
+   *
+   * @param container the full ID of a container
+   */
+  public boolean isFrozen(String container) {
+    return ControlGroups.isFrozen(controlGroup() + "/" + container);
   }
 
   /**

@@ -46,6 +46,11 @@ record HostDirectory(Path path) {
     return path.resolve("disk");
   }
 
+  /** Returns the file system image that each boot mounts on {@link #disk}, if the file exists. */
+  Path diskImage() {
+    return path.resolve("disk.img");
+  }
+
   /**
    * Overlays a directory on the host's /usr, effective from the next boot. Files in the overlay
    * take precedence over local files with the same name.

@@ -20,6 +20,8 @@ mount --bind "$1/etc-docker" /etc/docker
 if [ -d /tmp/hsperfdata_root ]; then mount -t tmpfs tmpfs /tmp/hsperfdata_root; fi
 # Simulate an upgraded host by overlaying binaries and libraries that are newer than those on this machine.
 if [ -d "$1/usr" ]; then mount -t overlay overlay -o "lowerdir=$1/usr:/usr" /usr; fi
+# Only this host mounts the file system, so the kernel unmounts it when the host is killed.
+if [ -f "$1/disk.img" ]; then mount -o loop "$1/disk.img" "$1/disk"; fi
 mount --bind "$1/run" /run
 ip link set lo up
 echo "$stat"
