@@ -112,6 +112,14 @@ groups:
           summary: "Backup {{ $labels.backup }} has not succeeded for two days."
           action: "Run 'skep backup ls' to check whether it is suspended or failing."
 
+      - alert: StandbyDegraded
+        expr: max by (volume) (skep_standby_health{state="Degraded"}) == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The standby copy of volume {{ $labels.volume }} is stale or unavailable."
+          action: "Run 'skep volume inspect --pretty {{ $labels.volume }}' to see the cause."
+
       - alert: DiskNearlyFull
         expr: skep_disk_free_bytes / skep_disk_size_bytes < 0.1
         for: 5m

@@ -5,7 +5,7 @@ metadata:
   name: paging
 spec:
   url: https://events.pagerduty.com/v2/enqueue
-  reasons: [NodeDown, ManagerUnreachable, UpdatePaused, RollbackPaused]
+  reasons: [NodeDown, ManagerUnreachable, UpdatePaused, RollbackPaused, StandbyDegraded]
   body:
     routing_key: "{{secret:pager-key}}"
     event_action: trigger

@@ -3600,8 +3600,8 @@ components:
         kind:
           type: string
           description: >-
-            One of `cluster`, `node`, `certificate`, `service`, or `route`, or another manifest kind that has a
-            health condition, such as `backup`.
+            One of `cluster`, `node`, `certificate`, `service`, `volume`, or `route`, or another manifest kind that
+            has a health condition, such as `backup`.
         id:
           type: string
           description: The object's ID. For a certificate, the ID of its node. For a route, its name.
@@ -3662,7 +3662,7 @@ components:
       properties:
         kind:
           type: string
-          description: One of `image`, `container`, `log`, `volume`, `archived logs`, or `layer store`.
+          description: One of `image`, `container`, `log`, `volume`, `volume capture`, `archived logs`, or `layer store`.
         name:
           type: string
           description: The name of the image, task, or volume.
@@ -4955,6 +4955,44 @@ components:
         lastBackup:
           description: The latest complete snapshot that the cluster has recorded, or null.
           oneOf: [{ $ref: "#/components/schemas/VolumeViewSnapshot" }, { type: "null" }]
+        standby:
+          description: The standby copy, or null if no service asks for one.
+          oneOf: [{ $ref: "#/components/schemas/StandbyView" }, { type: "null" }]
+    StandbyView:
+      type: object
+      description: The standby copy of a volume. The volume is protected only if `capturedAt` is set.
+      required: [node, target, bytes, skippedRounds, stale, health]
+      properties:
+        node:
+          description: The hostname of the node that has the latest complete round, or else `target`.
+          type: string
+        target:
+          description: The hostname of the node that receives the next round, or empty if none is chosen.
+          type: string
+        capturedAt:
+          description: The copy has every write that was acknowledged before this time. Null if no round is complete.
+          type: [string, "null"]
+          format: date-time
+        pauseMillis:
+          description: How long the writers were frozen for that round, or null if there is none.
+          type: [integer, "null"]
+          format: int64
+        bytes:
+          description: The disk usage of the volume's files in that round, or 0.
+          type: integer
+          format: int64
+        skippedRounds:
+          description: The number of rounds that have been skipped or have failed.
+          type: integer
+          format: int64
+        problem:
+          description: Why the latest attempt did not complete a round, or null.
+          oneOf: [{ $ref: "#/components/schemas/ReasonView" }, { type: "null" }]
+        stale:
+          description: Whether the copy is too old, is on a lost node, or cannot be created.
+          type: boolean
+        health:
+          $ref: "#/components/schemas/HealthView"
     VolumeViewSnapshot:
       type: object
       description: A complete snapshot of a volume.
@@ -5034,7 +5072,7 @@ components:
         status:
           description: The copy's relation to the binding.
           type: string
-          enum: [bound, missing, recreated, outdated, newer, diverged, unbound, released, incomplete]
+          enum: [bound, missing, recreated, outdated, newer, diverged, unbound, released, standby, retained, incomplete]
         sizeBytes:
           description: The total size of the files, or null if it was not requested or is unknown.
           type: [integer, "null"]

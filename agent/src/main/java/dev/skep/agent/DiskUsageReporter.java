@@ -123,6 +123,10 @@ final class DiskUsageReporter {
                       bytes,
                       inodes.getOrDefault(name, 0L),
                       "it holds data")));
+      storage
+          .captureSizes()
+          .forEach((name, bytes) ->
+              items.add(new Item("volume capture", name, bytes, "a standby or backup needs it")));
     } catch (RuntimeFailure e) {
       error = "the sizes are incomplete: " + e.message();
     }

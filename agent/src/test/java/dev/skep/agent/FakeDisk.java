@@ -131,6 +131,11 @@ final class FakeDisk implements NodeStorage, ImageStore, LogStore {
   }
 
   @Override
+  public Map<String, Long> captureSizes() {
+    return Map.of();
+  }
+
+  @Override
   public Map<String, Long> volumeSizes() {
     return Map.of("data", volumeBytes);
   }

@@ -5,13 +5,13 @@
  *
  * <p>The controllers are in the packages {@code service}, {@code task}, {@code nodeavailability},
  * {@code rollingupdate}, {@code rollback}, {@code network}, {@code certificate}, {@code gitsync},
- * {@code stack}, {@code ingress}, {@code backup} and {@code gc}, which never import each other.
- * They share the rules in {@code slots}, {@code placement} and {@code health}. The driver in {@code
- * runtime} runs all controllers.
+ * {@code stack}, {@code ingress}, {@code backup}, {@code volume} and {@code gc}, which never import
+ * each other. They share the rules in {@code slots}, {@code placement} and {@code health}. The
+ * driver in {@code runtime} runs all controllers.
  *
  * <p>A <em>planner</em> makes the decisions of a background task, which performs I/O on the leader.
- * Planners are as pure as controllers, but the driver does not run them. The packages {@code
- * autoscale} and {@code volume} have only planners.
+ * Planners are as pure as controllers, but the driver does not run them. The package {@code
+ * autoscale} has only planners.
  *
  * <p>Controllers never use threads, clocks or random numbers. The current time is passed as an
  * argument, new IDs are derived deterministically, and every effect is a mutation that the store
@@ -98,6 +98,7 @@
  * <tr><td>Volume</td><td>it fails over</td><td>Put</td><td>FailoverController</td></tr>
  * <tr><td>Volume.hold</td><td>no longer needed</td><td>Put</td><td>VolumeHoldController</td></tr>
  * <tr><td>Volume</td><td>garbage-collected</td><td>Delete</td><td>VolumeHoldController</td></tr>
+ * <tr><td>Volume.waitingOn</td><td>always</td><td>SetWaitReason</td><td>StandbyHealthController</td></tr>
  * <tr><td>ScheduledBackup.history</td><td>always</td><td>Put</td><td>BackupController</td></tr>
  * <tr><td>Network</td><td>ingress network needed</td><td>Put</td><td>AllocationController</td></tr>
  * <tr><td>Network.status</td><td>unallocated</td><td>AllocateNetwork</td><td>AllocationController</td></tr>

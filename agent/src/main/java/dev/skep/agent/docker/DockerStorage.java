@@ -67,7 +67,7 @@ record DockerStorage(
         .toList();
   }
 
-  private static Optional<Object> device(Path directory) {
+  static Optional<Object> device(Path directory) {
     try {
       return Optional.of(Files.getAttribute(directory, "unix:dev"));
     } catch (IOException e) {
@@ -102,9 +102,8 @@ record DockerStorage(
     Map<String, Size> volumes = new HashMap<>();
     @Nullable Path parent = directories.get().get(Content.VOLUMES);
     if (parent != null) {
-      // A volume with driver options is another file system, which is mounted below its directory.
       for (File volume : orEmpty(parent.toFile().listFiles(File::isDirectory))) {
-        volumes.put(volume.getName(), DirectorySize.of(volume.toPath()));
+        volumes.put(volume.getName(), VolumeDirectorySize.ofData(volume.toPath()));
       }
     }
     // In this order, the list has each task that has written to the measured volumes.
@@ -165,6 +164,14 @@ record DockerStorage(
                 volume -> Volume.isAnonymous(volume.name()) ? "" : volume.name(),
                 volume -> volume.usageData() == null ? 0 : Math.max(0, volume.usageData().size()),
                 Long::sum));
+  }
+
+  @Override
+  public Map<String, Long> captureSizes() {
+    return Stream.ofNullable(directories.get().get(Content.VOLUMES))
+        .flatMap(parent -> orEmpty(parent.toFile().listFiles(File::isDirectory)).stream())
+        .collect(
+            Collectors.toMap(File::getName, it -> VolumeDirectorySize.ofCaptures(it.toPath())));
   }
 
   @Override

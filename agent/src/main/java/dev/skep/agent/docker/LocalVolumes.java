@@ -116,9 +116,9 @@ final class LocalVolumes {
   void requireComplete(String name, String host) throws RuntimeFailure.Rejected {
     if (incomplete.contains(name)) {
       throw new RuntimeFailure.Rejected(
-          ("volume %s on %s is an incomplete copy from a volume move or restore; if that has ended, run"
-                  + " 'skep volume rm --node %s %s'")
-              .formatted(name, host, host, name));
+          ("volume %s on %s is a standby copy, or an incomplete copy from a move or restore, which no"
+                  + " task can use; run 'skep volume inspect --pretty %s' to see its status")
+              .formatted(name, host, name));
     }
   }
 }

@@ -123,6 +123,12 @@ public interface NodeStorage {
   Map<String, Long> volumeSizes() throws RuntimeFailure;
 
   /**
+   * Returns the disk usage in bytes of the captures and earlier standby rounds of each volume, by
+   * name. Blocks that reflinks share count for each file. This can take minutes.
+   */
+  Map<String, Long> captureSizes();
+
+  /**
    * Returns whether pulling a name would restore an image, because its registry has that content.
    *
    * @param credentials as for {@link ContainerRuntime#pullImage}

@@ -44,6 +44,7 @@ public final class EventReasons {
           "PromotionRejected",
           "RebalanceFailed",
           "RollbackPaused",
+          "StandbyDegraded",
           "TaskExited",
           "TaskFailed",
           "TaskInterrupted",

@@ -600,6 +600,13 @@ public enum ReasonCode {
       "an earlier revision is still running in {slots} because the new task failed and the "
           + "restart policy allows no further attempts"),
 
+  // ---- standby conditions
+
+  STANDBY_NOT_CURRENT(
+      "The volume's standby copy is stale or unavailable. `skep status` shows the cause.",
+      "",
+      "waiting for a current standby copy"),
+
   // ---- update states, in Swarm's wording
 
   UPDATE_IN_PROGRESS("The update is running.", "", "update in progress"),

@@ -7,6 +7,7 @@ import dev.skep.api.wire.rest.DiskUsageView;
 import dev.skep.api.wire.rest.PastFailureView;
 import dev.skep.api.wire.rest.ServiceView;
 import dev.skep.api.wire.rest.TaskView;
+import dev.skep.api.wire.rest.VolumeView;
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.client.DaemonException;
 import dev.skep.cli.command.base.CliException;
@@ -91,6 +92,10 @@ final class DescribeCommand extends ClientCommand {
         if (autoscale.at("max").number() > 0) {
           parts.put("autoscale", autoscale);
         }
+        List<Tree> volumes = volumesWithStandby(object);
+        if (!volumes.isEmpty()) {
+          parts.put("volumes", Tree.of(volumes));
+        }
       }
       case "node" -> {
         parts.put("tasks", get("/tasks?node=" + DaemonClient.encode(name)));
@@ -172,6 +177,21 @@ final class DescribeCommand extends ClientCommand {
     } catch (CompletionException e) {
       throw e.getCause() instanceof RuntimeException cause ? cause : e;
     }
+  }
+
+  private List<Tree> volumesWithStandby(Tree service) {
+    Tree container = service.at("swarm").at("Spec").at("TaskTemplate").at("ContainerSpec");
+    if (container.at("Mounts").items().isEmpty()) {
+      return List.of();
+    }
+    String serviceName = service.at("service").at("name").text();
+    return get(Listing.VOLUMES.path()).items().stream()
+        .filter(item -> {
+          VolumeView volume = RecordMapper.read(item, VolumeView.class);
+          return volume.standby() != null
+              && volume.copies().stream().anyMatch(copy -> copy.services().contains(serviceName));
+        })
+        .toList();
   }
 
   private Tree diskUsage(String nodePath) {

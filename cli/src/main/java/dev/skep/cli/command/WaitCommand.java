@@ -37,7 +37,14 @@ final class WaitCommand extends ClientCommand {
 
   /** The reasons that last until someone changes the service. */
   private static final Set<String> FINAL_REASONS =
-      Set.of("UpdatePaused", "RollbackPaused", "RolledBack", "JobFailed", "TaskFailed", "Rejected");
+      Set.of(
+          "UpdatePaused",
+          "RollbackPaused",
+          "RolledBack",
+          "JobFailed",
+          "TaskFailed",
+          "Rejected",
+          "NoStandby");
 
   /** The health states. */
   enum State {
@@ -92,6 +99,9 @@ final class WaitCommand extends ClientCommand {
     Supplier<List<Condition>> conditions;
     if (KindArgument.isKind(kind)) {
       Listing<?> listing = kinds.parse(kind);
+      if (listing.equals(Listing.VOLUMES) && names.isEmpty()) {
+        throw CliException.usage("specify the volumes whose standby copies to wait for");
+      }
       conditions = () -> fetch(listing, names);
     } else {
       conditions = () -> fetchNamed(kinds);
@@ -168,9 +178,15 @@ final class WaitCommand extends ClientCommand {
                 .toList();
     return objects.stream()
         .map(object ->
-            new Condition(
-                listing.kind() + " " + listing.nameOf(object),
-                RecordMapper.read(object.at("health"), HealthView.class)))
+            new Condition(listing.kind() + " " + listing.nameOf(object), healthOf(listing, object)))
         .toList();
+  }
+
+  private HealthView healthOf(Listing<?> listing, Tree object) {
+    Tree health = (listing.equals(Listing.VOLUMES) ? object.at("standby") : object).at("health");
+    return health.isPresent()
+        ? RecordMapper.read(health, HealthView.class)
+        : HealthView.degraded(
+            "NoStandby", "no service with 'x-skep.standby' has bound the volume", now());
   }
 }

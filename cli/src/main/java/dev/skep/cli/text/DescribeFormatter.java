@@ -21,6 +21,7 @@ import dev.skep.api.wire.rest.ServiceView;
 import dev.skep.api.wire.rest.StackView;
 import dev.skep.api.wire.rest.TaskFailureView;
 import dev.skep.api.wire.rest.TaskView;
+import dev.skep.api.wire.rest.VolumeView;
 import dev.skep.api.wire.rest.WatchEntry;
 import dev.skep.manifests.yaml.YamlWriter;
 import java.time.Duration;
@@ -109,6 +110,10 @@ public final class DescribeFormatter {
     }
     if (description.at("autoscale").isPresent()) {
       autoscale(RecordMapper.read(description.at("autoscale"), AutoscaleView.class));
+    }
+    if (description.at("volumes").isPresent()) {
+      List<VolumeView> volumes = RecordMapper.readAll(description.at("volumes"), VolumeView.class);
+      out.add(StandbyFormatter.describe(volumes, now).stripTrailing());
     }
     if (description.at("job").isPresent()) {
       JobView job = RecordMapper.read(description.at("job"), JobView.class);

@@ -17,7 +17,7 @@ public final class VolumeTable {
         table.addRow(
             volume.name(),
             copy.node(),
-            status(volume, copy),
+            status(volume, copy, now),
             copy.sizeBytes() == null ? "-" : DockerFormat.bytes(copy.sizeBytes()),
             String.join(", ", copy.services()),
             lastBackup(volume, copy, now));
@@ -41,7 +41,7 @@ public final class VolumeTable {
     return move.phase().equals("fencing") || move.phase().equals("promoting");
   }
 
-  private static String status(VolumeView volume, VolumeView.Copy copy) {
+  private static String status(VolumeView volume, VolumeView.Copy copy, Instant now) {
     String status =
         volume.move() != null && copy.nodeId().equals(volume.nodeId())
             ? (isFailover(volume.move()) ? "failing over to " : "moving to ")
@@ -50,6 +50,13 @@ public final class VolumeTable {
                 + volume.move().phase()
                 + ")"
             : copy.status();
+    if (volume.standby() != null && status.equals("standby")) {
+      status = StandbyFormatter.status(volume.standby(), copy.node(), now);
+    } else if (volume.standby() != null
+        && status.equals("bound")
+        && volume.standby().capturedAt() == null) {
+      status = "bound (not protected)";
+    }
     if (!volume.hold().isEmpty()
         && (volume.nodeId().isEmpty() || copy.nodeId().equals(volume.nodeId()))) {
       status = volume.hold();

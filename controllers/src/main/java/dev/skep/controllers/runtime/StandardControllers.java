@@ -34,6 +34,7 @@ import dev.skep.controllers.task.SchedulerController;
 import dev.skep.controllers.task.StartDeadlineController;
 import dev.skep.controllers.task.VolumeAdoptionController;
 import dev.skep.controllers.task.VolumeTakeoverController;
+import dev.skep.controllers.volume.StandbyHealthController;
 import java.util.List;
 
 /** Provides the controllers that a manager runs. */
@@ -69,6 +70,7 @@ public final class StandardControllers {
         new VolumeAdoptionController(),
         new VolumeTakeoverController(),
         new FailoverController(),
+        new StandbyHealthController(),
         new BackupController(),
         new VolumeHoldController(),
         new TaskGcController(),

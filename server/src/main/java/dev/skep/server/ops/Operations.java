@@ -74,7 +74,8 @@ public record Operations(
     ImageOperations.Limits imageLimits = new ImageOperations.Limits();
     return principal -> {
       Authorizer authorizer = new Authorizer(lifecycle, principal);
-      VolumeOperations volumes = new VolumeOperations(authorizer, endpoints.volumes(), daemons);
+      VolumeOperations volumes =
+          new VolumeOperations(authorizer, endpoints.volumes(), daemons, clock);
       return new Operations(
           new ReadOperations(authorizer, logs, objects, endpoints.localEngine()),
           new SwarmOperations(authorizer),

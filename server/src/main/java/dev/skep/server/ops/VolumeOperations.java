@@ -27,6 +27,8 @@ import dev.skep.server.ops.volumes.VolumeImpact;
 import dev.skep.server.ops.volumes.VolumeSizes;
 import dev.skep.server.ops.volumes.VolumeViews;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
@@ -50,8 +52,14 @@ public final class VolumeOperations {
   private final Authorizer authorizer;
   private final NodeVolumes.Connector connector;
   private final NodeApiClient daemons;
+  private final InstantSource clock;
 
-  VolumeOperations(Authorizer authorizer, NodeVolumes.Connector connector, NodeApiClient daemons) {
+  VolumeOperations(
+      Authorizer authorizer,
+      NodeVolumes.Connector connector,
+      NodeApiClient daemons,
+      InstantSource clock) {
+    this.clock = clock;
     this.daemons = daemons;
     this.authorizer = authorizer;
     this.connector = connector;
@@ -89,7 +97,9 @@ public final class VolumeOperations {
             .nodes()
             .filter(node -> node.status().state() != Node.State.DOWN && measured.test(node))
             .toList();
-    return new VolumeViews(state, VolumeSizes.measure(connector, nodes));
+    // Measuring can take longer than a standby copy in this state stays current.
+    Instant now = clock.instant();
+    return new VolumeViews(state, VolumeSizes.measure(connector, nodes), now);
   }
 
   /** Returns the operations that promote standby copies. */

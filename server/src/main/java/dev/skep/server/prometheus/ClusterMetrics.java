@@ -17,6 +17,7 @@ import dev.skep.server.ops.view.NodeViews;
 import dev.skep.server.ops.view.ObjectViews;
 import dev.skep.server.ops.view.ServiceViews;
 import dev.skep.server.ops.view.StackViews;
+import dev.skep.server.ops.view.StandbyViews;
 import io.prometheus.metrics.model.snapshots.GaugeSnapshot;
 import java.time.Instant;
 import java.util.Comparator;
@@ -90,7 +91,11 @@ final class ClusterMetrics {
                     "skep_tasks_unassigned",
                     "Number of tasks waiting to be assigned to a node.",
                     state.unassignedTasks().count())),
-            Stream.of(new ClusterMetrics().services(health), gitSources(health), backups(health))
+            Stream.of(
+                    new ClusterMetrics().services(health),
+                    gitSources(health),
+                    backups(health),
+                    standbys(health))
                 .flatMap(gauges -> gauges))
         .toList();
   }
@@ -144,6 +149,38 @@ final class ClusterMetrics {
       verifications.addSeries(verified == null ? 0 : verified.getEpochSecond(), name);
     }
     return Stream.of(conditions.snapshot(), successes.snapshot(), verifications.snapshot());
+  }
+
+  private static Stream<GaugeSnapshot> standbys(ClusterHealth health) {
+    GaugeBuilder conditions = healthGauge("standby", "volume", "state", "reason");
+    GaugeBuilder captures =
+        new GaugeBuilder(
+            "skep_standby_capture_timestamp_seconds",
+            "Time before which the standby copy has every write, in seconds since the epoch, or 0 if there is no complete copy.",
+            "volume",
+            "node");
+    GaugeBuilder pauses =
+        new GaugeBuilder(
+            "skep_standby_last_pause_seconds",
+            "Time for which the writers were frozen for the standby copy.",
+            "volume");
+    GaugeBuilder skipped =
+        new GaugeBuilder(
+            "skep_standby_skipped_rounds",
+            "Number of rounds that were skipped or failed since the standby was set up.",
+            "volume");
+    StandbyViews.all(health.state(), health.now())
+        .forEach((volume, standby) -> {
+          conditions.addSeries(1, volume, standby.health().state(), standby.health().reason());
+          @Nullable Instant captured = standby.capturedAt();
+          captures.addSeries(
+              captured == null ? 0 : captured.getEpochSecond(), volume, standby.node());
+          if (standby.pauseMillis() != null) {
+            pauses.addSeries(standby.pauseMillis() / 1000.0, volume);
+          }
+          skipped.addSeries(standby.skippedRounds(), volume);
+        });
+    return Stream.of(conditions, captures, pauses, skipped).map(GaugeBuilder::snapshot);
   }
 
   /** Returns the status of routes and the expiry of their certificates. */

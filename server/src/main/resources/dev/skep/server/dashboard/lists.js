@@ -6,6 +6,7 @@ import { Age, Health, Image, Labels, labelTexts, Link, Ports, Remaining, Swatch,
 import { formatBytes, stripDigest } from './format.js';
 import { activeTasks, idleState, roleOf, severity, taskCount, totalReservations } from './model.js';
 import { html } from './preact.js';
+import { StandbyAge } from './standby.js';
 import { Table } from './table.js';
 import { CpuMeter, MemoryMeter, useUsage } from './usage.js';
 
@@ -119,13 +120,23 @@ function PolledList({ feed, kind, toRows = (object) => [object], ...page }) {
   `;
 }
 
-/** Returns the state of a move or its error, which concern only the copy that the volume is bound to. */
+const standbyProblem = ({ standby }) => (standby && severity(standby.health) > 0 ? standby.health.message : '');
+
+/** Returns the state of a move, an error, or the standby's problem, which concern only the copy that the volume is bound to. */
 function volumeNote({ volume, nodeId }) {
   if (nodeId !== volume.nodeId) return '';
-  return volume.move ? `Moving to ${volume.move.node}: ${volume.move.phase}` : volume.hold || volume.moveError || volume.startError;
+  return volume.move ? `Moving to ${volume.move.node}: ${volume.move.phase}` : volume.hold || volume.moveError || volume.startError || standbyProblem(volume);
 }
 
 const VOLUME_STATUS_CLASSES = { bound: 'ok', missing: 'error', incomplete: 'pending' };
+
+/** Returns the standby if the copy holds its latest round. */
+const roundOf = ({ status, node, volume: { standby } }) => status === 'standby' && standby?.capturedAt && standby.node === node && standby;
+
+function volumeClass(copy) {
+  if (copy.status !== 'standby') return VOLUME_STATUS_CLASSES[copy.status] ?? '';
+  return copy.volume.standby?.stale ? 'error' : roundOf(copy) ? 'ok' : 'pending';
+}
 
 const VOLUME_COLUMNS = [
   NAME,
@@ -137,7 +148,7 @@ const VOLUME_COLUMNS = [
   {
     title: 'Status',
     text: (copy) => `${copy.status} ${volumeNote(copy)}`,
-    render: (copy) => html`<span class=${`state ${VOLUME_STATUS_CLASSES[copy.status] ?? ''}`}>${copy.status}</span><p class="detail">${volumeNote(copy)}</p>`,
+    render: (copy) => html`<span class=${`state ${volumeClass(copy)}`}>${copy.status}</span><p class="detail">${roundOf(copy) ? html`<${StandbyAge} standby=${roundOf(copy)} />` : volumeNote(copy)}</p>`,
   },
   {
     title: 'Used by',

@@ -12,6 +12,7 @@ import { EarlierFailures, Failure } from './failure.js';
 import { html, useState } from './preact.js';
 import { Rollout } from './rollout.js';
 import { RouteLinks } from './routes.js';
+import { Standbys } from './standby.js';
 import { stripDigest } from './format.js';
 
 /** How long a failure is considered the likely reason why a service is still progressing. */
@@ -55,6 +56,7 @@ export function ServiceView({ feed, cluster, name }) {
     <${EarlierFailures} key=${`failures ${service.id}`} service=${service} last=${failed?.id} />
     ${triggered ? html`<${JobRuns} key=${service.id} service=${service} />` : html`<${Rollout} service=${service} tasks=${tasks} />`}
     ${service.mode === 'replicated' && html`<${Autoscale} key=${service.id} service=${service} />`}
+    ${service.mode === 'replicated' && html`<${Standbys} key=${`standbys ${service.id}`} feed=${feed} service=${service} />`}
     <${Configuration} service=${service} />
     <${Logs} kind="service" objectId=${service.id} stack=${service.stack} />
     <${Timeline} feed=${feed} kind="service" objectRef=${service.name} />

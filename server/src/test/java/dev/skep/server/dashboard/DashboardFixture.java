@@ -4,6 +4,7 @@ import dev.skep.api.Id;
 import dev.skep.api.model.Access;
 import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Token;
+import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Transaction;
 import dev.skep.api.value.AccessToken;
@@ -208,6 +209,10 @@ final class DashboardFixture implements AutoCloseable {
     Metadata meta = Metadata.of(token.id(), name, Map.of());
     commit(new Mutation.Put(new Token(meta, access, token.hash(), "", "", expiresAt)));
     return token.text();
+  }
+
+  ClusterState state() {
+    return manager.store().state();
   }
 
   /** Commits a change directly to the store, without admission. */

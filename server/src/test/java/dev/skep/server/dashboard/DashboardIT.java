@@ -11,10 +11,13 @@ import dev.skep.api.model.GitSourceSpec;
 import dev.skep.api.model.GitSync;
 import dev.skep.api.model.JobHistory;
 import dev.skep.api.model.Metadata;
+import dev.skep.api.model.Node;
 import dev.skep.api.model.RolloutOutcome;
 import dev.skep.api.model.SavedSnapshot;
 import dev.skep.api.model.ScheduledBackup;
+import dev.skep.api.model.Standby;
 import dev.skep.api.model.Verification;
+import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeRestore;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.value.Kind;
@@ -30,6 +33,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.function.Consumer;
 import org.awaitility.Awaitility;
@@ -591,6 +595,39 @@ class DashboardIT {
     List.of("4f2a9c1e", XSS_PAYLOAD, "shop_copy", "disk full").forEach(browser::awaitText);
     assertThat(AccessibilityChecker.violations(browser)).isEmpty();
     bed.commit(new Mutation.Delete(Kind.BACKUP, id));
+  }
+
+  @Test
+  void standbyCopyShowsItsAgeAndPause() throws IOException {
+    bed.apply(
+        "guarded",
+        """
+        services:
+          db:
+            image: db:1
+            volumes: ["data:/data"]
+            x-skep: {standby: {every: 1m}}
+        volumes: {data: {}}
+        """);
+    Volume volume =
+        Awaitility.await()
+            .until(() -> bed.state().volumeByName("guarded_data"), Optional::isPresent)
+            .orElseThrow();
+    Node other =
+        bed.state().nodes().filter(it -> !it.id().equals(volume.node())).findFirst().orElseThrow();
+    Standby.Copy copy = new Standby.Copy(other.id(), other.meta().name(), "copy");
+    Instant captured = Instant.now().minus(Duration.ofMinutes(150));
+    Standby.Round round = new Standby.Round(copy, volume.id(), captured, Duration.ofMillis(40), 1);
+    bed.commit(new Mutation.Put(volume.withStandby(new Standby(copy, round, null, 3))));
+
+    show("volumes");
+    browser.awaitText("2h old, pause 40 ms");
+    show("service/guarded_db");
+    List.of("Standby copies", "2h old, pause 40 ms", "3 rounds", "slow or stuck")
+        .forEach(browser::awaitText);
+    assertThat(AccessibilityChecker.violations(browser)).isEmpty();
+    bed.commit(
+        new Mutation.Put(bed.state().serviceByName("guarded_db").orElseThrow().markRemoving()));
   }
 
   private static GitSource sourceWithRejectedCommit() {

@@ -13,8 +13,13 @@ import dev.skep.api.model.NodeNetworkStatus;
 import dev.skep.api.model.NodeNetworkStatus.Condition;
 import dev.skep.api.model.RolloutOutcome;
 import dev.skep.api.model.ScheduledBackup;
+import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.Standby;
+import dev.skep.api.model.StandbySpec;
+import dev.skep.api.model.Volume;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
+import dev.skep.api.state.SpecModifier;
 import dev.skep.api.state.Transaction;
 import dev.skep.api.store.InMemoryStore;
 import dev.skep.api.value.Kind;
@@ -113,6 +118,40 @@ class ClusterMetricsTest {
     assertThat(ClusterMetrics.networkConditions(List.of(cutOff("a"), down)).getDataPoints())
         .extracting(point -> point.getLabels().get("node") + " " + point.getLabels().get("type"))
         .containsExactly("a peer-unreachable");
+  }
+
+  @Test
+  void exportsTheAgeAndPauseOfEachStandbyCopy() {
+    InMemoryStore store = new InMemoryStore(Samples.id("a"), () -> Instant.EPOCH, Runnable::run);
+    ServiceSpec spec =
+        SpecModifier.volume("data")
+            .apply(Samples.spec("db", 1))
+            .withStandby(StandbySpec.every(Duration.ofMinutes(1)));
+    Standby.Copy copy = new Standby.Copy(Samples.id("b"), "b", "copy");
+    Standby.Round round =
+        new Standby.Round(
+            copy, Samples.id("r"), Instant.ofEpochSecond(9), Duration.ofMillis(40), 1);
+    Volume volume =
+        Volume.bound(Metadata.of(Samples.id("data"), "data", Map.of()), Samples.node("a"))
+            .withStandby(new Standby(copy, round, null, 3));
+    store.commit(Transaction.of(Samples.id("1"), Samples.create(spec)));
+    store.commit(
+        Transaction.of(
+            Samples.id("2"),
+            Stream.of(Samples.node("a"), Samples.node("b"), volume)
+                .<Mutation>map(Mutation.Put::new)
+                .toList()));
+
+    ClusterHealth later = new ClusterHealth(store.state(), Instant.ofEpochSecond(600));
+    assertThat(ClusterMetrics.of(later, List.of()))
+        .filteredOn(gauge -> gauge.getMetadata().getName().startsWith("skep_standby_"))
+        .flatExtracting(gauge -> gauge.getDataPoints())
+        .extracting(point -> point.getLabels() + " " + point.getValue())
+        .containsExactly(
+            "{reason=\"StandbyStale\",state=\"Degraded\",volume=\"data\"} 1.0",
+            "{node=\"b\",volume=\"data\"} 9.0",
+            "{volume=\"data\"} 0.04",
+            "{volume=\"data\"} 3.0");
   }
 
   @Test

@@ -204,3 +204,19 @@ tests:
             exp_annotations:
               summary: Node a cannot run tasks.
               action: "Check the skepd log on the node. The most common cause is an unresponsive Docker Engine."
+
+  - name: only a degraded standby fires an alert
+    interval: 1m
+    input_series:
+      - series: skep_standby_health{instance="a", volume="new", state="Progressing", reason="StandbyCopying"}
+        values: 1x10
+      - series: skep_standby_health{instance="a", volume="old", state="Degraded", reason="StandbyStale"}
+        values: 1x10
+    alert_rule_test:
+      - eval_time: 6m
+        alertname: StandbyDegraded
+        exp_alerts:
+          - exp_labels: {severity: warning, volume: old}
+            exp_annotations:
+              summary: The standby copy of volume old is stale or unavailable.
+              action: "Run 'skep volume inspect --pretty old' to see the cause."

@@ -43,6 +43,8 @@ import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.Mode;
 import dev.skep.api.model.ServiceSpec.UpdatePolicy.FailureAction;
 import dev.skep.api.model.Stack;
+import dev.skep.api.model.Standby;
+import dev.skep.api.model.StandbySpec;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.TaskSpec;
 import dev.skep.api.model.TaskSpec.Amount;
@@ -304,6 +306,7 @@ class WritersTest {
     runOtherModes(cluster, content);
     failUpdateWithoutRollbackTarget(cluster);
     adoptAndTakeOverVolume(cluster);
+    reportMissingStandby(cluster);
     runBackupAndReleaseHolds(cluster);
     cancelFailover(cluster);
     concludeSync(cluster);
@@ -466,6 +469,20 @@ class WritersTest {
     Volume.Move move = new Volume.Move(N2.id(), Samples.id("failover")).withFailover(failover);
     Volume volume = Volume.bound(Metadata.of(Samples.id("returned"), "returned", Map.of()), N1);
     cluster.commit(List.of(new Mutation.Put(volume.withMove(move))));
+    cluster.settle();
+  }
+
+  private static void reportMissingStandby(RecordingCluster cluster) {
+    ServiceSpec spec =
+        SpecModifier.volume("data")
+            .apply(Samples.spec("guarded", 0))
+            .withStandby(StandbySpec.every(Duration.ofMinutes(1)));
+    cluster.commit(Samples.create(spec));
+    Volume volume = cluster.state().volumeByName("data").orElseThrow();
+    Standby failed = Standby.NONE.withProblem(ReasonCode.NO_ELIGIBLE_NODE.of());
+    cluster.commit(List.of(new Mutation.Put(volume.withStandby(failed))));
+    cluster.settle();
+    cluster.request((state, request) -> ServiceAdmission.remove(state, request, "guarded"));
     cluster.settle();
   }
 

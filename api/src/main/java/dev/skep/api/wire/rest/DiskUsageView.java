@@ -68,8 +68,8 @@ public record DiskUsageView(List<Disk> disks, List<Item> totals, List<Item> larg
   /**
    * Something that uses disk space.
    *
-   * @param kind {@code image}, {@code container}, {@code log}, {@code volume}, {@code archived
-   *     logs}, or {@code layer store}
+   * @param kind {@code image}, {@code container}, {@code log}, {@code volume}, {@code volume
+   *     capture}, {@code archived logs}, or {@code layer store}
    * @param name the name of the image, task or volume
    * @param bytes the size; a layer counts for each image that has it
    * @param inodes the number of inodes of a task's container or a volume, or 0 if they were not

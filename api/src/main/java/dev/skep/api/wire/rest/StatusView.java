@@ -60,8 +60,8 @@ public record StatusView(
   /**
    * Something that is not healthy.
    *
-   * @param kind {@code cluster}, {@code node}, {@code certificate}, {@code service}, {@code route},
-   *     or another manifest kind that has a health condition
+   * @param kind {@code cluster}, {@code node}, {@code certificate}, {@code service}, {@code
+   *     volume}, {@code route}, or another manifest kind that has a health condition
    * @param id the object's ID; for a certificate, the ID of its node; for a route, its name
    * @param name the object's name; for a certificate, the hostname of its node
    * @param health the condition

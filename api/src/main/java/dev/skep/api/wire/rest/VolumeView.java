@@ -25,6 +25,7 @@ import org.jspecify.annotations.Nullable;
  * @param divergedCopies the names of the volumes in which former primaries keep the data that they
  *     had at a failover, sorted. This includes those that still await their name.
  * @param lastBackup the latest complete snapshot that the cluster has recorded, or null
+ * @param standby the standby copy, or null if no service asks for one
  */
 public record VolumeView(
     String name,
@@ -39,7 +40,8 @@ public record VolumeView(
     @Nullable Long pauseMillis,
     List<Copy> copies,
     List<String> divergedCopies,
-    @Nullable Snapshot lastBackup) {
+    @Nullable Snapshot lastBackup,
+    @Nullable StandbyView standby) {
   public VolumeView {
     startingServices = Immutable.list(startingServices);
     copies = Immutable.list(copies);
@@ -89,7 +91,8 @@ public record VolumeView(
    * @param node the node's hostname
    * @param nodeState the node's state, or {@code removed} if it has left the cluster
    * @param status {@code bound}, {@code missing}, {@code recreated}, {@code outdated}, {@code
-   *     newer}, {@code diverged}, {@code unbound}, {@code released} or {@code incomplete}
+   *     newer}, {@code diverged}, {@code unbound}, {@code released}, {@code standby}, {@code
+   *     retained} or {@code incomplete}
    * @param sizeBytes the total size of the files, or null if it was not requested or is unknown
    * @param sizeError why the node could not be queried for the size, or empty
    * @param services the names of the services that use this copy

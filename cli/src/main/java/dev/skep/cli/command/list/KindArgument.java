@@ -69,11 +69,11 @@ public abstract class KindArgument implements Iterable<String> {
     }
   }
 
-  /** The kinds that have a health condition. */
+  /** The kinds that have a health condition. The condition of a volume is that of its standby. */
   public static final class WithHealth extends KindArgument {
     @Override
     boolean accepts(Listing<?> listing) {
-      return listing.hasHealth();
+      return listing.hasHealth() || listing.equals(Listing.VOLUMES);
     }
   }
 }

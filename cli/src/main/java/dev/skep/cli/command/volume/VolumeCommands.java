@@ -12,6 +12,7 @@ import dev.skep.cli.command.list.Filters;
 import dev.skep.cli.command.list.InspectCommand;
 import dev.skep.cli.command.list.ListCommand;
 import dev.skep.cli.command.list.Listing;
+import dev.skep.cli.text.StandbyFormatter;
 import dev.skep.cli.text.VolumeTable;
 import java.util.ArrayList;
 import java.util.List;
@@ -94,6 +95,7 @@ public final class VolumeCommands extends CommandGroup {
     protected String pretty(Tree detail) {
       VolumeView volume = RecordMapper.read(detail, VolumeView.class);
       return VolumeTable.of(List.of(volume), now())
+          + StandbyFormatter.describe(List.of(volume), now())
           + (volume.divergedCopies().isEmpty()
               ? ""
               : "\nDiverged copies: " + String.join(", ", volume.divergedCopies()) + "\n")

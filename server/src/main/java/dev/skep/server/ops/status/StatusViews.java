@@ -9,6 +9,7 @@ import dev.skep.api.model.Stack;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.ServiceRoute;
+import dev.skep.api.state.Standbys;
 import dev.skep.api.state.VolumeRecovery;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.api.store.ManagerAlarm;
@@ -21,6 +22,7 @@ import dev.skep.api.wire.rest.StatusView.Quorum;
 import dev.skep.controllers.health.ClusterHealth;
 import dev.skep.controllers.health.RouteCondition;
 import dev.skep.controllers.health.RouteHealth;
+import dev.skep.controllers.health.StandbyHealth;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -44,7 +46,7 @@ public final class StatusViews {
   /** The kinds of problems, ordered so that causes come before their effects. */
   private static final List<String> KINDS =
       Stream.concat(
-              Stream.of("cluster", "node", "certificate", "service", "route"),
+              Stream.of("cluster", "node", "certificate", "service", "volume", "route"),
               OTHER_KINDS.stream().map(Kind::displayName))
           .toList();
 
@@ -110,6 +112,7 @@ public final class StatusViews {
                     .map(object -> entry(object, health.ofObject(object)))
                     .toList(),
                 services,
+                standbys(health),
                 routeProblems(routes))
             .flatMap(List::stream)
             .filter(problem -> !problem.health().is(HealthView.HEALTHY))
@@ -124,7 +127,7 @@ public final class StatusViews {
         count(withFindings(services, checks)),
         problems.subList(0, listed),
         problems.size() - listed,
-        StatusWarnings.of(state, checks),
+        StatusWarnings.of(health, checks),
         checks.fullestDisk().orElse(null),
         checks.firstToExpire().orElse(null),
         Math.max(0, nodes.size() - checks.reports().size()));
@@ -148,6 +151,16 @@ public final class StatusViews {
                 .ifPresent(
                     service -> findings.put(ClusterHealth.stackName(service), problem.health())));
     return findings;
+  }
+
+  /** Returns the condition of each standby, under the name of its first volume. */
+  private static List<Problem> standbys(ClusterHealth health) {
+    return Standbys.groups(health.state()).stream()
+        .map(group ->
+            entry(
+                group.volumes().getFirst(),
+                new StandbyHealth(health.state(), group).at(health.now())))
+        .toList();
   }
 
   private static List<Problem> routeProblems(RouteHealth health) {

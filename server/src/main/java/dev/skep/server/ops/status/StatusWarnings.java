@@ -8,12 +8,16 @@ import dev.skep.api.state.ClusterLimits;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.DivergedCopies;
 import dev.skep.api.state.Failovers;
+import dev.skep.api.state.Standbys;
 import dev.skep.api.state.UnmountedVolumes;
 import dev.skep.api.state.index.Usage.Measure;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.Quantities;
+import dev.skep.api.wire.rest.HealthView;
 import dev.skep.api.wire.rest.StatusView;
 import dev.skep.api.wire.rest.StatusView.Warning;
+import dev.skep.controllers.health.ClusterHealth;
+import dev.skep.controllers.health.StandbyHealth;
 import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
@@ -25,7 +29,8 @@ final class StatusWarnings {
 
   private StatusWarnings() {}
 
-  static List<Warning> of(ClusterState state, NodeChecks checks) {
+  static List<Warning> of(ClusterHealth health, NodeChecks checks) {
+    ClusterState state = health.state();
     return Stream.of(
             managerCount(state),
             stateSize(state),
@@ -34,6 +39,7 @@ final class StatusWarnings {
             abandonedCopies(state),
             unmountedVolumes(state),
             backups(state),
+            skippedRounds(health),
             checks.warnings().stream())
         .flatMap(warnings -> warnings)
         .limit(StatusView.MAX_PROBLEMS)
@@ -148,6 +154,20 @@ final class StatusWarnings {
               .stream();
         })
         .map(message -> new Warning("UnmountedVolume", message));
+  }
+
+  /** Reports a skipped round before the standby copy becomes stale, which can take days. */
+  private static Stream<Warning> skippedRounds(ClusterHealth health) {
+    return Standbys.groups(health.state()).stream()
+        .filter(group ->
+            new StandbyHealth(health.state(), group).at(health.now()).is(HealthView.HEALTHY))
+        .flatMap(group ->
+            group.problem().stream()
+                .map(problem ->
+                    new Warning(
+                        "StandbyRoundSkipped",
+                        "the standby copy of volume %s was not updated: %s"
+                            .formatted(group.name(), problem.message()))));
   }
 
   private static Stream<Warning> backups(ClusterState state) {

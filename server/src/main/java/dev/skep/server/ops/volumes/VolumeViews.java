@@ -8,19 +8,24 @@ import dev.skep.api.model.Reason;
 import dev.skep.api.model.SavedSnapshot;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.Standby;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.DivergedCopies;
 import dev.skep.api.state.LastBackup;
+import dev.skep.api.state.Standbys;
 import dev.skep.api.state.VolumeMoves;
 import dev.skep.api.state.VolumeRecovery;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.api.value.TaskState;
 import dev.skep.api.wire.rest.ReasonView;
+import dev.skep.api.wire.rest.StandbyView;
 import dev.skep.api.wire.rest.VolumeView;
+import dev.skep.server.ops.view.StandbyViews;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -31,6 +36,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -51,16 +57,24 @@ public final class VolumeViews {
   private final Map<String, String> startErrors = new HashMap<>();
   private final Map<String, Long> pauses = new HashMap<>();
 
+  private final Map<String, StandbyView> standbys;
+
   private record Location(String volume, Id node) {}
 
-  /** Indexes all volumes and their users. */
+  /** Indexes all volumes and their users, as of the time of the state's latest commit. */
   public VolumeViews(ClusterState state, VolumeSizes sizes) {
+    this(state, sizes, state.time());
+  }
+
+  /** Indexes all volumes and their users, and evaluates their standbys at the given time. */
+  public VolumeViews(ClusterState state, VolumeSizes sizes, Instant now) {
+    this.standbys = StandbyViews.all(state, now);
     this.state = state;
     this.sizes = sizes;
     state.nodes().forEach(this::addCopies);
     state
         .volumes()
-        .filter(volume -> volume.node() != null)
+        .filter(volume -> volume.node() != null || volume.hasStandbyRounds())
         .forEach(volume -> copies.putIfAbsent(volume.name(), Map.of()));
     state.tasks().filter(task -> !task.state().isTerminal()).forEach(this::addUser);
     state.activeServices().forEach(this::addUser);
@@ -147,6 +161,7 @@ public final class VolumeViews {
     Optional<Id> bound = volume.map(Volume::node);
     Set<Id> nodes = new TreeSet<>(copies.getOrDefault(name, Map.of()).keySet());
     bound.ifPresent(nodes::add);
+    standbyCopies(volume).forEach(copy -> nodes.add(copy.node()));
     String boundId = bound.map(Id::toString).orElse("");
     return new VolumeView(
         name,
@@ -169,7 +184,20 @@ public final class VolumeViews {
         LastBackup.of(state, name)
             .filter(last -> volume.filter(it -> isNewerThan(it, last)).isEmpty())
             .map(VolumeViews::snapshot)
-            .orElse(null));
+            .orElse(null),
+        standbys.get(name));
+  }
+
+  private static Stream<Standby.Copy> standbyCopies(Optional<Volume> volume) {
+    return volume.map(Volume::standby).stream().flatMap(Standby::copies);
+  }
+
+  /** Returns the round that a standby copy on a node holds. */
+  private Optional<Standby.Round> roundOn(Optional<Volume> volume, Id node) {
+    return volume.map(Volume::standby).stream()
+        .flatMap(Standby::rounds)
+        .filter(round -> Standbys.isOn(state, round.copy(), node))
+        .findFirst();
   }
 
   /** Returns whether a volume was created after the snapshot, which therefore has other data. */
@@ -220,13 +248,20 @@ public final class VolumeViews {
             .map(found -> found.status().state().name().toLowerCase(Locale.ROOT))
             .orElse("removed"),
         status,
-        size == null || size.bytes() < 0 ? null : size.bytes(),
+        size == null || size.bytes() < 0
+            ? roundOn(volume, node).map(Standby.Round::bytes).orElse(null)
+            : Long.valueOf(size.bytes()),
         sizes.errors().getOrDefault(node, ""),
         List.copyOf(services));
   }
 
   private String status(String name, Optional<Volume> volume, Id node, @Nullable VolumeSize size) {
-    if (size != null && size.incomplete()) {
+    if ((size == null || size.incomplete())
+        && volume.filter(found -> node.equals(found.node())).isEmpty()
+        && standbyCopies(volume).anyMatch(copy -> Standbys.isOn(state, copy, node))) {
+      List<Standby.Round> retained = Standbys.of(volume.orElseThrow()).retained();
+      return roundOn(volume, node).filter(retained::contains).isPresent() ? "retained" : "standby";
+    } else if (size != null && size.incomplete()) {
       return "incomplete";
     }
     if (volume.filter(found -> node.equals(found.node())).isPresent()) {
@@ -260,11 +295,16 @@ public final class VolumeViews {
         : "unbound";
   }
 
-  /** Only the bound node can have left the cluster, and the binding has its name. */
+  /** The binding or the standby has the name of a node that has left the cluster. */
   private String hostname(Optional<Volume> volume, Id node) {
     return state
         .node(node)
         .map(found -> found.meta().name())
+        .or(() ->
+            standbyCopies(volume)
+                .filter(copy -> copy.node().equals(node))
+                .map(Standby.Copy::hostname)
+                .findFirst())
         .or(() -> volume.map(Volume::hostname))
         .orElse("");
   }

@@ -1,0 +1,143 @@
+package dev.skep.controllers.health;
+
+import dev.skep.api.model.Node;
+import dev.skep.api.model.Reason;
+import dev.skep.api.model.Standby;
+import dev.skep.api.model.Volume;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.Standbys;
+import dev.skep.api.wire.rest.HealthView;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.Comparator;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * Computes the condition of a group's standby. It is not part of the condition of a service, so it
+ * never fails or delays a rollout.
+ */
+public record StandbyHealth(ClusterState state, Standbys.Group group) {
+  /** Maximum time for the choice of a node, which includes an election. */
+  private static final Duration TARGET_TIMEOUT = Duration.ofMinutes(1);
+
+  /** Time after which a first copy needs attention. It suffices for 1 TB at 50 MB/s. */
+  private static final Duration FIRST_COPY_TIMEOUT = Duration.ofHours(6);
+
+  /** Returns the condition at the given time. */
+  public HealthView at(Instant now) {
+    return group.latest().map(round -> ofRound(round, now)).orElseGet(() -> ofFirstCopy(now));
+  }
+
+  /** Returns the time after which the condition is degraded, unless the state changes. */
+  public Instant deadline() {
+    boolean choosing = target().isEmpty() && Standbys.isPrimaryIntact(state, first());
+    return group
+        .staleAt()
+        .orElseGet(() -> changedAt().plus(choosing ? TARGET_TIMEOUT : FIRST_COPY_TIMEOUT));
+  }
+
+  /** Returns whether an event has reported a degraded condition, and none has reported its end. */
+  public boolean isReported() {
+    return group.volumes().stream().anyMatch(volume -> state.waitReason(volume.id()).isPresent());
+  }
+
+  private HealthView ofRound(Standby.Round round, Instant now) {
+    String copy =
+        "the standby copy on node %s is from %s"
+            .formatted(round.copy().hostname(), round.capturedAt().truncatedTo(ChronoUnit.SECONDS));
+    if (isLost(round.copy())) {
+      return HealthView.degraded(
+          "StandbyUnavailable",
+          "%s, but that node is unavailable: %s".formatted(copy, replacement(round)),
+          state
+              .node(round.copy().node())
+              .map(node -> node.status().downSince())
+              .orElse(round.capturedAt()));
+    } else if (group.isStale(now)) {
+      return HealthView.degraded("StandbyStale", copy + ": " + cause(), deadline());
+    }
+    // A round that arrives in the second half of its validity expires before an equally slow one
+    // follows. Ending the condition for it would produce two events in each round.
+    Instant halfway =
+        round.capturedAt().plus(Duration.between(round.capturedAt(), deadline()).dividedBy(2));
+    return isReported() && now.isAfter(halfway)
+        ? HealthView.degraded("StandbyStale", copy + ": " + cause(), halfway)
+        : HealthView.healthy("StandbyCurrent", copy, round.capturedAt());
+  }
+
+  private HealthView ofFirstCopy(Instant now) {
+    if (group.isStale(now) || findPrimaryProblem().isPresent() || now.isAfter(deadline())) {
+      return HealthView.degraded(
+          "StandbyUnavailable", "there is no standby copy: " + cause(), changedAt());
+    }
+    String step =
+        target()
+            .map(copy -> "the first copy to node " + copy.hostname() + " is in progress")
+            .orElse("no node has been chosen for the standby copy");
+    return HealthView.progressing(
+        "StandbyCopying", step + ", so the volume is not protected yet", changedAt());
+  }
+
+  /** Returns why no round has completed, with the remedy. */
+  private String cause() {
+    return findPrimaryProblem()
+        .or(() ->
+            group.volumes().stream()
+                .filter(Volume::isBusy)
+                .findFirst()
+                .map(it -> "rounds wait while volume " + it.name() + " is " + it.activity()))
+        .or(() -> group.problem().map(Reason::message))
+        .orElseGet(() ->
+            target()
+                .map(copy ->
+                    ("rounds to node %s are slow or stuck; check the network, the disks and the"
+                            + " leader's daemon log, or increase 'x-skep.standby.every'")
+                        .formatted(copy.hostname()))
+                .orElse("no node has been chosen for it; check the leader's daemon log"));
+  }
+
+  /** Names no command, because the condition of the service advises on recovering the data. */
+  private Optional<String> findPrimaryProblem() {
+    if (state.node(group.primary()).map(Node::isDown).orElse(true)) {
+      return Optional.of("rounds wait for the volume's node " + first().hostname());
+    }
+    return group.volumes().stream()
+        .filter(Volume::isMissingOrOutdated)
+        .findFirst()
+        .map(it ->
+            "node %s lacks the current data of volume %s".formatted(it.hostname(), it.name()));
+  }
+
+  private String replacement(Standby.Round round) {
+    return findPrimaryProblem()
+        .or(() -> group.problem().map(Reason::message))
+        .or(() ->
+            target()
+                .filter(copy -> !copy.node().equals(round.copy().node()))
+                .map(copy -> "a new copy to node " + copy.hostname() + " is in progress"))
+        .orElse("start the node, or wait until skep chooses another one");
+  }
+
+  private boolean isLost(Standby.Copy copy) {
+    return state.node(copy.node()).map(Node::isDown).orElse(true);
+  }
+
+  private Optional<Standby.Copy> target() {
+    return Optional.ofNullable(Standbys.of(first()).target());
+  }
+
+  private Volume first() {
+    return group.volumes().getFirst();
+  }
+
+  /** Returns when a volume or a service last changed, which may have started the first copy. */
+  private Instant changedAt() {
+    return Stream.concat(
+            group.volumes().stream().map(volume -> volume.meta().updatedAt()),
+            group.services().stream().map(service -> service.meta().updatedAt()))
+        .max(Comparator.naturalOrder())
+        .orElseThrow();
+  }
+}
