@@ -1,5 +1,7 @@
 package dev.skep.admission.volume;
 
+import dev.skep.api.model.DivergedCopy;
+
 import dev.skep.admission.decision.AdmittedRequest;
 import dev.skep.admission.decision.ObjectLookup;
 import dev.skep.admission.decision.Rejection;
@@ -157,17 +159,21 @@ public final class VolumeAdmission {
       ClusterState state, Request request, String name, Node node) {
     TransactionBuilder tx = new TransactionBuilder(request, "volume rm");
     Volume volume = VolumeLookup.storedOrNew(state, tx, name);
+    List<DivergedCopy> diverged =
+        volume.diverged().stream().filter(copy -> !copy.node().equals(node.id())).toList();
     // A task that was assigned in the meantime creates the volume again and needs the binding.
     if (node.id().equals(volume.node())
         && !volume.isBusy()
         && VolumeUse.usersOn(state, node.id(), name).isEmpty()) {
       if (!volume.hasStandbyRounds()
-          && volume.diverged().isEmpty()
+          && diverged.isEmpty()
           && volume.releasedNodes().stream().noneMatch(id -> state.node(id).isPresent())) {
         tx.delete(volume);
       } else {
-        tx.update(volume, volume.released(List.of()));
+        tx.update(volume, volume.released(List.of()).withDiverged(diverged));
       }
+    } else if (!diverged.equals(volume.diverged())) {
+      tx.update(volume, volume.withDiverged(diverged));
     }
     return tx.event(volume, "VolumeRemoved", "deleted on node " + node.meta().name()).build();
   }

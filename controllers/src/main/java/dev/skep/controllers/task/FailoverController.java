@@ -220,10 +220,11 @@ public final class FailoverController implements Controller<Id, FailoverControll
               standby.meta().name(),
               standby.isDrained() ? ReasonCode.NODE_DRAINED : ReasonCode.NODE_PAUSED));
     }
+    // A manual failover can begin while the primary is up and able to stop its tasks.
     return Failovers.findNewerBinding(state, view.group())
         .or(() ->
             Failovers.findUnfencedWriter(state, view.group())
-                .filter(_ -> !failover.forced() && !failover.fenced()));
+                .filter(_ -> !failover.automatic() && !failover.forced() && !failover.fenced()));
   }
 
   private static Reason unavailable(String node, ReasonCode cause) {
@@ -236,7 +237,7 @@ public final class FailoverController implements Controller<Id, FailoverControll
     boolean up = Failovers.primary(state, view.group()).filter(it -> !it.isDown()).isPresent();
     Instant fencedAt = now;
     for (Task task : Failovers.writers(state, view.group())) {
-      if (task.shouldRun() || (up && !task.state().isTerminal())) {
+      if (up ? !task.state().isTerminal() : task.shouldRun() && SingletonFence.mayHoldLease(state, task)) {
         return Plan.empty();
       }
       SingletonFence fence = SingletonFence.forService(task.service(), state, view.observations());

@@ -1,0 +1,260 @@
+package dev.skep.admission.volume;
+
+import dev.skep.admission.AdmissionFixture;
+import dev.skep.admission.decision.AdmissionWarning;
+import org.junit.jupiter.api.BeforeEach;
+import dev.skep.api.state.DivergedCopies;
+import dev.skep.api.model.DivergedCopy;
+import java.time.Duration;
+import dev.skep.api.state.Failovers;
+import dev.skep.api.Id;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import dev.skep.api.state.Mutation;
+import dev.skep.api.model.Node;
+import java.util.Objects;
+import dev.skep.admission.decision.Rejection;
+import dev.skep.api.state.Samples;
+import dev.skep.api.state.SpecModifier;
+import dev.skep.api.model.Standby;
+import dev.skep.api.state.Standbys;
+import dev.skep.api.model.Task;
+import dev.skep.api.value.TaskState;
+import org.junit.jupiter.api.Test;
+import dev.skep.api.model.Volume;
+import dev.skep.api.model.VolumeInventory;
+import dev.skep.api.wire.rest.VolumeRestoreRequest;
+import dev.skep.api.model.VolumeStamp;
+
+import static dev.skep.api.state.Samples.id;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.skep.admission.AdmissionFixture.Operation;
+
+/** Tests the failover of volume {@code data} from node a to its standby copy on node b. */
+class FailoverAdmissionTest {
+  private static final Instant CAPTURED = Instant.parse("2025-12-31T23:59:00Z");
+  private static final Operation START = (state, request) -> FailoverAdmission.start(state, request, "data", CAPTURED);
+  private static final Operation CANCEL = (state, request) -> MoveAdmission.cancel(state, request, "data");
+  private static final Operation RELEASE = (state, request) -> VolumeAdmission.release(state, request, "data");
+
+  private final AdmissionFixture cluster = AdmissionFixture.empty();
+
+  @BeforeEach
+  void runDatabase() {
+    for (String node : List.of("a", "b", "c")) {
+      apply(new Mutation.Put(Samples.node(node)));
+      report(node, Node.State.READY);
+      hold(node, Map.of());
+    }
+    cluster.and(Samples.create(SpecModifier.volume("data").apply(Samples.spec("db", 1))));
+    Task task = Samples.task("db", 1);
+    apply(
+        new Mutation.Put(Samples.backup("nightly", "data")),
+        new Mutation.Put(task),
+        new Mutation.AssignTask(task.id(), id("a"), "", List.of("data")));
+    reportTask(TaskState.RUNNING);
+    hold("a", Map.of("data", data().stamp()));
+    Standby.Copy copy = new Standby.Copy(id("b"), "b", "copy");
+    Standby.Round round = new Standby.Round(copy, id("round"), CAPTURED, Duration.ZERO, 0);
+    apply(new Mutation.Put(data().withStandby(Standby.NONE.withTarget(copy).withLatest(round))));
+  }
+
+  private void apply(Mutation... mutations) {
+    cluster.and(List.of(mutations));
+  }
+
+  private void report(String node, Node.State state) {
+    apply(new Mutation.ReportNode(id(node), new Node.Status(state, "", "")));
+  }
+
+  private void reportTask(TaskState state) {
+    apply(new Mutation.ReportTask(id("db.1"), id("a"), Task.Status.of(state, "")));
+  }
+
+  private void hold(String node, Map<String, VolumeStamp> stamps) {
+    VolumeInventory inventory = VolumeInventory.of(stamps.keySet(), List.of()).withStamps(stamps);
+    apply(new Mutation.DescribeNode(id(node), Samples.node(node).description().withVolumes(inventory)));
+  }
+
+  private Volume data() {
+    return cluster.state().volumeByName("data").orElseThrow();
+  }
+
+  private Volume.Move move() {
+    return Objects.requireNonNull(data().move());
+  }
+
+  private String rejection(Operation operation) {
+    Rejection rejection = cluster.rejection(operation);
+    return rejection.message() + " " + rejection.hint();
+  }
+
+  private List<String> harms(Operation operation) {
+    return cluster.evaluate(operation).warnings().stream()
+        .filter(AdmissionWarning::requiresForce)
+        .map(AdmissionWarning::message)
+        .toList();
+  }
+
+  private static Operation restoreOn(String node) {
+    return (state, request) ->
+        VolumeRestoreAdmission.start(state, request, "data", new VolumeRestoreRequest("nightly", "1a2b", "data", node));
+  }
+
+  private void startAndFence() {
+    report("a", Node.State.DOWN);
+    cluster.request(START);
+    apply(new Mutation.Put(data().withMove(move().withFailover(data().failover().orElseThrow().withFenced(true)))));
+  }
+
+  private void recordPromoted() {
+    Id attempt = move().attempt();
+    cluster.request((state, request) ->
+        FailoverAdmission.recordPromoted(state, request, attempt, id("newer"), CAPTURED.plusSeconds(30)));
+  }
+
+  private void complete() {
+    Id attempt = move().attempt();
+    cluster.request((state, request) -> FailoverAdmission.complete(state, request, attempt));
+  }
+
+  @Test
+  void needsALostPrimaryAndAReadyStandby() {
+    assertThat(rejection(START)).contains("'skep volume switchover data'");
+    report("a", Node.State.DISCONNECTED);
+    assertThat(rejection(START)).contains("only disconnected");
+    report("a", Node.State.DOWN);
+    report("b", Node.State.DOWN);
+    assertThat(rejection(START)).contains("node b, which is not ready");
+  }
+
+  @Test
+  void needsForceUnlessTheTaskIsKnownToHaveStopped() {
+    report("a", Node.State.DOWN);
+    assertThat(harms(START)).singleElement().asString().contains("service db", CAPTURED.toString(), "lost");
+
+    reportTask(TaskState.SHUTDOWN);
+    assertThat(harms(START)).isEmpty();
+  }
+
+  @Test
+  void orphanedTaskIsNotKnownToHaveStopped() {
+    report("a", Node.State.DOWN);
+    apply(new Mutation.ReportTask(id("db.1"), null, Task.Status.of(TaskState.ORPHANED, "")));
+
+    assertThat(harms(START)).hasSize(1);
+  }
+
+  @Test
+  void rejectsACopyThatIsOlderThanTheAnnouncedOne() {
+    report("a", Node.State.DOWN);
+
+    assertThat(rejection((state, request) -> FailoverAdmission.start(state, request, "data", CAPTURED.plusSeconds(1))))
+        .contains("earlier than");
+  }
+
+  @Test
+  void repeatedRequestChangesNothing() {
+    startAndFence();
+
+    assertThat(cluster.evaluate(START).changesNothing()).isTrue();
+  }
+
+  @Test
+  void excludesRestoresAndMoves() {
+    report("a", Node.State.DOWN);
+    cluster.request(restoreOn("c"));
+    assertThat(rejection(START)).contains("is being restored");
+    cluster.request((state, request) -> VolumeRestoreAdmission.cancel(state, request, "data"));
+
+    cluster.request(START);
+
+    assertThat(List.of(restoreOn("c"), RELEASE, (state, request) -> MoveAdmission.start(state, request, "data", "b", false)))
+        .allSatisfy(operation -> assertThat(rejection(operation)).contains("is failing over to node b"));
+  }
+
+  @Test
+  void bindsOnlyAfterTheFenceAndThePromotion() {
+    report("a", Node.State.DOWN);
+    cluster.request(START);
+    recordPromoted();
+    complete();
+    assertThat(data().node()).isEqualTo(id("a"));
+
+    startAndFence();
+    recordPromoted();
+    complete();
+
+    assertThat(data().node()).isEqualTo(id("b"));
+    assertThat(Standbys.of(data()).copies()).isEmpty();
+    assertThat(cluster.lastEvent().message()).contains("2025-12-31T23:59:30Z");
+    assertThat(DivergedCopies.awaitsRename(cluster.state(), cluster.state().node(id("a")).orElseThrow(), "data")).isTrue();
+  }
+
+  @Test
+  void promotionIsNotRecordedOnceThePrimaryHasReturned() {
+    startAndFence();
+    report("a", Node.State.READY);
+
+    recordPromoted();
+
+    assertThat(Failovers.isSwitching(data())).isFalse();
+  }
+
+  @Test
+  void switchCanBeCanceledOnlyIfThePrimaryCanContinue() {
+    startAndFence();
+    recordPromoted();
+    assertThat(rejection(CANCEL)).contains("already switching");
+
+    report("a", Node.State.READY);
+    cluster.request(CANCEL);
+
+    assertThat(data().move()).isNull();
+    assertThat(Standbys.of(data()).copies()).isEmpty();
+  }
+
+  @Test
+  void deletionOfTheDivergedCopyEndsItsRecord() {
+    startAndFence();
+    recordPromoted();
+    complete();
+
+    cluster.request((state, request) ->
+        VolumeAdmission.recordRemoval(state, request, "data", state.node(id("a")).orElseThrow()));
+
+    assertThat(data().diverged()).isEmpty();
+    assertThat(data().node()).isEqualTo(id("b"));
+  }
+
+  @Test
+  void restoreAndReleaseNameTheStandbyCopyThatTheyDiscard() {
+    assertThat(harms(restoreOn("a"))).isEmpty();
+    reportTask(TaskState.SHUTDOWN);
+    hold("a", Map.of());
+    assertThat(List.of(restoreOn("a"), restoreOn("b"), RELEASE)).allSatisfy(this::assertAdvisesFailover);
+
+    report("a", Node.State.DOWN);
+    assertThat(List.of(restoreOn("b"), restoreOn("c"), RELEASE)).allSatisfy(this::assertAdvisesFailover);
+
+    report("b", Node.State.DOWN);
+    assertThat(harms(restoreOn("c"))).singleElement().asString().contains("wait for node b", CAPTURED.toString());
+  }
+
+  private void assertAdvisesFailover(Operation operation) {
+    assertThat(harms(operation)).singleElement().asString().contains("'skep volume failover data'", CAPTURED.toString());
+  }
+
+  @Test
+  void failoverThatARestoredClusterHasForgottenIsNotRepeatedAndKeepsTheOldData() {
+    hold("b", Map.of("data", new VolumeStamp(data().id(), data().generation() + 1, "b", true)));
+    report("a", Node.State.DOWN);
+    assertThat(rejection(START)).contains("node b has a newer copy");
+
+    cluster.request((state, request) -> MoveAdmission.start(state, request, "data", "b", false));
+
+    assertThat(data().diverged()).extracting(DivergedCopy::node).containsExactly(id("a"));
+  }
+}
