@@ -1,13 +1,12 @@
 package dev.skep.admission.volume;
 
-import dev.skep.api.model.DivergedCopy;
-
 import dev.skep.admission.decision.AdmittedRequest;
 import dev.skep.admission.decision.ObjectLookup;
 import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.decision.Request;
 import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.api.Id;
+import dev.skep.api.model.DivergedCopy;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.Volume;

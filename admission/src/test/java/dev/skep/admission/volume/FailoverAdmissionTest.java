@@ -1,43 +1,45 @@
 package dev.skep.admission.volume;
 
-import dev.skep.admission.AdmissionFixture;
-import dev.skep.admission.decision.AdmissionWarning;
-import org.junit.jupiter.api.BeforeEach;
-import dev.skep.api.state.DivergedCopies;
-import dev.skep.api.model.DivergedCopy;
-import java.time.Duration;
-import dev.skep.api.state.Failovers;
-import dev.skep.api.Id;
-import java.time.Instant;
-import java.util.List;
-import java.util.Map;
-import dev.skep.api.state.Mutation;
-import dev.skep.api.model.Node;
-import java.util.Objects;
-import dev.skep.admission.decision.Rejection;
-import dev.skep.api.state.Samples;
-import dev.skep.api.state.SpecModifier;
-import dev.skep.api.model.Standby;
-import dev.skep.api.state.Standbys;
-import dev.skep.api.model.Task;
-import dev.skep.api.value.TaskState;
-import org.junit.jupiter.api.Test;
-import dev.skep.api.model.Volume;
-import dev.skep.api.model.VolumeInventory;
-import dev.skep.api.wire.rest.VolumeRestoreRequest;
-import dev.skep.api.model.VolumeStamp;
-
 import static dev.skep.api.state.Samples.id;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.skep.admission.AdmissionFixture;
 import dev.skep.admission.AdmissionFixture.Operation;
+import dev.skep.admission.decision.AdmissionWarning;
+import dev.skep.admission.decision.Rejection;
+import dev.skep.api.Id;
+import dev.skep.api.model.DivergedCopy;
+import dev.skep.api.model.Node;
+import dev.skep.api.model.Standby;
+import dev.skep.api.model.Task;
+import dev.skep.api.model.Volume;
+import dev.skep.api.model.VolumeInventory;
+import dev.skep.api.model.VolumeStamp;
+import dev.skep.api.state.DivergedCopies;
+import dev.skep.api.state.Failovers;
+import dev.skep.api.state.Mutation;
+import dev.skep.api.state.Samples;
+import dev.skep.api.state.SpecModifier;
+import dev.skep.api.state.Standbys;
+import dev.skep.api.value.TaskState;
+import dev.skep.api.wire.rest.VolumeRestoreRequest;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
 
 /** Tests the failover of volume {@code data} from node a to its standby copy on node b. */
 class FailoverAdmissionTest {
   private static final Instant CAPTURED = Instant.parse("2025-12-31T23:59:00Z");
-  private static final Operation START = (state, request) -> FailoverAdmission.start(state, request, "data", CAPTURED);
-  private static final Operation CANCEL = (state, request) -> MoveAdmission.cancel(state, request, "data");
-  private static final Operation RELEASE = (state, request) -> VolumeAdmission.release(state, request, "data");
+  private static final Operation START =
+      (state, request) -> FailoverAdmission.start(state, request, "data", CAPTURED);
+  private static final Operation CANCEL =
+      (state, request) -> MoveAdmission.cancel(state, request, "data");
+  private static final Operation RELEASE =
+      (state, request) -> VolumeAdmission.release(state, request, "data");
 
   private final AdmissionFixture cluster = AdmissionFixture.empty();
 
@@ -75,7 +77,9 @@ class FailoverAdmissionTest {
 
   private void hold(String node, Map<String, VolumeStamp> stamps) {
     VolumeInventory inventory = VolumeInventory.of(stamps.keySet(), List.of()).withStamps(stamps);
-    apply(new Mutation.DescribeNode(id(node), Samples.node(node).description().withVolumes(inventory)));
+    apply(
+        new Mutation.DescribeNode(
+            id(node), Samples.node(node).description().withVolumes(inventory)));
   }
 
   private Volume data() {
@@ -100,19 +104,24 @@ class FailoverAdmissionTest {
 
   private static Operation restoreOn(String node) {
     return (state, request) ->
-        VolumeRestoreAdmission.start(state, request, "data", new VolumeRestoreRequest("nightly", "1a2b", "data", node));
+        VolumeRestoreAdmission.start(
+            state, request, "data", new VolumeRestoreRequest("nightly", "1a2b", "data", node));
   }
 
   private void startAndFence() {
     report("a", Node.State.DOWN);
     cluster.request(START);
-    apply(new Mutation.Put(data().withMove(move().withFailover(data().failover().orElseThrow().withFenced(true)))));
+    apply(
+        new Mutation.Put(
+            data()
+                .withMove(move().withFailover(data().failover().orElseThrow().withFenced(true)))));
   }
 
   private void recordPromoted() {
     Id attempt = move().attempt();
     cluster.request((state, request) ->
-        FailoverAdmission.recordPromoted(state, request, attempt, id("newer"), CAPTURED.plusSeconds(30)));
+        FailoverAdmission.recordPromoted(
+            state, request, attempt, id("newer"), CAPTURED.plusSeconds(30)));
   }
 
   private void complete() {
@@ -133,7 +142,10 @@ class FailoverAdmissionTest {
   @Test
   void needsForceUnlessTheTaskIsKnownToHaveStopped() {
     report("a", Node.State.DOWN);
-    assertThat(harms(START)).singleElement().asString().contains("service db", CAPTURED.toString(), "lost");
+    assertThat(harms(START))
+        .singleElement()
+        .asString()
+        .contains("service db", CAPTURED.toString(), "lost");
 
     reportTask(TaskState.SHUTDOWN);
     assertThat(harms(START)).isEmpty();
@@ -151,7 +163,9 @@ class FailoverAdmissionTest {
   void rejectsACopyThatIsOlderThanTheAnnouncedOne() {
     report("a", Node.State.DOWN);
 
-    assertThat(rejection((state, request) -> FailoverAdmission.start(state, request, "data", CAPTURED.plusSeconds(1))))
+    assertThat(
+            rejection((state, request) ->
+                FailoverAdmission.start(state, request, "data", CAPTURED.plusSeconds(1))))
         .contains("earlier than");
   }
 
@@ -171,8 +185,13 @@ class FailoverAdmissionTest {
 
     cluster.request(START);
 
-    assertThat(List.of(restoreOn("c"), RELEASE, (state, request) -> MoveAdmission.start(state, request, "data", "b", false)))
-        .allSatisfy(operation -> assertThat(rejection(operation)).contains("is failing over to node b"));
+    assertThat(
+            List.of(
+                restoreOn("c"),
+                RELEASE,
+                (state, request) -> MoveAdmission.start(state, request, "data", "b", false)))
+        .allSatisfy(
+            operation -> assertThat(rejection(operation)).contains("is failing over to node b"));
   }
 
   @Test
@@ -190,7 +209,10 @@ class FailoverAdmissionTest {
     assertThat(data().node()).isEqualTo(id("b"));
     assertThat(Standbys.of(data()).copies()).isEmpty();
     assertThat(cluster.lastEvent().message()).contains("2025-12-31T23:59:30Z");
-    assertThat(DivergedCopies.awaitsRename(cluster.state(), cluster.state().node(id("a")).orElseThrow(), "data")).isTrue();
+    assertThat(
+            DivergedCopies.awaitsRename(
+                cluster.state(), cluster.state().node(id("a")).orElseThrow(), "data"))
+        .isTrue();
   }
 
   @Test
@@ -234,17 +256,25 @@ class FailoverAdmissionTest {
     assertThat(harms(restoreOn("a"))).isEmpty();
     reportTask(TaskState.SHUTDOWN);
     hold("a", Map.of());
-    assertThat(List.of(restoreOn("a"), restoreOn("b"), RELEASE)).allSatisfy(this::assertAdvisesFailover);
+    assertThat(List.of(restoreOn("a"), restoreOn("b"), RELEASE))
+        .allSatisfy(this::assertAdvisesFailover);
 
     report("a", Node.State.DOWN);
-    assertThat(List.of(restoreOn("b"), restoreOn("c"), RELEASE)).allSatisfy(this::assertAdvisesFailover);
+    assertThat(List.of(restoreOn("b"), restoreOn("c"), RELEASE))
+        .allSatisfy(this::assertAdvisesFailover);
 
     report("b", Node.State.DOWN);
-    assertThat(harms(restoreOn("c"))).singleElement().asString().contains("wait for node b", CAPTURED.toString());
+    assertThat(harms(restoreOn("c")))
+        .singleElement()
+        .asString()
+        .contains("wait for node b", CAPTURED.toString());
   }
 
   private void assertAdvisesFailover(Operation operation) {
-    assertThat(harms(operation)).singleElement().asString().contains("'skep volume failover data'", CAPTURED.toString());
+    assertThat(harms(operation))
+        .singleElement()
+        .asString()
+        .contains("'skep volume failover data'", CAPTURED.toString());
   }
 
   @Test

@@ -237,7 +237,9 @@ public final class FailoverController implements Controller<Id, FailoverControll
     boolean up = Failovers.primary(state, view.group()).filter(it -> !it.isDown()).isPresent();
     Instant fencedAt = now;
     for (Task task : Failovers.writers(state, view.group())) {
-      if (up ? !task.state().isTerminal() : task.shouldRun() && SingletonFence.mayHoldLease(state, task)) {
+      if (up
+          ? !task.state().isTerminal()
+          : task.shouldRun() && SingletonFence.mayHoldLease(state, task)) {
         return Plan.empty();
       }
       SingletonFence fence = SingletonFence.forService(task.service(), state, view.observations());

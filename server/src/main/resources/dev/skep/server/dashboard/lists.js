@@ -125,7 +125,7 @@ const standbyProblem = ({ standby }) => (standby && severity(standby.health) > 0
 /** Returns the state of a move, an error, or the standby's problem, which concern only the copy that the volume is bound to. */
 function volumeNote({ volume, nodeId }) {
   if (nodeId !== volume.nodeId) return '';
-  return volume.move ? `Moving to ${volume.move.node}: ${volume.move.phase}` : volume.hold || volume.moveError || volume.startError || standbyProblem(volume);
+  return volume.move ? `${['fencing', 'promoting'].includes(volume.move.phase) ? 'Failing over' : 'Moving'} to ${volume.move.node}: ${volume.move.phase}` : volume.hold || volume.moveError || volume.startError || standbyProblem(volume);
 }
 
 const VOLUME_STATUS_CLASSES = { bound: 'ok', missing: 'error', incomplete: 'pending' };
