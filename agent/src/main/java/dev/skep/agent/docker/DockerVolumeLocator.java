@@ -3,6 +3,7 @@ package dev.skep.agent.docker;
 import static dev.skep.agent.docker.EngineModel.orEmpty;
 
 import dev.skep.agent.runtime.RuntimeFailure;
+import dev.skep.agent.runtime.VolumeStore;
 import dev.skep.agent.transfer.VolumeLocator;
 import dev.skep.api.value.StoredVolume;
 import java.nio.file.Path;
@@ -32,5 +33,10 @@ public record DockerVolumeLocator(String address) implements VolumeLocator {
     try (DockerEngine engine = new DockerEngine(address, DockerEngine.Timeouts.defaults())) {
       return Path.of(orEmpty(EngineInfo.query(engine).getDockerRootDir()), "volumes");
     }
+  }
+
+  @Override
+  public VolumeStore connect() {
+    return new DockerVolumeStore(address);
   }
 }

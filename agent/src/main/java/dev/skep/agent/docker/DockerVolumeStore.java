@@ -280,11 +280,6 @@ public final class DockerVolumeStore implements VolumeStore {
   public void createCopy(StoredVolume original, String copy) throws RuntimeFailure {
     Map<String, String> labels = new HashMap<>(original.labels());
     labels.put(VolumeListing.COPY_LABEL, copy);
-    VolumeOptions options =
-        new VolumeOptions()
-            .withNoCopy(true)
-            .withLabels(labels)
-            .withDriverConfig(new Driver().withName("local").withOptions(original.options()));
     Mount marker =
         new Mount()
             .withType(MountType.VOLUME)
@@ -294,15 +289,44 @@ public final class DockerVolumeStore implements VolumeStore {
     String name = original.name();
     if (find(name).filter(volume -> !volume.copy().equals(copy)).isEmpty()) {
       // The engine creates volumes in the order of the mounts, so the copy never appears complete.
-      helpers.run(
-          Role.COPY,
-          List.of(marker, Mounts.ofExisting(name, MOUNT_POINT, false).withVolumeOptions(options)));
+      helpers.run(Role.COPY, List.of(marker, creatingMount(original, labels)));
       if (find(name).filter(found -> found.copy().equals(copy)).isPresent()) {
         return;
       }
       markComplete(copy);
     }
     throw new RuntimeFailure.Rejected("volume " + name + " already exists");
+  }
+
+  private static Mount creatingMount(StoredVolume template, Map<String, String> labels) {
+    return Mounts.ofExisting(template.name(), MOUNT_POINT, false)
+        .withVolumeOptions(
+            new VolumeOptions()
+                .withNoCopy(true)
+                .withLabels(labels)
+                .withDriverConfig(new Driver().withName("local").withOptions(template.options())));
+  }
+
+  @Override
+  public void createProtected(StoredVolume template) throws RuntimeFailure {
+    Map<String, String> labels = new HashMap<>(template.labels());
+    labels.remove(VolumeListing.COPY_LABEL);
+    keep(template.name(), creatingMount(template, labels));
+  }
+
+  @Override
+  public void protect(String name) throws RuntimeFailure {
+    keep(name, Mounts.ofExisting(name, MOUNT_POINT, false));
+  }
+
+  private void keep(String volume, Mount mount) throws RuntimeFailure {
+    List<Container> keepers = containersOf(volume).stream().filter(Role.KEEP::includes).toList();
+    if (keepers.stream().noneMatch(container -> "running".equals(container.getState()))) {
+      helpers.run(Role.KEEP, List.of(mount));
+      for (Container stopped : keepers) {
+        helpers.remove(stopped.getId());
+      }
+    }
   }
 
   @Override

@@ -48,6 +48,8 @@ record PauseContainers(DockerEngine engine) {
     GUARD("skep-volume-guard-"),
     /** Keeps an incomplete copy and its marker together. */
     COPY(Volume.HELPER_PREFIX + "copy-"),
+    /** Protects one volume for as long as it exists, whatever the cluster state says. */
+    KEEP(Volume.HELPER_PREFIX + "keep-"),
     /** Marks a volume that a manager is deleting. */
     DELETION(Volume.HELPER_PREFIX + "deletion-"),
     /** Gives access to a stamp file, which the Engine API offers only through a container. */

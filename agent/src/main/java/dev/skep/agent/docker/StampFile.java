@@ -4,6 +4,7 @@ import static dev.skep.agent.docker.EngineModel.orEmpty;
 
 import dev.skep.agent.docker.VolumeListing.Entry;
 import dev.skep.agent.runtime.RuntimeFailure;
+import dev.skep.agent.transfer.VolumeLocator;
 import dev.skep.api.Id;
 import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.util.AtomicFile;
@@ -26,7 +27,7 @@ import java.util.regex.Pattern;
  * versions derive {@code CreatedAt} from a time that changes with the data.
  */
 final class StampFile {
-  static final String NAME = "skep-stamp";
+  static final String NAME = VolumeLocator.STAMP_FILE;
 
   private static final String DATA_DIRECTORY = "/_data";
   private static final int MAX_BYTES = 2_048;

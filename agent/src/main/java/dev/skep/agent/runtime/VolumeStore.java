@@ -74,6 +74,15 @@ public interface VolumeStore extends AutoCloseable {
    */
   void createCopy(StoredVolume original, String copy) throws RuntimeFailure;
 
+  /**
+   * Creates an empty volume with the name, labels and options of a template, unless it exists, and
+   * {@linkplain #protect protects} it. It does not get the label of a copy.
+   */
+  void createProtected(StoredVolume template) throws RuntimeFailure;
+
+  /** Keeps a prune from deleting an existing volume, until {@link #remove} deletes it. */
+  void protect(String name) throws RuntimeFailure;
+
   /** Marks the volume that was created with the given copy ID as complete. */
   void markComplete(String copy) throws RuntimeFailure;
 

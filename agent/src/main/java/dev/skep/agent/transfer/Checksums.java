@@ -39,10 +39,15 @@ final class Checksums {
   private final boolean live;
   private final LongConsumer onProgress;
 
-  /** The checksum of a file, and the inode that its path had just before it was read. */
-  record Entry(String inode, String sum, String path) {
+  /** The checksum of a file, and what its path referred to just before it was read. */
+  record Entry(ListedFile file, String sum) {
     String line() {
-      return inode + " " + sum + " " + path;
+      return lineWith(file.inode());
+    }
+
+    /** Returns the line that the same content has in another inode. */
+    String lineWith(String inode) {
+      return inode + " " + sum + " " + file.path();
     }
   }
 
@@ -82,7 +87,7 @@ final class Checksums {
     for (ListedFile file : files) {
       String sum = sums.get(pathsByInode.get(identity(file)));
       if (sum != null) {
-        entries.add(new Entry(file.inode(), sum, file.path()));
+        entries.add(new Entry(file, sum));
       }
     }
     return entries;

@@ -26,6 +26,13 @@ final class Rsync {
   private static final Duration EXIT_TIMEOUT = Duration.ofSeconds(20);
 
   private static final int KIB = 1024;
+  private static final int MIN_BLOCK_BYTES = 4 * KIB;
+
+  /** The limit of rsync's protocol. */
+  private static final int MAX_BLOCK_BYTES = 128 * KIB;
+
+  /** Limits the memory of the source, which holds the checksums of all blocks of a file. */
+  private static final int MAX_BLOCKS = 1 << 18;
 
   private Rsync() {}
 
@@ -54,10 +61,26 @@ final class Rsync {
     return command;
   }
 
-  /** Returns the command of the target. */
-  static List<String> server(HostPrograms programs, Batch batch) {
+  /**
+   * Returns a block size whose blocks do not straddle the pages of a database. The default, which
+   * is the square root of the size, makes a changed page spoil its neighbors too.
+   */
+  static int pageBlockSize(long largestFileBytes) {
+    return Math.clamp(
+        Long.highestOneBit(largestFileBytes / MAX_BLOCKS), MIN_BLOCK_BYTES, MAX_BLOCK_BYTES);
+  }
+
+  /**
+   * Returns the command of the target.
+   *
+   * @param blockBytes the size of the blocks that rsync compares, or 0 for its default
+   */
+  static List<String> server(HostPrograms programs, Batch batch, int blockBytes) {
     List<String> command = new ArrayList<>(List.of(programs.path("rsync"), "--server"));
     command.addAll(common(batch));
+    if (blockBytes > 0) {
+      command.add("--block-size=" + blockBytes);
+    }
     // A client announces its capabilities in this option. All supported versions have these.
     command.add("-e.LsfxCv");
     command.addAll(List.of(".", "/"));
@@ -73,6 +96,8 @@ final class Rsync {
     options.addAll(List.of("--acls", "-XX", "--filter=-x system.*"));
     // SELinux labels belong to the host, and the engine assigns them.
     options.add("--filter=-x security.selinux");
+    // XFS also shows ACLs under these names, so deleting one would delete the copied ACL.
+    options.add("--filter=-x trusted.SGI_ACL_*");
     // The batch has only files that must be read, whatever their size and time.
     options.addAll(List.of("--ignore-times", "--modify-window=-1"));
     // This is the default, but the server of rsync 3.2.3 does not always apply it.

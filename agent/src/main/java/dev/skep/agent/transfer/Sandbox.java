@@ -119,6 +119,13 @@ final class Sandbox implements AutoCloseable {
         "delete files from the copy");
   }
 
+  /** Deletes the files and directories with the given names from the volume's top directory. */
+  void deleteEntries(List<String> names) throws IOException, InterruptedException {
+    List<String> command = new ArrayList<>(List.of(programs.path("rm"), "-rf", "--"));
+    names.forEach(name -> command.add(ListedFile.ROOT + "/" + name));
+    await(start(command, _ -> true), "delete files");
+  }
+
   private static void await(ChildProcess child, String action)
       throws IOException, InterruptedException {
     try (child) {

@@ -46,7 +46,15 @@ public final class TransferLink implements AutoCloseable {
           TransferMessage.Batch.class,
           TransferMessage.BatchDone.class,
           TransferMessage.Copied.class,
-          TransferMessage.PassDone.class);
+          TransferMessage.PassDone.class,
+          TransferMessage.Accepted.class,
+          TransferMessage.RoundTooLarge.class,
+          TransferMessage.ListRounds.class,
+          TransferMessage.Rounds.class,
+          TransferMessage.Promote.class,
+          TransferMessage.CreateFromPrevious.class,
+          TransferMessage.Rename.class,
+          TransferMessage.Succeeded.class);
 
   private final SocketChannel channel;
   private final DataInputStream input;

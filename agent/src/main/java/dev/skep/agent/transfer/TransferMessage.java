@@ -1,5 +1,10 @@
 package dev.skep.agent.transfer;
 
+import dev.skep.api.Id;
+import java.time.Instant;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
 /** The messages of a volume transfer. Each one is a frame of a {@link TransferLink}, as JSON. */
 public sealed interface TransferMessage {
   /** Sent by a node at the start of a connection and then regularly, to show that it is alive. */
@@ -29,11 +34,26 @@ public sealed interface TransferMessage {
    *
    * @param live whether writers may run
    * @param bytesPerSecond the bandwidth limit, or 0 for none
+   * @param capture the ID of the standby capture to read, or null to read the volume itself
    */
-  record Send(String volume, boolean live, long bytesPerSecond) implements TransferMessage {}
+  record Send(String volume, boolean live, long bytesPerSecond, @Nullable Id capture)
+      implements TransferMessage {}
 
-  /** Makes a node the target of a pass, if it has an incomplete volume with the ID {@code copy}. */
-  record Receive(String volume, String copy, long term, boolean live) implements TransferMessage {}
+  /**
+   * Makes a node the target of a pass, if it has an incomplete volume with the ID {@code copy}.
+   *
+   * @param token orders the leaders. A node rejects a lower one than it has seen for the volume.
+   * @param keep the round that the copy must not lose, or null for its newest one
+   * @param round the round that the copy holds after the pass, or null for a pass of a move
+   */
+  record Receive(
+      String volume,
+      String copy,
+      long token,
+      boolean live,
+      @Nullable Id keep,
+      @Nullable HeldRound round)
+      implements TransferMessage {}
 
   /**
    * Sent by the source before the stream that lists its files.
@@ -76,4 +96,39 @@ public sealed interface TransferMessage {
    * @param changedBytes the size of the files in all batches
    */
   record PassDone(long changedBytes) implements TransferMessage {}
+
+  /**
+   * Sent by the target to the manager when it has become the only writer of the copy. The manager
+   * relays nothing earlier, so a request that arrives after the manager has given up has no effect.
+   */
+  record Accepted() implements TransferMessage {}
+
+  /**
+   * Sent by the target instead of a {@link Failure} if a round does not fit on its disk.
+   *
+   * @param shortage describes what is missing
+   */
+  record RoundTooLarge(String shortage) implements TransferMessage {}
+
+  /** A complete state of a standby copy, with the ID and the time of its capture. */
+  record HeldRound(Id capture, Instant capturedAt) {}
+
+  /** Asks a node for the {@link Rounds} of a standby copy. */
+  record ListRounds(String volume, String copy, long token) implements TransferMessage {}
+
+  /** The response to {@link ListRounds}, with the newest round first. */
+  record Rounds(List<HeldRound> rounds) implements TransferMessage {}
+
+  /** Makes a round the data of a standby copy. */
+  record Promote(String volume, String copy, long token, Id round) implements TransferMessage {}
+
+  /** Turns an outdated copy of at most the given generation into a standby copy. */
+  record CreateFromPrevious(String volume, String copy, long generation)
+      implements TransferMessage {}
+
+  /** Renames a volume, unless it is the bound copy of the given generation or a later one. */
+  record Rename(String volume, String newName, long generation) implements TransferMessage {}
+
+  /** The response to a request that has succeeded and has no result. */
+  record Succeeded() implements TransferMessage {}
 }

@@ -1,5 +1,7 @@
 package dev.skep.agent.transfer;
 
+import dev.skep.agent.runtime.RuntimeFailure;
+import dev.skep.agent.runtime.VolumeStore;
 import java.io.IOException;
 import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;
@@ -11,6 +13,7 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -36,6 +39,10 @@ public final class TransferServer implements AutoCloseable {
   private final Map<String, TransferSession> writers = new ConcurrentHashMap<>();
 
   private final CaptureLocks captureLocks = new CaptureLocks();
+
+  private final ReentrantLock engineChanges = new ReentrantLock();
+  private final Thread sweeper =
+      Thread.ofPlatform().daemon().name("skep-volume-sweeper").unstarted(new LeftoverSweeper(this));
 
   private volatile @Nullable HostPrograms programs;
 
@@ -67,6 +74,7 @@ public final class TransferServer implements AutoCloseable {
     }
     TransferServer server = new TransferServer(listener, directory, volumes, diskLimit);
     Thread.startVirtualThread(server::accept);
+    server.sweeper.start();
     return server;
   }
 
@@ -120,6 +128,20 @@ public final class TransferServer implements AutoCloseable {
     return captureLocks;
   }
 
+  interface EngineChange {
+    void apply(VolumeStore store) throws IOException, RuntimeFailure;
+  }
+
+  /** Creates or deletes volumes. Changes take turns, so that a repeat waits for the first call. */
+  void withEngine(EngineChange change) throws IOException, RuntimeFailure, InterruptedException {
+    engineChanges.lockInterruptibly();
+    try (VolumeStore store = volumes.connect()) {
+      change.apply(store);
+    } finally {
+      engineChanges.unlock();
+    }
+  }
+
   DiskBudget budget(Path path) {
     return new DiskBudget(path, diskLimit);
   }
@@ -142,6 +164,7 @@ public final class TransferServer implements AutoCloseable {
   @Override
   public void close() throws IOException {
     listener.close();
+    sweeper.interrupt();
     sessions.forEach(TransferSession::abort);
   }
 }

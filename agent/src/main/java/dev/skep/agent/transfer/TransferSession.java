@@ -3,15 +3,25 @@ package dev.skep.agent.transfer;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.skep.agent.runtime.RuntimeFailure;
+import dev.skep.agent.transfer.TransferMessage.Accepted;
 import dev.skep.agent.transfer.TransferMessage.Copied;
+import dev.skep.agent.transfer.TransferMessage.CreateFromPrevious;
 import dev.skep.agent.transfer.TransferMessage.Failure;
 import dev.skep.agent.transfer.TransferMessage.Heartbeat;
+import dev.skep.agent.transfer.TransferMessage.ListRounds;
 import dev.skep.agent.transfer.TransferMessage.Measure;
 import dev.skep.agent.transfer.TransferMessage.PassDone;
+import dev.skep.agent.transfer.TransferMessage.Promote;
 import dev.skep.agent.transfer.TransferMessage.Receive;
+import dev.skep.agent.transfer.TransferMessage.Rename;
+import dev.skep.agent.transfer.TransferMessage.RoundTooLarge;
+import dev.skep.agent.transfer.TransferMessage.Rounds;
 import dev.skep.agent.transfer.TransferMessage.Send;
+import dev.skep.agent.transfer.TransferMessage.Succeeded;
 import dev.skep.agent.transfer.TransferMessage.Usage;
+import dev.skep.api.Id;
 import dev.skep.api.util.AtomicFile;
+import dev.skep.api.value.CapturePurpose;
 import dev.skep.api.value.StoredVolume;
 import dev.skep.net.netlink.KernelException;
 import java.io.IOException;
@@ -19,6 +29,7 @@ import java.net.ProtocolException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
@@ -31,8 +42,10 @@ import org.slf4j.LoggerFactory;
 
 /** Serves one connection of a {@link TransferServer}, which carries one request of a manager. */
 final class TransferSession {
-  /** The directory next to a copy's data that has the checkpoint and the highest term. */
+  /** The directory next to a copy's data that has the checkpoint and the highest token. */
   private static final String STATE_DIRECTORY = "skep-transfer";
+
+  private static final String TOKEN_FILE = "token";
 
   /** How soon a pass notices that the manager has disconnected, or that the disk is too full. */
   private static final Duration CHECK_INTERVAL = Duration.ofMillis(100);
@@ -47,8 +60,10 @@ final class TransferSession {
   private final CountDownLatch finished = new CountDownLatch(1);
   private final AtomicReference<TransferMessage> status = new AtomicReference<>(new Heartbeat());
   private volatile @Nullable Sandbox sandbox;
-  private volatile @Nullable String cancelReason;
-  private volatile long term;
+  private volatile @Nullable TransferMessage cancellation;
+  private volatile boolean receivesRound;
+  private volatile long token;
+  private volatile boolean aborted;
   private boolean cancelled;
 
   TransferSession(TransferServer server, TransferLink link) {
@@ -77,17 +92,38 @@ final class TransferSession {
         case Measure request -> measure(request);
         case Send request -> send(request);
         case Receive request -> receive(request);
+        case ListRounds request -> listRounds(request);
+        case Promote request -> promote(request);
+        case CreateFromPrevious(String volume, String copy, long generation) -> {
+          server.withEngine(
+              store -> new VolumeHandover(store).createFromPrevious(volume, copy, generation));
+          yield new Succeeded();
+        }
+        case Rename(String volume, String newName, long generation) -> {
+          server.withEngine(store -> new VolumeHandover(store).rename(volume, newName, generation));
+          yield new Succeeded();
+        }
         default -> throw new ProtocolException("received an unexpected request");
       };
     } catch (IOException | RuntimeFailure | KernelException e) {
-      String reason = cancelReason;
-      return new Failure(
-          reason != null ? reason : e.getMessage() != null ? e.getMessage() : e.toString());
+      return Objects.requireNonNullElseGet(cancellation, () -> failureOf(e));
     } catch (InterruptedException | RuntimeException e) {
       LOG.error("a volume transfer failed", e);
       return new Failure("internal error; see its daemon log for details");
     } finally {
       finished.countDown();
+    }
+  }
+
+  private TransferMessage failureOf(Exception e) {
+    return receivesRound && e instanceof DiskBudget.ExceededException exceeded
+        ? new RoundTooLarge(exceeded.shortage())
+        : new Failure(Objects.requireNonNullElseGet(e.getMessage(), e::toString));
+  }
+
+  private void requireNotCancelled() throws IOException {
+    if (aborted || cancellation != null) {
+      throw new IOException("the request was canceled");
     }
   }
 
@@ -111,15 +147,16 @@ final class TransferSession {
         disk.require(0);
       }
     } catch (IOException | KernelException | InterruptedException e) {
-      String reason = String.valueOf(e.getMessage());
-      cancelReason = reason;
-      status.set(new Failure(reason));
+      TransferMessage failure = failureOf(e);
+      cancellation = failure;
+      status.set(failure);
       stopPrograms();
     }
   }
 
   /** Ends the pass from any thread. */
   void abort() {
+    aborted = true;
     link.close();
     stopPrograms();
   }
@@ -133,9 +170,9 @@ final class TransferSession {
     }
   }
 
-  private Sandbox open(StoredVolume volume, boolean writable, boolean live)
+  private Sandbox open(Path directory, boolean writable, boolean live)
       throws IOException, InterruptedException {
-    Sandbox opened = server.sandbox(Path.of(volume.mountpoint()), writable, live);
+    Sandbox opened = server.sandbox(directory, writable, live);
     sandbox = opened;
     return opened;
   }
@@ -187,7 +224,7 @@ final class TransferSession {
       return new Usage(0, server.budget(root).availableBytes(), rootOwner(root));
     }
     AtomicLong used = new AtomicLong();
-    try (Sandbox opened = open(volume.get(), false, true)) {
+    try (Sandbox opened = open(Path.of(volume.get().mountpoint()), false, true)) {
       opened.list(output -> {
         NulLines lines = new NulLines(output);
         for (String line = lines.next(); line != null; line = lines.next()) {
@@ -203,31 +240,45 @@ final class TransferSession {
 
   private TransferMessage send(Send request)
       throws IOException, RuntimeFailure, InterruptedException {
-    StoredVolume volume = original(request.volume());
-    try (Sandbox opened = open(volume, false, request.live())) {
-      new VolumeSender(link, opened, request, this::setProgress).run(Path.of(volume.mountpoint()));
+    Path data = Path.of(original(request.volume()).mountpoint());
+    Id id = request.capture();
+    if (id == null) {
+      return send(request, data, request.live());
+    }
+    CaptureDirectory capture = CaptureDirectory.of(data, CapturePurpose.STANDBY);
+    try (CaptureLocks.Lock _ = server.captureLocks().read(capture, id, this::abort)) {
+      return send(request, capture.data(), true);
+    }
+  }
+
+  private TransferMessage send(Send request, Path directory, boolean lowPriority)
+      throws IOException, InterruptedException {
+    try (Sandbox opened = open(directory, false, lowPriority)) {
+      new VolumeSender(link, opened, request, this::setProgress).run(directory);
     }
     return Objects.requireNonNull(status.get());
   }
 
   private void setProgress(Copied progress) {
-    status.updateAndGet(current -> current instanceof Failure ? current : progress);
+    status.updateAndGet(current -> cancellation != null ? current : progress);
   }
 
   private PassDone receive(Receive request)
       throws IOException, RuntimeFailure, InterruptedException {
-    term = request.term();
+    token = request.token();
+    receivesRound = request.round() != null;
     try {
-      StoredVolume volume = acquire(request);
-      Path state = Path.of(volume.mountpoint()).resolveSibling(STATE_DIRECTORY);
-      DiskBudget disk = server.budget(Path.of(volume.mountpoint()));
+      Path data = acquire(request.volume(), request.copy());
+      DiskBudget disk = server.budget(data.resolveSibling(""));
       disk.require(0);
-      recordTerm(AtomicFile.directory(state).resolve("term"));
+      RoundStore rounds = takeOver(data, request.copy());
       Thread.startVirtualThread(() -> watchDisk(disk));
-      try (Sandbox opened = open(volume, true, request.live())) {
-        requireNotRestored(Objects.requireNonNull(state.getParent()));
+      try (Sandbox opened = open(data, true, request.live() || receivesRound)) {
+        requireNotRestored(data.resolveSibling(""));
+        link.send(new Accepted());
+        Path state = data.resolveSibling(STATE_DIRECTORY);
         return new PassDone(
-            new VolumeReceiver(link, opened, state, disk, request.live(), this::setProgress)
+            new VolumeReceiver(link, opened, state, disk, rounds, request, this::setProgress)
                 .run(this::stopPrograms));
       }
     } finally {
@@ -235,24 +286,63 @@ final class TransferSession {
     }
   }
 
-  /** Replaces the pass that is writing to the copy, whose manager may have failed unnoticed. */
-  private StoredVolume acquire(Receive request)
+  private Rounds listRounds(ListRounds request)
+      throws IOException, RuntimeFailure, InterruptedException {
+    token = request.token();
+    Optional<Path> data = findCopy(request.volume(), request.copy());
+    if (data.isEmpty()) {
+      return new Rounds(List.of());
+    }
+    requireToken(highestToken(data.get()));
+    return new Rounds(roundsOf(data.get(), request.copy()).list());
+  }
+
+  private Succeeded promote(Promote request)
+      throws IOException, RuntimeFailure, InterruptedException {
+    token = request.token();
+    try {
+      Path data = acquire(request.volume(), request.copy());
+      requireNotRestored(data.resolveSibling(""));
+      takeOver(data, request.copy()).promote(request.round());
+      return new Succeeded();
+    } finally {
+      server.writers().remove(request.volume(), this);
+    }
+  }
+
+  private RoundStore roundsOf(Path data, String copy) {
+    // A promotion that a crash has interrupted can leave no data directory.
+    DiskBudget disk = server.budget(data.resolveSibling(""));
+    return new RoundStore(
+        data, copy, new RoundDirectories(server, disk, this::requireNotCancelled));
+  }
+
+  private Optional<Path> findCopy(String volume, String copy) throws RuntimeFailure {
+    return server
+        .volumes()
+        .find(volume)
+        .filter(it -> it.isMovable() && it.incomplete() && it.copy().equals(copy))
+        .map(it -> Path.of(it.mountpoint()));
+  }
+
+  /**
+   * Replaces the pass that is writing to a copy, whose manager may have failed unnoticed.
+   *
+   * @return the copy's data directory
+   */
+  private Path acquire(String volume, String copy)
       throws IOException, RuntimeFailure, InterruptedException {
     while (true) {
-      TransferSession writer = server.writers().putIfAbsent(request.volume(), this);
-      StoredVolume volume =
-          server
-              .volumes()
-              .find(request.volume())
-              .filter(it -> it.isMovable() && it.incomplete() && it.copy().equals(request.copy()))
+      TransferSession writer = server.writers().putIfAbsent(volume, this);
+      Path data =
+          findCopy(volume, copy)
               .orElseThrow(() ->
                   new IOException(
-                      "it has no incomplete copy %s of volume %s"
-                          .formatted(request.copy(), request.volume())));
+                      "it has no incomplete copy %s of volume %s".formatted(copy, volume)));
       if (writer == null) {
-        return volume;
+        return data;
       }
-      requireTerm(writer.term);
+      requireToken(writer.token);
       writer.abort();
       writer.finished.await();
     }
@@ -270,19 +360,27 @@ final class TransferSession {
     }
   }
 
-  private void recordTerm(Path file) throws IOException {
-    long highest = Files.exists(file) ? Long.parseLong(Files.readString(file)) : -1;
-    requireTerm(highest);
-    if (term > highest) {
-      AtomicFile.write(file, Long.toString(term).getBytes(UTF_8));
+  /** Locks earlier leaders out of an acquired copy, and finishes what a crash has interrupted. */
+  private RoundStore takeOver(Path data, String copy) throws IOException {
+    long highest = highestToken(data);
+    requireToken(highest);
+    if (token > highest) {
+      Path state = AtomicFile.directory(data.resolveSibling(STATE_DIRECTORY));
+      AtomicFile.write(state.resolve(TOKEN_FILE), Long.toString(token).getBytes(UTF_8));
     }
+    RoundStore rounds = roundsOf(data, copy);
+    rounds.finishPromotion();
+    return rounds;
   }
 
-  private void requireTerm(long highest) throws IOException {
-    if (term < highest) {
-      throw new IOException(
-          "a newer leader has taken over the copy (term %d, this leader has %d)"
-              .formatted(highest, term));
+  private static long highestToken(Path data) throws IOException {
+    Path file = data.resolveSibling(STATE_DIRECTORY).resolve(TOKEN_FILE);
+    return Files.exists(file) ? Long.parseLong(Files.readString(file)) : -1;
+  }
+
+  private void requireToken(long highest) throws IOException {
+    if (token < highest) {
+      throw new IOException("a newer leader has taken over the copy");
     }
   }
 }

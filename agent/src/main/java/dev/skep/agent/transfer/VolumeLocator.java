@@ -1,12 +1,16 @@
 package dev.skep.agent.transfer;
 
 import dev.skep.agent.runtime.RuntimeFailure;
+import dev.skep.agent.runtime.VolumeStore;
 import dev.skep.api.value.StoredVolume;
 import java.nio.file.Path;
 import java.util.Optional;
 
 /** Finds the directories of this host's volumes. Calls block. */
 public interface VolumeLocator {
+  /** The file next to a volume's mount point that has its stamp. */
+  String STAMP_FILE = "skep-stamp";
+
   /**
    * Returns a volume, or empty if it does not exist. The parent of its mount point must belong to
    * the volume, and be deleted with it.
@@ -15,4 +19,13 @@ public interface VolumeLocator {
 
   /** Returns the directory in which new volumes are created, which is in the engine's data root. */
   Path root() throws RuntimeFailure;
+
+  /**
+   * Connects to the engine that has the volumes. The caller must close the connection.
+   *
+   * @throws RuntimeFailure.Rejected if the volumes are plain directories
+   */
+  default VolumeStore connect() throws RuntimeFailure {
+    throw new RuntimeFailure.Rejected("no engine manages its volumes");
+  }
 }

@@ -3,7 +3,9 @@ package dev.skep.agent.transfer;
 import dev.skep.agent.transfer.TransferMessage.Batch;
 import dev.skep.agent.transfer.TransferMessage.BatchDone;
 import dev.skep.agent.transfer.TransferMessage.Copied;
+import dev.skep.agent.transfer.TransferMessage.HeldRound;
 import dev.skep.agent.transfer.TransferMessage.Listing;
+import dev.skep.agent.transfer.TransferMessage.Receive;
 import dev.skep.api.util.AtomicFile;
 import dev.skep.net.netlink.Libc;
 import java.io.IOException;
@@ -17,6 +19,7 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
@@ -48,11 +51,16 @@ final class VolumeReceiver {
   private final Sandbox sandbox;
   private final Path state;
   private final DiskBudget disk;
+  private final RoundStore rounds;
+  private final Receive request;
   private final boolean live;
   private final Checksums checksums;
 
   /** The highest key of the batches that have succeeded. */
   private String lastKey = PassPlan.NO_KEY;
+
+  /** The sum of the hashes of the versions that the copies had when their checksums were read. */
+  private long checkedVersions;
 
   /**
    * Creates the receiver.
@@ -64,13 +72,16 @@ final class VolumeReceiver {
       Sandbox sandbox,
       Path state,
       DiskBudget disk,
-      boolean live,
+      RoundStore rounds,
+      Receive request,
       Consumer<Copied> onProgress) {
     this.link = link;
     this.sandbox = sandbox;
     this.state = state;
     this.disk = disk;
-    this.live = live;
+    this.rounds = rounds;
+    this.request = request;
+    this.live = request.live();
     this.checksums =
         new Checksums(sandbox, live, bytes -> onProgress.accept(new Copied(0, 0, bytes)));
   }
@@ -108,7 +119,9 @@ final class VolumeReceiver {
         OutputStream queue = NulLines.create(state.resolve(QUEUE))) {
       totals = plan.select(deletions, queue);
     }
-    disk.require(totals.neededBytes());
+    HeldRound round = request.round();
+    rounds.prepareForPass(
+        request.keep(), state.resolve(COPIES), totals.neededBytes(), round != null);
     boolean deletes = Files.size(state.resolve(DELETIONS)) > 0;
     if (deletes) {
       sandbox.delete(state.resolve(DELETIONS));
@@ -119,7 +132,7 @@ final class VolumeReceiver {
       }
     } catch (IOException e) {
       onFailure.run();
-      if (live && !lastKey.equals(PassPlan.NO_KEY)) {
+      if ((live || round != null) && !lastKey.equals(PassPlan.NO_KEY)) {
         try {
           saveCheckpoint(plan, list(RESULTS));
         } catch (IOException second) {
@@ -131,12 +144,35 @@ final class VolumeReceiver {
     Path results = deletes || totals.files() > 0 ? list(RESULTS) : state.resolve(COPIES);
     if (live) {
       saveCheckpoint(plan, results);
+    } else if (round != null) {
+      plan.verify(results, lastKey);
+      requireCheckedVersions(plan, results);
+      saveCheckpoint(plan, results);
+      rounds.label(round, results);
     } else {
       // The previous checkpoint stays valid, because it does not match the files that have changed.
       plan.verify(results, lastKey);
       Libc.syncFileSystem(state.toString());
     }
     return totals.changedBytes();
+  }
+
+  /** A label covers the changes after the listing. This covers those since the checksums. */
+  private void requireCheckedVersions(PassPlan plan, Path results) throws IOException {
+    try (FileCursor cursor = new FileCursor(results)) {
+      plan.visit((original, _, unchanged) -> {
+        if (!unchanged && original.contentBytes() > 0) {
+          checkedVersions -= versionHash(Objects.requireNonNull(cursor.seek(original.path())));
+        }
+      });
+    }
+    if (checkedVersions != 0) {
+      throw RoundStore.changedByAnotherProcess();
+    }
+  }
+
+  private static int versionHash(ListedFile file) {
+    return (file.version() + file.path()).hashCode();
   }
 
   private Path list(String name) throws IOException, InterruptedException {
@@ -164,6 +200,7 @@ final class VolumeReceiver {
         char kind = line.charAt(0);
         String key = PassPlan.NO_KEY;
         long bytes = 0;
+        long largest = 0;
         Map<String, String> inodes = new LinkedHashMap<>();
         try (OutputStream names = NulLines.create(state.resolve(BATCH))) {
           for (int files = 0, nameBytes = 0; line != null; line = queue.next(), files++) {
@@ -178,6 +215,7 @@ final class VolumeReceiver {
             key = fields[0];
             long size = Long.parseLong(fields[1]);
             bytes += size;
+            largest = Math.max(largest, size);
             nameBytes += fields[2].length();
             Checksums.requireBounded(nameBytes);
             if (size > 0) {
@@ -191,7 +229,8 @@ final class VolumeReceiver {
                 (kind & PassPlan.LINKED) != 0,
                 (kind & PassPlan.SPARSE) != 0,
                 doneBytes,
-                totalBytes));
+                totalBytes),
+            request.round() == null ? 0 : Rsync.pageBlockSize(largest));
         compareContent(plan, inodes);
         lastKey = key;
         doneBytes += bytes;
@@ -209,9 +248,10 @@ final class VolumeReceiver {
       throws IOException, InterruptedException {
     Map<String, String> pathsByLine = new HashMap<>();
     for (Checksums.Entry copy : checksums.read(state.resolve(BATCH), _ -> true)) {
-      String inode = inodes.get(copy.path());
+      String inode = inodes.get(copy.file().path());
       if (inode != null) {
-        pathsByLine.put(new Checksums.Entry(inode, copy.sum(), copy.path()).line(), copy.path());
+        pathsByLine.put(copy.lineWith(inode), copy.file().path());
+        checkedVersions += versionHash(copy.file());
       }
     }
     try (OutputStream originals = Files.newOutputStream(state.resolve(CHECKSUMS))) {
@@ -234,7 +274,7 @@ final class VolumeReceiver {
     }
   }
 
-  private void receive(Batch batch) throws IOException, InterruptedException {
+  private void receive(Batch batch, int blockBytes) throws IOException, InterruptedException {
     link.send(batch);
     try (InputStream names = Files.newInputStream(state.resolve(BATCH))) {
       link.sendStream(names);
@@ -242,7 +282,8 @@ final class VolumeReceiver {
     // The watch of the disk stops only the programs that are running when the disk fills up.
     disk.require(0);
     RsyncErrors errors = new RsyncErrors(live);
-    try (ChildProcess rsync = sandbox.start(Rsync.server(sandbox.programs(), batch), errors)) {
+    try (ChildProcess rsync =
+        sandbox.start(Rsync.server(sandbox.programs(), batch, blockBytes), errors)) {
       boolean failed = errors.isFailure(Rsync.exchange(rsync, link));
       if (failed) {
         // The source's error ends the pass first, and may only say that this side has exited.

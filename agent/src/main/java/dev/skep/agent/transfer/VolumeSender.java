@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -50,6 +51,12 @@ final class VolumeSender {
   /** Lists the files, and then sends batches until the manager closes the connection. */
   void run(Path volume) throws IOException, InterruptedException {
     Listing listing = listing(volume, request.live());
+    if (request.capture() != null) {
+      // Only the next capture changes these files, and it gives them a later ctime.
+      listing =
+          new Listing(
+              listing.bootId(), listing.clockOffsetMillis(), Instant.now().getEpochSecond() + 1);
+    }
     link.send(listing);
     sandbox.list(link::sendStream);
     // The stream ends before the exit codes are known.

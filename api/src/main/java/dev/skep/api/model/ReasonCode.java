@@ -296,6 +296,10 @@ public enum ReasonCode {
       "The target of the move does not have enough free space for the copy.",
       "node, needed, available",
       "node {node}: the copy needs {needed}, but only {available} is available; free space there, or choose another node"),
+  STANDBY_DISK_FULL(
+      "The standby's node has no room for two states of the volume. It keeps its last round.",
+      "node, shortage",
+      "node {node} has no room for the standby copy: {shortage}; free space there"),
   VOLUME_TARGET_UNSUITABLE(
       "A service of the volume can no longer run on the target of the move.",
       "service, node",

@@ -30,8 +30,9 @@ import dev.skep.server.leader.image.FileLayerStore;
 import dev.skep.server.leader.image.ImageConnector;
 import dev.skep.server.leader.image.LayerStore;
 import dev.skep.server.leader.image.LocalLayers;
+import dev.skep.server.leader.volume.FencingTokens;
+import dev.skep.server.leader.volume.RsyncStandbyCopies;
 import dev.skep.server.leader.volume.RsyncTransfer;
-import dev.skep.server.leader.volume.VolumeTransfer;
 import dev.skep.server.ops.ManifestSynchronizer;
 import dev.skep.server.ops.NodeEndpoints;
 import dev.skep.server.ops.Operations;
@@ -142,11 +143,13 @@ final class Daemon implements AutoCloseable {
       SecureRandom random = new SecureRandom();
       Optional<LocalLayers> layers =
           Optional.of(new LocalLayers(layerStore(settings), this::isSelf));
+      RsyncTransfer transfer = volumeTransfer();
       StandardLeaderTasks tasks =
           new StandardLeaderTasks(
               vertx,
               this::volumesOf,
-              volumeTransfer(),
+              transfer,
+              new RsyncStandbyCopies(transfer),
               new ImageConnector(this::layersOf, this::imagesOf, layers),
               cluster -> new ManifestSynchronizer(cluster, git, runtime.images(), auditLog),
               new NodeLoadSource(() -> daemonClient(vertx)),
@@ -319,7 +322,7 @@ final class Daemon implements AutoCloseable {
   }
 
   /** Returns the transfer that copies volumes between any two nodes. */
-  private VolumeTransfer volumeTransfer() {
+  private RsyncTransfer volumeTransfer() {
     return new RsyncTransfer(
         id -> transfers.addressOf(id).thenApply(EngineAddress::socket),
         id ->
@@ -328,7 +331,8 @@ final class Daemon implements AutoCloseable {
                 .state()
                 .node(id)
                 .map(it -> it.meta().name())
-                .orElse(id.toString()));
+                .orElse(id.toString()),
+        new FencingTokens(() -> node.cluster().store().state()));
   }
 
   private NodeApiClient daemonClient(Vertx vertx) {

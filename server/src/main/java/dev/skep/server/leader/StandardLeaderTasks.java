@@ -23,6 +23,7 @@ import dev.skep.server.leader.image.ImageReplicationTask;
 import dev.skep.server.leader.image.ImageTransferTask;
 import dev.skep.server.leader.runtime.LeaderTaskRunner;
 import dev.skep.server.leader.volume.NodeVolumes;
+import dev.skep.server.leader.volume.StandbyCopies;
 import dev.skep.server.leader.volume.VolumeCleanupTask;
 import dev.skep.server.leader.volume.VolumeMoveTask;
 import dev.skep.server.leader.volume.VolumeTransfer;
@@ -42,6 +43,7 @@ import java.util.random.RandomGenerator;
  * @param vertx the Vert.x instance for webhook requests
  * @param volumes connects a manager to the volumes of any node
  * @param transfer copies volumes between any two nodes
+ * @param standbyCopies operates on the standby copies of any node
  * @param images connects a manager to the images of any node
  * @param gitSync applies the commits of Git sources
  * @param load measures the load of autoscaled services
@@ -52,6 +54,7 @@ public record StandardLeaderTasks(
     Vertx vertx,
     NodeVolumes.Connector volumes,
     VolumeTransfer transfer,
+    StandbyCopies standbyCopies,
     ImageConnector images,
     SourceSynchronizer.Factory gitSync,
     LoadSource load,

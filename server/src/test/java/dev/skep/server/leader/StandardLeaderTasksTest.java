@@ -8,6 +8,7 @@ import dev.skep.api.state.Samples;
 import dev.skep.server.cluster.membership.BackgroundTasks;
 import dev.skep.server.leader.image.ImageConnector;
 import dev.skep.server.leader.runtime.TestLeader;
+import dev.skep.server.leader.volume.FakeStandbyCopies;
 import dev.skep.server.leader.volume.FakeVolumeTransfer;
 import dev.skep.server.ops.usage.NodeLoadSource;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
@@ -43,6 +44,7 @@ class StandardLeaderTasksTest {
             vertx,
             _ -> fail(UNUSED),
             new FakeVolumeTransfer(_ -> fail(UNUSED)),
+            new FakeStandbyCopies(_ -> fail(UNUSED)),
             new ImageConnector(_ -> fail(UNUSED), _ -> fail(UNUSED), Optional.empty()),
             _ -> fail(UNUSED),
             new NodeLoadSource(() -> fail(UNUSED)),

@@ -2,15 +2,18 @@ package dev.skep.server.leader.volume;
 
 import dev.skep.agent.transfer.TransferLink;
 import dev.skep.agent.transfer.TransferMessage;
+import dev.skep.agent.transfer.TransferMessage.Accepted;
 import dev.skep.agent.transfer.TransferMessage.Copied;
 import dev.skep.agent.transfer.TransferMessage.Failure;
 import dev.skep.agent.transfer.TransferMessage.Heartbeat;
 import dev.skep.agent.transfer.TransferMessage.Measure;
 import dev.skep.agent.transfer.TransferMessage.PassDone;
 import dev.skep.agent.transfer.TransferMessage.Receive;
+import dev.skep.agent.transfer.TransferMessage.RoundTooLarge;
 import dev.skep.agent.transfer.TransferMessage.Send;
 import dev.skep.agent.transfer.TransferMessage.Usage;
 import dev.skep.api.Id;
+import dev.skep.api.model.ReasonCode;
 import dev.skep.api.util.Futures;
 import java.io.IOException;
 import java.net.ConnectException;
@@ -25,6 +28,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,40 +43,73 @@ public final class RsyncTransfer implements VolumeTransfer {
 
   private final Function<Id, CompletionStage<SocketAddress>> addresses;
   private final Function<Id, String> names;
+  private final LongUnaryOperator tokens;
 
   /**
    * Creates the transfer.
    *
    * @param addresses returns the local socket that leads to a node's transfer server
    * @param names returns the name of a node for messages
+   * @param tokens returns the {@linkplain FencingTokens token} of a term
    */
   public RsyncTransfer(
-      Function<Id, CompletionStage<SocketAddress>> addresses, Function<Id, String> names) {
+      Function<Id, CompletionStage<SocketAddress>> addresses,
+      Function<Id, String> names,
+      LongUnaryOperator tokens) {
     this.addresses = addresses;
     this.names = names;
+    this.tokens = tokens;
   }
 
   @Override
   public Result copy(Request request, Consumer<Progress> onProgress) throws InterruptedException {
-    long start = System.nanoTime();
     boolean live = request.pass() == Pass.LIVE;
+    return pass(
+        request.source(),
+        new Send(request.volume(), live, request.bytesPerSecond(), null),
+        request.target(),
+        new Receive(
+            request.volume(),
+            request.copy(),
+            token(request.term()),
+            live,
+            request.keep().orElse(null),
+            null),
+        onProgress);
+  }
+
+  /** Returns the number by which nodes order the leader of a term, and fails if it has ended. */
+  long token(long term) {
+    return tokens.applyAsLong(term);
+  }
+
+  Result pass(
+      Id sourceNode, Send send, Id targetNode, Receive receive, Consumer<Progress> onProgress)
+      throws InterruptedException {
+    long start = System.nanoTime();
     CompletableFuture<PassDone> done = new CompletableFuture<>();
+    CompletableFuture<Boolean> accepted = done.handle((_, _) -> false);
     Reports reports = new Reports(onProgress, done);
-    try (Peer source = new Peer(request.source(), done);
-        Peer target = new Peer(request.target(), done)) {
+    try (Peer source = new Peer(sourceNode, done);
+        Peer target = new Peer(targetNode, done)) {
       // The requests precede all relayed frames, and a node accepts only one request.
-      source.send(new Send(request.volume(), live, request.bytesPerSecond()));
-      target.send(new Receive(request.volume(), request.copy(), request.term(), live));
+      source.send(send);
+      target.send(receive);
       source.read((frame, message) -> {
         if (message instanceof Copied copied) {
           reports.fromSource(copied);
-        } else {
+        } else if (accepted.join()) {
           target.forward(frame);
         }
       });
       target.read((frame, message) -> {
         if (message instanceof PassDone result) {
           done.complete(result);
+        } else if (message instanceof Accepted) {
+          accepted.complete(true);
+        } else if (message instanceof RoundTooLarge(String shortage)) {
+          throw new VolumeException(
+              ReasonCode.STANDBY_DISK_FULL.of(target.name, sanitize(shortage)));
         } else if (message instanceof Copied copied) {
           reports.fromTarget(copied);
         } else {
@@ -84,14 +121,16 @@ public final class RsyncTransfer implements VolumeTransfer {
       onProgress.accept(new Progress(changedBytes, changedBytes, 0));
       return new Result(
           changedBytes, source.streamedBytes.get(), Duration.ofNanos(System.nanoTime() - start));
+    } finally {
+      accepted.complete(false);
     }
   }
 
   @Override
   public Space measure(String volume, Id source, Id target) throws InterruptedException {
     // The target responds faster, so it reports a missing rsync early.
-    Usage copy = measure(target, new Measure(volume, false));
-    Usage original = measure(source, new Measure(volume, true));
+    Usage copy = call(target, new Measure(volume, false), Usage.class);
+    Usage original = call(source, new Measure(volume, true), Usage.class);
     if (!original.rootOwner().equals(copy.rootOwner())) {
       throw new VolumeException(
           ("the copy of volume %s would have other owners, because the root user of containers is"
@@ -110,17 +149,19 @@ public final class RsyncTransfer implements VolumeTransfer {
         Math.max(0, copy.availableBytes()));
   }
 
-  private Usage measure(Id node, Measure request) throws InterruptedException {
-    CompletableFuture<Usage> usage = new CompletableFuture<>();
-    try (Peer peer = new Peer(node, usage)) {
+  /** Sends a request to one node, and returns the response. */
+  <T extends TransferMessage> T call(Id node, TransferMessage request, Class<T> type)
+      throws InterruptedException {
+    CompletableFuture<T> response = new CompletableFuture<>();
+    try (Peer peer = new Peer(node, response)) {
       peer.send(request);
       peer.read((_, message) -> {
-        if (!(message instanceof Usage response)) {
+        if (!type.isInstance(message)) {
           throw new ProtocolException("received an unexpected response");
         }
-        usage.complete(response);
+        response.complete(type.cast(message));
       });
-      return await(usage, peer);
+      return await(response, peer);
     }
   }
 

@@ -11,8 +11,8 @@ import java.util.function.Consumer;
  * original's name. Its node records which rounds it holds completely, and it holds at most two.
  *
  * <p>Calls block, and an interrupt stops them. Each can be repeated after a crash of either side at
- * any point, and fails with a {@link VolumeException}. A node rejects a lower term than it has
- * seen.
+ * any point, and fails with a {@link VolumeException}. A call fails if its term has ended, and a
+ * copy rejects a lower term than it has seen.
  */
 public interface StandbyCopies {
   /**
@@ -48,7 +48,9 @@ public interface StandbyCopies {
   void createFromPrevious(Target target, long generation) throws InterruptedException;
 
   /**
-   * Gives a complete volume another name without copying its files. No crash loses them.
+   * Gives a complete volume another name without copying its files. No crash loses them, and a
+   * repeated call must have the same new name. The new volume has no stamp, and no prune deletes
+   * it.
    *
    * @param newName a name that no other volume on the node has
    * @param generation the volume must not have the stamp of a bound copy of this generation or

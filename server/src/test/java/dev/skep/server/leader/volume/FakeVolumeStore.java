@@ -196,6 +196,16 @@ public final class FakeVolumeStore implements VolumeStore {
   }
 
   @Override
+  public void createProtected(StoredVolume template) {
+    put(template.name(), archives.getOrDefault(template.name(), new byte[0]));
+  }
+
+  @Override
+  public void protect(String name) {
+    // There are no prunes.
+  }
+
+  @Override
   public void markComplete(String copy) {
     incompleteCopies.remove(copy);
     report();

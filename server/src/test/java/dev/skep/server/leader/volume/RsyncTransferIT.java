@@ -52,7 +52,7 @@ class RsyncTransferIT {
   private static final String DAMAGE = "echo damaged | dd of=big conv=notrunc";
 
   /** Prints everything about the files below the working directory that a copy must keep. */
-  private static final String DESCRIBE =
+  static final String DESCRIBE =
       """
       import hashlib, os, stat
       first = {}
@@ -60,7 +60,7 @@ class RsyncTransferIT {
           s = os.lstat(path)
           content = (hashlib.sha256(open(path, 'rb').read()).hexdigest() if stat.S_ISREG(s.st_mode)
                      else os.readlink(path) if stat.S_ISLNK(s.st_mode) else s.st_rdev)
-          names = sorted(os.listxattr(path, follow_symlinks=False))
+          names = sorted(n for n in os.listxattr(path, follow_symlinks=False) if 'SGI_ACL' not in n)
           print(path, oct(s.st_mode), s.st_uid, s.st_gid, s.st_mtime_ns, content,
                 first.setdefault(s.st_ino, path),
                 [(name, os.getxattr(path, name, follow_symlinks=False)) for name in names])
@@ -70,7 +70,7 @@ class RsyncTransferIT {
       """;
 
   /** Makes random changes below the working directory. The placeholder is the seed. */
-  private static final String MUTATE =
+  static final String MUTATE =
       """
       import os, random, shutil, struct
       r = random.Random(%d)
@@ -128,7 +128,8 @@ class RsyncTransferIT {
     transfer =
         new RsyncTransfer(
             node -> CompletableFuture.completedStage(addresses.get(node)),
-            node -> node.equals(SOURCE) ? "a" : "b");
+            node -> node.equals(SOURCE) ? "a" : "b",
+            term -> term);
   }
 
   private SocketAddress listen(String node, Path data) throws IOException {
@@ -614,11 +615,11 @@ class RsyncTransferIT {
     await().atMost(TIMEOUT).until(() -> rsyncs().isEmpty());
   }
 
-  private static String python(Path directory, String script) throws Exception {
+  static String python(Path directory, String script) throws Exception {
     return run(directory, "/usr/bin/python3", "-c", script);
   }
 
-  private static String shell(Path directory, String script) throws Exception {
+  static String shell(Path directory, String script) throws Exception {
     return run(directory, "sh", "-ec", script);
   }
 

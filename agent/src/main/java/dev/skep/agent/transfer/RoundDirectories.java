@@ -1,0 +1,34 @@
+package dev.skep.agent.transfer;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicReference;
+
+/** Reads and mirrors the directories of a standby copy with the host's programs. */
+record RoundDirectories(
+    TransferServer server, DiskBudget disk, LocalMirror.Cancellation cancellation)
+    implements RoundStore.Directories {
+  /** The directory next to the data that has the checkpoint of the mirror. */
+  static final String MIRROR_STATE = "skep-round-mirror";
+
+  @Override
+  public TreeFingerprint fingerprint(Path directory) throws IOException, InterruptedException {
+    cancellation.check();
+    AtomicReference<TreeFingerprint> result = new AtomicReference<>();
+    try (Sandbox sandbox = server.sandbox(directory, false, true)) {
+      sandbox.list(files -> result.set(TreeFingerprint.of(files)));
+    }
+    return Objects.requireNonNull(result.get());
+  }
+
+  @Override
+  public void mirror(Path source, Path target) throws IOException, InterruptedException {
+    LocalMirror.copy(server, source, target, target.resolveSibling(MIRROR_STATE), cancellation);
+  }
+
+  @Override
+  public void requireSpace(long bytes) throws IOException {
+    disk.require(bytes);
+  }
+}

@@ -1,0 +1,139 @@
+package dev.skep.agent.transfer;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.skep.agent.transfer.TransferMessage.HeldRound;
+import dev.skep.api.Id;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/**
+ * Interrupts the operations on a copy between any two steps. Each directory has one file with the
+ * number of its round. Its fingerprint never changes, as after a power loss that has kept a write
+ * and lost its ctime, so only the labels protect the rounds.
+ */
+class RoundStoreTest implements RoundStore.Directories {
+  @TempDir private Path directory;
+  private Path data;
+  private Path listing;
+  private RoundStore store;
+  private int stepsUntilCrash = -1;
+  private boolean changesDuringMirror;
+  private boolean changed;
+
+  private static final class Crash extends IOException {
+    private static final long serialVersionUID = 1L;
+  }
+
+  @BeforeEach
+  void createCopyWithTwoRounds() throws Exception {
+    data = Files.createDirectory(Files.createTempDirectory(directory, "volume").resolve("_data"));
+    listing = Files.createFile(data.resolveSibling("listing"));
+    store = new RoundStore(data, "copy", this);
+    receive(1, 1);
+    receive(2, 1);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2})
+  void keptRoundSurvivesACrashAtEveryStepOfARound(int keep) throws Exception {
+    for (int steps = 0; ; steps++) {
+      createCopyWithTwoRounds();
+      stepsUntilCrash = steps;
+      try {
+        receive(3, keep);
+        assertThat(steps).isGreaterThan(3);
+        return;
+      } catch (Crash _) {
+        assertThat(store.list()).contains(round(keep));
+        for (HeldRound held : store.list()) {
+          assertPromotes((int) held.capture().low());
+        }
+        receive(3, keep);
+        assertThat(store.list()).containsExactly(round(3), round(keep));
+      }
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void interruptedPromotionLosesNoRound(boolean dataIsRenamed) throws Exception {
+    Path sibling = data.resolveSibling(RoundStore.SIBLING);
+    Files.move(sibling, data.resolveSibling(RoundStore.PROMOTED));
+    if (dataIsRenamed) {
+      Files.move(data, sibling);
+    }
+
+    assertThat(store.list()).containsExactly(round(2), round(1));
+    store.finishPromotion();
+    assertPromotes(1);
+    assertPromotes(2);
+  }
+
+  @Test
+  void roundThatChangesDuringTheMirrorIsNotLabeledInTheSibling() throws Exception {
+    changesDuringMirror = true;
+
+    assertThatThrownBy(() -> receive(3, 2)).hasMessageContaining("another process");
+    assertThat(store.list()).isEmpty();
+  }
+
+  @Test
+  void labelsOfAnotherCopyAreIgnored() throws Exception {
+    assertThat(new RoundStore(data, "other", this).list()).isEmpty();
+  }
+
+  private void receive(int number, int keep) throws Exception {
+    store.prepareForPass(round(keep).capture(), listing, 0, true);
+    write(data, Integer.toString(number));
+    store.label(round(number), listing);
+  }
+
+  private void assertPromotes(int number) throws Exception {
+    store.promote(round(number).capture());
+    assertThat(data.resolve("file")).hasContent(Integer.toString(number));
+  }
+
+  private static HeldRound round(int number) {
+    return new HeldRound(new Id(0, number), Instant.ofEpochSecond(number));
+  }
+
+  private void write(Path target, String content) throws IOException {
+    step();
+    Files.writeString(Files.createDirectories(target).resolve("file"), "partial");
+    step();
+    Files.writeString(target.resolve("file"), content);
+    step();
+  }
+
+  private void step() throws Crash {
+    if (stepsUntilCrash-- == 0) {
+      throw new Crash();
+    }
+  }
+
+  @Override
+  public TreeFingerprint fingerprint(Path path) throws IOException {
+    step();
+    return changed && path.equals(data) ? new TreeFingerprint("", 0) : TreeFingerprint.of(listing);
+  }
+
+  @Override
+  public void mirror(Path source, Path target) throws IOException {
+    write(target, Files.readString(source.resolve("file")));
+    changed = changesDuringMirror;
+  }
+
+  @Override
+  public void requireSpace(long bytes) throws IOException {
+    step();
+  }
+}

@@ -1,0 +1,78 @@
+package dev.skep.server.leader.volume;
+
+import dev.skep.agent.transfer.TransferMessage.CreateFromPrevious;
+import dev.skep.agent.transfer.TransferMessage.HeldRound;
+import dev.skep.agent.transfer.TransferMessage.ListRounds;
+import dev.skep.agent.transfer.TransferMessage.Promote;
+import dev.skep.agent.transfer.TransferMessage.Receive;
+import dev.skep.agent.transfer.TransferMessage.Rename;
+import dev.skep.agent.transfer.TransferMessage.Rounds;
+import dev.skep.agent.transfer.TransferMessage.Send;
+import dev.skep.agent.transfer.TransferMessage.Succeeded;
+import dev.skep.api.Id;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/** Operates on standby copies through the nodes' transfer servers. A round is one pass. */
+public record RsyncStandbyCopies(RsyncTransfer transfer) implements StandbyCopies {
+  /** A compromised node could report more. */
+  private static final int MAX_ROUNDS = 2;
+
+  @Override
+  public VolumeTransfer.Result send(
+      Id source,
+      Target target,
+      Round round,
+      Optional<Id> keep,
+      Consumer<VolumeTransfer.Progress> onProgress)
+      throws InterruptedException {
+    HeldRound label = new HeldRound(round.capture(), round.capturedAt());
+    return transfer.pass(
+        source,
+        new Send(target.volume(), false, 0, round.capture()),
+        target.node(),
+        new Receive(
+            target.volume(),
+            target.copy(),
+            transfer.token(target.term()),
+            false,
+            keep.orElse(null),
+            label),
+        onProgress);
+  }
+
+  @Override
+  public List<Round> rounds(Target target) throws InterruptedException {
+    ListRounds request =
+        new ListRounds(target.volume(), target.copy(), transfer.token(target.term()));
+    return transfer.call(target.node(), request, Rounds.class).rounds().stream()
+        .limit(MAX_ROUNDS)
+        .map(round -> new Round(round.capture(), round.capturedAt()))
+        .toList();
+  }
+
+  @Override
+  public void promote(Target target, Id round) throws InterruptedException {
+    transfer.call(
+        target.node(),
+        new Promote(target.volume(), target.copy(), transfer.token(target.term()), round),
+        Succeeded.class);
+  }
+
+  @Override
+  public void createFromPrevious(Target target, long generation) throws InterruptedException {
+    transfer.token(target.term());
+    transfer.call(
+        target.node(),
+        new CreateFromPrevious(target.volume(), target.copy(), generation),
+        Succeeded.class);
+  }
+
+  @Override
+  public void rename(Id node, String volume, String newName, long generation, long term)
+      throws InterruptedException {
+    transfer.token(term);
+    transfer.call(node, new Rename(volume, newName, generation), Succeeded.class);
+  }
+}

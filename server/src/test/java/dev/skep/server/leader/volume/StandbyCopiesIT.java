@@ -1,0 +1,371 @@
+package dev.skep.server.leader.volume;
+
+import static dev.skep.server.leader.volume.RsyncTransferIT.DESCRIBE;
+import static dev.skep.server.leader.volume.RsyncTransferIT.MUTATE;
+import static dev.skep.server.leader.volume.RsyncTransferIT.python;
+import static dev.skep.server.leader.volume.RsyncTransferIT.shell;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
+import static org.awaitility.Awaitility.await;
+
+import dev.skep.agent.transfer.TransferServer;
+import dev.skep.agent.transfer.VolumeLocator;
+import dev.skep.api.Id;
+import dev.skep.api.model.ReasonCode;
+import dev.skep.api.value.StoredVolume;
+import dev.skep.server.leader.volume.StandbyCopies.Round;
+import dev.skep.server.leader.volume.StandbyCopies.Target;
+import dev.skep.server.leader.volume.VolumeTransfer.Pass;
+import dev.skep.server.leader.volume.VolumeTransfer.Request;
+import dev.skep.server.leader.volume.VolumeTransfer.Result;
+import dev.skep.testbed.process.Prerequisites;
+import java.io.IOException;
+import java.net.SocketAddress;
+import java.net.UnixDomainSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Sends rounds between two transfer servers with the host's rsync, and promotes them. */
+@Tag("soak")
+@Tag("scenario")
+class StandbyCopiesIT {
+  private static final Id SOURCE = new Id(0, 1);
+  private static final Target TARGET = new Target(new Id(0, 2), "data", "c1", 1);
+  private static final Duration TIMEOUT = Duration.ofMinutes(2);
+  private static final long MIB = 1 << 20;
+
+  @TempDir private Path directory;
+  private final List<AutoCloseable> resources = new ArrayList<>();
+
+  /** The description of the files of each capture. */
+  private final Map<Round, String> contents = new HashMap<>();
+
+  private Path original;
+  private Path capture;
+  private Path copy;
+  private RsyncTransfer transfer;
+  private StandbyCopies copies;
+
+  @BeforeAll
+  static void installTools() {
+    Prerequisites.ensureForCaptures();
+    Prerequisites.ensureForDisks();
+  }
+
+  @BeforeEach
+  void startServers() throws IOException {
+    original = Files.createDirectories(directory.resolve("source/data/_data"));
+    capture = Files.createDirectories(original.resolveSibling("skep-capture-standby/data"));
+    copy = Files.createDirectories(directory.resolve("target/data/_data"));
+    Map<Id, SocketAddress> addresses =
+        Map.of(SOURCE, listen("a", original, ""), TARGET.node(), listen("b", copy, TARGET.copy()));
+    transfer =
+        new RsyncTransfer(
+            node -> CompletableFuture.completedStage(addresses.get(node)),
+            node -> node.equals(SOURCE) ? "a" : "b",
+            term -> term);
+    copies = new RsyncStandbyCopies(transfer);
+  }
+
+  private SocketAddress listen(String node, Path data, String id) throws IOException {
+    Path socket = directory.resolve(node).resolve("sock");
+    VolumeLocator volumes =
+        new VolumeLocator() {
+          @Override
+          public Optional<StoredVolume> find(String name) {
+            return Optional.of(
+                new StoredVolume(
+                    name, Map.of(), Map.of(), true, id, !id.isEmpty(), data.toString()));
+          }
+
+          @Override
+          public Path root() {
+            return directory.resolve("volumes");
+          }
+        };
+    resources.add(TransferServer.listen(socket, volumes, 0));
+    return UnixDomainSocketAddress.of(socket);
+  }
+
+  @AfterEach
+  void stopServers() throws Exception {
+    for (AutoCloseable resource : resources.reversed()) {
+      resource.close();
+    }
+  }
+
+  @Test
+  void copyHoldsTheKeptRoundAndTheNewOneThroughRandomChanges() throws Exception {
+    Round kept = capture("touch first");
+    send(kept, kept);
+    for (int seed = 0; seed < 8; seed++) {
+      python(capture, MUTATE.formatted(seed));
+      Round next = capture("true");
+      send(next, kept);
+
+      assertThat(copies.rounds(TARGET)).containsExactly(next, kept);
+      assertPromotes(kept);
+      if (seed % 2 == 0) {
+        assertPromotes(next);
+      }
+      // The leader fails to commit every third round.
+      kept = seed % 3 == 2 ? kept : next;
+    }
+  }
+
+  @Test
+  void roundReadsOnlyChangedFilesAndSendsOnlyChangedPages() throws Exception {
+    Round first = capture("head -c 32M /dev/urandom > table; head -c 8M /dev/urandom > idle");
+    send(first, first);
+    Round second =
+        capture(
+            "for n in $(seq 0 32 4095); do echo x | dd of=table bs=8k seek=$n conv=notrunc; done");
+
+    Result result = send(second, first);
+
+    assertThat(result.changedBytes()).isEqualTo(32 * MIB);
+    assertThat(result.sentBytes()).isLessThan(128 * 4096 + 64 * 1024);
+    assertPromotes(second);
+  }
+
+  @Test
+  void copyKeepsItsNewestRoundIfItLacksTheRequestedOne() throws Exception {
+    Round unknown = capture("echo 0 > file");
+    List<Round> sent = new ArrayList<>();
+    for (int i = 1; i <= 3; i++) {
+      sent.addFirst(capture("echo %d > file".formatted(i)));
+      send(sent.getFirst(), unknown);
+    }
+    assertThat(copies.rounds(TARGET)).isEqualTo(sent.subList(0, 2));
+
+    assertThatThrownBy(() -> send(unknown, unknown)).hasMessageContaining("no longer has capture");
+    assertThatThrownBy(() -> copies.promote(TARGET, unknown.capture()))
+        .hasMessageContaining("does not hold round");
+    assertThat(copies.rounds(TARGET)).isEqualTo(sent.subList(0, 2));
+    assertThat(copies.rounds(new Target(TARGET.node(), "data", "c2", 1))).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "touch -r dir/file ../time; echo 3 > dir/file; touch -r ../time dir/file",
+        "rm dir/file",
+        "touch new",
+        "chmod 700 .",
+        "mv dir other"
+      })
+  void modifiedRoundIsNeitherListedNorPromotedNorKept(String change) throws Exception {
+    Round first = capture("mkdir dir; echo 1 > dir/file");
+    send(first, first);
+    Round second = capture("echo 2 > dir/file");
+    send(second, first);
+
+    shell(copy, change);
+
+    assertThat(copies.rounds(TARGET)).containsExactly(first);
+    assertThatThrownBy(() -> copies.promote(TARGET, second.capture()))
+        .hasMessageContaining("was changed after round");
+    Round third = capture("touch third");
+    send(third, second);
+    assertThat(copies.rounds(TARGET)).containsExactly(third, first);
+    assertPromotes(third);
+  }
+
+  @Test
+  void fileThatChangesAfterItsChecksumFailsTheRound() throws Exception {
+    // A sparse file is in a later batch.
+    Round round = capture("echo 1 > file; head -c 64M /dev/urandom > z; truncate -s 99M z");
+    FutureTask<String> change =
+        new FutureTask<>(
+            () -> shell(copy, "touch -r file ../time; echo 2 > file; touch -r ../time file"));
+
+    assertThatThrownBy(() ->
+            copies.send(
+                SOURCE,
+                TARGET,
+                round,
+                Optional.empty(),
+                progress -> {
+                  if (progress.doneBytes() > 0 && hasTemporaryFile()) {
+                    change.run();
+                  }
+                }))
+        .hasMessageContaining("another process is changing the standby copy");
+    assertThat(copies.rounds(TARGET)).isEmpty();
+  }
+
+  private boolean hasTemporaryFile() {
+    String[] names = copy.toFile().list((_, name) -> name.startsWith(".z."));
+    return names != null && names.length > 0;
+  }
+
+  @Test
+  void promotionStopsAMoveThatHasKeptTheRound() throws Exception {
+    Round first = capture("echo 1 > file");
+    send(first, first);
+    Round uncommitted = capture("echo 2 > file");
+    send(uncommitted, first);
+    shell(original, "head -c 16M /dev/urandom > big");
+    AtomicLong done = new AtomicLong();
+    FutureTask<Result> move =
+        new FutureTask<>(
+            () -> transfer.copy(move(Pass.LIVE, MIB / 8, first), it -> done.set(it.doneBytes())));
+    Thread.startVirtualThread(move);
+    await().atMost(TIMEOUT).until(() -> done.get() > 1_000);
+    assertThat(copies.rounds(TARGET)).containsExactly(first);
+
+    copies.promote(new Target(TARGET.node(), "data", "c1", 2), first.capture());
+
+    assertThatThrownBy(move::get).hasCauseInstanceOf(VolumeException.class);
+    assertThat(python(copy, DESCRIBE)).isEqualTo(contents.get(first));
+    assertThatThrownBy(() -> send(uncommitted, first)).hasMessageContaining("a newer leader");
+    assertThatThrownBy(() -> copies.rounds(TARGET)).hasMessageContaining("a newer leader");
+  }
+
+  @Test
+  void firstPassOfAMoveSetsTheRoundAside() throws Exception {
+    Round round = capture("echo 1 > file");
+    send(round, round);
+    shell(original, "echo 2 > file");
+
+    transfer.copy(move(Pass.LIVE, 0, round), _ -> {});
+    String times = "stat -c %z ../skep-round/file ../skep-rounds.json";
+    String before = shell(copy, times);
+    transfer.copy(move(Pass.FINAL, 0, round), _ -> {});
+
+    assertThat(shell(copy, times)).isEqualTo(before);
+    assertThat(python(copy, DESCRIBE)).isEqualTo(python(original, DESCRIBE));
+    assertPromotes(round);
+  }
+
+  @Test
+  void roundThatDoesNotFitTwiceIsRejectedBeforeAnyChange() throws Exception {
+    mount("-t tmpfs -o size=16m tmpfs");
+    Round first = capture("head -c 4M /dev/urandom > small");
+    send(first, first);
+
+    Throwable failure = catchThrowable(() -> send(capture("head -c 5M /dev/urandom > big"), first));
+
+    assertThat(failure).hasMessageContainingAll("node b has no room", "MiB needed");
+    assertThat(VolumeException.failureOf(failure).reason().code())
+        .isEqualTo(ReasonCode.STANDBY_DISK_FULL.of("b", "").code());
+    shell(copy, "head -c $(($(stat -f -c '%a * %S' .) - 65536)) /dev/zero > ../../filler");
+    assertThatThrownBy(() -> send(capture("rm big"), first)).hasMessageContaining("has no room");
+    assertThat(copies.rounds(TARGET)).containsExactly(first);
+    assertPromotes(first);
+  }
+
+  @Test
+  void aclsSurviveRoundsToXfs() throws Exception {
+    shell(directory, "truncate -s 320M image; mkfs.xfs -q image");
+    mount("image");
+    Round first =
+        capture("mkdir dir; touch file; setfacl -m u:7:r dir file; setfacl -dm u:8:r dir");
+    send(first, first);
+    Round second = capture("touch dir file");
+    send(second, first);
+
+    assertPromotes(first);
+    assertPromotes(second);
+  }
+
+  /** The file system is shut down at a random time, which discards what has not been flushed. */
+  @ParameterizedTest
+  @ValueSource(strings = {"ext4", "xfs"})
+  void keptRoundSurvivesAPowerLossAtAnyTime(String fileSystem) throws Exception {
+    long seed = Long.getLong("skep.power.seed", System.nanoTime());
+    Random random = new Random(seed);
+    shell(directory, "truncate -s 320M image; mkfs.%s -q image".formatted(fileSystem));
+    mount("image");
+    String rewrite =
+        "for n in 1 2 3; do dd if=/dev/urandom of=table$n bs=1M count=1 conv=notrunc; done";
+    Round kept = capture(rewrite);
+    send(kept, kept);
+    Round second = capture(rewrite);
+    long nanos = send(second, kept).duration().toNanos();
+    kept = second;
+
+    for (int loss = 0; loss < Integer.getInteger("skep.power.rounds", 15); loss++) {
+      python(capture, MUTATE.formatted(random.nextInt(1_000)));
+      Round next = capture(rewrite);
+      Round keep = kept;
+      FutureTask<Result> round = new FutureTask<>(() -> send(next, keep));
+      Thread.startVirtualThread(round);
+      Throwable unacknowledged =
+          catchThrowable(() -> round.get(random.nextLong(nanos * 3 / 2), TimeUnit.NANOSECONDS));
+      shell(directory, "xfs_io -x -c shutdown target");
+      await().atMost(TIMEOUT).until(round::isDone);
+      unmount();
+      shell(directory, "mount image target");
+
+      List<Round> held = copies.rounds(TARGET);
+      assertThat(held).as("seed %d", seed).contains(kept);
+      if (unacknowledged == null) {
+        assertThat(held).as("seed %d", seed).contains(next);
+      } else {
+        assertThat(unacknowledged).isInstanceOf(TimeoutException.class);
+      }
+      for (Round each : held.reversed()) {
+        assertPromotes(each);
+      }
+      kept = held.getFirst();
+    }
+  }
+
+  private void mount(String source) throws Exception {
+    shell(
+        directory, "mount %s target; mkdir -p target/data/_data; sync -f target".formatted(source));
+    resources.add(this::unmount);
+  }
+
+  /** A session that has just failed can still have files open. */
+  private void unmount() {
+    await().atMost(TIMEOUT).untilAsserted(() -> shell(directory, "umount target"));
+    await().atMost(TIMEOUT).until(() -> shell(directory, "losetup --associated image").isBlank());
+  }
+
+  /** Changes the captured files with a script, and gives them a new ID. */
+  private Round capture(String script) throws Exception {
+    shell(capture, script);
+    Round round = new Round(new Id(1, contents.size()), Instant.ofEpochSecond(contents.size()));
+    Files.writeString(capture.resolveSibling("id"), round.capture().toString());
+    contents.put(round, python(capture, DESCRIBE));
+    return round;
+  }
+
+  private Result send(Round round, Round keep) throws InterruptedException {
+    return copies.send(SOURCE, TARGET, round, Optional.of(keep.capture()), _ -> {});
+  }
+
+  private static Request move(Pass pass, long bytesPerSecond, Round keep) {
+    return new Request(
+        "data", SOURCE, TARGET.node(), "c1", 1, pass, bytesPerSecond, Optional.of(keep.capture()));
+  }
+
+  private void assertPromotes(Round round) throws Exception {
+    copies.promote(TARGET, round.capture());
+    assertThat(python(copy, DESCRIBE)).isEqualTo(contents.get(round));
+  }
+}
