@@ -56,7 +56,10 @@ public record VolumeCluster(ClusterFixture fixture) {
   private <K, S> void reconcile(Controller<K, S> controller) {
     for (K key : controller.allKeys(fixture.state(), Observations.none()).toList()) {
       Plan plan = fixture.plan(controller, key);
-      if (!plan.mutations().isEmpty() || !plan.waitReasons().isEmpty()) {
+      // Like the driver, this ignores a wait reason that is already stored.
+      if (!plan.mutations().isEmpty()
+          || plan.waitReasons().stream()
+              .anyMatch(it -> !fixture.state().waitReason(it.object()).equals(it.reason()))) {
         fixture.commit(plan);
       }
     }
