@@ -22,6 +22,8 @@ import dev.skep.server.leader.image.ImageConnector;
 import dev.skep.server.leader.image.ImageReplicationTask;
 import dev.skep.server.leader.image.ImageTransferTask;
 import dev.skep.server.leader.runtime.LeaderTaskRunner;
+import dev.skep.server.leader.volume.DivergedCopyTask;
+import dev.skep.server.leader.volume.FailoverTask;
 import dev.skep.server.leader.volume.NodeVolumes;
 import dev.skep.server.leader.volume.StandbyCopies;
 import dev.skep.server.leader.volume.VolumeCleanupTask;
@@ -77,6 +79,8 @@ public record StandardLeaderTasks(
                 autoscaler,
                 new BackupTask(volumes, new BackupTask.Manager(node, clock, export)),
                 new CertificateTask(clock, random),
+                new DivergedCopyTask(standbyCopies),
+                new FailoverTask(volumes, standbyCopies),
                 new GitSyncTask(gitSync, clock),
                 replication,
                 transfers,
