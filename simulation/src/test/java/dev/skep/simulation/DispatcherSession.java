@@ -104,7 +104,7 @@ final class DispatcherSession {
         assigned(state, node, task.withNode(node)).ifPresent(templates::add);
       }
     }
-    for (VolumeMoves.Pull pull : VolumeMoves.pulls(state, node)) {
+    for (VolumeMoves.Pull pull : VolumeMoves.allPulls(state, node)) {
       Task task =
           Task.pending(
               pull.id(), pull.service().id(), pull.service().revision(), 0, TaskState.READY);

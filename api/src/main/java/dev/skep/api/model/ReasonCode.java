@@ -404,6 +404,48 @@ public enum ReasonCode {
       "A former primary has returned, and its data has been renamed to `copy`. `time` is that of the promoted standby copy.",
       "copy, node, time",
       "the data of node {node}, with the writes after {time}, is kept as volume {copy}"),
+  // ---- rounds of standby volumes
+
+  STANDBY_SINGLE_NODE(
+      "The cluster has no node other than the primary.",
+      "",
+      "a standby needs a second node; add one with 'skep node add'"),
+  STANDBY_WITHOUT_NODE(
+      "No node can receive the standby copy. The causes name up to three nodes.",
+      "",
+      "no node is suitable for the standby: {causes}"),
+  STANDBY_NODE_UNSUITABLE(
+      "The node cannot receive the standby copy, or could not run its services.",
+      "node",
+      "node {node} {causes}"),
+  STANDBY_NAME_IN_USE(
+      "The node has another volume with the name that the standby copy needs.",
+      "volume, node",
+      "has another volume named {volume} (if you no longer need its data, delete it with skep volume rm --node {node} {volume})"),
+  STANDBY_NODE_FULL(
+      "The node does not have enough free space for the standby copy.",
+      "node, needed, available",
+      "node {node} has room for {available}, but the standby needs {needed} (free space there, or add a node)"),
+  STANDBY_NODE_DOWN(
+      "The standby's node is down. Another node replaces it after 3 minutes, or after 15 minutes if it announced a shutdown.",
+      "node",
+      "the standby's node {node} is down; if it does not return, another suitable node replaces it"),
+  STANDBY_PRIMARY_DOWN(
+      "The bound node is down or has left the cluster. The standby keeps its latest round.",
+      "node",
+      "the primary node {node} is down or has left the cluster"),
+  STANDBY_PRIMARY_WITHOUT_DATA(
+      "The bound node has lost the volume, or has an outdated copy. The standby keeps its latest round.",
+      "volume, node",
+      "node {node} does not have the current data of volume {volume}, so the standby copy is not updated"),
+  STANDBY_COPY_LOST(
+      "The standby copy no longer holds the latest round. It is rebuilt from the primary.",
+      "node",
+      "the standby copy on node {node} was deleted or changed"),
+  STANDBY_STALLED(
+      "A step of a round has timed out. The round is repeated.",
+      "minutes, node",
+      "no progress for {minutes} min; check the disk and the Docker Engine of node {node}"),
 
   // ---- addresses and ports
 

@@ -82,7 +82,7 @@ public record Standby(
     return Stream.concat(Stream.ofNullable(latest), retained.stream());
   }
 
-  /** Returns the standby without anything that it has on a node. */
+  /** Returns the standby without its copy on a node. A retained round stays. */
   public Standby without(Id node) {
     return new Standby(
         target == null || target.node().equals(node) ? null : target,
@@ -90,7 +90,7 @@ public record Standby(
         problem,
         skippedRounds,
         previousNodes.stream().filter(id -> !id.equals(node)).toList(),
-        retained.stream().filter(round -> !round.copy().node().equals(node)).toList());
+        retained);
   }
 
   /**

@@ -3,6 +3,7 @@ package dev.skep.api.state;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Reason;
+import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Standby;
@@ -174,6 +175,15 @@ public final class Standbys {
             .isPresent();
   }
 
+  /** Returns whether a move, failover or restore of a volume is in progress, so no round starts. */
+  public static boolean isSuspended(ClusterState state, Volume volume) {
+    return volume.move() != null
+        || state
+            .backups()
+            .flatMap(ScheduledBackup::activeRestores)
+            .anyMatch(restore -> restore.volume().equals(volume.name()));
+  }
+
   /** Returns whether a copy is on a node, or on its host under an earlier node ID. */
   public static boolean isOn(ClusterState state, Standby.Copy copy, Id node) {
     return copy.node().equals(node)
@@ -237,6 +247,24 @@ public final class Standbys {
             .map(Standby.Round::copy)
             .toList()
             .equals(after.standby().rounds().map(Standby.Round::copy).toList());
+  }
+
+  /** Returns the images that a node must get, because it has standby copies of their volumes. */
+  public static List<VolumeMoves.Pull> pulls(ClusterState state, Id node) {
+    return state
+        .volumes()
+        .filter(volume -> of(volume).target() != null && nodesOf(volume).anyMatch(node::equals))
+        .flatMap(volume -> state.activeServices().filter(it -> follows(state, it, volume)))
+        .map(
+            service -> new VolumeMoves.Pull(Id.derive(service.revision(), "standby pull"), service))
+        .distinct()
+        .sorted(Comparator.comparing(VolumeMoves.Pull::id))
+        .toList();
+  }
+
+  /** Returns the nodes that receive the rounds of a volume or hold the latest one. */
+  static Stream<Id> nodesOf(Volume volume) {
+    return of(volume).withRetained(List.of()).copies().map(Standby.Copy::node);
   }
 
   private static boolean follows(ClusterState state, Service service, Volume volume) {

@@ -131,12 +131,20 @@ public final class VolumeMoves {
                     new Pull(Id.derive(move.attempt(), "pull " + service.revision()), service)));
   }
 
-  /** Returns the nodes whose {@link #pulls} a change can affect. */
+  /** Returns the images that a node must get for moves and for its standby copies. */
+  public static List<Pull> allPulls(ClusterState state, Id node) {
+    return Stream.concat(pulls(state, node).stream(), Standbys.pulls(state, node).stream())
+        .toList();
+  }
+
+  /** Returns the nodes whose {@link #allPulls} a change can affect. */
   public static Stream<Id> pullsAffectedBy(Change change, ClusterState state) {
     Stream<Volume> volumes =
         switch (change) {
-          case Change.Updated(Volume before, Volume after) -> Stream.of(before, after);
+          case Change.Updated(Volume before, Volume after) when !Standbys.isRoundResult(change) ->
+              Stream.of(before, after);
           case Change.Created(Volume volume) -> Stream.of(volume);
+          case Change.Deleted(Volume volume) -> Stream.of(volume);
           case Change.Created(Service _) -> state.volumes();
           case Change.Updated(Service before, Service after)
               when !before.revision().equals(after.revision())
@@ -145,8 +153,10 @@ public final class VolumeMoves {
           default -> Stream.empty();
         };
     return volumes
-        .flatMap(volume -> Stream.ofNullable(volume.move()))
-        .map(Volume.Move::target)
+        .flatMap(volume ->
+            Stream.concat(
+                Stream.ofNullable(volume.move()).map(Volume.Move::target),
+                Standbys.nodesOf(volume)))
         .distinct();
   }
 

@@ -12,6 +12,7 @@ import dev.skep.api.model.Volume;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
+import dev.skep.api.state.Standbys;
 import dev.skep.api.state.Transaction.Precondition;
 import dev.skep.api.value.Kind;
 import dev.skep.controllers.Controller;
@@ -85,7 +86,8 @@ public final class SchedulerController
               before.spec().encryptNetworks() != after.spec().encryptNetworks();
           // The wait reasons for volumes name the latest snapshot.
           default ->
-              change.resource() instanceof Volume || change.resource() instanceof ScheduledBackup;
+              (change.resource() instanceof Volume && !Standbys.isRoundResult(change))
+                  || change.resource() instanceof ScheduledBackup;
         };
     return relevant ? Set.of(Scope.CLUSTER) : Set.of();
   }

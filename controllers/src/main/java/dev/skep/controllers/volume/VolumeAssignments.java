@@ -11,6 +11,7 @@ import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.DivergedCopies;
+import dev.skep.api.state.Standbys;
 import dev.skep.api.state.VolumeRecovery;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.api.value.Kind;
@@ -55,6 +56,7 @@ public final class VolumeAssignments {
             anyVolumes
                 || change.resource() instanceof Volume
                 || change.resource() instanceof ScheduledBackup)
+        .filter(change -> !Standbys.isRoundResult(change))
         .anyMatch(VolumeAssignments::isAffectedBy);
   }
 

@@ -60,6 +60,7 @@ import dev.skep.server.leader.volume.FakeStandbyCopies;
 import dev.skep.server.leader.volume.FakeVolumeCaptures;
 import dev.skep.server.leader.volume.FakeVolumeStore;
 import dev.skep.server.leader.volume.FakeVolumeTransfer;
+import dev.skep.server.leader.volume.StandbyTask;
 import dev.skep.server.leader.volume.VolumeMoveTask;
 import dev.skep.server.ops.NodeEndpoints;
 import dev.skep.server.ops.Operations;
@@ -467,6 +468,11 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
 
   FakeVolumeTransfer transfer() {
     return transfer;
+  }
+
+  /** Returns a task that runs the rounds of standby volumes, which a test must run. */
+  StandbyTask standbyTask() {
+    return new StandbyTask(this::volumes, transfer, captures, standbyCopies, clock);
   }
 
   /** Returns the task that moves volumes, which a test must run. */

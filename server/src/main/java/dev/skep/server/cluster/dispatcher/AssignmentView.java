@@ -147,7 +147,8 @@ final class AssignmentView {
   }
 
   /**
-   * Returns a task template for each image that a node must pull for an update or a volume move.
+   * Returns a task template for each image that a node must pull for an update, a volume move or a
+   * standby.
    */
   static List<AssignedTask> requestedPulls(ClusterState state, Id node) {
     return Stream.concat(
@@ -158,7 +159,7 @@ final class AssignmentView {
                         .filter(pull -> pull.nodes().contains(node))
                         .map(pull -> template(state, node, pull.id(), service))
                         .stream()),
-            VolumeMoves.pulls(state, node).stream()
+            VolumeMoves.allPulls(state, node).stream()
                 .map(pull -> template(state, node, pull.id(), pull.service())))
         .toList();
   }

@@ -12,6 +12,7 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.IncompleteCopies.IncompleteCopy;
 import dev.skep.api.state.OwnedVolumes;
 import dev.skep.api.state.OwnedVolumes.Copy;
+import dev.skep.api.state.Standbys;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.StoredVolume;
 import dev.skep.controllers.volume.CleanupPlanner;
@@ -59,7 +60,8 @@ public final class VolumeCleanupTask implements LeaderTask<String> {
   @Override
   public boolean affects(Change change, ClusterState state) {
     return switch (change.resource()) {
-      case VolumeCleanup _, Node _, Volume _, ScheduledBackup _ -> true;
+      case VolumeCleanup _, Node _, ScheduledBackup _ -> true;
+      case Volume _ -> !Standbys.isRoundResult(change);
       case Task task ->
           (!task.shouldRun() || task.state().isTerminal()) && state.count(Kind.VOLUME_CLEANUP) > 0;
       case null, default -> false;

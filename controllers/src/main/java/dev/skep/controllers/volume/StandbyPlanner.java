@@ -1,0 +1,612 @@
+package dev.skep.controllers.volume;
+
+import dev.skep.api.Id;
+import dev.skep.api.model.Node;
+import dev.skep.api.model.Reason;
+import dev.skep.api.model.ReasonCode;
+import dev.skep.api.model.Standby;
+import dev.skep.api.model.Volume;
+import dev.skep.api.model.VolumeInventory;
+import dev.skep.api.model.VolumeStamp;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.Standbys;
+import dev.skep.api.state.VolumeRecovery;
+import dev.skep.api.value.StoredVolume;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Function;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Chooses the steps that keep the standby copies of one group of volumes current.
+ *
+ * <p>A round is committed only after the copies of all volumes hold the same capture, and each
+ * transfer names the committed round, which the node keeps. Nothing is written to a copy, and no
+ * round is given up, while the primary may lack the data.
+ */
+public final class StandbyPlanner {
+  /** Time that a target may be down before it is replaced, unless it has announced a reboot. */
+  static final Duration OUTAGE_TIMEOUT = Duration.ofMinutes(3);
+
+  /** Time without progress after which a transfer or the creation of a copy fails. */
+  static final Duration STALL_TIMEOUT = Duration.ofMinutes(10);
+
+  /** Timeout of a capture, which reports no progress, and reads the whole volume the first time. */
+  static final Duration CAPTURE_TIMEOUT = Duration.ofHours(2);
+
+  /** Timeout of a measurement, which visits every file. */
+  static final Duration MEASURE_TIMEOUT = Duration.ofMinutes(5);
+
+  /** Timeout of the steps that only read a node's records. */
+  static final Duration QUERY_TIMEOUT = Duration.ofMinutes(1);
+
+  /** Time after which a node that had no room is measured again. */
+  static final Duration MEASUREMENT_LIFETIME = Duration.ofMinutes(1);
+
+  /** Shortest time between two checks of a copy that its node does not report. */
+  static final Duration CHECK_INTERVAL = Duration.ofSeconds(5);
+
+  /** Number of consecutive failures on a target after which another node is preferred. */
+  static final int MAX_TARGET_FAILURES = 5;
+
+  /** Number of failures that are not recorded while a node may still be connecting or stamping. */
+  static final int MAX_QUIET_FAILURES = 2;
+
+  /** First delay after a failure that did not freeze the writers. It doubles. */
+  private static final Duration MIN_RETRY_DELAY = Duration.ofSeconds(1);
+
+  /** First delay after a failure that may have frozen them, unless the interval is shorter. */
+  private static final Duration MIN_PAUSE_RETRY_DELAY = Duration.ofSeconds(30);
+
+  /** Longest delay after a failure, unless it may have frozen them and the interval is longer. */
+  private static final Duration MAX_RETRY_DELAY = Duration.ofMinutes(1);
+
+  /** Longest wait. Timeouts and the capacity of nodes change without a wake-up. */
+  private static final Duration POLL_INTERVAL = Duration.ofSeconds(5);
+
+  private static final StandbyStep WAIT = new StandbyStep.Wait(POLL_INTERVAL);
+
+  private final ClusterState state;
+  private final StandbyProgress progress;
+  private final Instant now;
+  private final Standbys.@Nullable Group group;
+
+  /** The volumes of the group, or the one volume that no longer needs its standby. */
+  private final List<Volume> volumes;
+
+  private StandbyPlanner(ClusterState state, StandbyProgress progress, Instant now) {
+    this.state = state;
+    this.progress = progress;
+    this.now = now;
+    this.group = Standbys.groupOf(state, progress.volume()).orElse(null);
+    this.volumes =
+        group == null ? state.volumeByName(progress.volume()).stream().toList() : group.volumes();
+  }
+
+  /**
+   * Returns the name of the first volume of each group, and of each other volume that still has a
+   * standby.
+   */
+  public static Set<String> keys(ClusterState state) {
+    Set<String> keys = new TreeSet<>();
+    state.volumes().filter(it -> it.standby() != null).forEach(it -> keys.add(it.name()));
+    for (Standbys.Group group : Standbys.groups(state)) {
+      group.names().forEach(keys::remove);
+      keys.add(group.name());
+    }
+    return keys;
+  }
+
+  /** Returns the next step. The caller reports it and its result to the progress. */
+  public static StandbyStep next(ClusterState state, StandbyProgress progress, Instant now) {
+    return new StandbyPlanner(state, progress, now).plan();
+  }
+
+  /**
+   * Returns the step that replaces a call in progress, or empty if the call may continue.
+   *
+   * @param progressAt the start of the call, or the time of its latest progress
+   */
+  public static Optional<StandbyStep> interruption(
+      ClusterState state,
+      StandbyProgress progress,
+      StandbyStep.Call call,
+      Instant progressAt,
+      Instant now) {
+    StandbyPlanner planner = new StandbyPlanner(state, progress, now);
+    if (planner.isSuspended() || !planner.mayContinue(call)) {
+      return Optional.of(new StandbyStep.Wait(Duration.ZERO));
+    }
+    Duration timeout =
+        switch (call) {
+          case StandbyStep.Check _, StandbyStep.Inspect _ -> QUERY_TIMEOUT;
+          case StandbyStep.Measure _ -> MEASURE_TIMEOUT;
+          case StandbyStep.Capture _ -> CAPTURE_TIMEOUT;
+          case StandbyStep.Create _, StandbyStep.Reuse _, StandbyStep.Send _ -> STALL_TIMEOUT;
+        };
+    if (!planner.hasPassed(timeout, progressAt)) {
+      return Optional.empty();
+    }
+    Reason stalled =
+        ReasonCode.STANDBY_STALLED.of(timeout.toMinutes(), planner.hostname(nodeOf(call)));
+    return Optional.of(new StandbyStep.Abort(new StepFailure(stalled.message(), false, stalled)));
+  }
+
+  private static Id nodeOf(StandbyStep.Call call) {
+    return switch (call) {
+      case StandbyStep.Check check -> check.copies().values().iterator().next().node();
+      case StandbyStep.Inspect inspect -> inspect.plan().target();
+      case StandbyStep.Measure measure -> measure.node();
+      case StandbyStep.Capture capture -> capture.plan().primary();
+      case StandbyStep.Create create -> create.copy().node();
+      case StandbyStep.Reuse reuse -> reuse.copy().node();
+      case StandbyStep.Send send -> send.copy().node();
+    };
+  }
+
+  private boolean mayContinue(StandbyStep.Call call) {
+    if (state.node(nodeOf(call)).filter(node -> !node.isDown()).isEmpty()) {
+      return false;
+    }
+    return call instanceof StandbyStep.Check
+        || (progress.attempt == null
+            ? group != null && findPrimaryProblem(group).isEmpty()
+            : isCurrent(progress.attempt));
+  }
+
+  /** Returns whether another leader, another key, a move or a restore has taken over. */
+  private boolean isSuspended() {
+    return state.term() != progress.term()
+        || volumes.isEmpty()
+        || !volumes.getFirst().name().equals(progress.volume())
+        || volumes.stream().anyMatch(volume -> Standbys.isSuspended(state, volume));
+  }
+
+  private StandbyStep plan() {
+    if (isSuspended()) {
+      return WAIT;
+    }
+    Optional<StandbyStep> correction =
+        update(this::withCurrentNodes).or(() -> update(this::withHeldRound));
+    if (correction.isPresent()) {
+      return correction.get();
+    } else if (group != null && progress.attempt != null) {
+      return isCurrent(progress.attempt)
+          ? continueAttempt(group, progress.attempt)
+          : new StandbyStep.Wait(Duration.ZERO);
+    }
+    return (group == null ? update(this::unwanted) : Optional.<StandbyStep>empty())
+        .or(this::check)
+        .orElseGet(() -> group == null ? WAIT : planRound(group));
+  }
+
+  /** The cleanup deletes the copies that the standby no longer names. */
+  private @Nullable Standby unwanted(Volume volume) {
+    Standby standby = Standbys.of(volume);
+    return standby.latest() == null || Standbys.isPrimaryIntact(state, volume)
+        ? standby.withLatest(null).retired()
+        : standby;
+  }
+
+  /** Follows the hosts that have joined again under a new ID, and forgets what no longer exists. */
+  private @Nullable Standby withCurrentNodes(Volume volume) {
+    @Nullable Standby standby = volume.standby();
+    if (standby == null) {
+      return null;
+    }
+    UnaryOperator<Standby.Round> follow = it -> it.withCopy(successor(volume, it.copy()));
+    Standby.@Nullable Copy target = standby.target();
+    return standby
+        .withTarget(target == null ? null : successor(volume, target))
+        .withLatest(standby.latest() == null ? null : follow.apply(standby.latest()))
+        .withRetained(
+            standby.retained().stream()
+                .map(follow)
+                .filter(round -> state.node(round.copy().node()).isPresent())
+                .toList())
+        .withPreviousNodes(
+            standby.previousNodes().stream()
+                .filter(id ->
+                    (target != null && target.node().equals(id))
+                        || state
+                            .node(id)
+                            .filter(node -> !node.description().lacksLocalVolume(volume.name()))
+                            .isPresent())
+                .toList());
+  }
+
+  private Standby.Copy successor(Volume volume, Standby.Copy copy) {
+    if (state.node(copy.node()).filter(node -> !node.isDown()).isPresent()) {
+      return copy;
+    }
+    return state.nodesById().stream()
+        .filter(node -> isReady(node.id()) && Standbys.isOn(state, copy, node.id()))
+        .filter(node -> reports(node, volume, copy))
+        .findFirst()
+        .map(node -> new Standby.Copy(node.id(), copy.hostname(), copy.id()))
+        .orElse(copy);
+  }
+
+  private static boolean reports(Node node, Volume volume, Standby.Copy copy) {
+    @Nullable VolumeInventory inventory = node.description().volumes();
+    return inventory != null && copy.id().equals(inventory.incomplete().get(volume.name()));
+  }
+
+  /**
+   * Corrects a latest round that its copy does not hold. Either a user has deleted the copy, or the
+   * cluster state has been restored, and the copies of all volumes have received a later round.
+   */
+  private @Nullable Standby withHeldRound(Volume volume) {
+    Standby.@Nullable Round latest = Standbys.of(volume).latest();
+    @Nullable List<StandbyProgress.Held> held = heldBy(volume);
+    if (latest == null || held == null || holds(held, latest.capture())) {
+      return volume.standby();
+    }
+    Optional<Standby.Round> later =
+        held.stream()
+            .filter(round -> round.capturedAt().isAfter(latest.capturedAt()))
+            .filter(round -> !round.capturedAt().isAfter(now))
+            .filter(round ->
+                volumes.stream()
+                    .map(this::heldBy)
+                    .allMatch(it -> it == null || holds(it, round.capture())))
+            .findFirst()
+            .map(round -> latest.withCapture(round.capture()).withCapturedAt(round.capturedAt()));
+    if (later.isPresent()) {
+      return Standbys.of(volume).withLatest(later.get());
+    }
+    // Without the primary, a round of any time is worth keeping.
+    return held.isEmpty() || Standbys.isPrimaryIntact(state, volume)
+        ? Standbys.of(volume)
+            .withLatest(null)
+            .withProblem(ReasonCode.STANDBY_COPY_LOST.of(latest.copy().hostname()))
+        : volume.standby();
+  }
+
+  private @Nullable List<StandbyProgress.Held> heldBy(Volume volume) {
+    Standby.@Nullable Round latest = Standbys.of(volume).latest();
+    return latest == null
+        ? null
+        : progress.held.get(new StandbyProgress.Location(volume.name(), latest.copy()));
+  }
+
+  private static boolean holds(List<StandbyProgress.Held> held, Id capture) {
+    return held.stream().anyMatch(round -> round.capture().equals(capture));
+  }
+
+  /** Checks the latest round once in each term, and whenever its node does not report the copy. */
+  private Optional<StandbyStep> check() {
+    Map<String, Standby.Copy> copies = new TreeMap<>();
+    boolean reported = true;
+    for (Volume volume : volumes) {
+      Standby.@Nullable Round latest = Standbys.of(volume).latest();
+      if (latest != null && isReady(latest.copy().node())) {
+        copies.put(volume.name(), latest.copy());
+        reported &= reports(state.node(latest.copy().node()).orElseThrow(), volume, latest.copy());
+      }
+    }
+    boolean due =
+        progress.checkedAt == null
+            || (!reported && hasPassed(CHECK_INTERVAL, progress.checkedAt))
+            || (!progress.checked
+                && hasPassed(MAX_RETRY_DELAY.plus(QUERY_TIMEOUT), progress.checkedAt));
+    return due && !copies.isEmpty() ? Optional.of(new StandbyStep.Check(copies)) : Optional.empty();
+  }
+
+  private StandbyStep planRound(Standbys.Group group) {
+    Optional<Reason> problem = findPrimaryProblem(group);
+    if (problem.isPresent()) {
+      return report(problem.get());
+    } else if (!isReady(group.primary())
+        || volumes.stream().anyMatch(Volume::provisional)
+        || VolumeRecovery.findAwaitedNode(state, group.primary()).isPresent()) {
+      return WAIT;
+    }
+    Optional<StandbyStep> choice = chooseTarget(group);
+    if (choice.isPresent()) {
+      return choice.get();
+    }
+    StandbyStep.Plan plan = currentPlan(group).orElseThrow();
+    Node target = state.node(plan.target()).orElseThrow();
+    if (target.isDown()) {
+      return report(ReasonCode.STANDBY_NODE_DOWN.of(target.meta().name()));
+    }
+    Duration delay = delay(group, plan);
+    if (!isReady(target.id())) {
+      return WAIT;
+    }
+    return delay.isPositive()
+        ? new StandbyStep.Wait(Collections.min(List.of(delay, POLL_INTERVAL)))
+        : new StandbyStep.Inspect(plan);
+  }
+
+  private Optional<Reason> findPrimaryProblem(Standbys.Group group) {
+    String host = volumes.getFirst().hostname();
+    return state.node(group.primary()).filter(node -> !node.isDown()).isEmpty()
+        ? Optional.of(ReasonCode.STANDBY_PRIMARY_DOWN.of(host))
+        : volumes.stream()
+            .filter(Volume::isMissingOrOutdated)
+            .findFirst()
+            .map(volume -> ReasonCode.STANDBY_PRIMARY_WITHOUT_DATA.of(volume.name(), host));
+  }
+
+  /** Returns the time until the next attempt. */
+  private Duration delay(Standbys.Group group, StandbyStep.Plan plan) {
+    Duration every = group.spec().every();
+    StandbyProgress.Failures failures = progress.failuresOf(plan);
+    if (failures.count() > 0) {
+      Duration first =
+          failures.paused()
+              ? Collections.min(List.of(every, MIN_PAUSE_RETRY_DELAY))
+              : MIN_RETRY_DELAY;
+      Duration max =
+          failures.paused() ? Collections.max(List.of(every, MAX_RETRY_DELAY)) : MAX_RETRY_DELAY;
+      Duration doubled = first.multipliedBy(1L << Math.min(failures.count() - 1, Short.SIZE));
+      return remaining(Collections.min(List.of(doubled, max)), failures.at());
+    }
+    // A recorded problem has ended by now, and only a round clears it.
+    return group
+        .latest()
+        .filter(round -> round.copy().node().equals(plan.target()) && group.problem().isEmpty())
+        .map(round ->
+            remaining(
+                every, Objects.requireNonNullElse(progress.completedStart, round.capturedAt())))
+        .orElse(Duration.ZERO);
+  }
+
+  /** Returns a step that changes the target, or empty if all volumes have a usable one. */
+  private Optional<StandbyStep> chooseTarget(Standbys.Group group) {
+    StandbyPlacement placement = new StandbyPlacement(state, group);
+    Optional<Node> current =
+        volumes.stream()
+            .sorted(Comparator.comparing(volume -> Standbys.of(volume).latest() == null))
+            .flatMap(volume -> Stream.ofNullable(Standbys.of(volume).target()))
+            .flatMap(copy -> state.node(copy.node()).stream())
+            .filter(node -> !node.id().equals(group.primary()) && !placement.isExcluded(node))
+            .findFirst();
+    for (Node node : placement.rank()) {
+      if (isReady(node.id())
+          && findMeasuredProblem(node).isEmpty()
+          && current.filter(it -> !isWorthReplacing(placement, group, it, node)).isEmpty()) {
+        return measurement(node).isPresent()
+            ? update(volume -> withTarget(volume, node))
+            : Optional.of(new StandbyStep.Measure(group.names(), group.primary(), node.id()));
+      }
+    }
+    if (current.isPresent()) {
+      return update(volume -> withTarget(volume, current.get()));
+    }
+    Reason problem = placement.explain(this::findMeasuredProblem);
+    return Optional.of(
+        update(volume -> Standbys.of(volume).withTarget(null).withProblem(problem)).orElse(WAIT));
+  }
+
+  private boolean isWorthReplacing(
+      StandbyPlacement placement, Standbys.Group group, Node current, Node other) {
+    if (other.id().equals(current.id())) {
+      return false;
+    } else if (current.isDown()) {
+      @Nullable Instant since = current.status().downSince();
+      return !placement.hasData(current.id())
+          || (VolumeRecovery.isLost(current, now)
+              && (since == null || hasPassed(OUTAGE_TIMEOUT, since)));
+    } else if (findMeasuredProblem(current)
+            .filter(it -> it.is(ReasonCode.STANDBY_NODE_FULL))
+            .isPresent()
+        || current.hasDiskPressure()
+        || currentPlan(group)
+            .filter(it -> progress.failuresOf(it).onTarget() >= MAX_TARGET_FAILURES)
+            .isPresent()) {
+      return true;
+    }
+    // A node that has kept failing is not an improvement, although it looks like one.
+    return other.availability() == Node.Availability.ACTIVE
+        && !progress.hasKeptFailing(other.id(), now)
+        && (current.availability() == Node.Availability.DRAIN
+            || placement.lacksCapacity(current)
+            || placement.sharedLabels(other) < placement.sharedLabels(current));
+  }
+
+  private Standby withTarget(Volume volume, Node node) {
+    Standby standby = Standbys.of(volume);
+    if (standby.target() != null && standby.target().node().equals(node.id())) {
+      return standby;
+    }
+    Id unique = Id.derive(volume.id(), "standby", state.revision().value());
+    // A first copy is not stale because of an earlier target's problem.
+    return standby
+        .withProblem(null)
+        .withTarget(
+            StandbyPlacement.latestOn(volume, node.id())
+                .orElseGet(() -> Standbys.newCopy(volume, node.id(), node.meta().name(), unique)));
+  }
+
+  private Optional<StandbyProgress.Measurement> measurement(Node node) {
+    return Optional.ofNullable(progress.measurements.get(node.id()))
+        .filter(it -> !hasPassed(MEASUREMENT_LIFETIME, it.at()));
+  }
+
+  private Optional<Reason> findMeasuredProblem(Node node) {
+    return measurement(node).map(StandbyProgress.Measurement::problem);
+  }
+
+  /** Returns what an attempt would copy now, or empty if the volumes have no common target. */
+  private Optional<StandbyStep.Plan> currentPlan(Standbys.Group group) {
+    Map<String, VolumeStamp> stamps = new TreeMap<>();
+    Map<String, Standby.Copy> targets = new TreeMap<>();
+    for (Volume volume : volumes) {
+      Standby.@Nullable Copy target = Standbys.of(volume).target();
+      if (target == null) {
+        return Optional.empty();
+      }
+      stamps.put(volume.name(), volume.stamp());
+      targets.put(volume.name(), target);
+    }
+    return Optional.of(new StandbyStep.Plan(group.primary(), stamps, targets))
+        .filter(_ -> targets.values().stream().map(Standby.Copy::node).distinct().count() == 1);
+  }
+
+  private boolean isCurrent(StandbyProgress.Attempt attempt) {
+    return group != null
+        && findPrimaryProblem(group).isEmpty()
+        && currentPlan(group).equals(Optional.of(attempt.plan))
+        && state.node(attempt.plan.target()).filter(node -> !node.isDown()).isPresent();
+  }
+
+  private StandbyStep continueAttempt(Standbys.Group group, StandbyProgress.Attempt attempt) {
+    Node target = state.node(attempt.plan.target()).orElseThrow();
+    int failures = progress.failuresOf(attempt.plan).count();
+    if (attempt.failure != null) {
+      // A node stamps a volume just after a change of the binding, and reconnects after an
+      // election.
+      boolean early =
+          attempt.failure.unreachable()
+              || attempt.failedStep instanceof StandbyStep.Reuse
+              || !volumes.stream().allMatch(Volume::stamped);
+      return early && failures < MAX_QUIET_FAILURES
+          ? new StandbyStep.Retry()
+          : fail(attempt.failure.reason());
+    }
+    List<Volume> absent = volumes.stream().filter(it -> !hasCopy(attempt, it)).toList();
+    for (Volume volume : absent) {
+      @Nullable StoredVolume other = observed(attempt, volume).existing().orElse(null);
+      if (other != null && (other.incomplete() || !StandbyPlacement.isReusable(volume, target))) {
+        // The cleanup is about to delete an abandoned copy.
+        return other.incomplete() && failures < MAX_QUIET_FAILURES
+            ? new StandbyStep.Retry()
+            : fail(
+                ReasonCode.STANDBY_NODE_UNSUITABLE
+                    .of(target.meta().name())
+                    .causedBy(
+                        ReasonCode.STANDBY_NAME_IN_USE.of(volume.name(), target.meta().name())));
+      }
+    }
+    // A measurement finds a full disk without freezing the writers.
+    boolean measured =
+        attempt.measured
+            || (failures == 0
+                && measurement(target).filter(it -> it.problem() == null).isPresent());
+    if (attempt.captured == null && !measured && (failures > 0 || !absent.isEmpty())) {
+      return new StandbyStep.Measure(group.names(), group.primary(), target.id());
+    }
+    StandbyProgress.@Nullable Captured captured = attempt.captured;
+    if (captured == null) {
+      Id id =
+          Id.derive(
+              volumes.getFirst().id(),
+              "capture",
+              state.revision().value(),
+              progress.term(),
+              progress.captures);
+      return new StandbyStep.Capture(attempt.plan, id, group.spec().maxPause());
+    } else if (!absent.isEmpty()) {
+      // The capture has shown that the primary has the data, so a previous copy can be given up.
+      Volume volume = absent.getFirst();
+      return observed(attempt, volume).existing().isPresent()
+          ? new StandbyStep.Reuse(volume.name(), copyOf(attempt, volume), volume.generation())
+          : new StandbyStep.Create(group.primary(), volume.name(), copyOf(attempt, volume));
+    }
+    for (Volume volume : volumes) {
+      if (!attempt.sent.contains(volume.name())
+          && !holds(observed(attempt, volume).rounds(), captured.id())) {
+        Standby.Copy copy = copyOf(attempt, volume);
+        Optional<Id> keep =
+            Optional.ofNullable(Standbys.of(volume).latest())
+                .filter(round -> round.copy().equals(copy))
+                .map(Standby.Round::capture);
+        return new StandbyStep.Send(
+            group.primary(), volume.name(), copy, captured.id(), captured.at(), keep);
+      }
+    }
+    return new StandbyStep.Update(
+        apply(volume -> withRound(volume, copyOf(attempt, volume), captured)),
+        StandbyStep.Update.Outcome.COMPLETED);
+  }
+
+  private static Standby withRound(
+      Volume volume, Standby.Copy copy, StandbyProgress.Captured captured) {
+    Standby standby = Standbys.of(volume);
+    Duration pause =
+        standby.latest() != null && standby.latest().capture().equals(captured.id())
+            ? standby.latest().pause()
+            : captured.pause();
+    long bytes = captured.bytes().getOrDefault(volume.name(), 0L);
+    return standby
+        .withLatest(new Standby.Round(copy, captured.id(), captured.at(), pause, bytes))
+        .withProblem(null)
+        .withPreviousNodes(standby.without(copy.node()).previousNodes());
+  }
+
+  private static boolean hasCopy(StandbyProgress.Attempt attempt, Volume volume) {
+    StandbyProgress.Observation observed = observed(attempt, volume);
+    return attempt.created.contains(volume.name())
+        || !observed.rounds().isEmpty()
+        || observed
+            .existing()
+            .filter(it -> it.incomplete() && it.copy().equals(copyOf(attempt, volume).id()))
+            .isPresent();
+  }
+
+  private static StandbyProgress.Observation observed(
+      StandbyProgress.Attempt attempt, Volume volume) {
+    return Objects.requireNonNull(attempt.observed.get(volume.name()));
+  }
+
+  private static Standby.Copy copyOf(StandbyProgress.Attempt attempt, Volume volume) {
+    return Objects.requireNonNull(attempt.plan.targets().get(volume.name()));
+  }
+
+  private StandbyStep fail(Reason problem) {
+    return new StandbyStep.Update(
+        apply(volume -> {
+          Standby standby = Standbys.of(volume);
+          return standby.withProblem(problem).withSkippedRounds(standby.skippedRounds() + 1);
+        }),
+        StandbyStep.Update.Outcome.FAILED);
+  }
+
+  /** Records why no attempt can start, and waits once that is recorded. */
+  private StandbyStep report(Reason problem) {
+    return update(volume -> Standbys.of(volume).withProblem(problem)).orElse(WAIT);
+  }
+
+  /** Returns the step that gives the volumes new standbys, or empty if none would change. */
+  private Optional<StandbyStep> update(Function<Volume, @Nullable Standby> change) {
+    List<Volume> changed = apply(change);
+    return changed.equals(volumes)
+        ? Optional.empty()
+        : Optional.of(new StandbyStep.Update(changed, StandbyStep.Update.Outcome.NONE));
+  }
+
+  private List<Volume> apply(Function<Volume, @Nullable Standby> change) {
+    return volumes.stream().map(volume -> volume.withStandby(change.apply(volume))).toList();
+  }
+
+  private boolean hasPassed(Duration duration, Instant since) {
+    return !remaining(duration, since).isPositive();
+  }
+
+  /** A clock that is set back delays nothing for longer than twice the duration. */
+  private Duration remaining(Duration duration, Instant since) {
+    return duration.minus(Duration.between(since, now).abs());
+  }
+
+  private boolean isReady(Id node) {
+    return state.node(node).filter(it -> it.status().state() == Node.State.READY).isPresent();
+  }
+
+  private String hostname(Id node) {
+    return state.node(node).map(it -> it.meta().name()).orElse(node.toString());
+  }
+}

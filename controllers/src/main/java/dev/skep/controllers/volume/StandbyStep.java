@@ -1,0 +1,90 @@
+package dev.skep.controllers.volume;
+
+import dev.skep.api.Id;
+import dev.skep.api.model.Standby;
+import dev.skep.api.model.Volume;
+import dev.skep.api.model.VolumeStamp;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** A step that {@link StandbyPlanner} has chosen. Each can be interrupted and repeated. */
+public sealed interface StandbyStep {
+  /** Ends the attempt in progress, if there is one, and waits for a change or for the delay. */
+  record Wait(Duration delay) implements StandbyStep {}
+
+  /**
+   * Changes the standbys of volumes in one commit, unless one of the volumes has changed.
+   *
+   * @param volumes the volumes with their new standbys, and the versions that the planner saw
+   */
+  record Update(List<Volume> volumes, Outcome outcome) implements StandbyStep {
+    /** The effect of the update on the attempt in progress. */
+    public enum Outcome {
+      /** The attempt starts again. */
+      NONE,
+      COMPLETED,
+      FAILED
+    }
+  }
+
+  /** Ends a failed attempt without recording it, because the next one is likely to succeed. */
+  record Retry() implements StandbyStep {}
+
+  /** Gives up on the step in progress. */
+  record Abort(StepFailure failure) implements StandbyStep {}
+
+  /** A step that calls nodes. */
+  sealed interface Call extends StandbyStep {}
+
+  /**
+   * Lists the rounds of the copies that should hold the latest round.
+   *
+   * @param copies the copies, by the name of their volume
+   */
+  record Check(Map<String, Standby.Copy> copies) implements Call {}
+
+  /** Measures whether a node has room for copies of the volumes. */
+  record Measure(List<String> volumes, Id primary, Id node) implements Call {}
+
+  /** Starts an attempt. It lists the rounds of each target, and inspects those that have none. */
+  record Inspect(Plan plan) implements Call {}
+
+  /** Captures the volumes on the primary. */
+  record Capture(Plan plan, Id id, Duration maxPause) implements Call {}
+
+  /** Creates an empty copy of a volume. */
+  record Create(Id primary, String volume, Standby.Copy copy) implements Call {}
+
+  /** Turns the previous copy that a switchover left behind into a standby copy. */
+  record Reuse(String volume, Standby.Copy copy, long generation) implements Call {}
+
+  /**
+   * Sends a volume's capture.
+   *
+   * @param keep the committed round, if it is in that copy
+   */
+  record Send(
+      Id primary,
+      String volume,
+      Standby.Copy copy,
+      Id capture,
+      Instant capturedAt,
+      Optional<Id> keep)
+      implements Call {}
+
+  /**
+   * What an attempt copies, and where to. The attempt ends if any of it changes.
+   *
+   * @param stamps the stamps of the bound instances, by name
+   * @param targets the copies, which are on one node, by the name of their volume
+   */
+  record Plan(Id primary, Map<String, VolumeStamp> stamps, Map<String, Standby.Copy> targets) {
+    /** Returns the ID of the node that has the copies. */
+    public Id target() {
+      return targets.values().iterator().next().node();
+    }
+  }
+}

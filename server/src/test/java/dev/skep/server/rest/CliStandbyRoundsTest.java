@@ -1,0 +1,148 @@
+package dev.skep.server.rest;
+
+import static dev.skep.server.rest.InMemoryManager.OTHER;
+import static dev.skep.server.rest.InMemoryManager.SELF;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.Standby;
+import dev.skep.api.model.StandbySpec;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.Standbys;
+import dev.skep.server.leader.runtime.LeaderTaskRunner;
+import dev.skep.server.leader.volume.FakeStandbyCopies;
+import dev.skep.server.leader.volume.FakeVolumeStore;
+import dev.skep.server.rest.CliFixture.CliResult;
+import io.prometheus.metrics.model.registry.PrometheusRegistry;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CountDownLatch;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Runs the leader's rounds against in-memory volumes. The service starts on node-1. */
+class CliStandbyRoundsTest {
+  private static final byte[] OLD = FakeVolumeStore.archive("old rows", _ -> {});
+  private static final byte[] NEW = FakeVolumeStore.archive("new rows", _ -> {});
+  private static final String STACK =
+      """
+      name: shop
+      services:
+        db:
+          image: db:1
+          volumes: ["data:/data"]
+          x-skep: %s
+      volumes:
+        data: {name: data}
+      """;
+
+  @TempDir private Path directory;
+  private CliFixture cli;
+  private InMemoryManager manager;
+  private LeaderTaskRunner runner;
+
+  @BeforeEach
+  void start() throws IOException {
+    cli = new CliFixture(directory);
+    manager = cli.manager();
+    runner = startRunner();
+    manager.volumes(SELF).put("data", OLD);
+    Polling.until(() -> state().node(SELF).orElseThrow().description().hasLocalVolume("data"));
+    apply(0, "{standby: {every: 1h}}");
+    Polling.until(() -> standby().latest() != null);
+  }
+
+  @AfterEach
+  void stop() {
+    runner.close();
+    cli.close();
+  }
+
+  private LeaderTaskRunner startRunner() {
+    return new LeaderTaskRunner(
+        manager.cluster(), List.of(manager.standbyTask()), new PrometheusRegistry());
+  }
+
+  private CliResult apply(int code, String extension) throws IOException {
+    Files.writeString(directory.resolve("stack.yml"), STACK.formatted(extension));
+    CliResult result = cli.skep("apply", "-f", "stack.yml");
+    assertThat(result.code()).as(result.out() + result.err()).isEqualTo(code);
+    return result;
+  }
+
+  private ClusterState state() {
+    return manager.store().state();
+  }
+
+  private Standby standby() {
+    return state().volumeByName("data").map(Standbys::of).orElse(Standby.NONE);
+  }
+
+  private Standby.Round latest() {
+    return Objects.requireNonNull(standby().latest());
+  }
+
+  /** Shortens the interval below the age of the latest round, which also wakes up the task. */
+  private void startRound() throws IOException {
+    manager.skipTime(Duration.ofMinutes(10));
+    apply(0, "{standby: {every: 9m}}");
+  }
+
+  @Test
+  void changesReachTheCopyInTheNextRoundAfterARestart() throws IOException {
+    Standby.Round first = latest();
+    assertThat(first.copy().node()).isEqualTo(OTHER);
+    assertThat(manager.volumes(OTHER).get("data")).isEqualTo(OLD);
+
+    runner.close();
+    runner = startRunner();
+    manager.volumes(SELF).put("data", NEW);
+    startRound();
+
+    Polling.until(() -> !latest().capture().equals(first.capture()));
+    assertThat(manager.volumes(OTHER).get("data")).isEqualTo(NEW);
+    assertThat(latest().copy()).isEqualTo(first.copy());
+    assertThat(state().tasks()).as("a change of the key restarts no task").hasSize(1);
+  }
+
+  @Test
+  void removingTheKeyInterruptsATransferThatHangs() throws Exception {
+    CountDownLatch started = new CountDownLatch(1);
+    CountDownLatch interrupted = new CountDownLatch(1);
+    manager
+        .standbyCopies()
+        .setBefore(call -> {
+          if (call.operation() == FakeStandbyCopies.Operation.SEND) {
+            started.countDown();
+            try {
+              new CountDownLatch(1).await();
+            } finally {
+              interrupted.countDown();
+            }
+          }
+        });
+    manager.volumes(SELF).put("data", NEW);
+    startRound();
+    Polling.until(() -> started.getCount() == 0);
+
+    apply(0, "{}");
+
+    Polling.until(() -> interrupted.getCount() == 0);
+  }
+
+  @Test
+  void invalidSettingsChangeNothing() throws IOException {
+    assertThat(apply(1, "{standby: {failover: automatic}}").err())
+        .contains("stack.yml:6", "'failover: automatic' requires 'singleton: true'");
+    assertThat(cli.skep("service", "scale", "-d", "shop_db=2").err())
+        .contains("'standby' cannot copy volume data, because several replicas share its name");
+    assertThat(state().activeSpecs().map(ServiceSpec::standby))
+        .containsExactly(StandbySpec.every(Duration.ofHours(1)));
+  }
+}
