@@ -85,9 +85,9 @@ public record StandbyHealth(ClusterState state, Standbys.Group group) {
     return findPrimaryProblem()
         .or(() ->
             group.volumes().stream()
-                .filter(Volume::isBusy)
+                .filter(volume -> Standbys.isSuspended(state, volume))
                 .findFirst()
-                .map(it -> "rounds wait while volume " + it.name() + " is " + it.activity()))
+                .map(it -> "rounds wait for the move, failover or restore of volume " + it.name()))
         .or(() -> group.problem().map(Reason::message))
         .orElseGet(() ->
             target()

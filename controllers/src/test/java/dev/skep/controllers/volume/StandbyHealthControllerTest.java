@@ -145,6 +145,18 @@ class StandbyHealthControllerTest {
   }
 
   @Test
+  void causeNamesAMoveButNotABackup() {
+    completeRound(200);
+    Volume data = state.volumeByName("data").orElseThrow();
+    commit(List.of(new Mutation.Put(data.withHold(new Volume.Hold(Samples.id("run"), now)))));
+    assertThat(health().message()).doesNotContain("rounds wait");
+
+    Volume.Move move = new Volume.Move(SECOND.id(), Samples.id("move"));
+    commit(List.of(new Mutation.Put(data.withMove(move))));
+    assertThat(health().message()).contains("rounds wait for the move");
+  }
+
+  @Test
   void firstCopyIsNoAlarmUntilItTakesHours() {
     set(CHOSEN);
     advance(3_600);
