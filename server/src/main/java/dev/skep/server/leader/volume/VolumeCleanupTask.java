@@ -54,7 +54,9 @@ public final class VolumeCleanupTask implements LeaderTask<String> {
 
   @Override
   public Set<String> keys(ClusterState state) {
-    return Set.of("volumes");
+    return state.count(Kind.VOLUME_CLEANUP) + state.count(Kind.VOLUME) == 0
+        ? Set.of()
+        : Set.of("volumes");
   }
 
   @Override
