@@ -574,6 +574,11 @@ public final class Agent implements AutoCloseable {
     scheduleCacheSave();
   }
 
+  /** Returns the latest instructions for this node's volumes, which may be from the cache. */
+  public List<AssignedVolume> assignedVolumes() {
+    return volumes.assigned();
+  }
+
   /** Ends the protection of all volumes, because this node has left the cluster. Blocks. */
   public void releaseVolumes() {
     volumes.release();

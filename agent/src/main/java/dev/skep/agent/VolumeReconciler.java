@@ -106,7 +106,9 @@ final class VolumeReconciler implements AutoCloseable {
   }
 
   private static List<AssignedVolume> withoutTasks(List<AssignedVolume> volumes) {
-    return volumes.stream().map(volume -> volume.withTasks(List.of())).toList();
+    return volumes.stream()
+        .map(volume -> volume.withTasks(List.of()).withCaptures(List.of()))
+        .toList();
   }
 
   /** Returns the latest instructions. */

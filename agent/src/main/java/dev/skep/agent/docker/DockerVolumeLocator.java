@@ -5,8 +5,11 @@ import static dev.skep.agent.docker.EngineModel.orEmpty;
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.agent.runtime.VolumeStore;
 import dev.skep.agent.transfer.VolumeLocator;
+import dev.skep.agent.transfer.VolumeWriter;
+import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.value.StoredVolume;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -38,5 +41,20 @@ public record DockerVolumeLocator(String address) implements VolumeLocator {
   @Override
   public VolumeStore connect() {
     return new DockerVolumeStore(address);
+  }
+
+  @Override
+  public Optional<VolumeStamp> stamp(String name) throws RuntimeFailure {
+    try (DockerEngine engine = new DockerEngine(address, DockerEngine.Timeouts.defaults())) {
+      Optional<VolumeListing.Entry> volume = VolumeListing.Entry.find(engine, name);
+      return volume.isEmpty() ? Optional.empty() : StampFile.read(volume.get());
+    }
+  }
+
+  @Override
+  public List<VolumeWriter> writers(List<StoredVolume> volumes) throws RuntimeFailure {
+    try (DockerEngine engine = new DockerEngine(address, DockerEngine.Timeouts.defaults())) {
+      return VolumeWriters.find(engine, volumes);
+    }
   }
 }

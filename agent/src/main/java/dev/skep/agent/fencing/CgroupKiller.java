@@ -117,7 +117,10 @@ final class CgroupKiller {
 
   private void thaw(ControlGroup group) {
     if (group.hasController(FREEZER)) {
-      write(group.directory(groups, FREEZER).resolve(FREEZER_STATE_FILE), "THAWED");
+      Path directory = group.directory(groups, FREEZER);
+      write(directory.resolve(FREEZER_STATE_FILE), "THAWED");
+      // With cgroup v1, a process that a capture has frozen would not die before the pause ends.
+      write(directory.resolve(ControlGroup.PAUSE_GROUP).resolve(FREEZER_STATE_FILE), "THAWED");
     }
   }
 

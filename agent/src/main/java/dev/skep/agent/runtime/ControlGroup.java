@@ -14,6 +14,9 @@ import java.util.List;
  * @param path the path relative to the root of the hierarchy
  */
 public record ControlGroup(String controllers, String path) {
+  /** The name of the child cgroup in which a container's processes are frozen for a capture. */
+  public static final String PAUSE_GROUP = "skep-pause";
+
   private static final int FIELDS = 3;
 
   /**

@@ -10,6 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 
@@ -19,6 +20,8 @@ import java.util.Optional;
  * @param path the directory that contains them, next to the volume's data
  */
 record CaptureDirectory(Path path) {
+  private static final String DATA = "data";
+
   /** Returns the capture of the volume that has a mount point. It may not exist. */
   static CaptureDirectory of(Path mountpoint, CapturePurpose purpose) {
     return new CaptureDirectory(
@@ -27,7 +30,7 @@ record CaptureDirectory(Path path) {
 
   /** Returns the directory of the captured files. */
   Path data() {
-    return path.resolve("data");
+    return path.resolve(DATA);
   }
 
   /** Returns the state directory of the {@link LocalMirror}. */
@@ -53,6 +56,41 @@ record CaptureDirectory(Path path) {
     if (!Files.exists(path)) {
       Files.createDirectory(
           path, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx--x--x")));
+    }
+  }
+
+  /** Fails if a leader with a higher token has used the capture. */
+  void requireToken(long token) throws IOException {
+    if (token < highestToken()) {
+      throw new IOException("a newer leader has taken over the capture");
+    }
+  }
+
+  /** Locks out the leaders with a lower token. */
+  void recordToken(long token) throws IOException {
+    requireToken(token);
+    if (token > highestToken()) {
+      AtomicFile.write(path.resolve("token"), Long.toString(token).getBytes(ISO_8859_1));
+    }
+  }
+
+  private long highestToken() throws IOException {
+    try {
+      return Long.parseLong(Files.readString(path.resolve("token")));
+    } catch (NoSuchFileException _) {
+      return -1;
+    }
+  }
+
+  /** Deletes the capture if it exists. This needs no free space. */
+  void delete(TransferServer server) throws IOException, InterruptedException {
+    if (Files.exists(path)) {
+      invalidate();
+      // The captured files are those of a container, and can have any name and depth.
+      try (Sandbox sandbox = server.sandbox(path, true, true)) {
+        sandbox.deleteEntries(List.of(DATA));
+      }
+      AtomicFile.deleteTree(path);
     }
   }
 

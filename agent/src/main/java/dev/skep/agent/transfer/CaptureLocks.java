@@ -2,15 +2,19 @@ package dev.skep.agent.transfer;
 
 import dev.skep.api.Id;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The locks of a node's captures. A capture has either one writer or any number of readers. A new
  * writer aborts the current holders, because their manager may have failed unnoticed.
  */
 final class CaptureLocks {
+  private static final Duration CANCELLATION_INTERVAL = Duration.ofMillis(100);
+
   private final List<Lock> held = new ArrayList<>();
 
   /** A lock that is held until it is closed. */
@@ -53,8 +57,10 @@ final class CaptureLocks {
    * Locks a capture for writing, after aborting its holders and waiting for them.
    *
    * @param abort makes the caller close the lock soon; another thread calls it
+   * @param cancellation ends the wait
    */
-  Lock write(CaptureDirectory capture, Runnable abort) throws InterruptedException {
+  Lock write(CaptureDirectory capture, Runnable abort, LocalMirror.Cancellation cancellation)
+      throws IOException, InterruptedException {
     while (true) {
       Lock holder;
       synchronized (this) {
@@ -67,10 +73,16 @@ final class CaptureLocks {
       holder.abort.run();
       synchronized (this) {
         while (held.contains(holder)) {
-          wait();
+          cancellation.check();
+          wait(CANCELLATION_INTERVAL.toMillis());
         }
       }
     }
+  }
+
+  /** Locks a capture for writing, or returns null if it is in use. Nothing aborts the caller. */
+  synchronized @Nullable Lock tryWrite(CaptureDirectory capture) {
+    return holders(capture).isEmpty() ? new Lock(capture, true, () -> {}) : null;
   }
 
   private List<Lock> holders(CaptureDirectory capture) {

@@ -110,7 +110,8 @@ final class LocalMirror implements AutoCloseable {
       throws IOException, InterruptedException {
     try (LocalMirror mirror = new LocalMirror(server, source, target, state, cancellation)) {
       mirror.flush();
-      if (!mirror.copyQuiet(() -> {})) {
+      mirror.copyQuiet(cancellation);
+      if (!mirror.isConsistent(cancellation)) {
         throw new IOException("another process has changed " + source + " during a local copy");
       }
       mirror.finish();
@@ -143,10 +144,13 @@ final class LocalMirror implements AutoCloseable {
    * Copies the remaining changes while no writer should run. It can be repeated.
    *
    * @param deadline can end this pass, in addition to the mirror's cancellation
-   * @return false if a file changed during the pass, in which case the target is inconsistent
    */
-  boolean copyQuiet(Cancellation deadline) throws IOException, InterruptedException {
+  void copyQuiet(Cancellation deadline) throws IOException, InterruptedException {
     apply(select(quietSource, Objects.requireNonNull(listing)), deadline, 0, false);
+  }
+
+  /** Returns whether no file of the source has changed since {@link #copyQuiet} listed it. */
+  boolean isConsistent(Cancellation deadline) throws IOException {
     source.reset();
     // A new or deleted name changes the ctime of its directory.
     try (FileCursor originals = new FileCursor(state.resolve(ORIGINALS))) {

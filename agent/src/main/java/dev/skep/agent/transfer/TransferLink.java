@@ -54,7 +54,12 @@ public final class TransferLink implements AutoCloseable {
           TransferMessage.Promote.class,
           TransferMessage.CreateFromPrevious.class,
           TransferMessage.Rename.class,
-          TransferMessage.Succeeded.class);
+          TransferMessage.Succeeded.class,
+          TransferMessage.Capture.class,
+          TransferMessage.CaptureDone.class,
+          TransferMessage.CaptureSkipped.class,
+          TransferMessage.CheckCapture.class,
+          TransferMessage.CaptureValidity.class);
 
   private final SocketChannel channel;
   private final DataInputStream input;

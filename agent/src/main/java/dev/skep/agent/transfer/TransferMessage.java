@@ -1,8 +1,12 @@
 package dev.skep.agent.transfer;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.VolumeStamp;
+import dev.skep.api.value.CapturePurpose;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** The messages of a volume transfer. Each one is a frame of a {@link TransferLink}, as JSON. */
@@ -131,4 +135,70 @@ public sealed interface TransferMessage {
 
   /** The response to a request that has succeeded and has no result. */
   record Succeeded() implements TransferMessage {}
+
+  /**
+   * Makes a node capture volumes. It responds with {@link CaptureDone} or {@link CaptureSkipped}.
+   *
+   * @param stamps the stamp that a volume must have, by name; a volume without an entry needs none
+   * @param token the node rejects a lower one than it has seen for a capture
+   * @param prepareOnly whether to stop before the pause, and respond with {@link Succeeded}
+   */
+  record Capture(
+      List<String> volumes,
+      Map<String, VolumeStamp> stamps,
+      CapturePurpose purpose,
+      Id id,
+      long token,
+      Duration maxPause,
+      boolean prepareOnly)
+      implements TransferMessage {}
+
+  /**
+   * Describes a valid capture.
+   *
+   * @param offset the capture has every write until this long after the request arrived
+   * @param pause how long the writers were frozen
+   */
+  record CaptureDone(Id id, Duration offset, Duration pause, Map<String, Directory> volumes)
+      implements TransferMessage {
+    /** The path of a volume's captured files, and their disk usage. */
+    public record Directory(String path, long bytes) {}
+  }
+
+  /**
+   * Explains why no capture was taken. The manager derives the reason, so that a node cannot choose
+   * the remedies that users see.
+   *
+   * @param volume the affected volume, or empty for all
+   * @param detail the shortage of space, the name of a container, or empty
+   * @param bytes the size of the files that a pause had to read
+   * @param files the number of those files
+   */
+  record CaptureSkipped(Cause cause, String volume, String detail, long bytes, long files)
+      implements TransferMessage {
+    /** The kinds of problems. */
+    public enum Cause {
+      /** The node has no complete volume with the name. */
+      MISSING,
+      /** The engine does not hold the volume's files. */
+      NOT_LOCAL,
+      /** The volume lacks the stamp, or was replaced. */
+      OTHER_INSTANCE,
+      /** The capture would cause disk pressure. */
+      NO_SPACE,
+      /** A process that was not frozen has changed the volume, or may have. */
+      DISTURBED,
+      /** The pause has reached the requested limit. */
+      PAUSE_TOO_LONG,
+      /** The pause has reached the limit that a health check sets. */
+      HEALTH_CHECK_AT_RISK
+    }
+  }
+
+  /** Asks a node whether the captures of volumes are valid and have an ID. */
+  record CheckCapture(List<String> volumes, CapturePurpose purpose, Id id)
+      implements TransferMessage {}
+
+  /** The response to {@link CheckCapture}. */
+  record CaptureValidity(boolean valid) implements TransferMessage {}
 }

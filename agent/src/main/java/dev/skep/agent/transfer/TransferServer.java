@@ -2,6 +2,7 @@ package dev.skep.agent.transfer;
 
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.agent.runtime.VolumeStore;
+import dev.skep.api.wire.agent.AssignedVolume;
 import java.io.IOException;
 import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;
@@ -10,10 +11,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -39,6 +42,8 @@ public final class TransferServer implements AutoCloseable {
   private final Map<String, TransferSession> writers = new ConcurrentHashMap<>();
 
   private final CaptureLocks captureLocks = new CaptureLocks();
+  private final CaptureSweeper captureSweeper = new CaptureSweeper(this);
+  private final Freezer freezer;
 
   private final ReentrantLock engineChanges = new ReentrantLock();
   private final Thread sweeper =
@@ -52,10 +57,12 @@ public final class TransferServer implements AutoCloseable {
     this.directory = directory;
     this.volumes = volumes;
     this.diskLimit = diskLimit;
+    this.freezer = new Freezer(directory.resolve("paused"));
   }
 
   /**
-   * Starts listening, and replaces the socket of a previous process.
+   * Starts listening, and replaces the socket of a previous process. It thaws any containers that
+   * the process has left frozen.
    *
    * @param socket a path in a directory that has no other use, and that is created if necessary
    * @param diskLimit the usage in percent at which disk pressure begins, or 0 if it is disabled
@@ -76,6 +83,15 @@ public final class TransferServer implements AutoCloseable {
     Thread.startVirtualThread(server::accept);
     server.sweeper.start();
     return server;
+  }
+
+  /**
+   * Starts deleting the captures that are no longer wanted.
+   *
+   * @param assigned returns the leader's latest instructions for this node's volumes
+   */
+  public void sweepCaptures(Supplier<List<AssignedVolume>> assigned) {
+    captureSweeper.start(assigned);
   }
 
   private void accept() {
@@ -142,6 +158,14 @@ public final class TransferServer implements AutoCloseable {
     }
   }
 
+  CaptureSweeper captureSweeper() {
+    return captureSweeper;
+  }
+
+  Freezer freezer() {
+    return freezer;
+  }
+
   DiskBudget budget(Path path) {
     return new DiskBudget(path, diskLimit);
   }
@@ -165,6 +189,7 @@ public final class TransferServer implements AutoCloseable {
   public void close() throws IOException {
     listener.close();
     sweeper.interrupt();
+    captureSweeper.close();
     sessions.forEach(TransferSession::abort);
   }
 }

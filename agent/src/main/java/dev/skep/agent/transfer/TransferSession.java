@@ -4,6 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.agent.transfer.TransferMessage.Accepted;
+import dev.skep.agent.transfer.TransferMessage.Capture;
+import dev.skep.agent.transfer.TransferMessage.CheckCapture;
 import dev.skep.agent.transfer.TransferMessage.Copied;
 import dev.skep.agent.transfer.TransferMessage.CreateFromPrevious;
 import dev.skep.agent.transfer.TransferMessage.Failure;
@@ -103,6 +105,13 @@ final class TransferSession {
           server.withEngine(store -> new VolumeHandover(store).rename(volume, newName, generation));
           yield new Succeeded();
         }
+        case Capture request -> {
+          try (VolumeCapturer capturer =
+              new VolumeCapturer(server, request, this::requireNotCancelled)) {
+            yield capturer.run(this::abort);
+          }
+        }
+        case CheckCapture request -> VolumeCapturer.check(server, request);
         default -> throw new ProtocolException("received an unexpected request");
       };
     } catch (IOException | RuntimeFailure | KernelException e) {
@@ -189,7 +198,7 @@ final class TransferSession {
   }
 
   /** Containers see the files of a mount below the volume's directory, but a sandbox does not. */
-  private static void requireNoMounts(StoredVolume volume) throws IOException {
+  static void requireNoMounts(StoredVolume volume) throws IOException {
     String prefix = Path.of(volume.mountpoint()).toRealPath() + "/";
     String mounts = new String(Files.readAllBytes(Path.of("/proc/self/mountinfo")), UTF_8);
     for (String line : mounts.split("\n", -1)) {

@@ -2,8 +2,10 @@ package dev.skep.agent.transfer;
 
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.agent.runtime.VolumeStore;
+import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.value.StoredVolume;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
 
 /** Finds the directories of this host's volumes. Calls block. */
@@ -26,6 +28,20 @@ public interface VolumeLocator {
    * @throws RuntimeFailure.Rejected if the volumes are plain directories
    */
   default VolumeStore connect() throws RuntimeFailure {
+    throw new RuntimeFailure.Rejected("no engine manages its volumes");
+  }
+
+  /** Returns the stamp of a volume, or empty if it has none. Plain directories have none. */
+  default Optional<VolumeStamp> stamp(String name) throws RuntimeFailure {
+    return Optional.empty();
+  }
+
+  /**
+   * Returns the running containers that can write to one of the volumes.
+   *
+   * @throws RuntimeFailure.Rejected if the volumes are plain directories
+   */
+  default List<VolumeWriter> writers(List<StoredVolume> volumes) throws RuntimeFailure {
     throw new RuntimeFailure.Rejected("no engine manages its volumes");
   }
 }

@@ -20,12 +20,14 @@ import java.util.Objects;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Mirrors real directories, and lets rsync judge the result. */
+@Tag("soak")
 class LocalMirrorIT {
   @TempDir private Path directory;
   private Path disk;
@@ -96,7 +98,8 @@ class LocalMirrorIT {
     change("chmod u+r same; echo new > hot");
     try (LocalMirror mirror = open(() -> {})) {
       mirror.flush();
-      assertThat(mirror.copyQuiet(() -> {})).isTrue();
+      mirror.copyQuiet(() -> {});
+      assertThat(mirror.isConsistent(() -> {})).isTrue();
       mirror.finish();
       assertThat(mirror.totals().files()).isEqualTo(2);
     }
@@ -141,19 +144,18 @@ class LocalMirrorIT {
     try (LocalMirror mirror = open(() -> {})) {
       mirror.flush();
 
-      boolean consistent =
-          mirror.copyQuiet(() -> {
-            if (!replaced.getAndSet(true)) {
-              change(
-                  """
-                  rm -r dir link fifo device; mkfifo fifo; mknod device c 1 5
-                  ln -s %1$s/outside dir; ln -s %1$s/outside/file link
-                  """
-                      .formatted(directory));
-            }
-          });
+      mirror.copyQuiet(() -> {
+        if (!replaced.getAndSet(true)) {
+          change(
+              """
+              rm -r dir link fifo device; mkfifo fifo; mknod device c 1 5
+              ln -s %1$s/outside dir; ln -s %1$s/outside/file link
+              """
+                  .formatted(directory));
+        }
+      });
 
-      assertThat(consistent).isFalse();
+      assertThat(mirror.isConsistent(() -> {})).isFalse();
     }
     assertThat(Shell.run(disk, "find b -type f")).isEmpty();
     mirror();
@@ -194,7 +196,8 @@ class LocalMirrorIT {
       mirror.flush();
       Shell.run(disk, "mv a old; mkdir a");
 
-      assertThat(mirror.copyQuiet(() -> {})).isFalse();
+      mirror.copyQuiet(() -> {});
+      assertThat(mirror.isConsistent(() -> {})).isFalse();
     }
   }
 
@@ -239,7 +242,8 @@ class LocalMirrorIT {
     try (LocalMirror mirror = open(() -> {})) {
       mirror.flush();
       mirror.copyLive();
-      assertThat(mirror.copyQuiet(() -> {})).isTrue();
+      mirror.copyQuiet(() -> {});
+      assertThat(mirror.isConsistent(() -> {})).isTrue();
       mirror.finish();
     }
     assertEqual();

@@ -312,6 +312,32 @@ public enum ReasonCode {
       "A task that is not pinned to the volume is using it, so the move cannot stop it.",
       "service, node",
       "node {node}: service {service} is using the volume, but is not pinned to it"),
+  CAPTURE_PAUSE_TOO_LONG(
+      "The changed files could not be captured within `max_pause`, so skep has thawed the writers. "
+          + "Without reflinks, the pause grows with the size of those files.",
+      "node, limit, files, size",
+      "node {node}: capturing {files} changed files with {size} needs a longer pause than {limit}; "
+          + "increase 'max_pause', keep the volumes on XFS with reflinks, or use the database's own "
+          + "replication"),
+  CAPTURE_PAUSE_FAILS_HEALTH_CHECK(
+      "A longer pause could have made a container unhealthy, so skep has thawed the writers before "
+          + "`max_pause`.",
+      "node, container, files, size",
+      "node {node}: capturing {files} changed files with {size} needs a longer pause than the health "
+          + "check of container {container} allows; increase its 'retries' or 'timeout'"),
+  CAPTURE_DISK_FULL(
+      "The local capture of a volume does not fit on its node, so skep has deleted the capture.",
+      "volume, node, shortage",
+      "node {node} has no room for a local capture of volume {volume}: {shortage}; free space there"),
+  CAPTURE_VOLUME_CHANGED(
+      "The volume kept changing while its containers were frozen, so the capture was discarded.",
+      "volume, node",
+      "node {node}: volume {volume} changed while its containers were frozen; stop any process that "
+          + "writes to it from the host, or through a bind mount of a parent directory"),
+  CAPTURE_WRITER_STARTED(
+      "A container with write access started too late to be frozen, so the capture was discarded.",
+      "container, node",
+      "node {node}: container {container} started during the capture, and may have changed it"),
   VOLUME_NOT_ON_NODE(
       "The volume to move or back up does not exist on its node.",
       "volume, node",

@@ -8,12 +8,14 @@ import dev.skep.api.model.Task;
 import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeRestore;
 import dev.skep.api.model.VolumeStamp;
+import dev.skep.api.state.BackupTargets;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.DivergedCopies;
 import dev.skep.api.state.Standbys;
 import dev.skep.api.state.VolumeRecovery;
 import dev.skep.api.state.VolumeUse;
+import dev.skep.api.value.CapturePurpose;
 import dev.skep.api.value.Kind;
 import dev.skep.api.wire.agent.AssignedVolume;
 import dev.skep.api.wire.agent.AssignedVolume.Requirement;
@@ -68,7 +70,9 @@ public final class VolumeAssignments {
           !Objects.equals(before.description().volumes(), after.description().volumes())
               || (isAwaited(before) != isAwaited(after));
       case Change.Updated(ScheduledBackup before, ScheduledBackup after) ->
-          !before.restores().equals(after.restores());
+          !before.restores().equals(after.restores())
+              || !before.running().isEmpty()
+              || !after.running().isEmpty();
       default ->
           switch (change.resource()) {
             case Volume _, Service _, Node _, ScheduledBackup _ -> true;
@@ -100,7 +104,27 @@ public final class VolumeAssignments {
         .flatMap(names -> names)
         .forEach(name ->
             assigned.merge(name, unbound(name, true, null), (known, _) -> known.withProtect(true)));
+    state
+        .volumes()
+        .filter(volume -> node.id().equals(volume.node()) && volume.standby() != null)
+        .forEach(volume -> keepCapture(assigned, volume.name(), CapturePurpose.STANDBY));
+    state
+        .backups()
+        .flatMap(backup -> BackupTargets.pending(state, backup).stream())
+        .distinct()
+        .filter(name ->
+            BackupTargets.locate(state, name).stream().anyMatch(it -> it.id().equals(node.id())))
+        .forEach(name -> keepCapture(assigned, name, CapturePurpose.BACKUP));
     return List.copyOf(assigned.values());
+  }
+
+  private static void keepCapture(
+      Map<String, AssignedVolume> assigned, String name, CapturePurpose purpose) {
+    AssignedVolume volume = assigned.getOrDefault(name, unbound(name, false, null));
+    assigned.put(
+        name,
+        volume.withCaptures(
+            Stream.concat(volume.captures().stream(), Stream.of(purpose)).toList()));
   }
 
   /**

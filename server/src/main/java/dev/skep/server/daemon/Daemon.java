@@ -236,7 +236,7 @@ final class Daemon implements AutoCloseable {
       // The agent can start a task that mounts this socket as soon as the node resumes.
       if (!settings.simulated()) {
         listenForTasks(vertx, settings.taskSocket().path());
-        listenForTransfers(settings, transferSocket);
+        listenForTransfers(settings, transferSocket).sweepCaptures(runtime.assignedVolumes());
       }
       resume(node);
       listen(vertx, settings.socket(), settings.socketGroup());
@@ -378,11 +378,14 @@ final class Daemon implements AutoCloseable {
     listen(vertx, socket, Optional.empty());
   }
 
-  private void listenForTransfers(Settings settings, Path socket) throws StartupException {
+  private TransferServer listenForTransfers(Settings settings, Path socket)
+      throws StartupException {
     try {
-      resources.push(
+      TransferServer server =
           TransferServer.listen(
-              socket, new DockerVolumeLocator(settings.engine()), settings.diskLimit()));
+              socket, new DockerVolumeLocator(settings.engine()), settings.diskLimit());
+      resources.push(server);
+      return server;
     } catch (IOException e) {
       throw StartupException.failure("cannot listen on " + socket + ": " + e.getMessage());
     }

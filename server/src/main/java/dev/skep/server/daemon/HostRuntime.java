@@ -15,6 +15,7 @@ import dev.skep.api.model.Node;
 import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.state.FeatureLevel;
 import dev.skep.api.value.SkepVersion;
+import dev.skep.api.wire.agent.AssignedVolume;
 import dev.skep.server.cluster.membership.NodeAgent;
 import dev.skep.server.engineproxy.EngineAddress;
 import dev.skep.server.metrics.AgentMetrics;
@@ -31,6 +32,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 
 /**
  * The components that run containers on this host.
@@ -41,13 +43,15 @@ import java.util.function.BooleanSupplier;
  * @param engineAddress the address of this host's container engine, or empty if there is no engine
  * @param evictionPending returns whether the current agent has yet to stop the tasks that fill the
  *     disk of the data directory
+ * @param assignedVolumes returns the current agent's instructions for volumes, or none
  */
 record HostRuntime(
     ContainerRuntime probe,
     NodeAgent.Factory agents,
     ImageLookup images,
     Optional<EngineAddress> engineAddress,
-    BooleanSupplier evictionPending) {
+    BooleanSupplier evictionPending,
+    Supplier<List<AssignedVolume>> assignedVolumes) {
   /** A placeholder node ID for the probe runtime, which never creates containers. */
   private static final Id PROBE_NODE_ID = new Id(0, 0);
 
@@ -76,6 +80,7 @@ record HostRuntime(
   private static HostRuntime docker(
       Settings settings, HostNetwork.Factory networks, PrometheusRegistry metrics) {
     AtomicReference<BooleanSupplier> evictionPending = new AtomicReference<>(() -> false);
+    AtomicReference<Supplier<List<AssignedVolume>>> volumes = new AtomicReference<>(List::of);
     NodeAgent.Factory agents =
         (node, assignments, dataPath, reportsAvailable) -> {
           HostNetwork network = networks.open(dataPath.address());
@@ -98,6 +103,7 @@ record HostRuntime(
                   new AgentMetrics(metrics),
                   reportsAvailable);
           evictionPending.set(agent::isEvictionPending);
+          volumes.set(agent::assignedVolumes);
           return agent;
         };
     return new HostRuntime(
@@ -107,7 +113,8 @@ record HostRuntime(
             new DockerImageResolver(settings.engine(), DigestResolver.QUERY_TIMEOUT),
             InstantSource.system()),
         Optional.of(EngineAddress.parse(settings.engine())),
-        () -> Objects.requireNonNull(evictionPending.get()).getAsBoolean());
+        () -> Objects.requireNonNull(evictionPending.get()).getAsBoolean(),
+        () -> Objects.requireNonNull(volumes.get()).get());
   }
 
   /** Returns a runtime for the Docker Engine that has a placeholder node ID. */
@@ -149,7 +156,8 @@ record HostRuntime(
                 dataPath,
                 new AgentMetrics(metrics),
                 reportsAvailable);
-    return new HostRuntime(runtime, agents, ImageLookup.none(), Optional.empty(), () -> false);
+    return new HostRuntime(
+        runtime, agents, ImageLookup.none(), Optional.empty(), () -> false, List::of);
   }
 
   private static Node.Description simulatedHost() {

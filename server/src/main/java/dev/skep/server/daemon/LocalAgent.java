@@ -19,6 +19,7 @@ import dev.skep.api.model.Node;
 import dev.skep.api.model.NodeNetworkStatus;
 import dev.skep.api.model.Task;
 import dev.skep.api.wire.agent.AssignedTask;
+import dev.skep.api.wire.agent.AssignedVolume;
 import dev.skep.api.wire.agent.SessionMessage;
 import dev.skep.api.wire.agent.SessionMessage.Assignments;
 import dev.skep.api.wire.agent.SessionMessage.Heartbeat;
@@ -180,6 +181,11 @@ final class LocalAgent implements NodeAgent {
   @Override
   public UsageMeter usage() {
     return usage;
+  }
+
+  /** See {@link Agent#assignedVolumes}. */
+  List<AssignedVolume> assignedVolumes() {
+    return agent.assignedVolumes();
   }
 
   /** See {@link Agent#isEvictionPending}. */

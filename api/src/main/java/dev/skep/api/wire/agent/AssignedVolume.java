@@ -4,6 +4,7 @@ import dev.skep.api.Id;
 import dev.skep.api.Withers;
 import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.model.VolumeStamp;
+import dev.skep.api.value.CapturePurpose;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -17,6 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param tasks the IDs of the node's tasks that follow the binding and have not terminated
  * @param waitFor what those tasks must wait for before they start, as a phrase that can follow
  *     {@code waiting for}; empty if they need not wait
+ * @param captures the purposes of the captures that the node must keep; it deletes all others
  */
 @Withers
 public record AssignedVolume(
@@ -25,10 +27,23 @@ public record AssignedVolume(
     @Nullable VolumeStamp stamp,
     Requirement requirement,
     List<Id> tasks,
-    String waitFor)
+    String waitFor,
+    List<CapturePurpose> captures)
     implements AssignedVolumeBuilder.With {
   public AssignedVolume {
     tasks = List.copyOf(tasks);
+    captures = List.copyOf(captures);
+  }
+
+  /** Creates the instructions for a copy that needs no capture. */
+  public AssignedVolume(
+      String name,
+      boolean protect,
+      @Nullable VolumeStamp stamp,
+      Requirement requirement,
+      List<Id> tasks,
+      String waitFor) {
+    this(name, protect, stamp, requirement, tasks, waitFor, List.of());
   }
 
   /** Identifies the volumes that a task can use. */

@@ -316,7 +316,13 @@ public final class RsyncTransfer implements VolumeTransfer {
     }
   }
 
-  private static String sanitize(String message) {
+  /** Returns the name of a node for messages. */
+  String nameOf(Id node) {
+    return names.apply(node);
+  }
+
+  /** Shortens a message of a node, and replaces its control characters. */
+  static String sanitize(String message) {
     return message
         .substring(0, Math.min(message.length(), MAX_MESSAGE_CHARACTERS))
         .replaceAll("\\p{Cc}", "?");
