@@ -293,7 +293,9 @@ public final class Host {
    * @param container the full ID of a container
    */
   public boolean isFrozen(String container) {
-    return ControlGroups.isFrozen(controlGroup() + "/" + container);
+    String group = controlGroup() + "/" + container;
+    // A capture freezes the processes in a child cgroup.
+    return ControlGroups.isFrozen(group) || ControlGroups.isFrozen(group + "/skep-pause");
   }
 
   /**
