@@ -31,6 +31,7 @@ import dev.skep.server.leader.image.ImageConnector;
 import dev.skep.server.leader.image.LayerStore;
 import dev.skep.server.leader.image.LocalLayers;
 import dev.skep.server.leader.volume.FencingTokens;
+import dev.skep.server.leader.volume.NodeCaptures;
 import dev.skep.server.leader.volume.RsyncStandbyCopies;
 import dev.skep.server.leader.volume.RsyncTransfer;
 import dev.skep.server.ops.ManifestSynchronizer;
@@ -149,6 +150,7 @@ final class Daemon implements AutoCloseable {
               vertx,
               this::volumesOf,
               transfer,
+              new NodeCaptures(transfer),
               new RsyncStandbyCopies(transfer),
               new ImageConnector(this::layersOf, this::imagesOf, layers),
               cluster -> new ManifestSynchronizer(cluster, git, runtime.images(), auditLog),

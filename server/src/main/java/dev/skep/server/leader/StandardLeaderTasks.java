@@ -26,6 +26,7 @@ import dev.skep.server.leader.volume.DivergedCopyTask;
 import dev.skep.server.leader.volume.FailoverTask;
 import dev.skep.server.leader.volume.NodeVolumes;
 import dev.skep.server.leader.volume.StandbyCopies;
+import dev.skep.server.leader.volume.VolumeCaptures;
 import dev.skep.server.leader.volume.VolumeCleanupTask;
 import dev.skep.server.leader.volume.VolumeMoveTask;
 import dev.skep.server.leader.volume.VolumeTransfer;
@@ -45,6 +46,7 @@ import java.util.random.RandomGenerator;
  * @param vertx the Vert.x instance for webhook requests
  * @param volumes connects a manager to the volumes of any node
  * @param transfer copies volumes between any two nodes
+ * @param captures takes local copies of the volumes of any node
  * @param standbyCopies operates on the standby copies of any node
  * @param images connects a manager to the images of any node
  * @param gitSync applies the commits of Git sources
@@ -56,6 +58,7 @@ public record StandardLeaderTasks(
     Vertx vertx,
     NodeVolumes.Connector volumes,
     VolumeTransfer transfer,
+    VolumeCaptures captures,
     StandbyCopies standbyCopies,
     ImageConnector images,
     SourceSynchronizer.Factory gitSync,

@@ -9,6 +9,7 @@ import dev.skep.server.cluster.membership.BackgroundTasks;
 import dev.skep.server.leader.image.ImageConnector;
 import dev.skep.server.leader.runtime.TestLeader;
 import dev.skep.server.leader.volume.FakeStandbyCopies;
+import dev.skep.server.leader.volume.FakeVolumeCaptures;
 import dev.skep.server.leader.volume.FakeVolumeTransfer;
 import dev.skep.server.ops.usage.NodeLoadSource;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
@@ -44,6 +45,7 @@ class StandardLeaderTasksTest {
             vertx,
             _ -> fail(UNUSED),
             new FakeVolumeTransfer(_ -> fail(UNUSED)),
+            new FakeVolumeCaptures(_ -> fail(UNUSED)),
             new FakeStandbyCopies(_ -> fail(UNUSED)),
             new ImageConnector(_ -> fail(UNUSED), _ -> fail(UNUSED), Optional.empty()),
             _ -> fail(UNUSED),

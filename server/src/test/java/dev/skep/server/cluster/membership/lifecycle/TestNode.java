@@ -23,6 +23,7 @@ import dev.skep.server.leader.StandardLeaderTasks;
 import dev.skep.server.leader.image.ImageConnector;
 import dev.skep.server.leader.image.LayerStore;
 import dev.skep.server.leader.volume.FakeStandbyCopies;
+import dev.skep.server.leader.volume.FakeVolumeCaptures;
 import dev.skep.server.leader.volume.FakeVolumeTransfer;
 import dev.skep.server.ops.usage.NodeLoadSource;
 import dev.skep.store.atomix.transport.RejectionLogger;
@@ -89,6 +90,9 @@ final class TestNode implements AutoCloseable {
                       throw new UnreachableException("test nodes have no volumes");
                     },
                     new FakeVolumeTransfer(_ -> {
+                      throw new UnreachableException("test nodes have no volumes");
+                    }),
+                    new FakeVolumeCaptures(_ -> {
                       throw new UnreachableException("test nodes have no volumes");
                     }),
                     new FakeStandbyCopies(_ -> {
