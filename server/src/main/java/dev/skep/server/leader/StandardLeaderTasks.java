@@ -26,6 +26,7 @@ import dev.skep.server.leader.volume.DivergedCopyTask;
 import dev.skep.server.leader.volume.FailoverTask;
 import dev.skep.server.leader.volume.NodeVolumes;
 import dev.skep.server.leader.volume.StandbyCopies;
+import dev.skep.server.leader.volume.StandbyTask;
 import dev.skep.server.leader.volume.VolumeCaptures;
 import dev.skep.server.leader.volume.VolumeCleanupTask;
 import dev.skep.server.leader.volume.VolumeMoveTask;
@@ -88,6 +89,7 @@ public record StandardLeaderTasks(
                 replication,
                 transfers,
                 notifications,
+                new StandbyTask(volumes, transfer, captures, standbyCopies, clock),
                 new VolumeCleanupTask(volumes),
                 moves),
             metrics);
