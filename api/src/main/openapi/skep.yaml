@@ -1439,6 +1439,24 @@ paths:
             application/json:
               schema: { $ref: "#/components/schemas/VolumeViewOutcome" }
         default: { $ref: "#/components/responses/Error" }
+  /volumes/{name}/switchover:
+    post:
+      tags: [volumes]
+      operationId: switchOverVolume
+      summary: Move a volume to the node of its standby
+      description: >-
+        Starts a move that adopts the standby copy and loses no write. Follow or cancel it as any other move. Afterward,
+        the previous node becomes the standby. The request changes nothing while a switchover is in progress, but
+        starts one in the opposite direction after that.
+      parameters:
+        - $ref: "#/components/parameters/VolumeName"
+      responses:
+        "200":
+          description: The switchover has started, or was in progress.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/VolumeViewOutcome" }
+        default: { $ref: "#/components/responses/Error" }
   /volumes/{name}/restore:
     post:
       tags: [volumes]
@@ -6079,7 +6097,7 @@ components:
         removalBlockers:
           type: array
           items: { type: string }
-          description: The reasons why removing the node would abandon data, and therefore requires `force`.
+          description: The reasons why removing the node after a drain would abandon data, and therefore requires `force`.
     NodeViewPatch:
       description: A partial update of a node.
       type: object

@@ -96,6 +96,8 @@
  * <tr><td>Volume</td><td>a running task uses it</td><td>Put</td><td>VolumeAdoptionController</td></tr>
  * <tr><td>Volume</td><td>its host joined again</td><td>Put</td><td>VolumeTakeoverController</td></tr>
  * <tr><td>Volume</td><td>it fails over</td><td>Put</td><td>FailoverController</td></tr>
+ * <tr><td>Volume.move</td><td>its node is drained</td><td>Put</td><td>SwitchoverController</td></tr>
+ * <tr><td>Volume.moveFailure</td><td>its node is or was drained</td><td>Put</td><td>SwitchoverController</td></tr>
  * <tr><td>Volume.hold</td><td>no longer needed</td><td>Put</td><td>VolumeHoldController</td></tr>
  * <tr><td>Volume</td><td>garbage-collected</td><td>Delete</td><td>VolumeHoldController</td></tr>
  * <tr><td>Volume.waitingOn</td><td>always</td><td>SetWaitReason</td><td>StandbyHealthController</td></tr>

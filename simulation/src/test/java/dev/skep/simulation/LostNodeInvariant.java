@@ -119,6 +119,7 @@ final class LostNodeInvariant implements Invariant {
         .tasksOnNode(node)
         .filter(task -> task.shouldRun() && !task.state().isTerminal())
         .filter(task -> !PlacedTask.of(task, state).outlastsDrain())
+        .filter(task -> !PlacedTask.of(task, state).awaitsSwitchover())
         .filter(task ->
             PlacedTask.of(task, state).isOnDrainedNode()
                 || !VolumeInvariant.isPinnedToItsNode(task, state))

@@ -75,6 +75,8 @@ final class SimVolumeMove extends SimLeaderActivity {
       case MoveStep.Complete _ ->
           commit(step, (state, request) -> MoveAdmission.complete(state, request, move.attempt()));
       case MoveStep.Inspect inspect -> inspect(inspect);
+      case MoveStep.InspectCopies _, MoveStep.Reuse _ ->
+          throw new AssertionError("these volumes have no standby");
       case MoveStep.Measure _ ->
           perform(
               step,

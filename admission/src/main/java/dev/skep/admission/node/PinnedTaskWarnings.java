@@ -3,14 +3,18 @@ package dev.skep.admission.node;
 import dev.skep.admission.decision.AdmissionWarning;
 import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.Reason;
+import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
+import dev.skep.api.state.Switchovers;
 import dev.skep.api.state.Transaction;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.api.wire.compose.ComposeValues;
+import dev.skep.controllers.health.Switchover;
 import dev.skep.controllers.slots.PlacedTask;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -31,6 +35,9 @@ public final class PinnedTaskWarnings {
           state
               .tasksOnNode(before.id())
               .filter(Task::shouldRun)
+              .filter(task ->
+                  !Switchovers.isDraining(after)
+                      || Switchover.of(state, task).filter(Switchover::followsDrain).isEmpty())
               .flatMap(task ->
                   VolumeUse.bindings(state, task).stream()
                       .limit(1)
@@ -61,11 +68,19 @@ public final class PinnedTaskWarnings {
                 .filter(task -> task.shouldRun() && !VolumeUse.bindings(state, task).isEmpty())
                 .flatMap(task -> state.spec(task.service()).stream())
                 .anyMatch(spec -> stopped.contains(spec.name())))
-        .map(node ->
-            new AdmissionWarning(
-                "node %1$s has pinned volumes; to move them with their tasks, run 'skep node drain --move-volumes %1$s'"
-                    .formatted(node.meta().name()),
-                true));
+        .flatMap(node ->
+            Stream.concat(
+                Switchover.from(state, node).stream()
+                    .flatMap(it ->
+                        Stream.ofNullable(it.obstacle())
+                            .map(
+                                ReasonCode.SWITCHOVER_UNAVAILABLE.of(it.volumes().getFirst().name())
+                                    ::causedBy))
+                    .map(Reason::message),
+                Stream.of(
+                    "node %1$s has pinned volumes; to move them with their tasks, run 'skep node drain --move-volumes %1$s'"
+                        .formatted(node.meta().name()))))
+        .map(message -> new AdmissionWarning(message, true));
   }
 
   private static String unfinishedWarning(ClusterState state, Task task) {

@@ -5,6 +5,7 @@ import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
+import dev.skep.api.model.Standby;
 import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.state.BackupTargets;
@@ -12,8 +13,10 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.DivergedCopies;
 import dev.skep.api.state.LastBackup;
 import dev.skep.api.state.OneTimeWork;
+import dev.skep.api.state.Standbys;
 import dev.skep.api.state.VolumeRecovery;
 import dev.skep.api.state.VolumeUse;
+import dev.skep.controllers.health.Switchover;
 import java.time.temporal.ChronoUnit;
 import java.util.Comparator;
 import java.util.List;
@@ -50,6 +53,7 @@ public final class DataLossWarnings {
     }
     boolean nothingToLose =
         VolumeRecovery.options(state, name).is(ReasonCode.VOLUME_WITHOUT_BACKUP)
+            && latestRound(volume).isEmpty()
             && VolumeLookup.holders(state, name).stream()
                 .allMatch(it -> it.id().equals(volume.node()));
     return nothingToLose
@@ -140,20 +144,54 @@ public final class DataLossWarnings {
                 isOnReadyNode(state, it)
                     && !it.isMissingOrOutdated()
                     && !node.id().equals(it.node()))
-            .filter(it -> !it.releasedNodes().contains(node.id()))
+            .filter(it -> !isReleasedOn(it, node))
             .isPresent();
     if (services.isEmpty() || superseded) {
       return Optional.empty();
     }
     String host = node.meta().name();
-    if (volume.filter(it -> it.releasedNodes().contains(node.id())).isPresent()) {
+    if (volume.filter(it -> isReleasedOn(it, node)).isPresent()) {
       return ofReleasedCopy(name, host);
+    }
+    Optional<AdmissionWarning> standby = volume.flatMap(it -> ofOnlyGoodCopy(state, it, node));
+    if (standby.isPresent()) {
+      return standby;
     }
     return harm(
         "service %s mounts volume %s, and node %s may have its only current copy."
             .formatted(services.getFirst(), name, host),
         "Keep the volume until you remove the service.",
         lossWithoutCopy(state, name));
+  }
+
+  /** Returns a warning if a node has the latest round of a volume whose bound copy is unusable. */
+  private static Optional<AdmissionWarning> ofOnlyGoodCopy(
+      ClusterState state, Volume volume, Node node) {
+    return latestRound(volume)
+        .filter(round -> round.copy().node().equals(node.id()))
+        .filter(_ -> !isOnReadyNode(state, volume) || volume.isMissingOrOutdated())
+        .flatMap(round ->
+            harm(
+                "node %s has the standby copy of volume %s from %s, which may be its only good copy, because the data on node %s is unavailable."
+                    .formatted(
+                        node.meta().name(),
+                        volume.name(),
+                        round.capturedAt().truncatedTo(ChronoUnit.SECONDS),
+                        volume.hostname()),
+                "To continue with that copy, run 'skep volume failover %s'."
+                    .formatted(volume.name()),
+                "Without it, no failover is possible, and its data is lost."));
+  }
+
+  /** A retained round is the standby copy of data that a release or restore has given up. */
+  private static boolean isReleasedOn(Volume volume, Node node) {
+    return volume.releasedNodes().contains(node.id())
+        || Standbys.of(volume).retained().stream()
+            .anyMatch(it -> it.copy().node().equals(node.id()));
+  }
+
+  private static Optional<Standby.Round> latestRound(Volume volume) {
+    return Optional.ofNullable(volume.standby()).map(Standby::latest);
   }
 
   /** Returns the warning for a move that replaces a copy that is not known to be older. */
@@ -215,15 +253,36 @@ public final class DataLossWarnings {
 
   /**
    * Returns a warning for each volume that is bound to a node that is being removed. It requires
-   * force unless the node is down and no service mounts the volume.
+   * force unless the node is down and no service mounts the volume. A standby copy on the node
+   * requires force if it is the only good copy.
    */
   public static List<AdmissionWarning> ofNodeRemoval(ClusterState state, Node node) {
-    Stream<AdmissionWarning> bound =
+    return ofNodeRemoval(state, node, List.of());
+  }
+
+  /** Returns the warnings that remain after a drain has switched over the node's volumes. */
+  public static List<AdmissionWarning> ofNodeRemovalAfterDrain(ClusterState state, Node node) {
+    return ofNodeRemoval(
+        state,
+        node,
+        Switchover.from(state, node).stream()
+            .filter(it -> it.followsDrain() && node.status().state() == Node.State.READY)
+            .flatMap(it -> it.volumes().stream())
+            .toList());
+  }
+
+  private static List<AdmissionWarning> ofNodeRemoval(
+      ClusterState state, Node node, List<Volume> ignored) {
+    Stream<AdmissionWarning> copies =
         state
             .volumes()
-            .filter(volume -> node.id().equals(volume.node()))
+            .filter(volume -> !ignored.contains(volume))
             .sorted(Comparator.comparing(Volume::name))
-            .flatMap(volume -> ofNodeRemoval(state, node, volume).stream());
+            .flatMap(volume ->
+                (node.id().equals(volume.node())
+                        ? ofNodeRemoval(state, node, volume)
+                        : ofOnlyGoodCopy(state, volume, node).or(() -> ofLostStandby(volume, node)))
+                    .stream());
     Stream<AdmissionWarning> diverged =
         Stream.ofNullable(node.description().volumes())
             .flatMap(inventory -> inventory.local().stream())
@@ -233,7 +292,17 @@ public final class DataLossWarnings {
                     "volume %s on node %s has the writes that a failover has left behind, and stays on that host"
                         .formatted(name, node.meta().name()),
                     false));
-    return Stream.concat(bound, diverged).toList();
+    return Stream.concat(copies, diverged).toList();
+  }
+
+  private static Optional<AdmissionWarning> ofLostStandby(Volume volume, Node node) {
+    return latestRound(volume)
+        .filter(round -> round.copy().node().equals(node.id()))
+        .map(_ ->
+            new AdmissionWarning(
+                "volume %s loses its standby copy on node %s, and cannot fail over until another node has received one"
+                    .formatted(volume.name(), node.meta().name()),
+                false));
   }
 
   private static Optional<AdmissionWarning> ofNodeRemoval(
@@ -244,7 +313,10 @@ public final class DataLossWarnings {
     if (!node.isDown()) {
       return harm(
           "volume %s is bound to node %s.".formatted(name, volume.hostname()),
-          "To keep it, first run 'skep volume move %s NODE'.".formatted(name),
+          (volume.standby() == null
+                  ? "To keep it, first run 'skep volume move %s NODE'."
+                  : "To keep it, first run 'skep volume switchover %s'.")
+              .formatted(name),
           loss);
     } else if (!VolumeLookup.pinnedServices(state, name).isEmpty()) {
       return harm(unavailable(state, volume), ifLost(state, name), loss);

@@ -16,6 +16,8 @@ import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.DivergedCopies;
+import dev.skep.api.state.Standbys;
+import dev.skep.api.state.Switchovers;
 import dev.skep.api.state.VolumeMoves;
 import dev.skep.api.state.VolumeRecovery;
 import dev.skep.api.state.VolumeUse;
@@ -134,18 +136,15 @@ public final class MoveAdmission {
       Node target,
       Volume.Move move) {
     requireStoppable(state, source, volume.name());
-    requireVacant(state, target, volume.name(), move.replace());
+    requireVacant(
+        state,
+        target,
+        volume.name(),
+        move.replace() || Switchovers.hasReusableCopy(volume, target));
     DataLossWarnings.ofReplacement(volume, target).ifPresent(tx::warn);
     DataLossWarnings.ofRunningJobs(state, volume.name(), "the move waits for it to finish")
         .forEach(tx::warn);
-    VolumeLookup.store(
-        state,
-        tx,
-        (volume.node() == null
-                ? volume.boundTo(source)
-                : volume.withProvisional(false).withMoveFailure(null))
-            .withMove(move)
-            .withNetworks(VolumeMoves.networksOf(state, volume.name(), source)));
+    VolumeLookup.store(state, tx, VolumeMoves.begin(state, volume, source, move));
     tx.event(
         volume,
         "VolumeMoveStarted",
@@ -351,10 +350,20 @@ public final class MoveAdmission {
           ReasonCode.VOLUME_MOVE_FAILED
               .of(VolumeLookup.hostname(state, moveOf(volume).target()))
               .causedBy(cause);
+      if (Switchovers.isInProgress(volume) && isOnDrainedNode(state, volume)) {
+        failure = ReasonCode.SWITCHOVER_FAILED.of(volume.name()).causedBy(failure);
+      }
       tx.update(volume, volume.withMove(null).withNetworks(List.of()).withMoveFailure(failure));
       tx.event(volume, "VolumeMoveFailed", failure);
     }
     return tx.build();
+  }
+
+  private static boolean isOnDrainedNode(ClusterState state, Volume volume) {
+    return Optional.ofNullable(volume.node())
+        .flatMap(state::node)
+        .filter(Switchovers::isDraining)
+        .isPresent();
   }
 
   /** Binds the volumes of a move to its target. Does nothing unless their copies are verified. */
@@ -371,11 +380,18 @@ public final class MoveAdmission {
                 .of(moveOf(volume).target())
                 .causedBy(ReasonCode.NODE_REMOVED.of("")));
       }
-      tx.update(volume, volume.boundTo(target.get()).withNetworks(volume.networks()));
+      Volume moved = volume.boundTo(target.get()).withNetworks(volume.networks());
+      tx.update(
+          volume,
+          Switchovers.isInProgress(volume)
+              ? moved.withStandby(Standbys.reversed(volume, target.get().id(), attempt))
+              : moved);
       tx.event(
           volume,
           "VolumeMoved",
-          "moved to node %s; the previous copy remains on node %s"
+          (Switchovers.isInProgress(volume)
+                  ? "switched over to node %s; node %s becomes the standby"
+                  : "moved to node %s; the previous copy remains on node %s")
               .formatted(target.get().meta().name(), volume.hostname()));
     }
     return tx.build();

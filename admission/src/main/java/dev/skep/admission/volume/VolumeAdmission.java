@@ -8,13 +8,17 @@ import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.api.Id;
 import dev.skep.api.model.DivergedCopy;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.IncompleteCopies;
+import dev.skep.api.state.Standbys;
 import dev.skep.api.state.VolumeUse;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -84,7 +88,8 @@ public final class VolumeAdmission {
 
   /**
    * Selects the nodes on which to delete a volume, and checks that no task needs those copies. The
-   * caller deletes the data and then calls {@link #recordRemoval}.
+   * caller deletes the data and then calls {@link #recordRemoval}. Unless a node is given, the
+   * result starts with the volume's standby copies.
    *
    * @param node the node that has the copy, or an empty string if only one node has the volume
    * @param all whether to select all nodes that have the volume
@@ -101,6 +106,12 @@ public final class VolumeAdmission {
       throw Rejection.ambiguous(
           "volume %s exists on several nodes: %s".formatted(name, VolumeLookup.hostnames(nodes)),
           "Choose a copy with --node, or delete all copies with --all-nodes.");
+    }
+    if (node.isEmpty()) {
+      nodes = Stream.concat(standbyNodes(state, name), nodes.stream()).distinct().toList();
+    }
+    if (nodes.isEmpty()) {
+      throw VolumeLookup.notFound(name);
     }
     for (Node selected : nodes) {
       if (VolumeLookup.isDown(selected)) {
@@ -129,17 +140,32 @@ public final class VolumeAdmission {
     if (bound.isPresent() && boundNode.flatMap(state::node).isEmpty()) {
       throw VolumeLookup.unreachable(state, name, bound.get().hostname());
     }
-    List<Node> nodes =
-        state
-            .nodes()
-            .filter(node ->
-                node.description().hasLocalVolume(name) || boundNode.equals(Optional.of(node.id())))
-            .sorted(Comparator.comparing(node -> node.meta().name()))
-            .toList();
-    if (nodes.isEmpty()) {
-      throw VolumeLookup.notFound(name);
-    }
-    return nodes;
+    return state
+        .nodes()
+        .filter(node ->
+            node.description().hasLocalVolume(name) || boundNode.equals(Optional.of(node.id())))
+        .sorted(Comparator.comparing(node -> node.meta().name()))
+        .toList();
+  }
+
+  /**
+   * Returns the nodes that report an incomplete copy of a volume. The cleanup never deletes such a
+   * copy once the original is gone, so it must be deleted first. A copy on a node that is down
+   * remains until the request is repeated.
+   */
+  private static Stream<Node> standbyNodes(ClusterState state, String name) {
+    Optional<Volume> bound = state.volumeByName(name).filter(volume -> volume.node() != null);
+    return IncompleteCopies.all(state).stream()
+        .filter(copy -> copy.name().equals(name) && bound.map(copy::isCopyOf).orElse(true))
+        .filter(copy -> !VolumeLookup.isDown(copy.node()) && !isRestoring(state, name))
+        .map(IncompleteCopies.IncompleteCopy::node);
+  }
+
+  private static boolean isRestoring(ClusterState state, String name) {
+    return state
+        .backups()
+        .flatMap(ScheduledBackup::activeRestores)
+        .anyMatch(it -> it.volume().equals(name) || it.stagingVolume().equals(name));
   }
 
   private static void requireNoFollower(ClusterState state, String name) {
@@ -173,6 +199,13 @@ public final class VolumeAdmission {
       }
     } else if (!diverged.equals(volume.diverged())) {
       tx.update(volume, volume.withDiverged(diverged));
+    } else if (Standbys.of(volume).copies().anyMatch(copy -> copy.node().equals(node.id()))) {
+      Volume rest = volume.withoutStandbyCopyOn(node.id());
+      if (rest.withRetiredStandby().equals(Volume.unbound(volume.meta()))) {
+        tx.delete(volume);
+      } else {
+        tx.update(volume, rest);
+      }
     }
     return tx.event(volume, "VolumeRemoved", "deleted on node " + node.meta().name()).build();
   }

@@ -160,6 +160,13 @@ public final class VolumeRestoreAdmission {
           if (downloaded) {
             Volume volume = VolumeLookup.storedOrNew(state, tx, restore.volume());
             VolumeLookup.store(state, tx, volume.withHold(new Volume.Hold(restore.id(), null)));
+          } else {
+            // The switch replaces the data of a standby copy on the node, even if it fails later.
+            state
+                .volumeByName(restore.volume())
+                .filter(volume -> !volume.withoutStandbyCopyOn(restore.node()).equals(volume))
+                .ifPresent(
+                    volume -> tx.update(volume, volume.withoutStandbyCopyOn(restore.node())));
           }
         });
     return tx.build();

@@ -129,6 +129,14 @@ public enum ReasonCode {
           + " '{remedy1}'][; to use this node, run '{remedy2}']",
       safe("skep volume move {volume} {target}", "move the volume to another node"),
       safe("skep node update --availability active {node}{availability||}", "activate the node")),
+  VOLUME_COPY_INCOMPLETE(
+      Category.VOLUME_UNAVAILABLE,
+      "The task needs a new volume, and its only possible nodes have an incomplete copy with that "
+          + "name, such as the standby copy of a volume that was released.",
+      "volume, node",
+      "volume {volume} cannot be created on node {node}, which has an incomplete copy with that "
+          + "name; if its data is no longer needed, run '{remedy1}'",
+      destructive("skep volume rm --force --node {node} {volume}", "delete the incomplete copy")),
   VOLUME_NODE_REMOVED(
       Category.VOLUME_UNAVAILABLE,
       "The node that has the task's volume has left the cluster.",
@@ -304,6 +312,22 @@ public enum ReasonCode {
       "A service of the volume can no longer run on the target of the move.",
       "service, node",
       "service {service} cannot run on node {node}, which {causes}"),
+  SWITCHOVER_FAILED(
+      "A switchover has failed while the volume's node was drained. The volume's tasks stop.",
+      "volume",
+      "{causes}; the drain does not try again, so fix the cause and run '{remedy1}'",
+      safe("skep volume switchover {volume}", "repeat the switchover")),
+  SWITCHOVER_UNAVAILABLE(
+      "The volume's node is drained, and its standby cannot take over. The volume's tasks stop, "
+          + "and the switchover starts when it becomes possible.",
+      "volume",
+      "volume {volume} cannot switch over to its standby: {causes}"),
+  SWITCHOVER_WITHOUT_NODE(
+      "The standby has no node to switch over to.", "", "the standby has no node yet[: {causes}]"),
+  SWITCHOVER_DURING_RESTORE(
+      "A volume cannot switch over while it is being restored.",
+      "volume",
+      "volume {volume} is being restored"),
   VOLUME_ADDED_DURING_MOVE(
       "A service of the moving volume has started to use another pinned volume.",
       "volume",

@@ -271,6 +271,19 @@ public record Volume(
     return moved.withMissing(stamped ? !matches(found) : missing);
   }
 
+  /** Returns a copy whose standby no longer refers to the given node. */
+  public Volume withoutStandbyCopyOn(Id other) {
+    return standby == null
+        ? this
+        : withStandby(
+            standby
+                .without(other)
+                .withRetained(
+                    standby.retained().stream()
+                        .filter(it -> !it.copy().node().equals(other))
+                        .toList()));
+  }
+
   /** Returns an unbound copy that also ignores the data on the given nodes. */
   public Volume released(Collection<Id> nodes) {
     return unbound(meta)

@@ -212,7 +212,8 @@ public final class Standbys {
     Id old = Objects.requireNonNull(volume.node());
     Standby standby = of(volume).without(newPrimary).without(old);
     return standby
-        .withTarget(newCopy(volume, old, volume.hostname(), Id.derive(attempt, "standby")))
+        .withTarget(
+            newCopy(volume, old, volume.hostname(), Id.derive(attempt, "standby " + volume.name())))
         .withProblem(null)
         .withPreviousNodes(
             Stream.concat(standby.previousNodes().stream(), Stream.of(old)).toList());

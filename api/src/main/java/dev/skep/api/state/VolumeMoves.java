@@ -28,6 +28,15 @@ public final class VolumeMoves {
    */
   public record Pull(Id id, Service service) {}
 
+  /** Returns a volume as it is stored when its move from a node begins. */
+  public static Volume begin(ClusterState state, Volume volume, Node source, Volume.Move move) {
+    return (volume.node() == null
+            ? volume.boundTo(source)
+            : volume.withProvisional(false).withMoveFailure(null))
+        .withMove(move)
+        .withNetworks(networksOf(state, volume.name(), source));
+  }
+
   /** Returns the volumes of the move with the given attempt, sorted by name. */
   public static List<Volume> of(ClusterState state, Id attempt) {
     return state

@@ -3,6 +3,7 @@ package dev.skep.cli.progress;
 import dev.skep.api.wire.rest.ErrorResponse;
 import dev.skep.api.wire.rest.NodeView;
 import dev.skep.api.wire.rest.TaskView;
+import dev.skep.api.wire.rest.VolumeView;
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.client.DaemonException;
 import dev.skep.cli.text.NaturalOrder;
@@ -15,6 +16,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,6 +34,7 @@ public final class DrainCheck implements WaitCheck<NodeView> {
   /** The IDs of the tasks that were given time to finish. */
   private final Set<String> finishing = new HashSet<>();
 
+  private final SwitchoverProgress switchovers = new SwitchoverProgress();
   private List<DrainProgress> progress = List.of();
   private @Nullable Instant lastChange;
 
@@ -52,15 +55,16 @@ public final class DrainCheck implements WaitCheck<NodeView> {
   public static DrainCheck beforeDrain(DaemonClient daemon, String node, Consumer<String> output) {
     DrainCheck check = new DrainCheck(daemon, node, output);
     check.recordTasks();
+    List<VolumeView> volumes = daemon.list("/volumes", VolumeView.class);
+    if (volumes.stream().anyMatch(volume -> volume.standby() != null)) {
+      check.switchovers.record(volumes, check.node().id());
+    }
     return check;
   }
 
   @Override
   public WaitStatus<NodeView> poll(Instant now) {
-    NodeView view =
-        daemon
-            .get("/nodes/" + DaemonClient.encode(node) + "?fresh=true", NodeView.Detail.class)
-            .node();
+    NodeView view = node();
     if (!view.availability().equals("drain")) {
       return WaitStatus.failed(describe("is no longer set to drain"));
     }
@@ -70,7 +74,11 @@ public final class DrainCheck implements WaitCheck<NodeView> {
       lastChange = now;
     }
     if (progress.stream().allMatch(DrainProgress::isFinished)) {
-      return WaitStatus.done(view);
+      return switchovers.failures().isEmpty()
+          ? WaitStatus.done(view)
+          : WaitStatus.failed(
+              "node %s is drained, but a switchover has failed\n  %s"
+                  .formatted(node, String.join("\n  ", switchovers.failures())));
     }
     if (isBlocked() && !now.isBefore(lastChange.plus(StabilityTracker.IDLE_TIMEOUT))) {
       return new WaitStatus.Failed<>(
@@ -94,23 +102,35 @@ public final class DrainCheck implements WaitCheck<NodeView> {
 
   /** Fetches the progress, and prints what has changed. */
   private void update(NodeView view) {
+    // The volumes are read first, so that the tasks are at least as recent as a finished
+    // switchover.
+    List<DrainProgress> volumes =
+        switchovers.update(daemon.list("/volumes?fresh=true", VolumeView.class), view);
     recordTasks();
     Map<String, List<TaskView>> byService = new HashMap<>();
     List<DrainProgress> current =
-        tasks.values().stream()
-            .map(task ->
-                DrainProgress.of(
-                    task,
-                    byService.computeIfAbsent(task.serviceId(), this::tasksOf),
-                    view.state().equals("down"),
-                    finishing.contains(task.id())))
-            .distinct()
-            .sorted(Comparator.comparing(DrainProgress::line, NaturalOrder.ORDER))
+        Stream.concat(
+                volumes.stream(),
+                tasks.values().stream()
+                    .map(task ->
+                        DrainProgress.of(
+                            task,
+                            byService.computeIfAbsent(task.serviceId(), this::tasksOf),
+                            view.state().equals("down"),
+                            finishing.contains(task.id())))
+                    .distinct()
+                    .sorted(Comparator.comparing(DrainProgress::line, NaturalOrder.ORDER)))
             .toList();
     current.stream()
         .filter(task -> !progress.contains(task))
         .forEach(task -> output.accept(task.line()));
     progress = current;
+  }
+
+  private NodeView node() {
+    return daemon
+        .get("/nodes/" + DaemonClient.encode(node) + "?fresh=true", NodeView.Detail.class)
+        .node();
   }
 
   private void recordTasks() {

@@ -47,8 +47,10 @@ class WaitingCommandsTest {
               Map.entry("git sync", "prod"),
               Map.entry("job run", "--wait report"),
               Map.entry("backup run", "--wait nightly"),
+              Map.entry("volume failover", "data"),
               Map.entry("volume move", "data b"),
               Map.entry("volume restore", "data"),
+              Map.entry("volume switchover", "data"),
               Map.entry("swarm ca", "--rotate")));
 
   /** The commands that need SSH hosts or a Docker Engine. Their own tests cover their waits. */
@@ -66,6 +68,8 @@ class WaitingCommandsTest {
   private static final String SOURCE = "{'generation':1," + HEALTH + "}";
   private static final String VOLUME =
       "{'nodeId':'a','move':{'nodeId':'b','phase':'copying','volumes':['data']}}";
+  private static final String FAILOVER =
+      "{'volumes':['data'],'nodeId':'b','capturedAt':'1970-01-01T00:00:00Z'}";
   private static final String ROTATION = "{'rotationInProgress':true}";
   private static final String TASKS =
       "[{'id':'t','serviceId':'web','desired':'running','state':'starting'}]";
@@ -84,6 +88,9 @@ class WaitingCommandsTest {
           Map.entry("POST /services/web/rebalance", "{'services':[" + REBALANCE + "]}"),
           Map.entry("POST /rebalance", "{'services':[" + REBALANCE + "]}"),
           Map.entry("GET /tasks", TASKS),
+          Map.entry("GET /volumes", "[]"),
+          Map.entry("GET /volumes/data/failover", FAILOVER),
+          Map.entry("POST /volumes/data/failover", FAILOVER),
           Map.entry("PATCH /nodes/a", "{}"),
           Map.entry(
               "POST /nodes/a/drain",
@@ -92,6 +99,7 @@ class WaitingCommandsTest {
           Map.entry("POST /gitsources/prod/sync", SOURCE),
           Map.entry("POST /jobs/report/run", RUNS),
           Map.entry("POST /backups/nightly/run", RUNS),
+          Map.entry("POST /volumes/data/switchover", "{'volume':" + VOLUME + "}"),
           Map.entry("POST /volumes/data/move", "{'volume':" + VOLUME + "}"),
           Map.entry(
               "POST /volumes/data/restore",
@@ -111,6 +119,7 @@ class WaitingCommandsTest {
           Map.entry("GET /jobs/report", RUNS),
           Map.entry("GET /backups/nightly", RUNS),
           Map.entry("GET /backups/hourly", "{'restores':[{'id':'r','phase':'downloading'}]}"),
+          Map.entry("GET /volumes?fresh=true", "[]"),
           Map.entry("GET /volumes/data", VOLUME),
           Map.entry("GET /volumes/data/move", "{'pass':1}"),
           Map.entry("GET /swarm/ca", ROTATION));

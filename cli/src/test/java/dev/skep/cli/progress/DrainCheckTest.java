@@ -39,6 +39,7 @@ class DrainCheckTest {
   void start() throws IOException {
     daemon = new ScriptedDaemon(directory.resolve("s"));
     daemon.json("GET /tasks?node=a", 200, "[" + RUNNING + "]");
+    daemon.json("GET /volumes", 200, "[]");
     setNode("drain", "ready");
   }
 

@@ -325,7 +325,16 @@ public record Placement(
 
     /** Selects the node for new volumes, preferably one that suits all services that share them. */
     private void placeAndBind(Task task, AnyNode any, TaskRequirements requirements) {
-      List<CandidateNode> feasible = feasibleNodes(requirements, candidates.values());
+      List<CandidateNode> feasible = new ArrayList<>();
+      List<Reason> occupied = new ArrayList<>();
+      for (CandidateNode node : feasibleNodes(requirements, candidates.values())) {
+        VolumeCopies.findIncompleteCopy(node.node(), any.volumes())
+            .ifPresentOrElse(occupied::add, () -> feasible.add(node));
+      }
+      if (feasible.isEmpty() && !occupied.isEmpty()) {
+        hold(task, occupied.getFirst(), Obstacle.VOLUME_UNAVAILABLE);
+        return;
+      }
       List<CandidateNode> shared =
           feasible.stream()
               .filter(

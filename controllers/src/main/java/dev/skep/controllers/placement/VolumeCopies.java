@@ -2,6 +2,8 @@ package dev.skep.controllers.placement;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.Reason;
+import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.state.ClusterState;
@@ -48,6 +50,15 @@ public final class VolumeCopies {
         .filter(node -> node.status().state() != Node.State.DOWN)
         .filter(node -> node.description().hasLocalVolume(name))
         .toList();
+  }
+
+  /** Returns why a node cannot create one of the given volumes: it has an incomplete copy of it. */
+  static Optional<Reason> findIncompleteCopy(Node node, List<String> names) {
+    @Nullable VolumeInventory inventory = node.description().volumes();
+    return names.stream()
+        .filter(name -> inventory != null && inventory.incomplete().containsKey(name))
+        .findFirst()
+        .map(name -> ReasonCode.VOLUME_COPY_INCOMPLETE.of(name, node.meta().name()));
   }
 
   /** Returns whether a node has a volume with this name that does not store its data locally. */

@@ -80,6 +80,11 @@ final class VolumePlacement {
     names.addAll(unbound);
     return locateExistingCopies(unbound, constraints, located)
         .or(() -> findLeftBehind(unbound, located))
+        .or(() ->
+            located.values().stream()
+                .flatMap(node -> VolumeCopies.findIncompleteCopy(node, unbound).stream())
+                .findFirst()
+                .map(Blocked::new))
         .orElseGet(() -> located.isEmpty() ? anyNode(names) : commonNode(names, located));
   }
 

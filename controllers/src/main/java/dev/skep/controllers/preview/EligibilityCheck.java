@@ -12,11 +12,13 @@ import dev.skep.api.model.ServiceSpec.Mode;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
+import dev.skep.api.state.Switchovers;
 import dev.skep.api.state.Transaction;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.TaskState;
 import dev.skep.controllers.Observations;
+import dev.skep.controllers.health.Switchover;
 import dev.skep.controllers.ingress.ProxyController;
 import dev.skep.controllers.placement.NodeEligibility;
 import dev.skep.controllers.placement.NodeFit;
@@ -136,9 +138,15 @@ public final class EligibilityCheck {
             changedSpecs.keySet().stream().filter(this::needsNewPlacement),
             changedNodes.stream()
                 .flatMap(before::tasksOnNode)
-                .filter(task -> isActive(task) && losesNode(nodes, task))
+                .filter(
+                    task -> isActive(task) && losesNode(nodes, task) && !switchesOver(nodes, task))
                 .map(Task::service))
         .distinct();
+  }
+
+  private static boolean switchesOver(ClusterState nodes, Task task) {
+    return PlacedTask.of(task, nodes).node().filter(Switchovers::isDraining).isPresent()
+        && Switchover.of(nodes, task).filter(Switchover::followsDrain).isPresent();
   }
 
   private boolean needsNewPlacement(Id service) {

@@ -35,6 +35,7 @@ import dev.skep.controllers.task.StartDeadlineController;
 import dev.skep.controllers.task.VolumeAdoptionController;
 import dev.skep.controllers.task.VolumeTakeoverController;
 import dev.skep.controllers.volume.StandbyHealthController;
+import dev.skep.controllers.volume.SwitchoverController;
 import java.util.List;
 
 /** Provides the controllers that a manager runs. */
@@ -71,6 +72,7 @@ public final class StandardControllers {
         new VolumeTakeoverController(),
         new FailoverController(),
         new StandbyHealthController(),
+        new SwitchoverController(),
         new BackupController(),
         new VolumeHoldController(),
         new TaskGcController(),

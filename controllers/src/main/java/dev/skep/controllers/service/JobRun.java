@@ -62,6 +62,7 @@ record JobRun(ServiceSlots slots) {
                     placed.task().withDesired(TaskState.REMOVE),
                     placed.node(),
                     false,
+                    false,
                     placed.volume(),
                     false)
                 : placed)

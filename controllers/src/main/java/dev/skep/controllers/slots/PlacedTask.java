@@ -8,6 +8,7 @@ import dev.skep.api.model.Task;
 import dev.skep.api.model.UpdateStatus;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.OneTimeWork;
+import dev.skep.api.state.Switchovers;
 import dev.skep.api.value.TaskState;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -20,6 +21,8 @@ import org.jspecify.annotations.Nullable;
  * @param outlastsDrain whether the task keeps running on its drained node until an eviction has
  *     replaced it. This applies to the running tasks of replicated {@code start-first} services
  *     that pin no volume.
+ * @param awaitsSwitchover whether the task keeps running on its drained node until the switchover
+ *     of its volumes stops it
  * @param volume the binding that confines the task; empty if there is none, or if the task is
  *     unassigned or has terminated
  * @param finishesFirst whether the task performs {@linkplain OneTimeWork one-time work} that may
@@ -30,6 +33,7 @@ public record PlacedTask(
     Task task,
     Optional<Node> node,
     boolean outlastsDrain,
+    boolean awaitsSwitchover,
     Optional<VolumeStatus> volume,
     boolean finishesFirst) {
 
@@ -55,7 +59,10 @@ public record PlacedTask(
                 .filter(bound -> !bound.equals(task.node()))
                 .isEmpty()
             && OneTimeWork.isPerformedBy(state, task.service());
-    return new PlacedTask(task, node, outlastsDrain && !finishesFirst, volume, finishesFirst);
+    boolean awaitsSwitchover =
+        runsOnDrainedNode && Switchovers.keepsRunning(state, task, node.get());
+    return new PlacedTask(
+        task, node, outlastsDrain && !finishesFirst, awaitsSwitchover, volume, finishesFirst);
   }
 
   private static boolean startsFirst(Id service, ClusterState state) {
@@ -140,7 +147,10 @@ public record PlacedTask(
   public boolean needsReplacement() {
     return task.shouldRun()
         && !finishesFirst
-        && (task.state().isTerminal() || canLeaveLostNode() || mustStopForDrain() || isDisplaced());
+        && (task.state().isTerminal()
+            || canLeaveLostNode()
+            || (mustStopForDrain() && !awaitsSwitchover)
+            || isDisplaced());
   }
 
   private boolean canLeaveLostNode() {

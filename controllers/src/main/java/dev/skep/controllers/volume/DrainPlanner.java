@@ -6,6 +6,7 @@ import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.Switchovers;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.api.state.index.NodeReservations;
 import dev.skep.api.value.Quantities;
@@ -270,7 +271,8 @@ public final class DrainPlanner {
         .filter(inventory -> inventory.nonLocal().contains(name))
         .isPresent()) {
       return Optional.of("has a volume %s that is not local".formatted(name));
-    } else if (!node.description().hasLocalVolume(name)) {
+    } else if (!node.description().hasLocalVolume(name)
+        || Switchovers.hasReusableCopy(volume, node)) {
       return Optional.empty();
     } else if (volume.releasedNodes().contains(node.id())) {
       return Optional.of("has a released copy of %s, which may have later writes".formatted(name));
@@ -293,7 +295,8 @@ public final class DrainPlanner {
   }
 
   /**
-   * Returns the suitable nodes by the users' spread preferences, and then as the scheduler does.
+   * Returns the suitable nodes, starting with the standby's, then by the users' spread preferences,
+   * and then as the scheduler does.
    */
   private List<Target> rank(VolumeGroup group) {
     List<Target> suitable =
@@ -305,13 +308,16 @@ public final class DrainPlanner {
     List<Node> order =
         rulesOf(first)
             .rank(suitable.stream().map(it -> it.loadFor(first, it.reservations)).toList());
+    List<Id> standbys = group.standbyNodes();
     Map<Id, Integer> positions = new HashMap<>();
     order.forEach(node -> positions.put(node.id(), positions.size()));
     return suitable.stream()
         .sorted(
             group.users().stream()
                 .map(this::bySpread)
-                .reduce((_, _) -> 0, Comparator::thenComparing)
+                .reduce(
+                    Comparator.comparing(it -> !standbys.contains(it.node.id())),
+                    Comparator::thenComparing)
                 .thenComparing(it -> positions.getOrDefault(it.node.id(), 0)))
         .toList();
   }

@@ -7,9 +7,12 @@ import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.Standbys;
+import dev.skep.api.state.Switchovers;
 import dev.skep.api.state.VolumeMoves;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.api.value.Quantities;
+import dev.skep.api.value.StoredVolume;
 import dev.skep.api.value.TaskState;
 import dev.skep.controllers.Observations;
 import dev.skep.controllers.placement.PlacementCheck;
@@ -36,6 +39,8 @@ import org.jspecify.annotations.Nullable;
  * volume that the user asked to replace, and only after it has seen the original. It never deletes
  * a copy that it has completed, because users can see that copy and may already rely on it. {@link
  * CleanupPlanner} deletes the incomplete copies of a move that has failed.
+ *
+ * <p>A switchover adopts the standby copy instead of creating one, and never deletes it.
  */
 public final class MovePlanner {
   /**
@@ -113,7 +118,7 @@ public final class MovePlanner {
         || move().bytesPerSecond() != progress.move().bytesPerSecond()) {
       return Optional.of(new MoveStep.Done());
     }
-    return findOutage(progress.source(), SOURCE_DOWN_TIMEOUT)
+    return findSourceOutage()
         .or(() -> findOutage(target, OUTAGE_TIMEOUT))
         .or(() ->
             findUnavailableTarget()
@@ -124,6 +129,22 @@ public final class MovePlanner {
 
   private Volume.Move move() {
     return Objects.requireNonNull(volumes.getFirst().move());
+  }
+
+  /** A move must not delay the failover of a volume that has a standby. */
+  private Optional<MoveStep> findSourceOutage() {
+    boolean hasStandby = volumes.stream().anyMatch(volume -> volume.standby() != null);
+    return isIndependentOfSource()
+        ? Optional.empty()
+        : findOutage(progress.source(), hasStandby ? Duration.ZERO : SOURCE_DOWN_TIMEOUT);
+  }
+
+  /**
+   * Returns whether this is a switchover whose copies are verified. It finishes even if the source
+   * fails, because the alternative is a failover, which loses writes.
+   */
+  private boolean isIndependentOfSource() {
+    return move().phase() == Volume.Move.Phase.SWITCHING && !progress.standbyCopies().isEmpty();
   }
 
   private Optional<MoveStep> findOutage(Id id, Duration timeout) {
@@ -208,6 +229,9 @@ public final class MovePlanner {
     }
     for (Observation observed : progress.observed()) {
       if (!progress.copies().containsKey(observed.name())) {
+        if (isReusable(observed)) {
+          return reuse(observed.name());
+        }
         return observed
             .target()
             .<MoveStep>map(MoveStep.Delete::new)
@@ -220,6 +244,23 @@ public final class MovePlanner {
     return needsLivePass()
         ? new MoveStep.LivePass()
         : findObstacle().map(this::abort).orElseGet(MoveStep.Stop::new);
+  }
+
+  private boolean isReusable(Observation observed) {
+    return observed.target().filter(it -> it.local() && !it.incomplete()).isPresent()
+        && Switchovers.hasReusableCopy(
+            state.volumeByName(observed.name()).orElseThrow(), targetNode());
+  }
+
+  /** The node first has to record that its copy is outdated. */
+  private MoveStep reuse(String name) {
+    Volume volume = state.volumeByName(name).orElseThrow();
+    return Objects.requireNonNull(targetNode().description().volumeStamp(name)).bound()
+        ? new MoveStep.Wait(Awaited.INVENTORY)
+        : new MoveStep.Reuse(
+            name,
+            progress.standbyCopies().getOrDefault(name, progress.newCopy(volume)),
+            volume.generation());
   }
 
   /** Returns whether another pass is likely to shorten the final pass. */
@@ -341,7 +382,7 @@ public final class MovePlanner {
     if (progress.stage() != Stage.MARKED) {
       return new MoveStep.MarkComplete(copies);
     } else if (progress.observed().isEmpty()) {
-      return new MoveStep.Inspect(true);
+      return isIndependentOfSource() ? new MoveStep.InspectCopies() : new MoveStep.Inspect(true);
     } else if (!progress.observed().stream()
         .allMatch(it -> it.target().filter(copy -> copies.contains(copy.copy())).isPresent())) {
       return abort(ReasonCode.VOLUME_COPY_DELETED.of(hostname(target)));
@@ -388,8 +429,19 @@ public final class MovePlanner {
     }
     return observed
         .target()
-        .filter(existing -> !existing.local() || !(existing.incomplete() || move().replace()))
+        .filter(existing ->
+            !existing.local()
+                || holdsRound(existing)
+                || !(existing.incomplete() || move().replace() || isReusable(observed)))
         .map(_ -> ReasonCode.VOLUME_EXISTS_ON_TARGET.of(observed.name(), hostname(target)));
+  }
+
+  /** Returns whether a copy that the move cannot adopt has a round, such as a retained one. */
+  private boolean holdsRound(StoredVolume existing) {
+    return existing.incomplete()
+        && Standbys.of(state.volumeByName(existing.name()).orElseThrow())
+            .rounds()
+            .anyMatch(round -> round.copy().id().equals(existing.copy()));
   }
 
   /** A copy is complete too early if a user has deleted its marker. */

@@ -6,6 +6,7 @@ import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.IncompleteCopies;
+import dev.skep.api.state.Switchovers;
 import dev.skep.api.state.VolumeMoves;
 import dev.skep.api.value.StoredVolume;
 import java.time.Instant;
@@ -28,6 +29,8 @@ import org.jspecify.annotations.Nullable;
  * @param stage the latest stage that this term has reached
  * @param space the result of {@link MoveStep.Measure}, or null
  * @param copies the ID of the copy that this term uses, by the volume's name
+ * @param standbyCopies the ID of the standby copy on the target, by the volume's name. The move
+ *     adopts such a copy.
  * @param passes the finished live passes, oldest first
  * @param failedPasses the number of passes that have failed
  * @param replaced whether this term may have deleted a complete volume on the target
@@ -45,6 +48,7 @@ public record MoveProgress(
     Stage stage,
     @Nullable Space space,
     Map<String, String> copies,
+    Map<String, String> standbyCopies,
     List<Pass> passes,
     int failedPasses,
     boolean replaced,
@@ -102,6 +106,7 @@ public record MoveProgress(
                 Stage.STARTED,
                 null,
                 Map.of(),
+                standbyCopies(state, volume.move()),
                 List.of(),
                 0,
                 false,
@@ -111,6 +116,14 @@ public record MoveProgress(
                 now));
   }
 
+  private static Map<String, String> standbyCopies(ClusterState state, Volume.Move move) {
+    Map<String, String> copies = new TreeMap<>();
+    for (Volume volume : VolumeMoves.of(state, move.attempt())) {
+      Switchovers.copyOn(volume, move.target()).ifPresent(it -> copies.put(volume.name(), it.id()));
+    }
+    return Collections.unmodifiableMap(copies);
+  }
+
   /** Returns the progress after a step without a result has succeeded. */
   public MoveProgress after(MoveStep step, Instant now) {
     MoveProgress next = withObserved(List.of()).withFailure(null);
@@ -118,6 +131,7 @@ public record MoveProgress(
       case MoveStep.Delete delete -> next.deleting(delete).advancedAt(now);
       case MoveStep.Create(StoredVolume original, String copy) ->
           next.using(original.name(), copy).advancedAt(now);
+      case MoveStep.Reuse reuse -> next.using(reuse.volume(), reuse.copy()).advancedAt(now);
       case MoveStep.FinalPass _ -> next.withStage(Stage.VERIFIED).advancedAt(now);
       case MoveStep.MarkComplete _ -> next.withStage(Stage.MARKED).advancedAt(now);
       // These waits have their own timeouts.
@@ -183,8 +197,11 @@ public record MoveProgress(
         + IncompleteCopies.idSuffix(volume);
   }
 
-  /** Returns whether this move has created a volume, in this term or an earlier one. */
+  /**
+   * Returns whether this move has created a volume, in any term, or adopts it as a standby copy.
+   */
   boolean created(StoredVolume found) {
-    return found.copy().startsWith(move.attempt().toString());
+    return found.copy().startsWith(move.attempt().toString())
+        || (found.incomplete() && found.copy().equals(standbyCopies.get(found.name())));
   }
 }

@@ -38,6 +38,9 @@ public sealed interface MoveStep {
    */
   record Inspect(boolean stopped) implements MoveStep {}
 
+  /** Observes the volumes only on the target, and then has a quorum confirm the term. */
+  record InspectCopies() implements MoveStep {}
+
   /** Measures the space that the copies need, and the space that the target has. */
   record Measure() implements MoveStep {}
 
@@ -46,6 +49,13 @@ public sealed interface MoveStep {
 
   /** Creates an empty, incomplete copy with the given ID on the target. */
   record Create(StoredVolume original, String copy) implements MoveStep {}
+
+  /**
+   * Turns the target's previous copy into an incomplete copy with the given ID.
+   *
+   * @param generation the current generation, which the previous copy's stamp must not exceed
+   */
+  record Reuse(String volume, String copy, long generation) implements MoveStep {}
 
   /** Brings the incomplete copies up to date while the tasks run. */
   record LivePass() implements MoveStep {}

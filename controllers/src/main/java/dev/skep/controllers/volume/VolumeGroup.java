@@ -4,9 +4,11 @@ import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.Standby;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.Switchovers;
 import dev.skep.api.state.VolumeMoves;
 import dev.skep.api.state.VolumeUse;
 import java.util.ArrayList;
@@ -104,6 +106,15 @@ record VolumeGroup(List<Volume> volumes, List<User> users) {
 
   List<String> services() {
     return users.stream().map(user -> user.spec.name()).distinct().sorted().toList();
+  }
+
+  /** Returns the nodes that have or receive a standby copy of one of the volumes. */
+  List<Id> standbyNodes() {
+    return volumes.stream()
+        .flatMap(Switchovers::copies)
+        .map(Standby.Copy::node)
+        .distinct()
+        .toList();
   }
 
   boolean isMoving() {

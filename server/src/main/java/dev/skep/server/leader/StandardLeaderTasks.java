@@ -74,7 +74,7 @@ public record StandardLeaderTasks(
     AutoscaleTask autoscaler = new AutoscaleTask(load, clock);
     ImageTransferTask transfers = new ImageTransferTask(images);
     NotificationTask notifications = new NotificationTask(vertx, clock);
-    VolumeMoveTask moves = new VolumeMoveTask(volumes, transfer);
+    VolumeMoveTask moves = new VolumeMoveTask(volumes, transfer, standbyCopies);
     ImageReplicationTask replication = new ImageReplicationTask(images, clock);
     LeaderTaskRunner runner =
         new LeaderTaskRunner(

@@ -13,6 +13,7 @@ import dev.skep.api.model.Node;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.OneTimeWork;
+import dev.skep.api.state.Switchovers;
 import dev.skep.api.wire.rest.DrainView;
 import dev.skep.controllers.preview.EligibilityCheck;
 import dev.skep.controllers.volume.DrainPlan;
@@ -72,14 +73,14 @@ public final class DrainOperations {
       Rejection.requireForce(force, harms(state, node, plan));
       List<String> starting = findStarting(state, node, plan);
       if (dryRun || !starting.isEmpty()) {
-        return view(node, plan, starting, previewWarnings(state, node, plan, options));
+        return view(state, node, plan, starting, previewWarnings(state, node, plan, options));
       }
       AdmissionFunction step =
           plan.moves().isEmpty()
               ? ImpactReview.withEligibilityCheck((latest, request) -> drain(latest, request, node))
               : startAgreed(plan.moves().getFirst(), options);
       AdmittedRequest done = change.submitConfirmed(step).toCompletableFuture().join().admitted();
-      return view(node, plan, starting, ImpactReview.warnings(done, true));
+      return view(state, node, plan, starting, ImpactReview.warnings(done, true));
     });
   }
 
@@ -254,17 +255,17 @@ public final class DrainOperations {
   }
 
   private static DrainView view(
-      Node node, DrainPlan plan, List<String> starting, List<String> warnings) {
+      ClusterState state, Node node, DrainPlan plan, List<String> starting, List<String> warnings) {
     return new DrainView(
         node.id().toString(),
         node.meta().name(),
-        plan.moves().stream().map(DrainOperations::view).toList(),
+        plan.moves().stream().map(move -> view(state, move)).toList(),
         starting,
         plan.unpinned(),
         warnings);
   }
 
-  private static DrainView.Move view(DrainPlan.Move move) {
+  private static DrainView.Move view(ClusterState state, DrainPlan.Move move) {
     Node target = move.target();
     return new DrainView.Move(
         move.volumes(),
@@ -274,6 +275,11 @@ public final class DrainOperations {
         move.bytes(),
         move.volumes().stream()
             .filter(name -> !move.started() && target.description().hasLocalVolume(name))
+            .filter(name ->
+                state
+                    .volumeByName(name)
+                    .filter(it -> Switchovers.hasReusableCopy(it, target))
+                    .isEmpty())
             .toList());
   }
 }

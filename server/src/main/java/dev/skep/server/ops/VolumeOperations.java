@@ -6,6 +6,7 @@ import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.decision.Request;
 import dev.skep.admission.volume.DataLossWarnings;
 import dev.skep.admission.volume.MoveAdmission;
+import dev.skep.admission.volume.SwitchoverAdmission;
 import dev.skep.admission.volume.VolumeAdmission;
 import dev.skep.admission.volume.VolumeLookup;
 import dev.skep.api.Id;
@@ -121,6 +122,20 @@ public final class VolumeOperations {
           new VolumeViews(state, VolumeSizes.NONE).of(name),
           ImpactReview.unconfirmedWarnings(result.admitted(), obstacles),
           !obstacles.isEmpty());
+    });
+  }
+
+  /** Starts a move to the node of a volume's standby, or returns the one that is in progress. */
+  public CompletionStage<VolumeView.Outcome> switchOver(String name) {
+    ChangeRequest change = authorizer.change();
+    AdmissionFunction start = (state, request) -> SwitchoverAdmission.start(state, request, name);
+    return blocking(() -> {
+      checkEngines(latest(change.cluster().store()), start);
+      SubmitResult result = change.submitConfirmed(start).toCompletableFuture().join();
+      return outcome(
+          result.committed().state(),
+          name,
+          ImpactReview.unconfirmedWarnings(result.admitted(), List.of()));
     });
   }
 

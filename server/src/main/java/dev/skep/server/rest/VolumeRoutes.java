@@ -42,6 +42,10 @@ final class VolumeRoutes {
         new Command(POST, "/volumes/{name}/failover", VolumeRoutes::failover),
         new Command(
             POST,
+            "/volumes/{name}/switchover",
+            context -> volumes(context).switchOver(context.name())),
+        new Command(
+            POST,
             "/volumes/{name}/release",
             context -> volumes(context).release(context.name(), context.force())));
   }

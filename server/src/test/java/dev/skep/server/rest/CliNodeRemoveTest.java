@@ -71,7 +71,7 @@ class CliNodeRemoveTest {
     CliResult result = cli.skep("node", "rm", "--drain", "--timeout=0s", "node-2");
 
     assertThat(result.code()).isEqualTo(3);
-    assertThat(result.err()).contains("only node-2 stores image web", "--force");
+    assertThat(result.err()).contains("such as node-2, store image web", "--force");
     assertThat(nodeExists()).isTrue();
     assertThat(cli.runOk("node", "rm", "--drain", "--force", "node-2")).contains("node-2: removed");
   }

@@ -134,7 +134,7 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
   private final FakeVolumeTransfer transfer = new FakeVolumeTransfer(this::volumes);
   private final FakeVolumeCaptures captures = new FakeVolumeCaptures(this::volumes);
   private final FakeStandbyCopies standbyCopies = new FakeStandbyCopies(this::volumes);
-  private final VolumeMoveTask moves = new VolumeMoveTask(this::volumes, transfer);
+  private final VolumeMoveTask moves = new VolumeMoveTask(this::volumes, transfer, standbyCopies);
   private final Set<String> brokenImages = new CopyOnWriteArraySet<>(Set.of(BROKEN_IMAGE));
   private final AuditLog auditLog = new InMemoryAuditLog();
   private final NodeTunnels tunnels;

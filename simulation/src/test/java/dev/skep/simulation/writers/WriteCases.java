@@ -17,6 +17,7 @@ import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeCleanup;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
+import dev.skep.api.state.Switchovers;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.TaskState;
 import dev.skep.controllers.placement.NodeEligibility;
@@ -81,6 +82,10 @@ final class WriteCases {
           when volume.hold() == null
               && state.volumeByName(volume.name()).map(Volume::hold).isPresent() ->
           writeCase("Volume.hold", "no longer needed", mutation);
+      case Mutation.Put(Volume volume) when Switchovers.isInProgress(volume) ->
+          writeCase("Volume.move", "its node is drained", mutation);
+      case Mutation.Put(Volume volume) when Switchovers.isGivenUp(volume) ->
+          writeCase("Volume.moveFailure", "its node is or was drained", mutation);
       case Mutation.Put(Volume volume) when volume.move() != null || volume.moveFailure() != null ->
           writeCase("Volume", "it fails over", mutation);
       case Mutation.Put(Volume volume) ->

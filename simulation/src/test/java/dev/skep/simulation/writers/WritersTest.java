@@ -156,8 +156,6 @@ class WritersTest {
           "Volume.lineage",
           "Volume.stamped",
           "Volume.newer",
-          "Volume.move",
-          "Volume.moveFailure",
           "Volume.networks",
           "Volume.restore",
           "Volume.releasedNodes",
@@ -307,6 +305,7 @@ class WritersTest {
     failUpdateWithoutRollbackTarget(cluster);
     adoptAndTakeOverVolume(cluster);
     reportMissingStandby(cluster);
+
     runBackupAndReleaseHolds(cluster);
     cancelFailover(cluster);
     concludeSync(cluster);
@@ -325,6 +324,7 @@ class WritersTest {
     cluster.settle();
     assertThat(Stream.of(Kind.TASK, Kind.SERVICE, Kind.SERVICE_REVISION, Kind.STACK, Kind.BLOB))
         .allSatisfy(kind -> assertThat(cluster.count(kind)).isZero());
+    switchOverDrainedVolume(cluster);
     return cluster;
   }
 
@@ -469,6 +469,31 @@ class WritersTest {
     Volume.Move move = new Volume.Move(N2.id(), Samples.id("failover")).withFailover(failover);
     Volume volume = Volume.bound(Metadata.of(Samples.id("returned"), "returned", Map.of()), N1);
     cluster.commit(List.of(new Mutation.Put(volume.withMove(move))));
+    cluster.settle();
+  }
+
+  /** Drains the node of a volume whose standby has no node at first. */
+  private static void switchOverDrainedVolume(RecordingCluster cluster) {
+    Node drained = Samples.node("primary").withAvailability(Node.Availability.DRAIN);
+    Node primary =
+        drained.withDescription(
+            drained.description().withVolumes(VolumeInventory.of(List.of("paired"), List.of())));
+    Node standby = Samples.node("standby");
+    cluster.commit(
+        Samples.create(
+            SpecModifier.volume("paired")
+                .apply(Samples.spec("paired", 0))
+                .withStandby(StandbySpec.every(Duration.ofMinutes(1)))));
+    Volume volume = Volume.bound(Metadata.of(Samples.id("paired"), "paired", Map.of()), primary);
+    for (Node node : List.of(primary, standby)) {
+      cluster.observeNode(node, Duration.ofMinutes(1));
+      cluster.commit(List.of(new Mutation.Put(node)));
+    }
+    cluster.settle();
+    cluster.commit(List.of(new Mutation.Put(volume)));
+    cluster.settle();
+    Standby.Copy copy = new Standby.Copy(standby.id(), "standby", "copy");
+    cluster.commit(List.of(new Mutation.Put(volume.withStandby(Standby.NONE.withTarget(copy)))));
     cluster.settle();
   }
 

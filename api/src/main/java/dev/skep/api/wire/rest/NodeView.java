@@ -93,8 +93,8 @@ public record NodeView(
    *     no longer has it
    * @param issuer the PEM-encoded certificate of the root that signed the node's certificate, or
    *     empty if the cluster no longer has it
-   * @param removalBlockers the reasons why removing the node would abandon data, and therefore
-   *     requires force
+   * @param removalBlockers the reasons why removing the node after a drain would abandon data, and
+   *     therefore requires force
    */
   public record Detail(
       NodeView node, String trustRoot, String issuer, List<String> removalBlockers) {

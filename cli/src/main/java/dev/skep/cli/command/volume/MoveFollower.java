@@ -66,7 +66,10 @@ public final class MoveFollower {
       moved = waiter.await(continuation, _ -> check(progress));
     }
     command.println("Moved %s to %s".formatted(names(), moved.node()));
-    command.println("The previous copy remains on " + source);
+    command.println(
+        isReversed(moved)
+            ? "Node " + source + " becomes the standby"
+            : "The previous copy remains on " + source);
     return moved;
   }
 
@@ -78,9 +81,12 @@ public final class MoveFollower {
    */
   public void awaitServices(VolumeView moved) {
     String hint =
-        ("The original copy on %s is unchanged. To overwrite it with the current data and"
-                + " move the service back, run: skep volume move --replace %s %s")
-            .formatted(source, name, source);
+        isReversed(moved)
+            ? "To move the service back to %s, run: skep volume switchover %s"
+                .formatted(source, name)
+            : ("The original copy on %s is unchanged. To overwrite it with the current data and"
+                    + " move the service back, run: skep volume move --replace %s %s")
+                .formatted(source, name, source);
     long pause = -1;
     for (String volume : volumes) {
       ServiceStartCheck start = new ServiceStartCheck(command, waiter, volume, "moved", hint);
@@ -97,9 +103,16 @@ public final class MoveFollower {
               "The pause lasted %.1f s, including the time to stop and start",
               pause / 1000.0));
     }
-    command.println(
-        "To delete the previous copy, run: skep volume rm --node %s %s"
-            .formatted(source, String.join(" ", volumes)));
+    if (!isReversed(moved)) {
+      command.println(
+          "To delete the previous copy, run: skep volume rm --node %s %s"
+              .formatted(source, String.join(" ", volumes)));
+    }
+  }
+
+  /** Returns whether the previous copy becomes the standby copy, as it does after a switchover. */
+  private boolean isReversed(VolumeView moved) {
+    return moved.standby() != null && moved.standby().target().equals(source);
   }
 
   private WaitStatus<VolumeView> check(TransferProgress progress) {

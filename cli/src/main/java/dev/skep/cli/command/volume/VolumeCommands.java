@@ -31,6 +31,7 @@ public final class VolumeCommands extends CommandGroup {
     commands.put("release", Release::new);
     commands.put("restore", VolumeRestoreCommand::new);
     commands.put("rm", Rm::new);
+    commands.put("switchover", VolumeSwitchoverCommand::new);
   }
 
   @Command(

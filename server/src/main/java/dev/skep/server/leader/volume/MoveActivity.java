@@ -4,6 +4,7 @@ import dev.skep.admission.volume.MoveAdmission;
 import dev.skep.api.Id;
 import dev.skep.api.model.Reason;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.Switchovers;
 import dev.skep.api.store.StoreException;
 import dev.skep.api.value.StoredVolume;
 import dev.skep.api.wire.rest.VolumeView;
@@ -222,6 +223,18 @@ final class MoveActivity implements LeaderTask.Activity {
           context.confirmedState();
           return progress.afterInspection(observed);
         }
+        case MoveStep.InspectCopies _ -> {
+          List<MoveProgress.Observation> observed =
+              progress.volumes().stream().map(on::inspectCopy).toList();
+          context.confirmedState();
+          return progress.afterInspection(observed);
+        }
+        case MoveStep.Reuse(String volume, String copy, long generation) ->
+            task.standbyCopies()
+                .createFromPrevious(
+                    new StandbyCopies.Target(
+                        progress.move().target(), volume, copy, context.term()),
+                    generation);
         case MoveStep.Measure _ -> {
           MoveProgress.Space space = measure(progress);
           return progress.after(step, now()).withSpace(space);
@@ -285,7 +298,11 @@ final class MoveActivity implements LeaderTask.Activity {
               copy.getValue(),
               context.term(),
               pass,
-              limit);
+              limit,
+              context
+                  .state()
+                  .volumeByName(copy.getKey())
+                  .flatMap(volume -> Switchovers.roundToKeep(volume, copy.getValue())));
       long earlier = changed;
       var latest = new AtomicReference<>(new VolumeTransfer.Progress(0, 0, 0));
       try {

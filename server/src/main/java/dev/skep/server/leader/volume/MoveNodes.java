@@ -10,6 +10,7 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -53,6 +54,12 @@ final class MoveNodes implements AutoCloseable {
         target().get(volumes -> volumes.inspect(name)),
         from.get(volumes ->
             stopped ? volumes.runningContainers(name) : volumes.standaloneContainers(name, false)));
+  }
+
+  /** Observes a volume only on the target. See {@link MoveStep.InspectCopies}. */
+  MoveProgress.Observation inspectCopy(String name) {
+    return new MoveProgress.Observation(
+        name, Optional.empty(), null, target().get(volumes -> volumes.inspect(name)), List.of());
   }
 
   /**

@@ -23,10 +23,13 @@ import java.util.stream.Stream;
 public final class VolumeMoveTask implements LeaderTask<String> {
   private final NodeVolumes.Connector connector;
   private final VolumeTransfer transfer;
+  private final StandbyCopies standbyCopies;
   private final Map<String, VolumeView.MoveStatus> statuses = new ConcurrentHashMap<>();
   private volatile Observations observations = Observations.none();
 
-  public VolumeMoveTask(NodeVolumes.Connector connector, VolumeTransfer transfer) {
+  public VolumeMoveTask(
+      NodeVolumes.Connector connector, VolumeTransfer transfer, StandbyCopies standbyCopies) {
+    this.standbyCopies = standbyCopies;
     this.connector = connector;
     this.transfer = transfer;
   }
@@ -55,6 +58,10 @@ public final class VolumeMoveTask implements LeaderTask<String> {
 
   VolumeTransfer transfer() {
     return transfer;
+  }
+
+  StandbyCopies standbyCopies() {
+    return standbyCopies;
   }
 
   Observations observations() {

@@ -41,7 +41,7 @@ public final class NodeViews {
     Optional<Cluster.Trust> trust = state.cluster().map(Cluster::trust);
     List<String> blockers =
         AdmissionWarning.truncate(
-            DataLossWarnings.ofNodeRemoval(health.state(), node).stream()
+            DataLossWarnings.ofNodeRemovalAfterDrain(health.state(), node).stream()
                 .filter(AdmissionWarning::requiresForce)
                 .map(AdmissionWarning::message)
                 .toList());

@@ -1,0 +1,66 @@
+package dev.skep.admission.volume;
+
+import dev.skep.admission.decision.AdmittedRequest;
+import dev.skep.admission.decision.RejectedException;
+import dev.skep.admission.decision.Rejection;
+import dev.skep.admission.decision.Request;
+import dev.skep.admission.decision.TransactionBuilder;
+import dev.skep.api.model.Node;
+import dev.skep.api.model.ReasonCode;
+import dev.skep.api.model.Volume;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.Switchovers;
+import dev.skep.controllers.health.Switchover;
+import java.util.Objects;
+import java.util.Optional;
+
+/** Starts the switchovers that users request. {@link MoveAdmission} advances and ends them. */
+public final class SwitchoverAdmission {
+  private SwitchoverAdmission() {}
+
+  /**
+   * Starts moving a volume and its companions to the node of their standby. Nothing changes if that
+   * is already in progress.
+   *
+   * @throws dev.skep.admission.decision.RejectedException if the switchover cannot succeed
+   */
+  public static AdmittedRequest start(ClusterState state, Request request, String name) {
+    Optional<Volume> stored = state.volumeByName(name);
+    if (stored.isEmpty() && VolumeLookup.holders(state, name).isEmpty()) {
+      throw VolumeLookup.notFound(name);
+    }
+    Volume volume =
+        stored.filter(it -> Switchovers.appliesTo(state, it)).orElseThrow(() -> noStandby(name));
+    requirePrimary(state, volume);
+    if (Switchovers.isInProgress(volume)) {
+      return new TransactionBuilder(request, MoveAdmission.OPERATION).build();
+    }
+    Switchover switchover = Switchover.of(state, volume).orElseThrow(() -> noStandby(name));
+    if (switchover.obstacle() != null) {
+      throw Rejection.failedPrecondition(
+          ReasonCode.SWITCHOVER_UNAVAILABLE.of(name).causedBy(switchover.obstacle()).message(),
+          "Fix that and repeat the command, or choose another node with 'skep volume move %s NODE'."
+              .formatted(name));
+    }
+    String target = Objects.requireNonNull(switchover.target()).id().toString();
+    return MoveAdmission.start(state, request, name, target, false);
+  }
+
+  private static RejectedException noStandby(String name) {
+    return Rejection.failedPrecondition(
+        "volume " + name + " has no standby",
+        "Add 'x-skep: {standby: {}}' to its service, or run 'skep volume move %s NODE'."
+            .formatted(name));
+  }
+
+  private static void requirePrimary(ClusterState state, Volume volume) {
+    Optional<Node> primary = Optional.ofNullable(volume.node()).flatMap(state::node);
+    if (primary.filter(node -> !node.isDown()).isEmpty()) {
+      throw Rejection.failedPrecondition(
+          "a switchover needs the latest writes to volume %s, but node %s is down or has left the cluster"
+              .formatted(volume.name(), volume.hostname()),
+          "Wait for the node. If it is lost, run 'skep volume failover %s', which continues with the latest standby copy."
+              .formatted(volume.name()));
+    }
+  }
+}

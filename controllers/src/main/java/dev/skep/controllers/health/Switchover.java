@@ -1,0 +1,153 @@
+package dev.skep.controllers.health;
+
+import dev.skep.api.model.Node;
+import dev.skep.api.model.Reason;
+import dev.skep.api.model.ReasonCode;
+import dev.skep.api.model.ScheduledBackup;
+import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.Standby;
+import dev.skep.api.model.Task;
+import dev.skep.api.model.Volume;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.Standbys;
+import dev.skep.api.state.Switchovers;
+import dev.skep.api.state.VolumeUse;
+import dev.skep.controllers.placement.PlacementCheck;
+import dev.skep.controllers.placement.VolumeCopies;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A possible switchover of the volumes that move together.
+ *
+ * @param volumes the volumes, sorted by name
+ * @param target the standby's node, or null if there is none
+ * @param obstacle why the switchover cannot start now, or null if it can
+ */
+public record Switchover(List<Volume> volumes, @Nullable Node target, @Nullable Reason obstacle) {
+  public Switchover {
+    volumes = List.copyOf(volumes);
+  }
+
+  /** Returns the switchovers of all volumes that are bound to a node and have a standby. */
+  public static List<Switchover> from(ClusterState state, Node source) {
+    return Standbys.groups(state).stream()
+        .filter(group -> group.primary().equals(source.id()))
+        .map(group -> of(state, source, group))
+        .toList();
+  }
+
+  /** Returns the switchover of a volume, or empty if it has no standby or no node. */
+  public static Optional<Switchover> of(ClusterState state, Volume volume) {
+    return Standbys.groupOf(state, volume.name())
+        .flatMap(group -> state.node(group.primary()).map(source -> of(state, source, group)));
+  }
+
+  /** Returns the switchover that a drain of a task's node starts or continues, if there is one. */
+  public static Optional<Switchover> of(ClusterState state, Task task) {
+    return VolumeUse.bindings(state, task).stream()
+        .filter(volume -> Objects.equals(volume.node(), task.node()))
+        .findFirst()
+        .flatMap(volume -> of(state, volume));
+  }
+
+  /** Prefers the node that has the latest round, because less data has to be sent there. */
+  private static Switchover of(ClusterState state, Node source, Standbys.Group group) {
+    List<Switchover> candidates =
+        group.volumes().stream()
+            .flatMap(Switchovers::copies)
+            .map(Standby.Copy::node)
+            .distinct()
+            .flatMap(node -> state.node(node).stream())
+            .map(node ->
+                new Switchover(
+                    group.volumes(), node, findObstacle(state, source, group, node).orElse(null)))
+            .toList();
+    List<Reason> problems = group.problem().stream().toList();
+    return candidates.stream()
+        .filter(candidate -> candidate.obstacle == null)
+        .findFirst()
+        .or(() -> candidates.stream().findFirst())
+        .orElseGet(() ->
+            new Switchover(
+                group.volumes(), null, ReasonCode.SWITCHOVER_WITHOUT_NODE.of().causedBy(problems)));
+  }
+
+  /** Returns whether a drain of the node moves these volumes without any further request. */
+  public boolean followsDrain() {
+    return obstacle == null && volumes.stream().noneMatch(Switchovers::hasFailed);
+  }
+
+  private static Optional<Reason> findObstacle(
+      ClusterState state, Node source, Standbys.Group group, Node target) {
+    return findUnavailable(target)
+        .or(() ->
+            group.volumes().stream()
+                .flatMap(volume -> findObstacle(state, source, volume, target).stream())
+                .findFirst())
+        .or(() ->
+            group.services().stream()
+                .filter(service ->
+                    state
+                        .tasksOfService(service.id())
+                        .anyMatch(task -> needsNode(state, task, group)))
+                .flatMap(service ->
+                    new PlacementCheck(state, service.id())
+                            .whyUnsuitable(target)
+                            .map(
+                                ReasonCode.VOLUME_TARGET_UNSUITABLE.of(
+                                        service.meta().name(), target.meta().name())
+                                    ::causedBy)
+                            .stream())
+                .findFirst());
+  }
+
+  private static boolean needsNode(ClusterState state, Task task, Standbys.Group group) {
+    return task.shouldRun()
+        && !task.hasCompleted()
+        && group.names().stream().anyMatch(name -> VolumeUse.follows(state, task, name));
+  }
+
+  private static Optional<Reason> findUnavailable(Node node) {
+    Optional<ReasonCode> cause =
+        switch (node.availability()) {
+          case DRAIN -> Optional.of(ReasonCode.NODE_DRAINED);
+          case PAUSE -> Optional.of(ReasonCode.NODE_PAUSED);
+          case ACTIVE ->
+              node.status().state() == Node.State.READY
+                  ? Optional.empty()
+                  : Optional.of(
+                      node.isDown() ? ReasonCode.NODE_DOWN : ReasonCode.NODE_DISCONNECTED);
+        };
+    return cause.map(code ->
+        ReasonCode.VOLUME_OPERATION_NODE_UNAVAILABLE.of(node.meta().name()).causedBy(code.of("")));
+  }
+
+  private static Optional<Reason> findObstacle(
+      ClusterState state, Node source, Volume volume, Node target) {
+    String name = volume.name();
+    if (source.description().lacksLocalVolume(name)) {
+      return Optional.of(ReasonCode.VOLUME_NOT_ON_NODE.of(name, volume.hostname()));
+    } else if (volume.isMissingOrOutdated()) {
+      return Optional.of(ReasonCode.VOLUME_NOT_BOUND_INSTANCE.of(name, volume.hostname()));
+    } else if (state
+        .backups()
+        .flatMap(ScheduledBackup::activeRestores)
+        .anyMatch(restore -> restore.volume().equals(name))) {
+      return Optional.of(ReasonCode.SWITCHOVER_DURING_RESTORE.of(name));
+    } else if (VolumeCopies.hasNonLocalVolume(target, name)
+        || (target.description().hasLocalVolume(name)
+            && !Switchovers.hasReusableCopy(volume, target))) {
+      return Optional.of(ReasonCode.VOLUME_EXISTS_ON_TARGET.of(name, target.meta().name()));
+    }
+    return VolumeUse.usersOn(state, source.id(), name).stream()
+        .filter(task -> task.shouldRun() && !VolumeUse.follows(state, task, name))
+        .flatMap(task -> state.spec(task.service()).stream())
+        .map(ServiceSpec::name)
+        .min(Comparator.naturalOrder())
+        .map(service -> ReasonCode.VOLUME_USED_BY_UNPINNED_TASK.of(service, volume.hostname()));
+  }
+}

@@ -1,0 +1,228 @@
+package dev.skep.controllers.volume;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.skep.api.Id;
+import dev.skep.api.model.Node;
+import dev.skep.api.model.Node.Availability;
+import dev.skep.api.model.Reason;
+import dev.skep.api.model.ReasonCode;
+import dev.skep.api.model.Standby;
+import dev.skep.api.model.StandbySpec;
+import dev.skep.api.model.Volume;
+import dev.skep.api.model.Volume.Move.Phase;
+import dev.skep.api.model.VolumeInventory;
+import dev.skep.api.model.VolumeStamp;
+import dev.skep.api.state.Mutation;
+import dev.skep.api.state.Samples;
+import dev.skep.api.state.SpecModifier;
+import dev.skep.api.state.Standbys;
+import dev.skep.api.state.Switchovers;
+import dev.skep.controllers.ClusterFixture;
+import dev.skep.controllers.Observations;
+import dev.skep.controllers.task.VolumeCluster;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.junit.jupiter.api.Test;
+
+/** The service {@code db} has the volume {@code data} on node a, and its standby copy on node c. */
+class SwitchoverTest {
+  private static final Id B = Samples.id("b");
+  private static final Id C = Samples.id("c");
+  private static final Standby.Copy COPY = new Standby.Copy(C, "c", "standby");
+  private static final Standby.Round ROUND =
+      new Standby.Round(COPY, Samples.id("capture"), ClusterFixture.START, Duration.ZERO, 1);
+
+  private final ClusterFixture fixture = ClusterFixture.nodes("a", "b", "c");
+  private final VolumeCluster cluster = new VolumeCluster(fixture);
+
+  SwitchoverTest() {
+    cluster.hasVolumes("a", "data");
+    fixture.service(
+        "db",
+        1,
+        SpecModifier.volume("data"),
+        it -> it.withStandby(StandbySpec.every(Duration.ofMinutes(1))));
+    cluster.settle();
+    fixture.put(data().withStandby(new Standby(COPY, ROUND, null, 0)));
+  }
+
+  private Volume data() {
+    return cluster.volume("data");
+  }
+
+  private void set(String node, Availability availability) {
+    fixture.node(node, availability);
+    cluster.settle();
+  }
+
+  private MoveProgress start(Id target, Phase phase) {
+    fixture.put(
+        data()
+            .withMove(
+                new Volume.Move(target, Samples.id("attempt"))
+                    .withPhase(phase)
+                    .withCopy(phase == Phase.SWITCHING ? COPY.id() : "")));
+    return MoveProgress.start(fixture.state(), data(), Instant.EPOCH)
+        .orElseThrow()
+        .withSpace(new MoveProgress.Space(1, 1));
+  }
+
+  private static MoveProgress observe(MoveProgress progress, String target) {
+    return progress.afterInspection(
+        List.of(
+            new MoveProgress.Observation(
+                "data",
+                StoredVolumes.parse("complete", ""),
+                null,
+                StoredVolumes.parse(target, ""),
+                List.of())));
+  }
+
+  private MoveStep next(MoveProgress progress) {
+    return MovePlanner.next(fixture.state(), Observations.none(), progress, Instant.EPOCH);
+  }
+
+  private void reportIncomplete(String node) {
+    VolumeInventory inventory = VolumeInventory.EMPTY.withIncomplete(Map.of("other", "copy"));
+    fixture.apply(
+        new Mutation.DescribeNode(
+            Samples.id(node), fixture.node(node).description().withVolumes(inventory)));
+  }
+
+  @Test
+  void drainStartsASwitchoverAndTheTaskRunsUntilItsStop() {
+    set("a", Availability.DRAIN);
+    Volume.Move move = Objects.requireNonNull(data().move());
+    assertThat(move.target()).isEqualTo(C);
+    assertThat(cluster.running("db")).containsExactly("1@a");
+
+    fixture.put(data().withMove(move.withPhase(Phase.STOPPING)));
+    cluster.settle();
+    assertThat(cluster.running("db")).isEmpty();
+  }
+
+  @Test
+  void drainWithoutAUsableStandbyStopsTheTaskAndSwitchesOverLater() {
+    set("c", Availability.PAUSE);
+    set("a", Availability.DRAIN);
+    assertThat(data().moveFailure())
+        .hasToString("volume data cannot switch over to its standby: node c is paused");
+    assertThat(cluster.running("db")).isEmpty();
+
+    set("c", Availability.ACTIVE);
+    assertThat(Switchovers.isInProgress(data())).isTrue();
+  }
+
+  @Test
+  void drainWaitsForAStandbyNodeThatIsReconnecting() {
+    fixture.node("c", Node.State.UNKNOWN);
+    set("a", Availability.DRAIN);
+    assertThat(data().move()).isNull();
+    assertThat(cluster.running("db")).containsExactly("1@a");
+
+    fixture.node("c", Node.State.DOWN);
+    cluster.settle();
+    assertThat(cluster.running("db")).isEmpty();
+  }
+
+  @Test
+  void failedSwitchoverIsRepeatedOnlyByTheNextDrain() {
+    set("a", Availability.DRAIN);
+    Reason cause = ReasonCode.VOLUME_OPERATION_CANCELED.of();
+    fixture.put(
+        data()
+            .withMove(null)
+            .withMoveFailure(ReasonCode.SWITCHOVER_FAILED.of("data").causedBy(cause)));
+    cluster.settleAfter(Duration.ofHours(1));
+    assertThat(data().move()).isNull();
+    assertThat(cluster.running("db")).isEmpty();
+
+    set("a", Availability.ACTIVE);
+    assertThat(data().moveFailure()).isEqualTo(cause);
+    set("a", Availability.DRAIN);
+    assertThat(Switchovers.isInProgress(data())).isTrue();
+    assertThat(cluster.running("db")).containsExactly("1@a");
+  }
+
+  @Test
+  void shutdownStopsTheTaskWithoutASwitchover() {
+    fixture.node("a", Node.Departure.Kind.SHUTDOWN);
+    cluster.settle();
+    assertThat(data().move()).isNull();
+    assertThat(cluster.running("db")).isEmpty();
+  }
+
+  @Test
+  void drainPlanPrefersTheNodeOfTheStandby() {
+    DrainPlan plan =
+        DrainPlanner.plan(
+            fixture.state(),
+            fixture.node("a"),
+            DrainPlanner.Replace.NONE,
+            (_, _) -> DrainPlan.Space.UNMEASURED);
+    assertThat(plan.moves()).singleElement().extracting(it -> it.target().id()).isEqualTo(C);
+  }
+
+  @Test
+  void moveAdoptsTheStandbyCopyAndKeepsItsRound() {
+    MoveProgress progress = observe(start(C, Phase.COPYING), "incomplete standby");
+    assertThat(next(progress)).isEqualTo(new MoveStep.LivePass());
+    assertThat(progress.copies()).containsEntry("data", COPY.id());
+    assertThat(Switchovers.roundToKeep(data(), COPY.id())).contains(ROUND.capture());
+  }
+
+  @Test
+  void moveNeverDeletesARetainedRound() {
+    fixture.put(data().withRetiredStandby());
+    assertThat(next(observe(start(C, Phase.COPYING), "incomplete standby")))
+        .isInstanceOf(MoveStep.Abort.class);
+  }
+
+  @Test
+  void moveReusesOnlyThePreviousCopyOfASwitchover() {
+    cluster.hasStamp(
+        "b", "data", new VolumeStamp(data().id(), data().generation() - 1, "a", false));
+    assertThat(next(observe(start(B, Phase.COPYING), "complete")))
+        .isInstanceOf(MoveStep.Abort.class);
+
+    fixture.put(data().withStandby(Standbys.of(data()).withPreviousNodes(List.of(B))));
+    assertThat(next(observe(start(B, Phase.COPYING), "complete")))
+        .isInstanceOf(MoveStep.Reuse.class);
+  }
+
+  @Test
+  void moveDoesNotWaitForASourceThatCanFailOver() {
+    fixture.node("a", Node.State.DOWN);
+    assertThat(next(start(C, Phase.COPYING))).isInstanceOf(MoveStep.Abort.class);
+    assertThat(next(start(B, Phase.COPYING))).isInstanceOf(MoveStep.Abort.class);
+    assertThat(next(start(C, Phase.STOPPING))).isInstanceOf(MoveStep.Abort.class);
+  }
+
+  @Test
+  void verifiedSwitchoverFinishesWithoutItsSource() {
+    fixture.node("a", Node.State.DOWN);
+    MoveProgress progress = start(C, Phase.SWITCHING);
+    assertThat(next(progress)).isEqualTo(new MoveStep.MarkComplete(List.of(COPY.id())));
+    progress = progress.after(next(progress), Instant.EPOCH);
+    assertThat(next(progress)).isEqualTo(new MoveStep.InspectCopies());
+    cluster.hasVolumes("c", "data");
+    assertThat(next(observe(progress, "complete standby"))).isEqualTo(new MoveStep.Complete());
+  }
+
+  @Test
+  void newVolumeIsNeverBoundToAnIncompleteCopy() {
+    List.of("a", "b", "c").forEach(this::reportIncomplete);
+    fixture.service("mq", 1, SpecModifier.volume("other"));
+    cluster.settle();
+    assertThat(fixture.waitReason(fixture.newestTask("mq", 1).id()))
+        .contains("has an incomplete copy", "skep volume rm --force --node");
+
+    cluster.hasVolumes("c");
+    cluster.settle();
+    assertThat(cluster.running("mq")).containsExactly("1@c");
+  }
+}
