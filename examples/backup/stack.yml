@@ -7,7 +7,7 @@ services:
       POSTGRES_PASSWORD: ${POSTGRES_PASSWORD:-example}
     volumes: ["data:/var/lib/postgresql/data"]
     x-skep:
-      # The files of a running database are not consistent, so it stops while they are read.
-      backup: {stop: true, timeout: 10m}
+      # Optional: the longest time for which a backup may freeze the database to capture its files.
+      backup: {max_pause: 10s}
 volumes:
   data:

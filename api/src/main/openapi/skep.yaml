@@ -5023,7 +5023,7 @@ components:
           description: The name of the backup that saved the snapshot.
           type: string
         time:
-          description: The time at which the snapshot was started.
+          description: The time after which changes may be absent from the snapshot.
           type: string
           format: date-time
         onVolumeDisk:
@@ -6521,7 +6521,7 @@ components:
     BackupSnapshotView:
       type: object
       description: A snapshot in the repository of a backup.
-      required: [id, time, target, backup, cluster, instance, restored, complete]
+      required: [id, time, target, backup, cluster, instance, restored, complete, consistent]
       properties:
         id:
           description: The short ID of the snapshot.
@@ -6547,6 +6547,9 @@ components:
           type: boolean
         complete:
           description: Whether the run recorded in the repository that the snapshot has all files.
+          type: boolean
+        consistent:
+          description: False if restic read the files while a container could change them.
           type: boolean
     VolumeRestoreRequest:
       type: object

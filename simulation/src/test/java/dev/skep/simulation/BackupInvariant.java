@@ -7,12 +7,14 @@ import dev.skep.api.model.JobHistory.Run;
 import dev.skep.api.model.SavedSnapshot;
 import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.ScheduledBackup.Result;
+import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.Verification;
 import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeRestore;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.VolumeUse;
 import dev.skep.controllers.backup.BackupPlanner;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -24,10 +26,7 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Checks backup runs, holds and restores. All simulated volumes belong to services that stop for a
- * backup.
- */
+/** Checks backup runs, holds and restores. */
 final class BackupInvariant implements Invariant {
   /** Time in milliseconds within which a stable leader must release an obsolete hold. */
   private static final long RELEASE_TIMEOUT = 20_000;
@@ -35,6 +34,10 @@ final class BackupInvariant implements Invariant {
   private final Map<String, Integer> runByDueTime = new HashMap<>();
   private final Map<String, Source> openSnapshots = new HashMap<>();
   private final Set<String> inconsistentSnapshots = new HashSet<>();
+
+  /** Whether each capture has the consistency that the volume's service asks for. */
+  private final Map<String, Boolean> captures = new HashMap<>();
+
   private final Map<Volume.Hold, Long> obsoleteSince = new HashMap<>();
   private final Set<String> verified = new HashSet<>();
   private final Set<String> observed = new TreeSet<>();
@@ -60,15 +63,39 @@ final class BackupInvariant implements Invariant {
     markInconsistentSnapshots();
   }
 
+  /** A pause is enough for a volume, unless its service asks for a stop. */
+  void onCaptured(String capture, SimHost host, String volume, ClusterState state) {
+    boolean stops =
+        state
+            .activeServices()
+            .anyMatch(service -> {
+              ServiceSpec spec = state.spec(service.id()).orElseThrow();
+              return spec.backup() != null
+                  && spec.backup().stop()
+                  && VolumeUse.isMountedBy(service.id(), spec, volume);
+            });
+    captures.put(capture, !stops || !new Source(host, List.of(volume)).isInUse());
+    observed.add(stops ? "captured during a stop" : "captured during a pause");
+  }
+
+  void onCaptureRead(String snapshot, String capture) {
+    if (!captures.getOrDefault(capture, false)) {
+      inconsistentSnapshots.add(snapshot);
+    }
+  }
+
   void onVerified(Id verification, SavedSnapshot snapshot) {
     verified.add(verification + " " + snapshot.id());
   }
 
   void checkConsistent(SavedSnapshot snapshot) {
     require(
-        !inconsistentSnapshots.contains(snapshot.id()),
-        "no container uses a volume while it is saved",
+        !snapshot.consistent() || !inconsistentSnapshots.contains(snapshot.id()),
+        "a consistent snapshot is of a capture, or of a volume that no container uses",
         snapshot);
+    if (!snapshot.captureError().isEmpty()) {
+      observed.add(snapshot.consistent() ? "stayed stopped" : "saved live files");
+    }
   }
 
   void onSnapshotFinished(String snapshot) {

@@ -25,9 +25,12 @@ class BackupSimulationTest implements FeatureSimulation {
   /** Time in milliseconds for the cluster to recover, and for hung operations to time out. */
   private static final long SETTLE_TIME = 180_000;
 
-  private static final List<String> VOLUMES = List.of("db", "shard-1", "shard-2");
+  private static final List<String> VOLUMES = List.of("db", "shard-1", "shard-2", "shard-live");
   private static final List<ServiceSpec> SERVICES =
-      List.of(service("db", 1, "db"), service("shard", 2, "shard-" + SpecGenerator.SLOT));
+      List.of(
+          service("db", 1, "db"),
+          service("shard", 2, "shard-" + SpecGenerator.SLOT),
+          service("live", 1, "shard-live").withBackup(null));
   private static final List<ScheduledBackup> BACKUPS =
       List.of(
           backup("db", "/local", "db"),
@@ -43,6 +46,10 @@ class BackupSimulationTest implements FeatureSimulation {
         "run failed",
         "run timed-out",
         "hold expired",
+        "captured during a stop",
+        "captured during a pause",
+        "stayed stopped",
+        "saved live files",
         "deleted during a hold",
         "new leader during a hold",
         "snapshot pruned",

@@ -39,7 +39,8 @@ final class SimBackupRepository {
             "",
             BackupTargets.instanceOf(state, saved.target(), saved.node()),
             false,
-            false));
+            false,
+            saved.consistent()));
   }
 
   void markComplete(String id) {
@@ -54,7 +55,8 @@ final class SimBackupRepository {
                 it.cluster(),
                 it.instance(),
                 it.restored(),
-                true));
+                true,
+                it.consistent()));
   }
 
   boolean isComplete(String id) {

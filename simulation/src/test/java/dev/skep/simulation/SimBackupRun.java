@@ -2,11 +2,13 @@ package dev.skep.simulation;
 
 import dev.skep.admission.volume.BackupAdmission;
 import dev.skep.api.Id;
+import dev.skep.api.model.Node;
 import dev.skep.api.model.SavedSnapshot;
 import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.ScheduledBackup.Result;
 import dev.skep.api.state.ClusterState;
 import dev.skep.controllers.backup.BackupObservation;
+import dev.skep.controllers.backup.BackupObservation.CaptureStatus;
 import dev.skep.controllers.backup.BackupObservation.VolumeStatus;
 import dev.skep.controllers.backup.BackupPlanner;
 import dev.skep.controllers.backup.BackupStep;
@@ -15,6 +17,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
@@ -29,6 +32,7 @@ final class SimBackupRun extends SimLeaderActivity {
   private final SimBackupRepository repository;
   private final Id operation;
   private Map<String, VolumeStatus> inspected = Map.of();
+  private final Map<String, CaptureStatus> captures = new HashMap<>();
   private int retries;
 
   SimBackupRun(
@@ -46,7 +50,8 @@ final class SimBackupRun extends SimLeaderActivity {
   @Override
   void step() {
     ClusterState state = state();
-    BackupObservation observed = new BackupObservation(Map.of(), inspected);
+    BackupObservation observed =
+        new BackupObservation(Map.of(), inspected, Map.copyOf(captures), Set.of());
     inspected = Map.of();
     BackupAdmission.ownerOf(state, operation)
         .filter(_ -> state.term() == term)
@@ -71,6 +76,13 @@ final class SimBackupRun extends SimLeaderActivity {
                           stop.node(),
                           stop.targets(),
                           stop.downtime())));
+      case BackupStep.Prepare prepare -> capture(prepare, prepare.node(), false);
+      case BackupStep.Capture capture -> capture(capture, capture.node(), true);
+      case BackupStep.Start start ->
+          submit(
+              "release " + start.targets(),
+              (state, request) ->
+                  BackupAdmission.release(state, request, operation, start.targets()));
       case BackupStep.Inspect inspect -> inspect(inspect);
       case BackupStep.Save save -> save(backup, save);
       case BackupStep.MarkComplete mark ->
@@ -119,11 +131,40 @@ final class SimBackupRun extends SimLeaderActivity {
                       name ->
                           new VolumeStatus(
                               inspect(step.node().id(), name),
-                              engine.hasWriter(name) ? List.of("writer") : List.of())));
+                              engine.hasWriter(name) ? List.of("writer") : List.of(),
+                              false)));
       step();
     } catch (EngineException e) {
       fail(step, "the node is unreachable", true);
     }
+  }
+
+  /** Prepares or takes a capture. The node sometimes has no room for it. */
+  private void capture(BackupStep step, Node node, boolean take) {
+    ClusterState planned = state();
+    work(() -> {
+      try {
+        SimHost host = connect(node.id());
+        boolean full = isUnlucky(0.25);
+        for (String volume : step.targets()) {
+          if (full || !host.engine().hasVolume(volume)) {
+            captures.put(volume, new CaptureStatus.Failed("no room"));
+          } else if (take) {
+            captures.put(volume, CaptureStatus.Taken.of(planned, volume, node.id()));
+            invariant.onCaptured(captureOf(volume), host, volume, planned);
+          } else {
+            captures.put(volume, new CaptureStatus.Prepared());
+          }
+        }
+        step();
+      } catch (EngineException e) {
+        fail(step, "the node is unreachable", true);
+      }
+    });
+  }
+
+  private String captureOf(String volume) {
+    return operation + " " + term + " " + volume;
   }
 
   /** Ignores the expiry of the hold, because safety must not depend on the leader's clock. */
@@ -133,22 +174,46 @@ final class SimBackupRun extends SimLeaderActivity {
     for (String target : save.targets()) {
       SavedSnapshot snapshot =
           new SavedSnapshot(
-              target, world.random().id().toString(), host.node(), state().time(), false);
+              target,
+              world.random().id().toString(),
+              host.node(),
+              state().time(),
+              false,
+              save.source() != BackupStep.Source.LIVE,
+              save.captureError());
       started.put(target, snapshot);
-      invariant.onSnapshotStarted(snapshot.id(), host, List.of(target));
+      if (save.source() == BackupStep.Source.CAPTURE) {
+        invariant.onCaptureRead(snapshot.id(), captureOf(target));
+      } else {
+        invariant.onSnapshotStarted(snapshot.id(), host, List.of(target));
+      }
     }
     ClusterState planned = state();
-    work(() ->
-        record(
-            save,
-            target -> {
-              SavedSnapshot snapshot = Objects.requireNonNull(started.get(target));
-              invariant.onSnapshotFinished(snapshot.id());
-              repository.add(planned, backup, snapshot);
-              return isReachable(host) && !isUnlucky(0.1) && host.engine().hasVolume(target)
-                  ? Result.saved(snapshot)
-                  : Result.failed(target, "restic failed");
-            }));
+    work(() -> {
+      List<String> written =
+          save.source() == BackupStep.Source.IDLE && save.heldUntil().isEmpty()
+              ? save.targets().stream()
+                  .filter(
+                      it -> BackupPlanner.hasGainedWriter(planned, state(), save.node().id(), it))
+                  .toList()
+              : List.of();
+      if (!written.isEmpty()) {
+        started.values().forEach(snapshot -> invariant.onSnapshotFinished(snapshot.id()));
+        written.forEach(it -> captures.putIfAbsent(it, new CaptureStatus.Required()));
+        step();
+        return;
+      }
+      record(
+          save,
+          target -> {
+            SavedSnapshot snapshot = Objects.requireNonNull(started.get(target));
+            invariant.onSnapshotFinished(snapshot.id());
+            repository.add(planned, backup, snapshot);
+            return isReachable(host) && !isUnlucky(0.1) && host.engine().hasVolume(target)
+                ? Result.saved(snapshot)
+                : Result.failed(target, "restic failed");
+          });
+    });
   }
 
   private void fail(BackupStep step, String cause, boolean temporary) {

@@ -179,6 +179,17 @@ public final class BackupAdmission {
     return tx.build();
   }
 
+  /** Ends a run's hold on volumes before they have a result, so that their tasks start again. */
+  public static AdmittedRequest release(
+      ClusterState state, Request request, Id run, List<String> names) {
+    TransactionBuilder tx = builder(request);
+    names.stream()
+        .flatMap(name -> state.volumeByName(name).stream())
+        .filter(volume -> volume.isHeldBy(run))
+        .forEach(volume -> tx.update(volume, volume.withHold(null)));
+    return tx.build();
+  }
+
   /** Records results, which also ends the holds on their volumes. */
   public static AdmittedRequest record(
       ClusterState state, Request request, Id run, List<Result> results) {

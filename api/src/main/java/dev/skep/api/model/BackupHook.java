@@ -11,14 +11,21 @@ import java.util.stream.Stream;
  * The preparation that a service needs before one of its volumes is backed up.
  *
  * @param command the command to run in each container that mounts the volume, or empty
- * @param stop whether to stop the volume's tasks during the backup, after the command
+ * @param stop whether to stop the volume's tasks for the capture, after the command
  * @param timeout the time limit of the command, and separately of the downtime
+ * @param capture whether restic reads a local copy of the volumes that the service writes to.
+ *     Otherwise it reads them in place, and {@code stop} lasts until it has finished.
+ * @param maxPause the longest time for which a capture may freeze the writers
  */
 @Withers
-public record BackupHook(List<String> command, boolean stop, Duration timeout)
+public record BackupHook(
+    List<String> command, boolean stop, Duration timeout, boolean capture, Duration maxPause)
     implements BackupHookBuilder.With {
   /** Default value of {@code timeout}. */
   public static final Duration DEFAULT_TIMEOUT = Duration.ofMinutes(30);
+
+  /** Default value of {@code max_pause}. */
+  public static final Duration DEFAULT_MAX_PAUSE = Duration.ofSeconds(5);
 
   /** The exit code of an {@link #invocation} that cannot detect failures in a pipeline. */
   public static final int NO_PIPEFAIL = 222;
@@ -39,6 +46,11 @@ public record BackupHook(List<String> command, boolean stop, Duration timeout)
 
   public BackupHook {
     command = Immutable.list(command);
+  }
+
+  /** Creates a hook with the default settings for captures. */
+  public BackupHook(List<String> command, boolean stop, Duration timeout) {
+    this(command, stop, timeout, true, DEFAULT_MAX_PAUSE);
   }
 
   /**

@@ -49,6 +49,8 @@ public final class BackupCoverage {
   public static List<String> warnings(ClusterState state, ScheduledBackup backup) {
     List<BackupSpec> backups = state.backups().map(ScheduledBackup::spec).toList();
     return Stream.of(
+            findFailedCapture(state, backup, false).stream(),
+            findFailedCapture(state, backup, true).stream(),
             findLocalRepository(state, backup).stream(),
             findDeferredRetention(backup).stream(),
             findAddedTargets(state, backup).stream(),
@@ -82,6 +84,23 @@ public final class BackupCoverage {
                 all.stream().limit(MAX_WARNINGS),
                 Stream.of(all.size() - MAX_WARNINGS + " more volumes are not saved"))
             .toList();
+  }
+
+  /** Without a capture, a snapshot is consistent only if its service stayed stopped. */
+  private static Optional<String> findFailedCapture(
+      ClusterState state, ScheduledBackup backup, boolean consistent) {
+    List<SavedSnapshot> snapshots =
+        BackupTargets.lastSnapshots(state, backup).stream()
+            .filter(it -> !it.captureError().isEmpty() && it.consistent() == consistent)
+            .toList();
+    String others = snapshots.size() > 1 ? " (and " + (snapshots.size() - 1) + " more)" : "";
+    String message =
+        consistent
+            ? "the tasks of volume %s%s stayed stopped until restic had read it, because the capture failed: %s; fix the cause, or accept the downtime with 'x-skep.backup.capture: false'"
+            : "the latest snapshot of volume %s%s is not consistent, because the capture failed: %s; fix the cause, set 'x-skep.backup.stop', or accept such snapshots with 'x-skep.backup.capture: false'";
+    return snapshots.stream()
+        .findFirst()
+        .map(it -> message.formatted(it.target(), others, it.captureError()));
   }
 
   private static Optional<String> findLocalRepository(ClusterState state, ScheduledBackup backup) {

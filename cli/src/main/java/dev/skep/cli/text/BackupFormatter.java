@@ -46,7 +46,9 @@ public final class BackupFormatter {
             it.target(),
             it.backup(),
             it.instance().isEmpty() ? "-" : it.instance(),
-            it.complete() ? "complete" : "incomplete"));
+            !it.complete()
+                ? "incomplete"
+                : it.consistent() ? "complete" : "complete, not consistent"));
     return table;
   }
 

@@ -17,19 +17,20 @@ import dev.skep.api.state.BackupTargets;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.api.value.TaskState;
+import dev.skep.controllers.backup.BackupGroups.HookedTask;
+import dev.skep.controllers.backup.BackupObservation.CaptureStatus;
 import dev.skep.controllers.backup.BackupObservation.CommandStatus;
 import dev.skep.controllers.backup.BackupObservation.VolumeStatus;
+import dev.skep.controllers.backup.BackupStep.Source;
 import dev.skep.controllers.placement.PlacementCheck;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -37,11 +38,13 @@ import org.jspecify.annotations.Nullable;
  * Chooses the next step of a backup run. Any leader can continue the run from the cluster state,
  * because it can repeat the observations. Volumes that wait do not delay the others.
  *
- * <p>A snapshot is marked as complete only after its result has been committed. That commit proves
- * that the run and its hold lasted until restic had read all files.
+ * <p>restic reads a capture of the volumes that have a writer. The volumes of a {@linkplain
+ * BackupGroups group} are captured in one step, so that they are consistent with each other. A
+ * service that stops for the backup starts again after that step. If there is no capture, restic
+ * reads the volume in place, and the snapshot is consistent only if nothing can write to it.
  *
- * <p>The volumes of a task that has a {@link BackupHook} are saved in one step, so that they are
- * consistent with each other.
+ * <p>A snapshot is marked as complete only after its result has been committed. That commit proves
+ * that the run, and a hold that it still had, lasted until restic had read all files.
  */
 public final class BackupPlanner {
   /** The error of a volume whose hold expired. */
@@ -52,14 +55,7 @@ public final class BackupPlanner {
   private final ScheduledBackup backup;
   private final BackupObservation observed;
   private final List<String> pending;
-  private final Map<Id, List<HookedTask>> hookedByNode = new HashMap<>();
-
-  /**
-   * A task of a service that has a hook. The task is empty if it is stopping or the service has
-   * none.
-   */
-  private record HookedTask(
-      String service, BackupHook hook, List<String> volumes, Optional<Task> task) {}
+  private final Map<Id, BackupGroups> groupsByNode = new HashMap<>();
 
   /** A backup that waits for a command, and the time between its scheduled runs. */
   private record DelayedBackup(String name, Duration interval) {}
@@ -77,10 +73,28 @@ public final class BackupPlanner {
     return new BackupPlanner(state, backup, observed).plan();
   }
 
+  /**
+   * Returns whether a task can have written to a volume on a node between two states, although none
+   * could in the first.
+   */
+  public static boolean hasGainedWriter(
+      ClusterState before, ClusterState after, Id node, String volume) {
+    return after
+        .tasksOnNode(node)
+        .filter(task -> before.task(task.id()).filter(it -> it.state().isTerminal()).isEmpty())
+        .flatMap(task -> VolumeUse.of(after, task).stream())
+        .anyMatch(use -> use.writable() && use.name().equals(volume));
+  }
+
   private BackupStep plan() {
     List<Volume> held = heldVolumes(state, backup);
     if (!held.isEmpty()) {
       return saveHeld(held);
+    }
+    List<String> captured = pending.stream().filter(this::isCaptured).toList();
+    if (!captured.isEmpty() && !isReserved(captured)) {
+      Node node = BackupTargets.locate(state, captured.getFirst()).getFirst();
+      return new BackupStep.Save(captured, node, Source.CAPTURE, Optional.empty(), "");
     }
     List<SavedSnapshot> unmarked = backup.unmarked();
     if (!unmarked.isEmpty()) {
@@ -90,14 +104,16 @@ public final class BackupPlanner {
     }
     return pending.stream()
         .map(this::prepare)
-        .min(Comparator.comparingInt(BackupPlanner::rank))
+        .min(Comparator.comparingInt(this::rank))
         .orElseGet(this::prune);
   }
 
   /** Ranks the steps by how much their duration depends on a service. The lowest comes first. */
-  private static int rank(BackupStep step) {
+  private int rank(BackupStep step) {
     return switch (step) {
-      case BackupStep.Stop _ -> 1;
+      // A prepared capture becomes outdated while other volumes are saved.
+      case BackupStep.Stop stop when stop.targets().stream().allMatch(this::isPrepared) -> -1;
+      case BackupStep.Prepare _, BackupStep.Stop _ -> 1;
       case BackupStep.RunCommand _ -> 2;
       case BackupStep.Fail fail when fail.temporary() -> 3;
       case BackupStep.Wait _ -> 4;
@@ -113,13 +129,16 @@ public final class BackupPlanner {
         return new BackupStep.Fail(List.of(volume), problem.get(), false);
       }
     }
+    if (next.stream().allMatch(this::isCaptured)) {
+      return new BackupStep.Start(next);
+    }
     Node node = BackupTargets.locate(state, next.getFirst()).getFirst();
     // A service can be scaled up before its task is stopped.
     Optional<String> writer = findUnstoppableWriter(node, next);
     if (writer.isPresent()) {
       return new BackupStep.Fail(next, writer.get(), false);
     }
-    return conflictingTasks(node, next).findAny().isPresent()
+    return conflictingTasks(node, next).findAny().isPresent() || isReserved(next)
         ? new BackupStep.Wait(next)
         : save(node, next, Optional.of(expiryOf(held.getFirst())));
   }
@@ -142,7 +161,75 @@ public final class BackupPlanner {
             true);
       }
     }
-    return new BackupStep.Save(volumes, node, heldUntil);
+    return heldUntil.isPresent()
+        ? saveStopped(node, volumes, heldUntil)
+        : saveRunning(node, volumes);
+  }
+
+  private BackupStep saveStopped(Node node, List<String> volumes, Optional<Instant> heldUntil) {
+    Optional<String> error = findCaptureError(volumes);
+    if (error.isEmpty() && volumes.stream().allMatch(groups(node)::allowsCapture)) {
+      return new BackupStep.Capture(volumes, node, groups(node).maxPause(volumes));
+    }
+    Source source = volumes.stream().anyMatch(this::hasContainer) ? Source.LIVE : Source.IDLE;
+    return new BackupStep.Save(volumes, node, source, heldUntil, error.orElse(""));
+  }
+
+  /** Plans the volumes that need a capture first. The others follow once those have a result. */
+  private BackupStep saveRunning(Node node, List<String> volumes) {
+    List<String> written =
+        volumes.stream()
+            .filter(name ->
+                groups(node).hasWriter(name)
+                    || hasContainer(name)
+                    || observed.captures().containsKey(name))
+            .toList();
+    List<String> wanted = written.stream().filter(groups(node)::allowsCapture).toList();
+    if (written.isEmpty()) {
+      return new BackupStep.Save(volumes, node, Source.IDLE, Optional.empty(), "");
+    } else if (wanted.isEmpty()) {
+      return new BackupStep.Save(written, node, Source.LIVE, Optional.empty(), "");
+    }
+    return findCaptureError(wanted)
+        .<BackupStep>map(
+            error -> new BackupStep.Save(wanted, node, Source.LIVE, Optional.empty(), error))
+        .orElseGet(() -> new BackupStep.Capture(wanted, node, groups(node).maxPause(wanted)));
+  }
+
+  /** Returns whether the inspection has found a container that may write to a volume. */
+  private boolean hasContainer(String volume) {
+    VolumeStatus status = Objects.requireNonNull(observed.volumes().get(volume));
+    return status.standalone() || !status.writers().isEmpty();
+  }
+
+  /** A capture no longer counts after a restore or a failover has bound other data. */
+  private boolean isCaptured(String volume) {
+    return observed.captures().get(volume) instanceof CaptureStatus.Taken taken
+        && BackupTargets.findProblem(state, volume).isEmpty()
+        && taken.equals(
+            CaptureStatus.Taken.of(
+                state, volume, BackupTargets.locate(state, volume).getFirst().id()));
+  }
+
+  private boolean isPrepared(String volume) {
+    return observed.captures().get(volume) instanceof CaptureStatus.Prepared;
+  }
+
+  private boolean isReserved(List<String> volumes) {
+    return volumes.stream().anyMatch(observed.reserved()::contains);
+  }
+
+  private Optional<String> findCaptureError(List<String> volumes) {
+    return volumes.stream()
+        .flatMap(name ->
+            observed.captures().get(name) instanceof CaptureStatus.Failed(String error)
+                ? Stream.of(error)
+                : Stream.empty())
+        .findFirst();
+  }
+
+  private BackupGroups groups(Node node) {
+    return groupsByNode.computeIfAbsent(node.id(), _ -> new BackupGroups(state, node, pending));
   }
 
   /** Returns the volumes that the run holds and has no result for, sorted by name. */
@@ -174,7 +261,7 @@ public final class BackupPlanner {
         node);
   }
 
-  /** Plans a pending target, and the volumes that share a hook with it. */
+  /** Plans a pending target, and the other volumes of its group. */
   private BackupStep prepare(String target) {
     Optional<String> problem = BackupTargets.findProblem(state, target);
     if (problem.isPresent()) {
@@ -183,51 +270,26 @@ public final class BackupPlanner {
       return new BackupStep.SaveCluster(List.of(target));
     }
     Node node = BackupTargets.locate(state, target).getFirst();
-    List<HookedTask> hooked =
-        hookedByNode.computeIfAbsent(
-            node.id(),
-            _ ->
-                state
-                    .activeServices()
-                    .sorted(Comparator.comparing(Service::id))
-                    .flatMap(service -> hookedTasks(service, node))
-                    .toList());
-    List<String> group = new ArrayList<>(List.of(target));
-    Set<HookedTask> users = new LinkedHashSet<>();
-    for (int i = 0; i < group.size(); i++) {
-      for (HookedTask user : hooked) {
-        if (user.volumes().contains(group.get(i)) && users.add(user)) {
-          group.addAll(
-              user.volumes().stream()
-                  .filter(name -> pending.contains(name) && !group.contains(name))
-                  .filter(name -> BackupTargets.locate(state, name).equals(List.of(node)))
-                  .filter(name -> BackupTargets.findProblem(state, name).isEmpty())
-                  .toList());
-        }
-      }
-    }
+    List<String> group = groups(node).of(target);
     if (state
         .backups()
         .flatMap(ScheduledBackup::activeRestores)
         .anyMatch(it -> group.contains(it.volume()))) {
       return new BackupStep.Fail(group, "a restore is in progress", false);
     } else if (group.stream()
-        .flatMap(name -> state.volumeByName(name).stream())
-        .anyMatch(volume -> volume.hold() != null)) {
-      // The hold of another backup can last much longer than the retries of a failure.
+            .flatMap(name -> state.volumeByName(name).stream())
+            .anyMatch(volume -> volume.hold() != null)
+        || isReserved(group)) {
+      // The hold or capture of another backup can last much longer than the retries of a failure.
       return new BackupStep.Wait(group);
     }
-    Optional<Duration> downtime =
-        users.stream()
-            .map(HookedTask::hook)
-            .filter(BackupHook::stop)
-            .map(BackupHook::timeout)
-            .min(Comparator.naturalOrder());
+    Optional<Duration> downtime = groups(node).downtime(group);
     Optional<String> obstacle = findObstacle(node, group, downtime.isPresent());
     if (obstacle.isPresent()) {
       return new BackupStep.Fail(group, obstacle.get(), true);
     }
-    return users.stream()
+    return groups(node)
+        .users(group)
         .flatMap(user -> findCommandStep(node, user, group).stream())
         .findFirst()
         .or(() -> downtime.map(limit -> stop(node, group, limit)))
@@ -236,6 +298,11 @@ public final class BackupPlanner {
 
   /** A service that does not stop must leave time for the volumes after it. */
   private BackupStep stop(Node node, List<String> group, Duration downtime) {
+    if (findCaptureError(group).isEmpty()
+        && group.stream().allMatch(groups(node)::allowsCapture)
+        && !group.stream().allMatch(this::isPrepared)) {
+      return new BackupStep.Prepare(group, node);
+    }
     Duration share = backup.spec().timeout().dividedBy(2);
     return new BackupStep.Stop(
         group,
@@ -352,39 +419,6 @@ public final class BackupPlanner {
           " exited with code %d; to see its output, run it with 'skep exec %s'"
               .formatted(code, service);
     };
-  }
-
-  private Stream<HookedTask> hookedTasks(Service service, Node node) {
-    ServiceSpec spec = state.spec(service.id()).orElseThrow();
-    @Nullable BackupHook hook = spec.backup();
-    if (hook == null) {
-      return Stream.empty();
-    }
-    List<HookedTask> tasks =
-        state
-            .tasksOfService(service.id())
-            .filter(task -> task.shouldRun() || task.occupiesNode())
-            .filter(task -> task.node() == null || node.id().equals(task.node()))
-            .sorted(Comparator.comparing(Task::id))
-            .map(task ->
-                new HookedTask(
-                    spec.name(),
-                    hook,
-                    names(VolumeUse.of(state, task)),
-                    Optional.of(task).filter(Task::shouldRun)))
-            .toList();
-    return tasks.isEmpty()
-        ? Stream.of(
-            new HookedTask(
-                spec.name(),
-                hook,
-                names(VolumeUse.of(service.id(), spec, spec.mode(), 1)),
-                Optional.empty()))
-        : tasks.stream();
-  }
-
-  private static List<String> names(List<VolumeUse> uses) {
-    return uses.stream().map(VolumeUse::name).toList();
   }
 
   private Optional<String> findObstacle(Node node, List<String> group, boolean stops) {

@@ -15,7 +15,29 @@ public sealed interface BackupStep {
   /** Returns the targets that fail if the step fails. */
   List<String> targets();
 
-  /** Waits for a command, or for the controllers to stop tasks, release a hold or end the run. */
+  /** Returns the volumes whose capture no other run may use during this step. */
+  default List<String> reserves() {
+    return switch (this) {
+      case Prepare _, Stop _, Capture _, Start _ -> targets();
+      case Save save when save.source() == Source.CAPTURE -> targets();
+      default -> List.of();
+    };
+  }
+
+  /** The files that restic reads. */
+  enum Source {
+    /** The volume's capture. The snapshot counts only if the capture is still valid afterward. */
+    CAPTURE,
+    /** The volume, which has no writer. The snapshot counts only if none appears meanwhile. */
+    IDLE,
+    /** The volume, while a container can write to it. The snapshot is not consistent. */
+    LIVE
+  }
+
+  /**
+   * Waits for a command, for another run, or for the controllers to stop tasks, release a hold or
+   * end the run.
+   */
   record Wait(List<String> targets) implements BackupStep {}
 
   /**
@@ -38,6 +60,15 @@ public sealed interface BackupStep {
    */
   record Fail(List<String> targets, String cause, boolean temporary) implements BackupStep {}
 
+  /** Copies most files to the captures while the tasks run, which shortens a {@link Stop}. */
+  record Prepare(List<String> targets, Node node) implements BackupStep {}
+
+  /** Captures the volumes at one moment, and freezes their writers for at most {@code maxPause}. */
+  record Capture(List<String> targets, Node node, Duration maxPause) implements BackupStep {}
+
+  /** Ends the hold on volumes that have been captured. */
+  record Start(List<String> targets) implements BackupStep {}
+
   /** Holds the volumes for at most {@code downtime}. */
   record Stop(List<String> targets, Node node, Duration downtime) implements BackupStep {}
 
@@ -46,8 +77,15 @@ public sealed interface BackupStep {
    *
    * @param heldUntil the time at which the volumes' tasks start again, or empty if they keep
    *     running
+   * @param captureError why the source is not a capture, or empty if none has failed
    */
-  record Save(List<String> targets, Node node, Optional<Instant> heldUntil) implements BackupStep {}
+  record Save(
+      List<String> targets,
+      Node node,
+      Source source,
+      Optional<Instant> heldUntil,
+      String captureError)
+      implements BackupStep {}
 
   /** Saves the cluster state from the leader's node. */
   record SaveCluster(List<String> targets) implements BackupStep {}

@@ -12,6 +12,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -21,9 +22,15 @@ import java.util.stream.Stream;
  * are complete.
  *
  * <p>A snapshot competes only with those of the same backup, cluster, and instance of its volume.
- * Complete and incomplete snapshots are counted separately.
+ * Snapshots of each {@link Quality} are counted separately, so that none displaces a better one.
  */
 public final class RetentionPolicy {
+  private enum Quality {
+    INCOMPLETE,
+    INCONSISTENT,
+    CONSISTENT
+  }
+
   private RetentionPolicy() {}
 
   /**
@@ -49,7 +56,9 @@ public final class RetentionPolicy {
             .flatMap(latest ->
                 listing.snapshots().reversed().stream()
                     .filter(it -> it.hasSameSource(latest) && it.backup().equals(latest.backup()))
-                    .collect(Collectors.partitioningBy(BackupSnapshotView::complete))
+                    .collect(
+                        Collectors.groupingBy(
+                            RetentionPolicy::qualityOf, TreeMap::new, Collectors.toList()))
                     .values()
                     .stream())
             .flatMap(group -> surplus(rules, group))
@@ -67,6 +76,13 @@ public final class RetentionPolicy {
                             && it.cluster().equals(marker.cluster())))
             .map(SnapshotListing.Marker::id);
     return Stream.concat(orphans, listing.withMarkers(snapshots).stream()).toList();
+  }
+
+  private static Quality qualityOf(BackupSnapshotView snapshot) {
+    if (!snapshot.complete()) {
+      return Quality.INCOMPLETE;
+    }
+    return snapshot.consistent() ? Quality.CONSISTENT : Quality.INCONSISTENT;
   }
 
   private static Stream<String> surplus(

@@ -13,12 +13,14 @@ import dev.skep.api.state.SpecModifier;
 import dev.skep.api.value.ContainerId;
 import dev.skep.api.value.StoredVolume;
 import dev.skep.controllers.ClusterFixture;
+import dev.skep.controllers.backup.BackupObservation.CaptureStatus;
 import dev.skep.controllers.task.VolumeCluster;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
@@ -62,10 +64,25 @@ record BackupFixture(ClusterFixture fixture, VolumeCluster cluster) {
     return next(Map.of());
   }
 
-  /** Returns the next step that is not an inspection. All volumes exist and have no writers. */
   BackupStep next(Map<ContainerId, BackupObservation.CommandStatus> commands) {
+    return next(commands, Map.of(), Set.of());
+  }
+
+  /** Returns the next step if the capture of {@code data} has a status. */
+  BackupStep next(CaptureStatus capture) {
+    return next(Map.of(), Map.of("data", capture), Set.of());
+  }
+
+  /** Returns the next step that is not an inspection. All volumes exist and have no containers. */
+  BackupStep next(
+      Map<ContainerId, BackupObservation.CommandStatus> commands,
+      Map<String, CaptureStatus> captures,
+      Set<String> reserved) {
     BackupStep step =
-        BackupPlanner.next(fixture.state(), backup(), new BackupObservation(commands, Map.of()));
+        BackupPlanner.next(
+            fixture.state(),
+            backup(),
+            new BackupObservation(commands, Map.of(), captures, reserved));
     return step instanceof BackupStep.Inspect
         ? BackupPlanner.next(
             fixture.state(),
@@ -73,13 +90,17 @@ record BackupFixture(ClusterFixture fixture, VolumeCluster cluster) {
             new BackupObservation(
                 commands,
                 step.targets().stream()
-                    .collect(Collectors.toMap(name -> name, name -> existing(name, List.of())))))
+                    .collect(Collectors.toMap(name -> name, name -> existing(name, List.of()))),
+                captures,
+                reserved))
         : step;
   }
 
   static BackupObservation.VolumeStatus existing(String name, List<String> writers) {
     return new BackupObservation.VolumeStatus(
-        Optional.of(new StoredVolume(name, Map.of(), Map.of(), true, "", false, "")), writers);
+        Optional.of(new StoredVolume(name, Map.of(), Map.of(), true, "", false, "")),
+        writers,
+        false);
   }
 
   void change(UnaryOperator<ScheduledBackup> change) {

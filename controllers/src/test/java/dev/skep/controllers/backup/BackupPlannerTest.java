@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.model.Access;
 import dev.skep.api.model.BackupHook;
-import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.ContainerSpec.Mount;
 import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Node;
@@ -16,25 +15,58 @@ import dev.skep.api.model.Token;
 import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeRestore;
 import dev.skep.api.model.VolumeStamp;
+import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
 import dev.skep.api.state.SpecModifier;
 import dev.skep.api.value.ContainerId;
 import dev.skep.api.value.TaskState;
 import dev.skep.controllers.ClusterFixture;
+import dev.skep.controllers.backup.BackupObservation.CaptureStatus;
 import dev.skep.controllers.backup.BackupObservation.CommandStatus;
+import dev.skep.controllers.backup.BackupStep.Source;
 import dev.skep.controllers.task.VolumeCluster;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class BackupPlannerTest {
+  private static final CaptureStatus PREPARED = new CaptureStatus.Prepared();
+  private static final CaptureStatus NO_ROOM = new CaptureStatus.Failed("no room");
+  private static final BackupHook NO_CAPTURE =
+      new BackupHook(List.of(), false, BackupFixture.DOWNTIME).withCapture(false);
+
   private final BackupFixture backups = BackupFixture.create();
   private final ClusterFixture fixture = backups.fixture();
   private final VolumeCluster cluster = backups.cluster();
+
+  private CaptureStatus taken() {
+    return CaptureStatus.Taken.of(fixture.state(), "data", Samples.id("a"));
+  }
+
+  private BackupStep capture(String... volumes) {
+    return new BackupStep.Capture(
+        List.of(volumes), fixture.node("a"), BackupHook.DEFAULT_MAX_PAUSE);
+  }
+
+  private BackupStep save(Source source, String error, String... volumes) {
+    return new BackupStep.Save(
+        List.of(volumes), fixture.node("a"), source, Optional.empty(), error);
+  }
+
+  private static SpecModifier mounts(String... volumes) {
+    List<Mount> mounts =
+        Stream.of(volumes)
+            .map(name -> Mount.of(Mount.Type.VOLUME, name, "/" + name, false))
+            .toList();
+    return spec ->
+        spec.withTask(spec.task().withContainer(spec.task().container().withMounts(mounts)));
+  }
 
   private void assertFails(String cause) {
     assertThat(backups.next())
@@ -43,17 +75,22 @@ class BackupPlannerTest {
   }
 
   @Test
-  void stopsWaitsSavesAndPrunesInOrder() {
+  void preparesStopsCapturesStartsSavesAndPrunesInOrder() {
     backups.deploy();
     backups.configure(spec -> spec.withRetention(Map.of("last", 1)));
     backups.startRun();
-    assertThat(backups.next()).isInstanceOf(BackupStep.Stop.class);
+    assertThat(backups.next()).isInstanceOf(BackupStep.Prepare.class);
+    assertThat(backups.next(PREPARED)).isInstanceOf(BackupStep.Stop.class);
     backups.hold();
     cluster.runControllers();
     assertThat(backups.next()).isInstanceOf(BackupStep.Wait.class);
     fixture.advanceTime(Duration.ofSeconds(1));
     cluster.settle();
-    assertThat(backups.next()).isInstanceOf(BackupStep.Save.class);
+    assertThat(backups.next(PREPARED)).isEqualTo(capture("data"));
+    assertThat(backups.next(taken())).isEqualTo(new BackupStep.Start(List.of("data")));
+
+    fixture.put(cluster.volume("data").withHold(null));
+    assertThat(backups.next(taken())).isEqualTo(save(Source.CAPTURE, "", "data"));
     backups.save();
     assertThat(backups.next())
         .isEqualTo(new BackupStep.Prune(List.of(BackupFixture.SNAPSHOT), Samples.id("a")));
@@ -64,20 +101,110 @@ class BackupPlannerTest {
   void savesWithoutStoppingIfServiceHasNoHook() {
     backups.deploy(spec -> spec.withBackup(null));
     backups.startRun();
+    assertThat(backups.next()).isEqualTo(capture("data"));
+    assertThat(backups.next(taken())).isEqualTo(save(Source.CAPTURE, "", "data"));
+    assertThat(backups.next(NO_ROOM)).isEqualTo(save(Source.LIVE, "no room", "data"));
+  }
+
+  @Test
+  void volumeIsReadInPlaceUnlessItHasOrGainsAWriter() {
+    backups.startRun();
+    ClusterState idle = fixture.state();
+    assertThat(backups.next()).isEqualTo(save(Source.IDLE, "", "data"));
+    assertThat(backups.next(new CaptureStatus.Required())).isEqualTo(capture("data"));
+    assertThat(nextAfterInspection(BackupFixture.existing("data", List.of("db.1.orphaned"))))
+        .isEqualTo(capture("data"));
+    assertThat(
+            nextAfterInspection(
+                new BackupObservation.VolumeStatus(
+                    BackupFixture.existing("data", List.of()).stored(), List.of(), true)))
+        .isEqualTo(capture("data"));
+    assertThat(BackupPlanner.hasGainedWriter(idle, idle, Samples.id("a"), "data")).isFalse();
+
+    backups.deploy();
+    assertThat(BackupPlanner.hasGainedWriter(idle, fixture.state(), Samples.id("a"), "data"))
+        .isTrue();
+  }
+
+  @Test
+  void volumesThatTasksLinkAreCapturedInOnePause() {
+    cluster.hasVolumes("a", "data", "wal", "index");
+    fixture.service("search", 1, mounts("wal", "index"));
+    backups.deploy(
+        mounts("data", "wal"),
+        spec -> spec.withBackup(NO_CAPTURE.withCapture(true).withMaxPause(Duration.ofSeconds(9))));
+    backups.configure(spec -> spec.withVolumes(List.of("data", "index", "wal")));
+    backups.startRun();
+
     assertThat(backups.next())
-        .isEqualTo(new BackupStep.Save(List.of("data"), fixture.node("a"), Optional.empty()));
+        .isEqualTo(
+            new BackupStep.Capture(
+                List.of("data", "wal", "index"), fixture.node("a"), Duration.ofSeconds(9)));
+  }
+
+  @Test
+  void taskWithoutAHookDoesNotExtendAStop() {
+    cluster.hasVolumes("a", "data", "index");
+    fixture.service("search", 1, mounts("data", "index"));
+    backups.deploy();
+    backups.configure(spec -> spec.withVolumes(List.of("index", "data")));
+    backups.startRun();
+
+    assertThat(backups.next()).isEqualTo(capture("index"));
+    assertThat(backups.next(PREPARED))
+        .isEqualTo(new BackupStep.Stop(List.of("data"), fixture.node("a"), BackupFixture.DOWNTIME));
+  }
+
+  @Test
+  void optOutAppliesOnlyToTheVolumesOfItsService() {
+    cluster.hasVolumes("a", "data", "uploads");
+    fixture.service("files", 1, mounts("uploads"), spec -> spec.withBackup(NO_CAPTURE));
+    backups.deploy(mounts("data", "uploads"), spec -> spec.withBackup(null));
+    backups.configure(spec -> spec.withVolumes(List.of("data", "uploads")));
+    backups.startRun();
+    assertThat(backups.next()).isEqualTo(capture("data"));
+
+    backups.save();
+    assertThat(backups.next()).isEqualTo(save(Source.LIVE, "", "uploads"));
+  }
+
+  @Test
+  void serviceStaysStoppedWithoutACapture() {
+    backups.deploy();
+    backups.stopService();
+    Optional<Instant> until = Optional.of(BackupPlanner.expiryOf(cluster.volume("data")));
+    assertThat(backups.next(NO_ROOM))
+        .isEqualTo(
+            new BackupStep.Save(List.of("data"), fixture.node("a"), Source.IDLE, until, "no room"));
+
+    fixture.updateService("db", spec -> spec.withBackup(NO_CAPTURE.withStop(true)));
+    assertThat(backups.next())
+        .isEqualTo(new BackupStep.Save(List.of("data"), fixture.node("a"), Source.IDLE, until, ""));
+  }
+
+  @Test
+  void serviceIsNotStoppedWhileAnotherRunUsesItsCapture() {
+    backups.deploy();
+    backups.startRun();
+
+    assertThat(backups.next(Map.of(), Map.of("data", PREPARED), Set.of("data")))
+        .isInstanceOf(BackupStep.Wait.class);
+  }
+
+  @Test
+  void captureOfAnEarlierBindingIsNotSaved() {
+    backups.deploy(spec -> spec.withBackup(null));
+    backups.startRun();
+    CaptureStatus earlier =
+        new CaptureStatus.Taken(Samples.id("a"), cluster.volume("data").generation() - 1);
+
+    assertThat(backups.next(earlier)).isEqualTo(capture("data"));
   }
 
   @Test
   void volumesOfOneTaskAreSavedTogether() {
-    List<ContainerSpec.Mount> mounts =
-        Stream.of("data", "wal")
-            .map(name ->
-                ContainerSpec.Mount.of(ContainerSpec.Mount.Type.VOLUME, name, "/" + name, false))
-            .toList();
     cluster.hasVolumes("a", "data", "other", "wal");
-    backups.deploy(spec ->
-        spec.withTask(spec.task().withContainer(spec.task().container().withMounts(mounts))));
+    backups.deploy(mounts("data", "wal"));
     backups.configure(spec -> spec.withVolumes(List.of("data", "other", "wal")));
     backups.startRun();
     backups.change(backup -> backup.addResults(List.of(Result.failed("other", "skipped"))));
@@ -115,7 +242,8 @@ class BackupPlannerTest {
     backups.configure(spec -> spec.withVolumes(List.of("data-2")));
     backups.startRun();
     fixture.apply(new Mutation.SetDesiredState(fixture.newestTask("db", 2).id(), TaskState.REMOVE));
-    assertThat(backups.next()).isInstanceOf(BackupStep.Stop.class);
+    assertThat(backups.next(Map.of(), Map.of("data-2", PREPARED), Set.of()))
+        .isInstanceOf(BackupStep.Stop.class);
   }
 
   @Test
@@ -163,7 +291,9 @@ class BackupPlannerTest {
 
   private BackupStep nextAfterInspection(BackupObservation.VolumeStatus status) {
     return BackupPlanner.next(
-        fixture.state(), backups.backup(), new BackupObservation(Map.of(), Map.of("data", status)));
+        fixture.state(),
+        backups.backup(),
+        new BackupObservation(Map.of(), Map.of("data", status), Map.of(), Set.of()));
   }
 
   @Test
@@ -176,7 +306,9 @@ class BackupPlannerTest {
   @Test
   void volumeThatTheEngineLacksIsNotSaved() {
     backups.startRun();
-    assertThat(nextAfterInspection(new BackupObservation.VolumeStatus(Optional.empty(), List.of())))
+    assertThat(
+            nextAfterInspection(
+                new BackupObservation.VolumeStatus(Optional.empty(), List.of(), false)))
         .isEqualTo(
             new BackupStep.Fail(
                 List.of("data"), "the volume was deleted on node a; see 'skep status'", false));
@@ -202,16 +334,10 @@ class BackupPlannerTest {
 
   /** Runs a service with a backup command, and returns its container. */
   private ContainerId deployWithCommand(String service, String... volumes) {
-    List<ContainerSpec.Mount> mounts =
-        Stream.of(volumes)
-            .map(name ->
-                ContainerSpec.Mount.of(ContainerSpec.Mount.Type.VOLUME, name, "/" + name, false))
-            .toList();
     fixture.service(
         service,
         1,
-        spec ->
-            spec.withTask(spec.task().withContainer(spec.task().container().withMounts(mounts))),
+        mounts(volumes),
         spec -> spec.withBackup(new BackupHook(List.of("dump"), false, Duration.ofHours(24))));
     cluster.settle();
     Task task = fixture.newestTask(service, 1);
@@ -229,8 +355,7 @@ class BackupPlannerTest {
     ContainerId other = deployWithCommand("wiki", "other");
     backups.configure(spec -> spec.withVolumes(List.of("data", "other", "plain")));
     backups.startRun();
-    assertThat(backups.next())
-        .isEqualTo(new BackupStep.Save(List.of("plain"), fixture.node("a"), Optional.empty()));
+    assertThat(backups.next()).isEqualTo(save(Source.IDLE, "", "plain"));
     backups.change(backup -> backup.addResults(List.of(Result.failed("plain", "skipped"))));
 
     assertThat(backups.next(Map.of(hanging, new CommandStatus.Running())))
@@ -244,7 +369,7 @@ class BackupPlannerTest {
     assertThat(
             backups.next(
                 Map.of(hanging, new CommandStatus.Running(), other, new CommandStatus.Exited(0))))
-        .isEqualTo(new BackupStep.Save(List.of("other"), fixture.node("a"), Optional.empty()));
+        .isEqualTo(capture("other"));
   }
 
   @Test
@@ -286,7 +411,7 @@ class BackupPlannerTest {
     deployWithCommand("wiki", "other");
     backups.configure(spec -> spec.withVolumes(List.of("data", "other")));
     backups.startRun();
-    assertThat(backups.next())
+    assertThat(backups.next(PREPARED))
         .isEqualTo(new BackupStep.Stop(List.of("data"), fixture.node("a"), Duration.ofHours(3)));
   }
 

@@ -29,7 +29,8 @@ class RetentionPolicyTest {
             "c",
             instance,
             false,
-            complete));
+            complete,
+            true));
   }
 
   private List<String> obsolete(String period, int count, String saved) {
@@ -72,6 +73,25 @@ class RetentionPolicyTest {
   }
 
   @Test
+  void inconsistentSnapshotsDoNotDisplaceConsistentOnes() {
+    add("good", "2026-01-01T01", "1", true);
+    for (String id : List.of("live1", "live2")) {
+      snapshots.add(
+          new BackupSnapshotView(
+              id,
+              Instant.parse("2026-01-02T00:00:00Z"),
+              "data",
+              "nightly",
+              "c",
+              "1",
+              false,
+              true,
+              false));
+    }
+    assertThat(obsolete("last", 1, "live2")).containsExactly("live1");
+  }
+
+  @Test
   void snapshotsOfAReplacedVolumeDoNotDisplaceThoseOfItsPredecessor() {
     add("old1", "2026-01-01T01", "1", true);
     add("old2", "2026-01-01T02", "1", true);
@@ -84,9 +104,10 @@ class RetentionPolicyTest {
   @Test
   void snapshotsOfOtherBackupsAndClustersAreKept() {
     snapshots.add(
-        new BackupSnapshotView("x", Instant.EPOCH, "data", "other", "c", "1", false, true));
+        new BackupSnapshotView("x", Instant.EPOCH, "data", "other", "c", "1", false, true, true));
     snapshots.add(
-        new BackupSnapshotView("y", Instant.EPOCH, "data", "nightly", "other", "1", false, true));
+        new BackupSnapshotView(
+            "y", Instant.EPOCH, "data", "nightly", "other", "1", false, true, true));
     add("new", "2026-01-01T01", "1", true);
     assertThat(obsolete("last", 1, "new")).isEmpty();
   }

@@ -148,7 +148,9 @@ public final class StackConverter {
     return new BackupHook(
         script.isBlank() ? hook.texts("command") : List.of("/bin/sh", "-c", script),
         hook.isSet("stop"),
-        hook.duration("timeout").orElse(BackupHook.DEFAULT_TIMEOUT));
+        hook.duration("timeout").orElse(BackupHook.DEFAULT_TIMEOUT),
+        hook.flag("capture").orElse(true),
+        hook.duration("max_pause").orElse(BackupHook.DEFAULT_MAX_PAUSE));
   }
 
   /**

@@ -239,8 +239,8 @@ final class ServiceSchema {
   private static final ValueSchema BACKUP =
       objectSchema()
           .with(oneOf(text(), listOf(text())), "command")
-          .with(flag(), "stop")
-          .with(text(Format.DURATION), "timeout");
+          .with(flag(), "stop", "capture")
+          .with(text(Format.DURATION), "timeout", "max_pause");
 
   private static final ValueSchema STANDBY =
       objectSchema()

@@ -81,7 +81,7 @@ public record StandardLeaderTasks(
             cluster,
             List.of(
                 autoscaler,
-                new BackupTask(volumes, new BackupTask.Manager(node, clock, export)),
+                new BackupTask(volumes, captures, new BackupTask.Manager(node, clock, export)),
                 new CertificateTask(clock, random),
                 new DivergedCopyTask(standbyCopies),
                 new FailoverTask(volumes, standbyCopies),

@@ -37,6 +37,7 @@ class BackupScenariosIT {
   private static final Path PACKAGES = Path.of("..", "target", "packages");
   private static final Path EXAMPLE = Path.of("..", "examples", "backup");
   private static final String SERVICE = "notes_db";
+  private static final String URL = "postgresql://postgres:example@127.0.0.1/postgres";
   private static final String S3_KEY = "s3-secret-for-the-test";
   private static final Map<String, String> VARIABLES = new HashMap<>();
 
@@ -110,14 +111,7 @@ class BackupScenariosIT {
                         .flatMap(host ->
                             containers(host, SERVICE).stream()
                                 .map(id ->
-                                    host.docker(
-                                        "exec",
-                                        id,
-                                        "psql",
-                                        "-qAtX",
-                                        "-c",
-                                        statement,
-                                        "postgresql://postgres:example@127.0.0.1/postgres")))
+                                    host.docker("exec", id, "psql", "-qAtX", "-c", statement, URL)))
                         .filter(ExecResult::succeeded)
                         .map(ExecResult::text)
                         .toList()));
@@ -130,8 +124,51 @@ class BackupScenariosIT {
     assertThat(sql("select count(*) from t")).isEqualTo("1000");
   }
 
-  /** Starts a run, and freezes the S3 server as soon as the database is stopping for it. */
-  private void startRunThatHangs() {
+  @Test
+  @Order(0)
+  void databaseUnderLoadIsRestoredConsistentlyWithoutAStop() {
+    sql(
+        "create table accounts as select generate_series(0, 9999) id, 0 balance; create index on accounts (id); create table ledger (n int primary key)");
+    List<String> before = containers(database, SERVICE);
+    String load =
+        """
+        do $$ begin for i in 1..100000000 loop
+          update accounts set balance = balance + 1 where id = (i::bigint * 7919 % 10000)::int;
+          insert into ledger values (i);
+          commit;
+          if i % 200 = 0 then execute 'checkpoint'; end if;
+          perform pg_sleep(0.002);
+        end loop; end $$
+        """;
+    database.docker("exec", "--detach", before.getFirst(), "psql", "-c", load, URL).orThrow();
+    cluster.await("the load", () -> !sql("select count(*) from ledger").equals("0"));
+    String acknowledged = sql("select max(n) from ledger");
+
+    assertThat(cli("backup run --wait nightly").orThrow().stderr()).doesNotContain("capture");
+
+    assertThat(containers(database, SERVICE)).isEqualTo(before);
+    assertThat(cli("backup snapshots nightly").orThrow().stdout())
+        .contains("complete")
+        .doesNotContain("incomplete", "not consistent");
+    String latest = sql("select max(n) from ledger");
+    cli("volume restore notes_data").orThrow();
+    assertThat(Long.parseLong(sql("select max(n) from ledger")))
+        .isBetween(Long.parseLong(acknowledged), Long.parseLong(latest) - 1);
+    assertThat(
+            sql(
+                "select count(*) = max(n) and count(*) = (select sum(balance) from accounts) from ledger"))
+        .isEqualTo("t");
+  }
+
+  /**
+   * Starts a run without a capture, and freezes the S3 server as soon as the database is stopping
+   * for it.
+   */
+  private void startRunThatHangs(String downtime) throws IOException {
+    String stack =
+        Files.readString(EXAMPLE.resolve("stack.yml"))
+            .replace("max_pause: 10s", "stop: true, capture: false, timeout: " + downtime);
+    cli("apply -f " + Files.writeString(directory.resolve("stack.yml"), stack)).orThrow();
     cli("backup run nightly").orThrow();
     cluster.await(
         "the hold",
@@ -147,8 +184,8 @@ class BackupScenariosIT {
 
   @Test
   @Order(1)
-  void nextLeaderFinishesTheRunAndStartsTheDatabase() {
-    startRunThatHangs();
+  void nextLeaderFinishesTheRunAndStartsTheDatabase() throws IOException {
+    startRunThatHangs("10m");
     assertThat(database.docker("inspect", resticContainers()).orThrow().stdout())
         .doesNotContain(S3_KEY);
     Host leader = cluster.leader(storage);
@@ -159,20 +196,17 @@ class BackupScenariosIT {
 
     cluster.await(
         "the run to end",
-        () -> cli("backup history nightly").stdout().matches("(?is).*(succeeded|failed).*"));
-    assertThat(cli("backup history nightly").stdout()).containsIgnoringCase("succeeded");
+        () ->
+            cli("backup history nightly")
+                .stdout()
+                .matches("(?is)(?!.*running).*(succeeded|failed).*"));
+    assertThat(cli("backup history nightly").stdout()).doesNotContainIgnoringCase("failed");
   }
 
   @Test
   @Order(2)
   void databaseStartsAgainWhileTheRepositoryHangs() throws IOException {
-    Path impatient =
-        Files.writeString(
-            directory.resolve("stack.yml"),
-            Files.readString(EXAMPLE.resolve("stack.yml")).replace("10m", "20s"));
-    cli("apply -f " + impatient).orThrow();
-
-    startRunThatHangs();
+    startRunThatHangs("20s");
 
     sql("select 1");
     cluster.await("the failure", () -> cli("status").stdout().contains("allowed downtime"));

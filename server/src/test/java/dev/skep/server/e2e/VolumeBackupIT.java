@@ -108,7 +108,9 @@ public class VolumeBackupIT {
             .replaceAll(".*a\\.tmp.*\n", "");
     List<String> before = containers(host, "docs_app");
 
-    assertThat(cli("backup run --wait docs").orThrow().stdout()).contains("docs_data: saved");
+    ExecResult run = cli("backup run --wait docs").orThrow();
+    assertThat(run.stdout()).contains("docs_data: saved");
+    assertThat(run.stderr()).doesNotContain("the capture failed");
     assertThat(inContainer("cat /dumps/log; rm /data/file; echo new > /data/later"))
         .isEqualTo("dump\n");
     assertThat(containers(host, "docs_app")).isNotEqualTo(before);

@@ -61,12 +61,27 @@ class CliBackupHookTest {
         .doesNotContain("backup.stop");
   }
 
+  @Test
+  void captureSettingsAppearInDiffAndExport() throws IOException {
+    cli.write(
+        "stack.yml",
+        STACK.replace("command: dump > all, stop: true", "capture: false, max_pause: 7s"));
+    assertThat(cli.skep("diff", "-f", "stack.yml").out())
+        .containsPattern("x-skep.backup.capture.*false")
+        .containsPattern("x-skep.backup.max_pause.*7s");
+
+    cli.runOk("apply", "-f", "stack.yml");
+
+    assertThat(cli.runOk("get", "stack", "shop", "-o", "yaml"))
+        .contains("capture: false", "max_pause: 7s");
+  }
+
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',
       textBlock =
           """
-          command: dump > all, stop: true | stop: false | requires a 'command'
+          stop: true | max_pause: 1h | between 10ms and 1m
           stop: true | timeout: 25h | between 1s and 24h
           replicas: 1 | mode: replicated-job | not to jobs
           replicas: 1 | replicas: 2 | pinned volume

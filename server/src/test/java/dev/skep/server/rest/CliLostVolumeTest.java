@@ -71,7 +71,7 @@ class CliLostVolumeTest {
     leader =
         new LeaderTaskRunner(
             manager.cluster(),
-            List.of(new BackupTask(manager::volumes, self), manager.moves()),
+            List.of(new BackupTask(manager::volumes, manager.captures(), self), manager.moves()),
             new PrometheusRegistry());
     manager.volumes(OTHER).put("data", SAVED);
     Polling.until(() -> other().description().hasLocalVolume("data"));

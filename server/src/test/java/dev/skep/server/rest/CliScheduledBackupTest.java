@@ -301,7 +301,7 @@ class CliScheduledBackupTest {
   void restoreReportsItsSnapshotAndOutcome(VolumeRestore.Phase outcome, int exitCode) {
     BackupSnapshotView snapshot =
         new BackupSnapshotView(
-            "4f2a9c1e", Instant.EPOCH, "db_data", "nightly", "", "", false, true);
+            "4f2a9c1e", Instant.EPOCH, "db_data", "nightly", "", "", false, true, true);
     respondOnce(
         "/volumes/db_data/restore",
         200,
@@ -323,7 +323,7 @@ class CliScheduledBackupTest {
         200,
         List.of(
             new BackupSnapshotView(
-                "4f2a9c1e", Instant.EPOCH, "db_data", "nightly", "", "", false, false)));
+                "4f2a9c1e", Instant.EPOCH, "db_data", "nightly", "", "", false, false, true)));
     assertThat(cli.runOk("backup", "snapshots", "nightly"))
         .containsPattern("4f2a9c1e.*db_data.*incomplete");
   }

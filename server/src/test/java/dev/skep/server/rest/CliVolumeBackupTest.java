@@ -9,6 +9,7 @@ import dev.skep.agent.runtime.VolumeStore.VolumeSize;
 import dev.skep.api.Id;
 import dev.skep.api.model.DiskPressure;
 import dev.skep.api.model.JobHistory;
+import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.VolumeRestore;
@@ -20,6 +21,8 @@ import dev.skep.server.leader.backup.BackupTask;
 import dev.skep.server.leader.backup.FakeRestic;
 import dev.skep.server.leader.runtime.LeaderTaskRunner;
 import dev.skep.server.leader.volume.FakeVolumeStore;
+import dev.skep.server.leader.volume.VolumeCaptures.Purpose;
+import dev.skep.server.leader.volume.VolumeException;
 import dev.skep.server.leader.volume.VolumeTransfer;
 import dev.skep.server.rest.CliFixture.CliResult;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
@@ -29,6 +32,7 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
@@ -96,7 +100,7 @@ class CliVolumeBackupTest {
     leader =
         new LeaderTaskRunner(
             manager.cluster(),
-            List.of(new BackupTask(manager::volumes, self), manager.moves()),
+            List.of(new BackupTask(manager::volumes, manager.captures(), self), manager.moves()),
             new PrometheusRegistry());
   }
 
@@ -110,6 +114,7 @@ class CliVolumeBackupTest {
   void createVolume() {
     name = "shop" + ++tests;
     restic.reset();
+    manager.captures().setBeforeCapture(_ -> {});
     manager.volumes(SELF).put(name, SAVED);
     Polling.until(() -> state().node(SELF).orElseThrow().description().hasLocalVolume(name));
   }
@@ -222,15 +227,136 @@ class CliVolumeBackupTest {
   }
 
   @Test
-  void serviceIsStoppedOnlyWhileItsVolumeIsSaved() throws IOException {
+  void serviceIsStoppedOnlyWhileItsVolumeIsCaptured() throws IOException {
     deploy(STOP);
+    List<Integer> tasksAtCapture = new CopyOnWriteArrayList<>();
+    manager.captures().setBeforeCapture(_ -> tasksAtCapture.add(running().size()));
+
+    CountDownLatch resume = runUntil("backup", "backup", "run", name);
+    awaitRunningOn(SELF);
+    resume.countDown();
+
+    assertThat(awaitRun().state()).isEqualTo(JobHistory.State.SUCCEEDED);
+    assertThat(tasksAtCapture).containsExactly(0);
+    assertThat(manager.captures().prepared().getLast().volumes()).containsOnlyKeys(name);
+  }
+
+  private void failCaptures() {
+    manager
+        .captures()
+        .setBeforeCapture(_ -> {
+          throw new VolumeException("no room", false);
+        });
+  }
+
+  @Test
+  void serviceStaysStoppedIfTheCaptureFails() throws IOException {
+    deploy(STOP);
+    failCaptures();
 
     CountDownLatch resume = runUntil("backup", "backup", "run", name);
     assertThat(running()).isEmpty();
     resume.countDown();
 
     assertThat(awaitRun().state()).isEqualTo(JobHistory.State.SUCCEEDED);
+    assertThat(snapshotStatuses()).containsExactly("complete");
+    assertThat(cli.runOk("describe", "backup", name)).contains("stayed stopped", "no room");
     awaitRunningOn(SELF);
+  }
+
+  @Test
+  void failedCaptureIsReportedByTheRunTheStatusAndARestore() throws IOException {
+    deploy(COMMAND);
+    failCaptures();
+    String warning = "volume " + name + " is not consistent, because the capture failed: no room";
+
+    assertThat(error(0, "backup", "run", "--wait", name)).contains(warning);
+
+    assertThat(cli.skep("status").out()).contains(warning);
+    assertThat(cli.runOk("backup", "snapshots", name)).contains("complete, not consistent");
+    assertThat(error(0, "volume", "restore", name)).contains("is not consistent");
+
+    manager.captures().setBeforeCapture(_ -> {});
+    assertThat(error(0, "backup", "run", "--wait", name)).doesNotContain("not consistent");
+  }
+
+  @Test
+  void captureIsRepeatedIfAContainerStartedDuringIt() throws IOException {
+    deploy(COMMAND);
+    manager
+        .captures()
+        .setBeforeCapture(_ -> {
+          manager.captures().setBeforeCapture(_ -> {});
+          throw new VolumeException(ReasonCode.CAPTURE_WRITER_STARTED.of("tool", "node-1"));
+        });
+
+    cli.runOk("backup", "run", "--wait", name);
+
+    assertThat(snapshotStatuses()).containsExactly("complete");
+  }
+
+  @Test
+  void optOutMarksTheSnapshotWithoutAWarning() throws IOException {
+    deploy("{capture: false}");
+
+    assertThat(error(0, "backup", "run", "--wait", name)).doesNotContain("not consistent");
+
+    assertThat(manager.volumes(SELF).capture(name, Purpose.BACKUP)).isEmpty();
+    assertThat(cli.runOk("backup", "snapshots", name)).contains("complete, not consistent");
+  }
+
+  @Test
+  void snapshotIsIncompleteIfItsCaptureWasDeleted() throws IOException {
+    deploy(COMMAND);
+    CountDownLatch resume = runUntil("backup", "backup", "run", name);
+
+    manager.volumes(SELF).dropCapture(name, Purpose.BACKUP);
+    resume.countDown();
+
+    assertThat(awaitRun().message()).contains("the capture was changed or deleted");
+    assertThat(snapshotStatuses()).containsExactly("incomplete");
+  }
+
+  @Test
+  void volumeIsSavedAgainFromACaptureIfAWriterStartsWhileItIsRead() throws IOException {
+    deploy(COMMAND);
+    cli.runOk("service", "scale", name + "_db=0");
+    Polling.until(() -> VolumeUse.usersOn(state(), SELF, name).isEmpty());
+    CountDownLatch resume = runUntil("backup", "backup", "run", name);
+    assertThat(manager.volumes(SELF).capture(name, Purpose.BACKUP)).isEmpty();
+
+    cli.runOk("service", "scale", name + "_db=1");
+    awaitRunningOn(SELF);
+    resume.countDown();
+
+    assertThat(awaitRun().state()).isEqualTo(JobHistory.State.SUCCEEDED);
+    assertThat(snapshotStatuses()).containsExactly("incomplete", "complete");
+  }
+
+  @Test
+  void secondBackupWaitsUntilTheFirstHasReadItsCapture() throws IOException {
+    deploy(COMMAND);
+    String second = name + "-offsite";
+    String manifest = MANIFESTS.substring(MANIFESTS.indexOf("apiVersion"));
+    cli.write("second.yml", manifest.replace("[NAME]", "[" + name + "]").replace("NAME", second));
+    cli.runOk("apply", "-f", "second.yml");
+    CountDownLatch resume = runUntil("backup", "backup", "run", name);
+    manager.volumes(SELF).put(name, NEWER);
+
+    cli.runOk("backup", "run", second);
+    Polling.until(() ->
+        state()
+            .backups()
+            .anyMatch(it -> it.meta().name().equals(second) && it.running().isPresent()));
+    resume.countDown();
+
+    assertThat(awaitRun().state()).isEqualTo(JobHistory.State.SUCCEEDED);
+    Polling.until(() -> restic.snapshotsOf(name).size() == 2);
+    assertThat(restic.snapshotsOf(name)).containsExactly(SAVED, NEWER);
+    Polling.until(() ->
+        state()
+            .backups()
+            .allMatch(it -> !it.meta().name().equals(second) || it.lastSuccess() != null));
   }
 
   @Test

@@ -11,6 +11,8 @@ final class BackupHookRules {
   private static final String PATH = "backup";
   private static final Duration MIN_TIMEOUT = Duration.ofSeconds(1);
   private static final Duration MAX_TIMEOUT = Duration.ofHours(24);
+  private static final Duration MIN_PAUSE = Duration.ofMillis(10);
+  private static final Duration MAX_PAUSE = Duration.ofMinutes(1);
 
   private BackupHookRules() {}
 
@@ -19,7 +21,10 @@ final class BackupHookRules {
     if (hook == null) {
       return;
     }
-    violations.require(hook.stop() || !hook.command().isEmpty(), PATH, Rule.BACKUP_ACTION);
+    violations.require(
+        hook.maxPause().compareTo(MIN_PAUSE) >= 0 && hook.maxPause().compareTo(MAX_PAUSE) <= 0,
+        PATH + ".maxPause",
+        Rule.BACKUP_PAUSE);
     violations.require(
         hook.timeout().compareTo(MIN_TIMEOUT) >= 0 && hook.timeout().compareTo(MAX_TIMEOUT) <= 0,
         PATH + ".timeout",

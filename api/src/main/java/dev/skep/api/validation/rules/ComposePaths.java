@@ -107,7 +107,7 @@ public final class ComposePaths {
   private static final List<String> OPTIONAL_PATHS =
       List.of(
           "autoscale.",
-          "backup.",
+          "backup.stop",
           ENGINE,
           CONTAINER + "mounts.",
           CONTAINER + "healthCheck.",

@@ -25,6 +25,7 @@ public final class ComposeValues {
           "stopAfter",
           "scaleUpWindow",
           "scaleDownWindow",
+          "maxPause",
           "lease");
   private static final Set<String> ENUM_COMPONENTS =
       Set.of(

@@ -6,7 +6,7 @@ import java.time.Instant;
  * A snapshot in the repository of a backup.
  *
  * @param id restic's short ID
- * @param time the time at which the snapshot was started
+ * @param time the time after which changes may be absent from the snapshot
  * @param target the name of the volume, or {@code (cluster)} for the cluster state
  * @param backup the name of the backup that created it
  * @param cluster the ID of the cluster that created it
@@ -14,6 +14,7 @@ import java.time.Instant;
  *     it is unknown
  * @param restored whether that instance began as the restore of an earlier snapshot
  * @param complete whether the run recorded in the repository that the snapshot has all files
+ * @param consistent false if restic read the files while a container could change them
  */
 public record BackupSnapshotView(
     String id,
@@ -23,7 +24,8 @@ public record BackupSnapshotView(
     String cluster,
     String instance,
     boolean restored,
-    boolean complete) {
+    boolean complete,
+    boolean consistent) {
   /** Returns whether both snapshots contain the same instance of the same target. */
   public boolean hasSameSource(BackupSnapshotView other) {
     return target.equals(other.target)

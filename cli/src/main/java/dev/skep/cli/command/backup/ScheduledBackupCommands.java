@@ -143,13 +143,14 @@ final class ScheduledBackupCommands {
       String noun = verifies ? "verification" : "run";
       String label = noun + " " + number + " of backup " + name;
       println("Requested " + label + ".");
-      warn(backup);
       if (waits) {
         String history = (verifies ? "skep describe backup " : "skep backup history ") + name;
         timeout
             .waiter(invocation())
             .await(Waiter.continuation("The " + noun, history), _ -> check(number, label));
         println(DockerFormat.capitalize(noun) + " " + number + " succeeded.");
+      } else {
+        warn(backup);
       }
       return ok();
     }

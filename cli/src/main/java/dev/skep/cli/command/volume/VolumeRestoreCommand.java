@@ -84,6 +84,12 @@ final class VolumeRestoreCommand extends ClientCommand {
             .withLongTimeout()
             .post(path + "/restore", request, VolumeRestoreRequest.Started.class);
     started.warnings().forEach(warning -> invocation().printNotice("warning: " + warning));
+    if (!started.snapshot().consistent()) {
+      invocation()
+          .printNotice(
+              "warning: snapshot %s is not consistent, because its files could change while they were read; a database in it may be damaged, so check the data, or choose another snapshot from 'skep backup snapshots %s'"
+                  .formatted(started.snapshot().id(), started.backup()));
+    }
     println(
         "Restoring volume %s on %s from %s"
             .formatted(name, started.node(), BackupFormatter.line(started.snapshot(), now())));

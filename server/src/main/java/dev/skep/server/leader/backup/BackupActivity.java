@@ -19,9 +19,11 @@ import dev.skep.server.leader.runtime.LeaderTask;
 import dev.skep.server.leader.runtime.NextStep;
 import dev.skep.server.leader.runtime.TermContext;
 import dev.skep.server.leader.volume.NodeVolumes;
+import dev.skep.server.leader.volume.VolumeCaptures;
 import dev.skep.server.leader.volume.VolumeException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -56,6 +58,8 @@ final class BackupActivity implements LeaderTask.Activity {
   private final BackupTask.Manager manager;
   private final Id run;
   private final HookCommands commands;
+  private final RunCaptures captures;
+  private final CaptureReservations reservations;
 
   /** The nodes on which the repository has been opened. */
   private final Set<Id> opened = new HashSet<>();
@@ -72,12 +76,19 @@ final class BackupActivity implements LeaderTask.Activity {
   private int retries;
 
   BackupActivity(
-      TermContext context, NodeVolumes.Connector connector, BackupTask.Manager manager, Id run) {
+      TermContext context,
+      NodeVolumes.Connector connector,
+      VolumeCaptures nodes,
+      CaptureReservations reservations,
+      BackupTask.Manager manager,
+      Id run) {
     this.context = context;
     this.connector = connector;
     this.manager = manager;
     this.run = run;
+    this.reservations = reservations;
     commands = new HookCommands(context, connector);
+    captures = new RunCaptures(nodes, manager.clock(), context.term(), run);
   }
 
   @Override
@@ -86,12 +97,17 @@ final class BackupActivity implements LeaderTask.Activity {
       ClusterState state = context.state();
       Optional<ScheduledBackup> backup = BackupAdmission.ownerOf(state, run);
       if (backup.isEmpty() || !context.isActive()) {
-        commands.cancel();
+        cleanUp();
         return NextStep.ON_CHANGE;
       }
-      BackupObservation observed = new BackupObservation(commands.statuses(), inspected);
+      BackupObservation observed =
+          new BackupObservation(
+              commands.statuses(), inspected, captures.statuses(), reservations.ofOthers(run));
       inspected = Map.of();
       BackupStep step = BackupPlanner.next(state, backup.get(), observed);
+      if (!reservations.reserve(run, step.reserves())) {
+        return NextStep.NOW;
+      }
       try {
         perform(state, backup.get(), observed, step);
       } catch (RuntimeException e) {
@@ -103,7 +119,7 @@ final class BackupActivity implements LeaderTask.Activity {
       }
       return NextStep.NOW;
     } catch (InterruptedException e) {
-      commands.cancel();
+      cleanUp();
       throw e;
     }
   }
@@ -111,6 +127,7 @@ final class BackupActivity implements LeaderTask.Activity {
   @Override
   public void cleanUp() {
     commands.cancel();
+    reservations.release(run);
   }
 
   private void fail(BackupStep step, StepFailure failure) throws InterruptedException {
@@ -132,9 +149,12 @@ final class BackupActivity implements LeaderTask.Activity {
       throws InterruptedException {
     switch (step) {
       case BackupStep.Wait _ ->
-          context.await(state ->
-              !state.revision().equals(planned.revision())
-                  || !commands.statuses().equals(observed.commands()));
+          context.await(
+              state ->
+                  !state.revision().equals(planned.revision())
+                      || !commands.statuses().equals(observed.commands()),
+              // No commit marks the end of a reservation.
+              observed.reserved().isEmpty() ? NextStep.ON_CHANGE.delay() : RETRY_DELAY);
       case BackupStep.Fail fail -> throw new VolumeException(fail.cause(), fail.temporary());
       case BackupStep.RunCommand command ->
           onNode(
@@ -151,6 +171,12 @@ final class BackupActivity implements LeaderTask.Activity {
                           ? new TransactionBuilder(request, ScheduledBackup.EVENT_SOURCE).build()
                           : BackupAdmission.hold(
                               state, request, run, stop.node(), stop.targets(), stop.downtime())));
+      case BackupStep.Prepare prepare ->
+          onNode(backup, prepare.node().id(), _ -> captures.prepare(planned, prepare));
+      case BackupStep.Capture capture ->
+          onNode(backup, capture.node().id(), _ -> captures.take(planned, capture));
+      case BackupStep.Start start ->
+          commit((state, request) -> BackupAdmission.release(state, request, run, start.targets()));
       case BackupStep.Inspect inspect ->
           onNode(
               backup,
@@ -165,9 +191,13 @@ final class BackupActivity implements LeaderTask.Activity {
           onNode(
               backup,
               save.node().id(),
-              restic ->
-                  record(
-                      save.targets().stream().map(volume -> save(restic, save, volume)).toList()));
+              restic -> {
+                List<Result> results = new ArrayList<>();
+                for (String volume : save.targets()) {
+                  save(planned, restic, save, volume).ifPresent(results::add);
+                }
+                record(results);
+              });
       case BackupStep.SaveCluster _ ->
           onNode(
               backup,
@@ -177,7 +207,14 @@ final class BackupActivity implements LeaderTask.Activity {
                 ResticOutput.Saved saved =
                     restic.saveCluster(manager.export().apply(context.confirmedState()));
                 record(
-                    List.of(result(ScheduledBackup.CLUSTER_TARGET, manager.node(), start, saved)));
+                    List.of(
+                        Result.saved(
+                            new SavedSnapshot(
+                                ScheduledBackup.CLUSTER_TARGET,
+                                saved.id(),
+                                manager.node(),
+                                start,
+                                saved.onVolumeDisk()))));
               });
       case BackupStep.MarkComplete mark ->
           onNode(
@@ -258,10 +295,17 @@ final class BackupActivity implements LeaderTask.Activity {
   }
 
   private static VolumeStatus inspect(NodeVolumes node, String volume) {
-    return node.get(store -> new VolumeStatus(store.inspect(volume), store.writingTasks(volume)));
+    return node.get(store ->
+        new VolumeStatus(
+            store.inspect(volume),
+            store.writingTasks(volume),
+            !store.standaloneContainers(volume, false).isEmpty()));
   }
 
-  private Result save(ResticClient restic, BackupStep.Save step, String volume) {
+  /** Returns empty if a writer has appeared, so that the volume must be saved again. */
+  private Optional<Result> save(
+      ClusterState planned, ResticClient restic, BackupStep.Save step, String volume)
+      throws InterruptedException {
     Supplier<Duration> remaining =
         () ->
             step.heldUntil()
@@ -269,25 +313,63 @@ final class BackupActivity implements LeaderTask.Activity {
                 .orElse(restic.backup().spec().timeout());
     try {
       if (remaining.get().isPositive()) {
-        requireBound(restic.node(), volume);
-        Instant start = manager.clock().instant();
-        ResticOutput.Saved saved = restic.saveVolume(volume, step.node().id(), remaining.get());
-        // The volume may have been re-created before restic's container referred to it.
-        requireBound(restic.node(), volume);
-        return result(volume, step.node().id(), start, saved);
+        Result result = Result.saved(snapshot(planned, restic, step, volume, remaining.get()));
+        if (hasGainedWriter(planned, restic.node(), step, volume)) {
+          captures.require(volume);
+          return Optional.empty();
+        }
+        return Optional.of(result);
       }
     } catch (VolumeException e) {
       if (e.isUnreachable()) {
         throw e;
       } else if (remaining.get().isPositive()) {
-        return Result.failed(volume, String.valueOf(e.getMessage()));
+        return Optional.of(Result.failed(volume, String.valueOf(e.getMessage())));
       }
     }
-    return Result.failed(volume, BackupPlanner.DOWNTIME_EXCEEDED);
+    return Optional.of(Result.failed(volume, BackupPlanner.DOWNTIME_EXCEEDED));
   }
 
-  private static Result result(String target, Id node, Instant start, ResticOutput.Saved saved) {
-    return Result.saved(new SavedSnapshot(target, saved.id(), node, start, saved.onVolumeDisk()));
+  private SavedSnapshot snapshot(
+      ClusterState planned,
+      ResticClient restic,
+      BackupStep.Save step,
+      String volume,
+      Duration timeout)
+      throws InterruptedException {
+    boolean consistent = step.source() != BackupStep.Source.LIVE;
+    Instant time;
+    ResticOutput.Saved saved;
+    if (step.source() == BackupStep.Source.CAPTURE) {
+      RunCaptures.Capture capture = captures.get(volume);
+      time = capture.time();
+      saved = restic.saveCapture(planned, volume, capture, timeout);
+      captures.requireValid(capture);
+    } else {
+      requireBound(restic.node(), volume);
+      time = manager.clock().instant();
+      saved = restic.saveVolume(volume, consistent, timeout);
+      // The volume may have been re-created before restic's container referred to it.
+      requireBound(restic.node(), volume);
+    }
+    return new SavedSnapshot(
+        volume,
+        saved.id(),
+        step.node().id(),
+        time,
+        saved.onVolumeDisk(),
+        consistent,
+        step.captureError());
+  }
+
+  /** Checks a volume that was read in place, although no hold kept its tasks from starting. */
+  private boolean hasGainedWriter(
+      ClusterState planned, NodeVolumes node, BackupStep.Save step, String volume) {
+    if (step.source() != BackupStep.Source.IDLE || step.heldUntil().isPresent()) {
+      return false;
+    }
+    return BackupPlanner.hasGainedWriter(planned, context.state(), node.id(), volume)
+        || inspect(node, volume).standalone();
   }
 
   private void prune(ResticClient restic, BackupStep.Prune step) throws InterruptedException {

@@ -9,6 +9,7 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.server.leader.runtime.LeaderTask;
 import dev.skep.server.leader.runtime.TermContext;
 import dev.skep.server.leader.volume.NodeVolumes;
+import dev.skep.server.leader.volume.VolumeCaptures;
 import java.time.InstantSource;
 import java.util.Optional;
 import java.util.Set;
@@ -21,7 +22,9 @@ import java.util.stream.Collectors;
  */
 public final class BackupTask implements LeaderTask<Id> {
   private final NodeVolumes.Connector connector;
+  private final VolumeCaptures captures;
   private final Manager manager;
+  private final CaptureReservations reservations = new CaptureReservations();
 
   /**
    * The manager on which the task runs.
@@ -32,7 +35,8 @@ public final class BackupTask implements LeaderTask<Id> {
    */
   public record Manager(Id node, InstantSource clock, Function<ClusterState, Backup> export) {}
 
-  public BackupTask(NodeVolumes.Connector connector, Manager manager) {
+  public BackupTask(NodeVolumes.Connector connector, VolumeCaptures captures, Manager manager) {
+    this.captures = captures;
     this.connector = connector;
     this.manager = manager;
   }
@@ -64,6 +68,7 @@ public final class BackupTask implements LeaderTask<Id> {
     return owner
         .flatMap(backup -> backup.restore(operation))
         .<Activity>map(restore -> new RestoreActivity(context, connector, restore))
-        .orElseGet(() -> new BackupActivity(context, connector, manager, operation));
+        .orElseGet(() ->
+            new BackupActivity(context, connector, captures, reservations, manager, operation));
   }
 }

@@ -28,9 +28,12 @@ import java.nio.channels.Channels;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.time.Duration;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Stream;
@@ -56,6 +59,12 @@ public record ResticClient(
 
   private static final String REPOSITORY = "/repository";
   private static final String SCRATCH = "/scratch";
+  private static final String REFERENCE = "/reference";
+
+  /** The format of {@code restic backup --time}, which uses the container's time zone. */
+  private static final DateTimeFormatter TIME =
+      DateTimeFormatter.ofPattern("uuuu-MM-dd HH:mm:ss.SSS", Locale.ROOT).withZone(ZoneOffset.UTC);
+
   static final String SCRIPT = loadScript();
   private static final Map<String, String> SECRET_VARIABLES =
       Map.of(
@@ -109,19 +118,50 @@ public record ResticClient(
     restic(List.of("unlock"), List.of(), Bytes.EMPTY, SHORT_TIMEOUT);
   }
 
-  /** Saves a volume, and fails if it does not exist. */
-  ResticOutput.Saved saveVolume(String name, Id host, Duration timeout) {
-    ClusterState state = cluster.store().state();
-    String path = ResticOutput.pathOf(name);
-    List<String> arguments = new ArrayList<>(List.of("backup", path));
+  /**
+   * Saves a volume in place, and fails if it does not exist.
+   *
+   * @param consistent whether no container can write to it
+   */
+  ResticOutput.Saved saveVolume(String name, boolean consistent, Duration timeout) {
+    return save(
+        backupCommand(cluster.store().state(), name, consistent),
+        List.of(Mount.of(Mount.Type.VOLUME, name, ResticOutput.pathOf(name), true)),
+        Bytes.EMPTY,
+        timeout);
+  }
+
+  /**
+   * Saves the capture of a volume under the volume's path, and with the time of the capture.
+   *
+   * @param state a state in which the captured instance is bound
+   */
+  ResticOutput.Saved saveCapture(
+      ClusterState state, String name, RunCaptures.Capture capture, Duration timeout) {
+    List<String> arguments = backupCommand(state, name, true);
+    arguments.add("--time=" + TIME.format(capture.time()));
+    return save(
+        arguments,
+        List.of(
+            Mount.of(Mount.Type.BIND, capture.directory(), ResticOutput.pathOf(name), true),
+            // The reference keeps a prune from deleting the volume, and its capture with it.
+            Mount.of(Mount.Type.VOLUME, name, REFERENCE, true)),
+        Bytes.EMPTY,
+        timeout);
+  }
+
+  private List<String> backupCommand(ClusterState state, String name, boolean consistent) {
+    List<String> arguments = new ArrayList<>(List.of("backup", ResticOutput.pathOf(name)));
     arguments.add(
-        "--tag=" + ResticOutput.INSTANCE_TAG + BackupTargets.instanceOf(state, name, host));
+        "--tag=" + ResticOutput.INSTANCE_TAG + BackupTargets.instanceOf(state, name, node.id()));
     if (state.volumeByName(name).map(Volume::restore).isPresent()) {
       arguments.add("--tag=" + ResticOutput.RESTORED_TAG);
     }
+    // Without --force, restic skips a file whose metadata is as in the previous snapshot. A write
+    // through mmap can leave all of it unchanged, and a new capture reuses inode numbers.
+    arguments.add(consistent ? "--force" : "--tag=" + ResticOutput.INCONSISTENT_TAG);
     backup.spec().exclude().forEach(pattern -> arguments.add("--exclude=" + pattern));
-    return save(
-        arguments, List.of(Mount.of(Mount.Type.VOLUME, name, path, true)), Bytes.EMPTY, timeout);
+    return arguments;
   }
 
   /** Encrypts and saves the cluster state. */

@@ -26,6 +26,7 @@ final class ResticOutput {
   static final String CLUSTER_TAG = "cluster=";
   static final String INSTANCE_TAG = "instance=";
   static final String RESTORED_TAG = "restored";
+  static final String INCONSISTENT_TAG = "inconsistent";
   private static final String TREE_TAG = "tree=";
   private static final String VOLUMES = "/volumes/";
 
@@ -154,7 +155,8 @@ final class ResticOutput {
         tagOf(item, CLUSTER_TAG),
         tagOf(item, INSTANCE_TAG),
         item.at("tags").strings().contains(RESTORED_TAG),
-        complete);
+        complete,
+        !item.at("tags").strings().contains(INCONSISTENT_TAG));
   }
 
   private static String idOf(Tree item) {

@@ -2,7 +2,7 @@
 set -e
 # On an interrupt, the shell waits for restic, which then removes its lock.
 trap 'exit 130' INT
-export RESTIC_CACHE_DIR=/tmp/restic
+export RESTIC_CACHE_DIR=/tmp/restic TZ=UTC
 
 if [ -n "$CA" ]; then
   printf '%s\n' "$CA" >/run/skep/ca.pem

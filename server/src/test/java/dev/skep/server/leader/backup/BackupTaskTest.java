@@ -9,6 +9,7 @@ import dev.skep.api.state.Backup;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
 import dev.skep.server.leader.runtime.TestLeader;
+import dev.skep.server.leader.volume.FakeVolumeCaptures;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -41,6 +42,9 @@ class BackupTaskTest {
             _ -> {
               throw new AssertionError("no node has the volume");
             },
+            new FakeVolumeCaptures(_ -> {
+              throw new AssertionError("no node has the volume");
+            }),
             new BackupTask.Manager(
                 TestLeader.SELF,
                 InstantSource.system(),

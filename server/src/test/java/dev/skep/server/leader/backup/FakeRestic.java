@@ -5,7 +5,9 @@ import dev.skep.agent.runtime.ContainerRunner.Exit;
 import dev.skep.agent.runtime.ContainerRunner.Request;
 import dev.skep.agent.runtime.RegistryCredentials;
 import dev.skep.agent.runtime.RuntimeFailure;
+import dev.skep.api.model.ContainerSpec.Mount;
 import dev.skep.server.leader.volume.FakeVolumeStore;
+import dev.skep.server.leader.volume.VolumeCaptures.Purpose;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -155,7 +157,15 @@ public final class FakeRestic {
       case "snapshots" ->
           snapshots.stream().map(Snapshot::json).collect(Collectors.joining(",", "[", "]"));
       case "backup" -> {
-        byte[] archive = volumes.get(request.mounts().getFirst().source());
+        String volume = arguments.get(1).replace(ResticOutput.pathOf(""), "");
+        // Like a directory that was emptied, a deleted capture yields a snapshot without files.
+        byte[] archive =
+            request.mounts().getFirst().type() == Mount.Type.VOLUME
+                ? volumes.get(volume)
+                : volumes
+                    .capture(volume, Purpose.BACKUP)
+                    .map(FakeVolumeStore.Capture::archive)
+                    .orElse(new byte[0]);
         yield "snapshot " + add(request, arguments.get(1), archive) + " saved\n";
       }
       case "restore" -> {

@@ -36,6 +36,7 @@ class ResticOutputTest {
                         "",
                         "",
                         false,
+                        true,
                         true),
                     new BackupSnapshotView(
                         "aaaaaaaa",
@@ -45,7 +46,8 @@ class ResticOutputTest {
                         "c",
                         "7",
                         true,
-                        false)),
+                        false,
+                        true)),
                 List.of(new SnapshotListing.Marker("dddddddd", "b", "", Set.of("bbbbbbbb")))));
   }
 

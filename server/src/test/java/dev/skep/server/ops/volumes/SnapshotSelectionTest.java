@@ -59,7 +59,8 @@ class SnapshotSelectionTest {
             cluster,
             instance,
             restored,
-            complete));
+            complete,
+            true));
   }
 
   private String select(String volume, String id, boolean force) {
@@ -78,10 +79,10 @@ class SnapshotSelectionTest {
     add("33333333", CLUSTER, current, false, false);
     snapshots.add(
         new BackupSnapshotView(
-            "44444444", Instant.EPOCH, "data", "other", CLUSTER, current, false, true));
+            "44444444", Instant.EPOCH, "data", "other", CLUSTER, current, false, true, true));
     snapshots.add(
         new BackupSnapshotView(
-            "55555555", Instant.EPOCH, "logs", "nightly", CLUSTER, current, false, true));
+            "55555555", Instant.EPOCH, "logs", "nightly", CLUSTER, current, false, true, true));
   }
 
   @ParameterizedTest
