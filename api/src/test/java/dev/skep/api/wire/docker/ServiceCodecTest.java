@@ -66,6 +66,7 @@ class ServiceCodecTest {
             .withJob(null)
             .withAutoscale(null)
             .withBackup(null)
+            .withStandby(null)
             .withSwarmSyntax(List.of());
     assertThat(ServiceCodec.read(roundTripJson(spec), InvalidFieldListener.THROW)).isEqualTo(spec);
   }
