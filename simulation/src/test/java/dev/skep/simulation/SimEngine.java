@@ -19,6 +19,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** A simulated container engine. It is the ground truth for what is running on a host. */
@@ -164,7 +165,7 @@ final class SimEngine {
               volumeOf(task).flatMap(this::volume).filter(it -> it.incomplete).isPresent();
           if (!fails && !incomplete) {
             containers.putIfAbsent(task.id(), new Container(task));
-            mountOf(task).ifPresent(mount -> createVolume(mount, task.service()));
+            mountsOf(task).forEach(mount -> createVolume(mount, task.service()));
           }
           String error = incomplete ? "the volume is an incomplete copy" : "";
           done.accept(fails ? "No such image: " + task.spec().container().image() : error);
@@ -305,7 +306,7 @@ final class SimEngine {
     return containers.values().stream()
         // A container that a crash has killed can be started again.
         .filter(it -> it.phase != Phase.EXITED || it.exitCode == KILLED_EXIT_CODE)
-        .anyMatch(it -> volumeOf(it.task).equals(Optional.of(name)));
+        .anyMatch(it -> mountsOf(it.task).anyMatch(mount -> mount.source().equals(name)));
   }
 
   boolean hasWriter(String volume) {
@@ -323,6 +324,11 @@ final class SimEngine {
 
   private static Optional<String> volumeOf(AssignedTask task) {
     return mountOf(task).map(Mount::source);
+  }
+
+  /** A container itself writes only to the first of these volumes. */
+  private static Stream<Mount> mountsOf(AssignedTask task) {
+    return Stream.concat(mountOf(task).stream(), task.spec().container().mounts().stream().skip(1));
   }
 
   private static Optional<Mount> mountOf(AssignedTask task) {

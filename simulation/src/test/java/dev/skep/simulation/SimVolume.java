@@ -3,8 +3,11 @@ package dev.skep.simulation;
 import dev.skep.api.Id;
 import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.value.StoredVolume;
+import java.time.Instant;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -41,6 +44,24 @@ final class SimVolume {
   @Nullable Id stampedBy;
 
   Content content = Content.EMPTY;
+
+  /** The latest standby capture of this volume, or null. */
+  @Nullable Round capture;
+
+  /** The rounds that this standby copy holds, newest first. */
+  List<Round> rounds = List.of();
+
+  /** A capture of the content of an original, and the time that a copy records for it. */
+  record Round(Id capture, SimVolume original, Content content, Instant capturedAt) {}
+
+  Optional<Round> round(Id id) {
+    return rounds.stream().filter(it -> it.capture().equals(id)).findFirst();
+  }
+
+  /** Gives up all rounds but one, as a node does before a pass writes. */
+  void keepRound(Optional<Id> keep) {
+    rounds = keep.flatMap(this::round).or(() -> rounds.stream().findFirst()).stream().toList();
+  }
 
   /** One version of a volume's files. Versions are compared by identity. */
   static final class Content {

@@ -14,6 +14,7 @@ import dev.skep.admission.payload.BackupPasswords;
 import dev.skep.admission.payload.StagedPayloads;
 import dev.skep.admission.service.PayloadRollout;
 import dev.skep.admission.service.PortTransfers;
+import dev.skep.admission.service.StandbyCheck;
 import dev.skep.admission.stack.ExpiryRules;
 import dev.skep.admission.stack.StackAdmission;
 import dev.skep.admission.stack.StackTransition;
@@ -102,6 +103,7 @@ public final class ApplySetAdmission {
     BackupRules.warnAboutOmissions(state, tx);
     PortTransfers.checkAndReorder(state, tx);
     IpCapacityCheck.check(state, tx);
+    StandbyCheck.check(state, tx);
     set.ifPresent(admission -> admission.write("SetApplied"));
     return tx.build();
   }

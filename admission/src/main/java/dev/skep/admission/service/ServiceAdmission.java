@@ -60,6 +60,7 @@ public final class ServiceAdmission {
     warnIfStackExpires(state, tx, spec);
     PortTransfers.checkAndReorder(state, tx);
     IpCapacityCheck.check(state, tx);
+    StandbyCheck.check(state, tx);
     Resource created = tx.written(Kind.SERVICE, spec.name()).orElseThrow();
     String image = ImageName.of(spec.task().container().image()).displayName();
     return tx.event(created, "ServiceCreated", "created with image " + image).build();
@@ -103,6 +104,7 @@ public final class ServiceAdmission {
     }
     PortTransfers.checkAndReorder(state, tx);
     IpCapacityCheck.check(state, tx);
+    StandbyCheck.check(state, tx);
     return tx.event(service, "ServiceUpdated", FieldChange.describeAll(fields)).build();
   }
 
@@ -192,6 +194,7 @@ public final class ServiceAdmission {
     ServiceWriter.revise(
         state, tx, service, scaled, FieldDiff.changed(state, service, scaled, null));
     IpCapacityCheck.check(state, tx);
+    StandbyCheck.check(state, tx);
     String unit = spec.isJob() ? " completions" : " replicas";
     return tx.event(service, "ServiceScaled", "scaled to " + replicas + unit).build();
   }

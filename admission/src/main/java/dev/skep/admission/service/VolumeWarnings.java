@@ -1,6 +1,7 @@
 package dev.skep.admission.service;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.UpdatePolicy.Order;
 import dev.skep.api.state.VolumeUse;
@@ -35,6 +36,30 @@ final class VolumeWarnings {
                   ("service %s uses stop-first instead of start-first, because two tasks would write"
                           + " to volume %s; if that is safe, %s")
                       .formatted(spec.name(), use.name(), OPT_OUT)));
+    }
+    if (spec.standby() != null) {
+      warnings.addAll(ofStandby(service, spec));
+    }
+    return warnings;
+  }
+
+  private static List<String> ofStandby(Id service, ServiceSpec spec) {
+    List<String> warnings = new ArrayList<>();
+    if (spec.task().isolation().lease() != null) {
+      warnings.add(
+          ("service %s is a singleton, so it stops when the managers lose their quorum, even if its own"
+                  + " node is healthy; run three managers to tolerate the loss of one")
+              .formatted(spec.name()));
+    }
+    for (ContainerSpec.Mount mount : spec.task().container().mounts()) {
+      boolean persistent =
+          mount.type() == ContainerSpec.Mount.Type.BIND
+              || (mount.type() == ContainerSpec.Mount.Type.VOLUME && !mount.source().isEmpty());
+      if (persistent && !mount.readOnly() && VolumeUse.nameOf(mount, service, spec, 1).isEmpty()) {
+        warnings.add(
+            "the standby of service %s does not include %s, which is not a local named volume"
+                .formatted(spec.name(), mount.target()));
+      }
     }
     return warnings;
   }

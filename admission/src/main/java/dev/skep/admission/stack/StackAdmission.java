@@ -12,6 +12,7 @@ import dev.skep.admission.network.IpCapacityCheck;
 import dev.skep.admission.payload.BackupPasswords;
 import dev.skep.admission.service.PortTransfers;
 import dev.skep.admission.service.ServiceAdmission;
+import dev.skep.admission.service.StandbyCheck;
 import dev.skep.api.Id;
 import dev.skep.api.model.RemovedStack;
 import dev.skep.api.model.Resource;
@@ -65,6 +66,7 @@ public final class StackAdmission {
     BackupPasswords.warnIfLost(state, tx);
     PortTransfers.checkAndReorder(state, tx);
     IpCapacityCheck.check(state, tx);
+    StandbyCheck.check(state, tx);
     AdmittedRequest admitted =
         OpenedPortWarnings.addTo(
             state, tx.build(), "add the address to the earlier files, and run 'skep apply'");

@@ -132,11 +132,18 @@ public final class DataLossWarnings {
   static Optional<AdmissionWarning> ofDeletion(ClusterState state, String name, Node node) {
     if (DivergedCopies.isOn(state, node, name)) {
       return harm(
-          "volume %s on node %s has the writes that a failover has left behind."
+          "volume %s on node %s has the writes that a failover, release or restore has left behind."
               .formatted(name, node.meta().name()),
           "Recover them first, because they are lost when it is deleted.");
     }
     List<String> services = VolumeLookup.pinnedServices(state, name);
+    if (services.isEmpty() && Standbys.hasOnlyCopy(state, name, node.id())) {
+      return harm(
+          "the standby copy on node %s may be the only copy of volume %s."
+              .formatted(node.meta().name(), name),
+          "To use it, run 'skep volume failover %s'.".formatted(name),
+          "Its data is lost when it is deleted.");
+    }
     Optional<Volume> volume = state.volumeByName(name);
     boolean superseded =
         volume

@@ -272,6 +272,7 @@ public final class MoveAdmission {
           "Remove it with 'docker volume rm' on that node first.");
     }
     VolumeLookup.requireUnused(state, target, name);
+    StandbyAdmission.requireNoRetainedRound(state, name, target);
     if (DivergedCopies.awaitsRename(state, target, name)) {
       throw Rejection.failedPrecondition(
           "node %s has the data that volume %s had before a failover"

@@ -1,8 +1,10 @@
 package dev.skep.admission.volume;
 
 import dev.skep.admission.decision.AdmittedRequest;
+import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.decision.Request;
 import dev.skep.admission.decision.TransactionBuilder;
+import dev.skep.api.model.Node;
 import dev.skep.api.model.Standby;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.ClusterState;
@@ -37,12 +39,10 @@ public final class StandbyAdmission {
     }
     for (Volume after : volumes) {
       Volume before = state.volumeByName(after.name()).orElseThrow();
-      if (before.hasStandbyRounds() && !after.hasStandbyRounds() && isObsolete(state, after)) {
-        tx.delete(before);
-      } else if (before.equals(after)) {
+      if (before.equals(after)) {
         tx.requireUnchanged(before);
       } else {
-        tx.update(before, after);
+        store(state, tx, before, after);
       }
       recordEvents(tx, Standbys.of(before), after);
     }
@@ -65,11 +65,7 @@ public final class StandbyAdmission {
     standby =
         standby.withRetained(standby.retained().stream().filter(it -> !it.equals(round)).toList());
     Volume after = volume.withStandby(standby.equals(Standby.NONE) ? null : standby);
-    if (!after.hasStandbyRounds() && isObsolete(state, after)) {
-      tx.delete(volume);
-    } else {
-      tx.update(volume, after);
-    }
+    store(state, tx, volume, after);
     newName.ifPresent(it ->
         tx.event(
             volume,
@@ -79,7 +75,28 @@ public final class StandbyAdmission {
     return tx.build();
   }
 
-  /** Returns whether only the rounds of a standby have kept the record of a volume. */
+  /** Updates a volume, or deletes it if only the rounds that it has lost have kept its record. */
+  private static void store(
+      ClusterState state, TransactionBuilder tx, Volume before, Volume after) {
+    if (before.hasStandbyRounds() && !after.hasStandbyRounds() && isObsolete(state, after)) {
+      tx.delete(before);
+    } else {
+      tx.update(before, after);
+    }
+  }
+
+  /** Rejects a request that would replace a retained round on a node. */
+  static void requireNoRetainedRound(ClusterState state, String name, Node node) {
+    if (state.volumeByName(name).stream()
+        .flatMap(volume -> Standbys.of(volume).retained().stream())
+        .anyMatch(round -> Standbys.isOn(state, round.copy(), node.id()))) {
+      throw Rejection.failedPrecondition(
+          "node %s has a standby copy of the earlier data of volume %s, which is being renamed"
+              .formatted(node.meta().name(), name),
+          "Repeat the command in a moment, or choose another node.");
+    }
+  }
+
   private static boolean isObsolete(ClusterState state, Volume volume) {
     return !volume.isBusy()
         && volume.releasedNodes().isEmpty()

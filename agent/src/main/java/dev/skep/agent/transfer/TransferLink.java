@@ -59,7 +59,8 @@ public final class TransferLink implements AutoCloseable {
           TransferMessage.CaptureDone.class,
           TransferMessage.CaptureSkipped.class,
           TransferMessage.CheckCapture.class,
-          TransferMessage.CaptureValidity.class);
+          TransferMessage.CaptureValidity.class,
+          TransferMessage.SetAside.class);
 
   private final SocketChannel channel;
   private final DataInputStream input;

@@ -133,6 +133,11 @@ public sealed interface TransferMessage {
   /** Renames a volume, unless it is the bound copy of the given generation or a later one. */
   record Rename(String volume, String newName, long generation) implements TransferMessage {}
 
+  /**
+   * Asks a node to turn the incomplete copy with an ID into a complete volume with another name.
+   */
+  record SetAside(String volume, String copy, String newName) implements TransferMessage {}
+
   /** The response to a request that has succeeded and has no result. */
   record Succeeded() implements TransferMessage {}
 

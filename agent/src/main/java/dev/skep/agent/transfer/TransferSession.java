@@ -19,6 +19,7 @@ import dev.skep.agent.transfer.TransferMessage.Rename;
 import dev.skep.agent.transfer.TransferMessage.RoundTooLarge;
 import dev.skep.agent.transfer.TransferMessage.Rounds;
 import dev.skep.agent.transfer.TransferMessage.Send;
+import dev.skep.agent.transfer.TransferMessage.SetAside;
 import dev.skep.agent.transfer.TransferMessage.Succeeded;
 import dev.skep.agent.transfer.TransferMessage.Usage;
 import dev.skep.api.Id;
@@ -99,6 +100,10 @@ final class TransferSession {
         case CreateFromPrevious(String volume, String copy, long generation) -> {
           server.withEngine(
               store -> new VolumeHandover(store).createFromPrevious(volume, copy, generation));
+          yield new Succeeded();
+        }
+        case SetAside(String volume, String copy, String newName) -> {
+          server.withEngine(store -> new VolumeHandover(store).setAside(volume, copy, newName));
           yield new Succeeded();
         }
         case Rename(String volume, String newName, long generation) -> {

@@ -47,7 +47,23 @@ record VolumeHandover(VolumeStore store) {
    * @param generation the lowest generation whose bound copy must keep its name
    */
   void rename(String name, String newName, long generation) throws IOException, RuntimeFailure {
-    Optional<StoredVolume> original = findComplete(name);
+    rename(findComplete(name), name, newName, generation);
+  }
+
+  /**
+   * Gives the files of an incomplete copy to a complete volume with another name. The copy never
+   * becomes complete, so no task can start on it in the meantime.
+   */
+  void setAside(String name, String copy, String newName) throws IOException, RuntimeFailure {
+    rename(
+        store.inspect(name).filter(it -> it.incomplete() && it.copy().equals(copy)),
+        name,
+        newName,
+        0);
+  }
+
+  private void rename(Optional<StoredVolume> original, String name, String newName, long generation)
+      throws IOException, RuntimeFailure {
     Optional<StoredVolume> renamed = store.inspect(newName);
     boolean received = renamed.filter(it -> Files.exists(beside(it, RECEIVED))).isPresent();
     if (renamed.isPresent()

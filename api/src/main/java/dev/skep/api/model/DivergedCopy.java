@@ -36,7 +36,12 @@ public record DivergedCopy(
 
   /** Returns the name that the copy receives, such as {@code data-diverged-20260102T030405Z}. */
   public String nameFor(String volume) {
-    String suffix = INFIX + TIME.format(failedOverAt);
+    return nameAt(volume, failedOverAt);
+  }
+
+  /** Returns the name for data that a volume gave up at a time. */
+  public static String nameAt(String volume, Instant time) {
+    String suffix = INFIX + TIME.format(time);
     return volume.substring(0, Math.min(volume.length(), MAX_NAME_LENGTH - suffix.length()))
         + suffix;
   }

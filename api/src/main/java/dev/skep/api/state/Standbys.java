@@ -115,7 +115,7 @@ public final class Standbys {
       return Optional.empty();
     }
     Id primary = volume.node();
-    List<Volume> volumes = members(state, volume);
+    List<Volume> volumes = neededWith(state, volume);
     List<Service> services =
         state
             .activeServices()
@@ -130,10 +130,28 @@ public final class Standbys {
 
   /**
    * Returns a bound volume and those on its node that tasks need with it, sorted by name. Unlike
-   * the companions of a move, they can be missing or outdated. No service needs to ask for a
-   * standby.
+   * the companions of a move, they can be missing or outdated. If no service follows the volume any
+   * longer, the result has the volumes that were {@linkplain #capturedWith captured with it}.
    */
   public static List<Volume> members(ClusterState state, Volume volume) {
+    return state.activeServices().anyMatch(service -> follows(state, service, volume))
+        ? neededWith(state, volume)
+        : capturedWith(state, volume);
+  }
+
+  /** Returns a volume and those on its node with the same latest capture, sorted by name. */
+  public static List<Volume> capturedWith(ClusterState state, Volume volume) {
+    Stream<Volume> others =
+        state
+            .volumes()
+            .filter(it -> !it.id().equals(volume.id()) && Objects.equals(it.node(), volume.node()))
+            .filter(it -> latest(List.of(volume, it)).isPresent());
+    return Stream.concat(Stream.of(volume), others)
+        .sorted(Comparator.comparing(Volume::name))
+        .toList();
+  }
+
+  private static List<Volume> neededWith(ClusterState state, Volume volume) {
     Stream<Volume> neighbors =
         state.volumes().filter(it -> it.node() != null && it.node().equals(volume.node()));
     return Stream.concat(
@@ -167,12 +185,25 @@ public final class Standbys {
    * copy may be the only good copy, so nothing may overwrite or delete it.
    */
   public static boolean isPrimaryIntact(ClusterState state, Volume volume) {
-    return volume.stamped()
-        && !volume.isMissingOrOutdated()
+    return volume.stamped() && isPrimaryAvailable(state, volume);
+  }
+
+  private static boolean isPrimaryAvailable(ClusterState state, Volume volume) {
+    return !volume.isMissingOrOutdated()
         && Optional.ofNullable(volume.node())
             .flatMap(state::node)
             .filter(node -> node.status().state() == Node.State.READY)
             .isPresent();
+  }
+
+  /** Returns whether a node's standby copy of a volume may have data that exists nowhere else. */
+  public static boolean hasOnlyCopy(ClusterState state, String name, Id node) {
+    return state.volumeByName(name).stream()
+        .flatMap(volume ->
+            isPrimaryAvailable(state, volume)
+                ? of(volume).retained().stream()
+                : of(volume).rounds())
+        .anyMatch(round -> isOn(state, round.copy(), node));
   }
 
   /** Returns whether a move, failover or restore of a volume is in progress, so no round starts. */

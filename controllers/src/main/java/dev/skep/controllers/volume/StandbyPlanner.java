@@ -191,12 +191,16 @@ public final class StandbyPlanner {
         .orElseGet(() -> group == null ? WAIT : planRound(group));
   }
 
-  /** The cleanup deletes the copies that the standby no longer names. */
+  /**
+   * The cleanup deletes the copies that the standby no longer names. The copy of a missing volume
+   * is consistent only with the other copies of its round, so those stay too.
+   */
   private @Nullable Standby unwanted(Volume volume) {
     Standby standby = Standbys.of(volume);
-    return standby.latest() == null || Standbys.isPrimaryIntact(state, volume)
-        ? standby.withLatest(null).retired()
-        : standby;
+    boolean intact =
+        Standbys.capturedWith(state, volume).stream()
+            .allMatch(it -> Standbys.isPrimaryIntact(state, it));
+    return standby.latest() == null || intact ? standby.withLatest(null).retired() : standby;
   }
 
   /** Follows the hosts that have joined again under a new ID, and forgets what no longer exists. */

@@ -25,6 +25,7 @@ import dev.skep.server.leader.runtime.LeaderTaskRunner;
 import dev.skep.server.leader.volume.DivergedCopyTask;
 import dev.skep.server.leader.volume.FailoverTask;
 import dev.skep.server.leader.volume.NodeVolumes;
+import dev.skep.server.leader.volume.RetainedRoundTask;
 import dev.skep.server.leader.volume.StandbyCopies;
 import dev.skep.server.leader.volume.StandbyTask;
 import dev.skep.server.leader.volume.VolumeCaptures;
@@ -90,6 +91,7 @@ public record StandardLeaderTasks(
                 transfers,
                 notifications,
                 new StandbyTask(volumes, transfer, captures, standbyCopies, clock),
+                new RetainedRoundTask(volumes, standbyCopies),
                 new VolumeCleanupTask(volumes),
                 moves),
             metrics);

@@ -256,10 +256,15 @@ public final class VolumeOperations {
 
   private void deleteData(ClusterState state, String name, Node node) {
     Optional<Id> bound = state.volumeByName(name).map(Volume::node);
+    // The cleanup can delete an incomplete copy first.
+    boolean wasIncomplete =
+        Optional.ofNullable(node.description().volumes())
+            .filter(it -> it.incomplete().containsKey(name))
+            .isPresent();
     try (NodeVolumes volumes = new NodeVolumes(connector, node)) {
       if (volumes.get(store -> store.inspect(name)).filter(StoredVolume::local).isPresent()) {
         volumes.run(store -> store.remove(name));
-      } else if (!bound.equals(Optional.of(node.id()))) {
+      } else if (!bound.equals(Optional.of(node.id())) && !wasIncomplete) {
         throw Rejection.notFound(
             "node %s has no local volume named %s".formatted(node.meta().name(), name));
       }

@@ -4,6 +4,7 @@ import static dev.skep.server.rest.InMemoryManager.OTHER;
 import static dev.skep.server.rest.InMemoryManager.SELF;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.skep.api.model.DivergedCopy;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Standby;
 import dev.skep.api.model.StandbySpec;
@@ -12,6 +13,7 @@ import dev.skep.api.state.Standbys;
 import dev.skep.server.leader.runtime.LeaderTaskRunner;
 import dev.skep.server.leader.volume.FakeStandbyCopies;
 import dev.skep.server.leader.volume.FakeVolumeStore;
+import dev.skep.server.leader.volume.RetainedRoundTask;
 import dev.skep.server.rest.CliFixture.CliResult;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import java.io.IOException;
@@ -66,7 +68,11 @@ class CliStandbyRoundsTest {
 
   private LeaderTaskRunner startRunner() {
     return new LeaderTaskRunner(
-        manager.cluster(), List.of(manager.standbyTask()), new PrometheusRegistry());
+        manager.cluster(),
+        List.of(
+            manager.standbyTask(),
+            new RetainedRoundTask(manager::volumes, manager.standbyCopies())),
+        new PrometheusRegistry());
   }
 
   private CliResult apply(int code, String extension) throws IOException {
@@ -144,5 +150,60 @@ class CliStandbyRoundsTest {
         .contains("'standby' cannot copy volume data, because several replicas share its name");
     assertThat(state().activeSpecs().map(ServiceSpec::standby))
         .containsExactly(StandbySpec.every(Duration.ofHours(1)));
+  }
+
+  @Test
+  void applyNamesTheLimitsOfAStandby() throws IOException {
+    CliResult result = apply(0, "{singleton: true, standby: {failover: automatic}}");
+
+    assertThat(result.out() + result.err()).contains("stops when the managers lose their quorum");
+    assertThat(
+            cli.skep("service", "update", "-d", "--constraint-add=node.hostname==node-1", "shop_db")
+                .err())
+        .contains("has no standby copy until a second node is available");
+    assertThat(
+            cli.skep(
+                    "service",
+                    "create",
+                    "-d",
+                    "--name=scan",
+                    "--mode=global",
+                    "--mount=src=data,dst=/a,ro",
+                    "scan:1")
+                .err())
+        .contains(
+            "volume data of service shop_db cannot have a standby, because service scan also mounts it");
+  }
+
+  @Test
+  void onlyCopySurvivesTheRemovalOfTheStackAndARelease() {
+    Standby.Round round = latest();
+    manager.volumes(SELF).remove("data");
+    Polling.until(() -> state().volumeByName("data").orElseThrow().missing());
+    cli.runOk("stack", "rm", "shop");
+    Polling.until(() -> state().tasks().findAny().isEmpty());
+
+    assertThat(latest()).isEqualTo(round);
+    assertThat(cli.skep("volume", "rm", "--node=node-2", "data").err())
+        .contains("may be the only copy of volume data", "--force");
+    assertThat(cli.skep("volume", "release", "data").code()).isEqualTo(1);
+    cli.runOk("volume", "release", "--force", "data");
+
+    Polling.until(() -> state().volumeByName("data").isEmpty());
+    assertThat(manager.volumes(OTHER).get(DivergedCopy.nameAt("data", round.capturedAt())))
+        .isEqualTo(OLD);
+    assertThat(manager.volumes(OTHER).inspect("data")).isEmpty();
+  }
+
+  @Test
+  void removalOfAVolumeIncludesTheStandbyCopy() {
+    runner.close();
+    cli.runOk("service", "scale", "shop_db=0");
+    Polling.until(() -> state().tasks().allMatch(task -> task.state().isTerminal()));
+
+    cli.runOk("volume", "rm", "--force", "data");
+
+    assertThat(manager.volumes(OTHER).inspect("data")).isEmpty();
+    assertThat(standby().rounds()).isEmpty();
   }
 }

@@ -8,6 +8,7 @@ import dev.skep.agent.transfer.TransferMessage.Receive;
 import dev.skep.agent.transfer.TransferMessage.Rename;
 import dev.skep.agent.transfer.TransferMessage.Rounds;
 import dev.skep.agent.transfer.TransferMessage.Send;
+import dev.skep.agent.transfer.TransferMessage.SetAside;
 import dev.skep.agent.transfer.TransferMessage.Succeeded;
 import dev.skep.api.Id;
 import java.util.List;
@@ -74,5 +75,12 @@ public record RsyncStandbyCopies(RsyncTransfer transfer) implements StandbyCopie
       throws InterruptedException {
     transfer.token(term);
     transfer.call(node, new Rename(volume, newName, generation), Succeeded.class);
+  }
+
+  @Override
+  public void setAside(Target target, String newName) throws InterruptedException {
+    transfer.token(target.term());
+    transfer.call(
+        target.node(), new SetAside(target.volume(), target.copy(), newName), Succeeded.class);
   }
 }

@@ -60,6 +60,12 @@ public interface StandbyCopies {
       throws InterruptedException;
 
   /**
+   * Turns a copy into a complete volume with another name, as {@link #rename} does. Promote a round
+   * first, unless the new volume already exists.
+   */
+  void setAside(Target target, String newName) throws InterruptedException;
+
+  /**
    * Identifies a copy.
    *
    * @param copy the ID with which the incomplete volume was created

@@ -8,6 +8,7 @@ import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.BackupTargets;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.Standbys;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.controllers.placement.PlacementCheck;
 import java.util.Comparator;
@@ -39,7 +40,12 @@ public final class RestoreSelection {
             .sorted()
             .flatMap(name -> BackupTargets.locate(state, name).stream());
     return Stream.concat(
-            related, state.nodesById().stream().sorted(Comparator.comparing(Node::hasDiskPressure)))
+            related,
+            state.nodesById().stream()
+                .sorted(
+                    Comparator.comparing(
+                            (Node node) -> Standbys.hasOnlyCopy(state, volume, node.id()))
+                        .thenComparing(Node::hasDiskPressure)))
         .filter(node -> isReady(node) && node.availability() == Node.Availability.ACTIVE)
         .filter(node ->
             followers.stream()

@@ -149,6 +149,19 @@ public final class FakeStandbyCopies implements StandbyCopies {
         });
   }
 
+  @Override
+  public void setAside(Target target, String newName) throws InterruptedException {
+    run(
+        Operation.RENAME,
+        target,
+        store -> {
+          if (store.isCopy(target.volume(), target.copy())) {
+            store.put(newName, store.get(target.volume()));
+            store.remove(target.volume());
+          }
+        });
+  }
+
   private static StoredVolume requireIdle(FakeVolumeStore store, String name)
       throws RuntimeFailure {
     if (!store.runningContainers(name).isEmpty() || !store.writingTasks(name).isEmpty()) {

@@ -1,0 +1,82 @@
+package dev.skep.admission.service;
+
+import dev.skep.admission.decision.AdmissionWarning;
+import dev.skep.admission.decision.Rejection;
+import dev.skep.admission.decision.TransactionBuilder;
+import dev.skep.api.Id;
+import dev.skep.api.model.Service;
+import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.VolumeUse;
+import dev.skep.api.value.Kind;
+import dev.skep.controllers.placement.Constraint;
+import dev.skep.controllers.placement.NodeEligibility;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.function.Predicate;
+
+/** Checks the standbys of services against the other services and the nodes. */
+public final class StandbyCheck {
+  private StandbyCheck() {}
+
+  /**
+   * Checks the services that a transaction creates or changes, and warns if one has no second node.
+   *
+   * @throws dev.skep.admission.decision.RejectedException if a volume with a standby would also be
+   *     mounted without pinning. Such a task needs its own volume with that name on each node.
+   */
+  public static void check(ClusterState state, TransactionBuilder tx) {
+    if (tx.written(Service.class).findAny().isEmpty()) {
+      return;
+    }
+    SortedMap<Id, ServiceSpec> after = tx.servicesAfter(state);
+    Predicate<Id> isChanged = id -> !state.spec(id).equals(Optional.ofNullable(after.get(id)));
+    after.forEach((id, spec) -> {
+      if (spec.standby() == null) {
+        return;
+      }
+      after.forEach((otherId, other) -> {
+        if (isChanged.test(id) || isChanged.test(otherId)) {
+          requirePinned(id, spec, otherId, other);
+        }
+      });
+      if (isChanged.test(id)) {
+        findMissingNode(state, spec).ifPresent(text -> tx.warn(new AdmissionWarning(text, false)));
+      }
+    });
+  }
+
+  private static void requirePinned(Id id, ServiceSpec spec, Id otherId, ServiceSpec other) {
+    for (VolumeUse use : VolumeUse.of(otherId, other, other.mode(), 1)) {
+      if (!use.followsBinding()
+          && VolumeUse.slotOf(id, spec, use.name()).stream()
+              .boxed()
+              .flatMap(slot -> VolumeUse.of(id, spec, spec.mode(), slot).stream())
+              .anyMatch(own -> own.name().equals(use.name()) && own.followsBinding())) {
+        throw Rejection.invalid(
+            ("volume %s of service %s cannot have a standby, because service %s also mounts it and is"
+                    + " global, has several replicas, or disables pinning; remove that mount or 'standby'")
+                .formatted(use.name(), spec.name(), other.name()));
+      }
+    }
+  }
+
+  private static Optional<String> findMissingNode(ClusterState state, ServiceSpec spec) {
+    List<Constraint> constraints = NodeEligibility.of(spec).constraints();
+    long suitable =
+        state
+            .nodes()
+            .filter(node -> !node.isDown() && constraints.stream().allMatch(it -> it.matches(node)))
+            .count();
+    return suitable > 1
+        ? Optional.empty()
+        : Optional.of(
+            "service %s has no standby copy until %s"
+                .formatted(
+                    spec.name(),
+                    state.count(Kind.NODE) == 1
+                        ? "the cluster has a second node; add one with 'skep node add'"
+                        : "a second node is available and satisfies its constraints"));
+  }
+}

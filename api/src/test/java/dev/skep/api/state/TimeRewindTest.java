@@ -1,0 +1,28 @@
+package dev.skep.api.state;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.skep.api.model.Metadata;
+import dev.skep.api.model.Standby;
+import dev.skep.api.model.Volume;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+class TimeRewindTest {
+  @Test
+  void timeOfARoundIsShiftedEvenBeforeTheCutoff() {
+    Instant time = Instant.parse("2026-01-01T12:00:00Z");
+    Standby.Copy copy = new Standby.Copy(Samples.id("b"), "b", "copy");
+    Standby.Round round = new Standby.Round(copy, Samples.id("round"), time, Duration.ZERO, 0);
+    Volume volume =
+        Volume.unbound(Metadata.of(Samples.id("data"), "data", Map.of()))
+            .withStandby(Standby.NONE.withLatest(round));
+
+    Volume corrected = new TimeRewind(time.plusSeconds(1), Duration.ofHours(1)).apply(volume);
+
+    assertThat(Standbys.of(corrected).latest())
+        .isEqualTo(round.withCapturedAt(time.minusSeconds(3600)));
+  }
+}
