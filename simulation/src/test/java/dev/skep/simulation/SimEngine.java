@@ -235,6 +235,14 @@ final class SimEngine {
     updateInventory();
   }
 
+  /** Gives the files of a volume another name, which is protected from a prune at once. */
+  void renameVolume(String name, String newName) {
+    SimVolume.Content content = volume(name).orElseThrow().content;
+    guarded.add(newName);
+    createCopy(newName, "").content = content;
+    removeVolume(name);
+  }
+
   void removeVolume(String name) {
     volumes.remove(name);
     guarded.remove(name);
