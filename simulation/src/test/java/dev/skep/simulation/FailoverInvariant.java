@@ -1,20 +1,19 @@
 package dev.skep.simulation;
 
-import java.util.ArrayList;
+import dev.skep.api.Id;
+import dev.skep.api.model.Failover;
+import dev.skep.api.model.Volume;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
-import dev.skep.api.model.Failover;
-import java.util.HashMap;
-import dev.skep.api.Id;
+import dev.skep.simulation.SimVolume.Content;
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import dev.skep.api.model.Volume;
-
 import java.util.TreeSet;
-import dev.skep.simulation.SimVolume.Content;
 
 /**
  * Checks that a failover leaves at most one writer unless it is forced, that it promotes only a
@@ -62,7 +61,11 @@ final class FailoverInvariant implements Invariant {
     for (Change change : commit.committed().changes()) {
       if (change instanceof Change.Updated(Volume before, Volume after)) {
         if (after.move() != null) {
-          after.failover().ifPresent(it -> announced.putIfAbsent(Objects.requireNonNull(after.move()).attempt(), it.capturedAt()));
+          after
+              .failover()
+              .ifPresent(it ->
+                  announced.putIfAbsent(
+                      Objects.requireNonNull(after.move()).attempt(), it.capturedAt()));
         } else if (before.move() != null && before.failover().isPresent()) {
           if (before.move().target().equals(after.node())) {
             checkPromoted(before, before.move(), before.failover().get());
@@ -84,15 +87,18 @@ final class FailoverInvariant implements Invariant {
             .filter(copy -> !copy.recreated)
             .filter(copy -> copy.incomplete || copy.content != captures.get(failover.capture()))
             .isPresent();
-    if (wrong || failover.capturedAt().isBefore(Objects.requireNonNull(announced.get(move.attempt())))) {
-      throw new InvariantViolation("only a complete copy is promoted", volume.name() + ": " + failover);
+    if (wrong
+        || failover.capturedAt().isBefore(Objects.requireNonNull(announced.get(move.attempt())))) {
+      throw new InvariantViolation(
+          "only a complete copy is promoted", volume.name() + ": " + failover);
     }
     SimHost primary = world.hostOf(Objects.requireNonNull(volume.node())).orElseThrow();
     primary
         .engine()
         .volume(volume.name())
         .filter(original -> !original.recreated)
-        .ifPresent(original -> diverged.add(new Diverged(primary, original, original.content, !failover.forced())));
+        .ifPresent(original ->
+            diverged.add(new Diverged(primary, original, original.content, !failover.forced())));
   }
 
   @Override
@@ -108,8 +114,11 @@ final class FailoverInvariant implements Invariant {
       String location = name + " on " + copy.host().name();
       if (engine.volumes().stream().noneMatch(copy::isIn)) {
         throw new InvariantViolation("a diverged copy is never lost", location);
-      } else if (copy.fenced() && engine.hasWriter(name) && engine.volumes().contains(copy.original())) {
-        throw new InvariantViolation("a failover that is not forced leaves at most one writer", location);
+      } else if (copy.fenced()
+          && engine.hasWriter(name)
+          && engine.volumes().contains(copy.original())) {
+        throw new InvariantViolation(
+            "a failover that is not forced leaves at most one writer", location);
       }
     }
   }

@@ -1,24 +1,23 @@
 package dev.skep.simulation;
 
-import dev.skep.api.state.ClusterState;
-import dev.skep.api.state.DivergedCopies;
-import java.time.Duration;
-import dev.skep.admission.volume.FailoverAdmission;
-import dev.skep.api.model.IsolationPolicy;
-import java.util.List;
-import dev.skep.api.model.Node;
-import java.util.Optional;
-import dev.skep.api.model.ServiceSpec;
-import java.util.Set;
-import dev.skep.api.model.StandbySpec;
-import java.util.stream.Stream;
-import org.junit.jupiter.api.Test;
-import dev.skep.api.model.Volume;
-
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.skep.admission.volume.FailoverAdmission;
+import dev.skep.api.model.IsolationPolicy;
+import dev.skep.api.model.Node;
+import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.StandbySpec;
+import dev.skep.api.model.Volume;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.DivergedCopies;
 import dev.skep.simulation.SimNetwork.Link;
+import java.time.Duration;
 import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
 
 /**
  * Cuts the power and the network of primaries while other faults are injected. A singleton fails
@@ -34,7 +33,13 @@ class FailoverSimulationTest implements FeatureSimulation {
   @Test
   void failoverLosesNothingButTheAnnouncedWrites() {
     checkSeeds(
-        0, 3, "automatic", "forced", "renamed", "VolumePrimaryReturned", "promotion after an interrupted round");
+        0,
+        3,
+        "automatic",
+        "forced",
+        "renamed",
+        "VolumePrimaryReturned",
+        "promotion after an interrupted round");
   }
 
   @Override
@@ -48,7 +53,8 @@ class FailoverSimulationTest implements FeatureSimulation {
     private final SimWorld world;
     private final SimRandom random;
     private final FailoverInvariant invariant;
-    private final IdentityHashMap<SimVolume, List<SimFailoverActivity.Held>> rounds = new IdentityHashMap<>();
+    private final IdentityHashMap<SimVolume, List<SimFailoverActivity.Held>> rounds =
+        new IdentityHashMap<>();
 
     Scenario(SimWorld world) {
       this.world = world;
@@ -65,9 +71,11 @@ class FailoverSimulationTest implements FeatureSimulation {
       ServiceSpec db = BackupOperations.service("db", 1, "db");
       world.submit(
           services.create(
-              db.withTask(db.task().withIsolation(new IsolationPolicy(null, Duration.ofSeconds(15))))
+              db.withTask(
+                      db.task().withIsolation(new IsolationPolicy(null, Duration.ofSeconds(15))))
                   .withStandby(standby.withFailover(StandbySpec.Failover.AUTOMATIC))));
-      world.submit(services.create(BackupOperations.service("files", 1, "files").withStandby(standby)));
+      world.submit(
+          services.create(BackupOperations.service("files", 1, "files").withStandby(standby)));
       world.onEachTerm(this::startActivities);
       world.eventQueue().schedule(20_000, this::act);
       world.runUntil(FAULT_PHASE_DURATION);
@@ -82,9 +90,13 @@ class FailoverSimulationTest implements FeatureSimulation {
     private void startActivities(SimManager manager) {
       long term = manager.store().leadership().view().term();
       if (manager.store().state().term() == term) {
-        VOLUMES.forEach(name -> new SimFailoverActivity(world, manager, invariant, rounds, name).step());
+        VOLUMES.forEach(
+            name -> new SimFailoverActivity(world, manager, invariant, rounds, name).step());
       } else if (manager.store().leadership().view().isSelf()) {
-        manager.store().process().schedule(SimLeaderActivity.POLL_INTERVAL, () -> startActivities(manager));
+        manager
+            .store()
+            .process()
+            .schedule(SimLeaderActivity.POLL_INTERVAL, () -> startActivities(manager));
       }
     }
 
@@ -93,7 +105,8 @@ class FailoverSimulationTest implements FeatureSimulation {
         return;
       }
       String name = random.pick(VOLUMES);
-      Optional<SimHost> primary = state().volumeByName(name).map(Volume::node).flatMap(world::hostOf);
+      Optional<SimHost> primary =
+          state().volumeByName(name).map(Volume::node).flatMap(world::hostOf);
       boolean allUp = state().nodes().noneMatch(Node::isDown);
       switch (random.below(16)) {
         case 0 -> primary.filter(host -> allUp && host.isUp()).ifPresent(this::cutPower);
@@ -103,7 +116,9 @@ class FailoverSimulationTest implements FeatureSimulation {
         default -> {
           // The singleton mostly fails over without a user.
           String selected = random.withProbability(0.8) ? "files" : name;
-          world.submit("fail over " + selected, (state, request) -> FailoverAdmission.start(state, request, selected, null));
+          world.submit(
+              "fail over " + selected,
+              (state, request) -> FailoverAdmission.start(state, request, selected, null));
         }
       }
       world.eventQueue().schedule(random.between(500, 6_000), this::act);
@@ -120,7 +135,9 @@ class FailoverSimulationTest implements FeatureSimulation {
       List<Link> links =
           world.hosts().stream()
               .filter(other -> !other.equals(host))
-              .flatMap(other -> Stream.of(new Link(host.name(), other.name()), new Link(other.name(), host.name())))
+              .flatMap(other ->
+                  Stream.of(
+                      new Link(host.name(), other.name()), new Link(other.name(), host.name())))
               .toList();
       world.trace().log("! network", host.name() + " is isolated");
       world.network().cut(links);
@@ -130,7 +147,10 @@ class FailoverSimulationTest implements FeatureSimulation {
     /** A prune is not a deletion that a user has asked for, so no invariant is notified. */
     private void prune(SimHost host) {
       if (host.isUp() && host.engine().isAvailable()) {
-        host.engine().pruneVolumes(false).forEach(volume -> world.trace().log(host.name(), "a prune deletes volume " + volume.name));
+        host.engine()
+            .pruneVolumes(false)
+            .forEach(
+                volume -> world.trace().log(host.name(), "a prune deletes volume " + volume.name));
       }
     }
 

@@ -1,29 +1,28 @@
 package dev.skep.simulation;
 
-import dev.skep.controllers.volume.DivergedCopyPlanner;
-import java.time.Duration;
 import dev.skep.admission.volume.FailoverAdmission;
-import dev.skep.controllers.volume.FailoverPlanner;
-import dev.skep.controllers.volume.FailoverProgress;
-import dev.skep.controllers.volume.FailoverStep;
+import dev.skep.admission.volume.StandbyAdmission;
 import dev.skep.api.Id;
-import java.util.List;
-import java.util.Map;
 import dev.skep.api.model.Node;
-import org.jspecify.annotations.Nullable;
-import java.util.Objects;
-import java.util.Optional;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.Standby;
-import dev.skep.admission.volume.StandbyAdmission;
-import dev.skep.api.state.Standbys;
-import dev.skep.controllers.volume.StepFailure;
-import java.util.stream.Stream;
 import dev.skep.api.model.Volume;
-
+import dev.skep.api.state.Standbys;
+import dev.skep.controllers.volume.DivergedCopyPlanner;
+import dev.skep.controllers.volume.FailoverPlanner;
+import dev.skep.controllers.volume.FailoverProgress;
 import dev.skep.controllers.volume.FailoverProgress.Round;
+import dev.skep.controllers.volume.FailoverStep;
+import dev.skep.controllers.volume.StepFailure;
 import dev.skep.simulation.SimVolume.Content;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Performs the failovers of one volume and renames its diverged copies during one term. In between,
@@ -42,7 +41,11 @@ final class SimFailoverActivity extends SimLeaderActivity {
 
   /** Creates an activity that shares the rounds of all copies, newest first, with the others. */
   SimFailoverActivity(
-      SimWorld world, SimManager manager, FailoverInvariant invariant, Map<SimVolume, List<Held>> rounds, String name) {
+      SimWorld world,
+      SimManager manager,
+      FailoverInvariant invariant,
+      Map<SimVolume, List<Held>> rounds,
+      String name) {
     super(world, manager, FailoverAdmission.OPERATION);
     this.invariant = invariant;
     this.rounds = rounds;
@@ -70,7 +73,9 @@ final class SimFailoverActivity extends SimLeaderActivity {
   private void failOver(Volume.Move move) {
     Id attempt = move.attempt();
     FailoverProgress before =
-        progress != null && progress.attempt().equals(attempt) ? progress : FailoverProgress.start(attempt, term);
+        progress != null && progress.attempt().equals(attempt)
+            ? progress
+            : FailoverProgress.start(attempt, term);
     FailoverStep step = FailoverPlanner.next(state(), before);
     progress = before.after(step);
     if (!(step instanceof FailoverStep.Wait)) {
@@ -90,9 +95,15 @@ final class SimFailoverActivity extends SimLeaderActivity {
               () -> {
                 Optional<SimVolume> copy = connect(move.target()).engine().volume(name);
                 List<Round> held =
-                    copy.filter(it -> it.incomplete).stream().flatMap(it -> heldBy(it).stream()).map(Held::round).toList();
+                    copy.filter(it -> it.incomplete).stream()
+                        .flatMap(it -> heldBy(it).stream())
+                        .map(Held::round)
+                        .toList();
                 progress =
-                    before.afterInspection(List.of(new FailoverProgress.Observation(name, copy.map(SimVolume::inspect), held)));
+                    before.afterInspection(
+                        List.of(
+                            new FailoverProgress.Observation(
+                                name, copy.map(SimVolume::inspect), held)));
                 confirm(this::step, fail);
               },
               fail);
@@ -102,11 +113,17 @@ final class SimFailoverActivity extends SimLeaderActivity {
       case FailoverStep.RecordPromoted(Round round) ->
           submit(
               "promote " + name,
-              (state, request) -> FailoverAdmission.recordPromoted(state, request, attempt, round.capture(), round.capturedAt()));
+              (state, request) ->
+                  FailoverAdmission.recordPromoted(
+                      state, request, attempt, round.capture(), round.capturedAt()));
       case FailoverStep.Complete _ ->
-          submit("bind " + name, (state, request) -> FailoverAdmission.complete(state, request, attempt));
+          submit(
+              "bind " + name,
+              (state, request) -> FailoverAdmission.complete(state, request, attempt));
       case FailoverStep.Abort(Reason cause) ->
-          submit("abort " + name, (state, request) -> FailoverAdmission.abort(state, request, attempt, cause));
+          submit(
+              "abort " + name,
+              (state, request) -> FailoverAdmission.abort(state, request, attempt, cause));
     }
   }
 
@@ -155,8 +172,10 @@ final class SimFailoverActivity extends SimLeaderActivity {
     finished.ifPresent(entry ->
         submit(
             "record " + entry.newName(),
-            (state, request) -> FailoverAdmission.recordRename(state, request, name, entry.copy(), entry.node())));
-    Optional<DivergedCopyPlanner.Entry> due = own(DivergedCopyPlanner.renamable(state())).filter(_ -> finished.isEmpty());
+            (state, request) ->
+                FailoverAdmission.recordRename(state, request, name, entry.copy(), entry.node())));
+    Optional<DivergedCopyPlanner.Entry> due =
+        own(DivergedCopyPlanner.renamable(state())).filter(_ -> finished.isEmpty());
     due.ifPresent(entry -> perform(() -> rename(entry), _ -> stepAfter(RETRY_DELAY)));
     return finished.isPresent() || due.isPresent();
   }
@@ -172,7 +191,10 @@ final class SimFailoverActivity extends SimLeaderActivity {
         || engine
             .volume(name)
             .filter(it -> !it.incomplete)
-            .filter(it -> it.stamp == null || !it.stamp.bound() || it.stamp.generation() <= entry.copy().generation())
+            .filter(it ->
+                it.stamp == null
+                    || !it.stamp.bound()
+                    || it.stamp.generation() <= entry.copy().generation())
             .isEmpty()) {
       throw new EngineException("the volume cannot be renamed", false);
     }
@@ -187,20 +209,25 @@ final class SimFailoverActivity extends SimLeaderActivity {
     }
     Standby standby = Standbys.of(volume);
     Standby.@Nullable Copy target = standby.target();
-    if (target != null && state().node(target.node()).filter(node -> canReceive(volume, node)).isPresent()) {
+    if (target != null
+        && state().node(target.node()).filter(node -> canReceive(volume, node)).isPresent()) {
       call(() -> capture(volume, target), _ -> stepAfter(RETRY_DELAY));
       return true;
     }
-    Optional<Node> next = state().nodesById().stream().filter(node -> canReceive(volume, node)).findFirst();
+    Optional<Node> next =
+        state().nodesById().stream().filter(node -> canReceive(volume, node)).findFirst();
     next.ifPresent(node -> {
-      Standby.Copy copy = Standbys.newCopy(volume, node.id(), node.meta().name(), world.random().id());
+      Standby.Copy copy =
+          Standbys.newCopy(volume, node.id(), node.meta().name(), world.random().id());
       update(volume, standby.without(node.id()).withTarget(copy));
     });
     return next.isPresent();
   }
 
   private boolean canReceive(Volume volume, Node node) {
-    return !node.isDown() && !node.id().equals(volume.node()) && !node.description().hasLocalVolume(name);
+    return !node.isDown()
+        && !node.id().equals(volume.node())
+        && !node.description().hasLocalVolume(name);
   }
 
   private void capture(Volume volume, Standby.Copy target) {
@@ -213,14 +240,19 @@ final class SimFailoverActivity extends SimLeaderActivity {
     Held sent = new Held(new Round(world.random().id(), state().time()), original.content);
     invariant.onCaptured(sent.round().capture(), sent.content());
     original.content = original.content.modified();
-    confirm(() -> call(() -> send(volume, target, sent), _ -> stepAfter(RETRY_DELAY)), _ -> stepAfter(RETRY_DELAY));
+    confirm(
+        () -> call(() -> send(volume, target, sent), _ -> stepAfter(RETRY_DELAY)),
+        _ -> stepAfter(RETRY_DELAY));
   }
 
   /** The copy has no complete state while a round is being written to it. */
   private void send(Volume volume, Standby.Copy target, Held sent) {
     requireCurrent(volume);
     SimEngine engine = connect(target.node()).engine();
-    if (engine.volume(name).filter(it -> it.incomplete && it.term <= term && !it.copy.equals(target.id())).isPresent()) {
+    if (engine
+        .volume(name)
+        .filter(it -> it.incomplete && it.term <= term && !it.copy.equals(target.id()))
+        .isPresent()) {
       engine.removeVolume(name);
     }
     if (!engine.hasVolume(name)) {
@@ -228,7 +260,11 @@ final class SimFailoverActivity extends SimLeaderActivity {
     }
     SimVolume copy = takeOver(target.node(), target.id());
     Optional<Id> keep = Standbys.latest(List.of(volume)).map(Standby.Round::capture);
-    rounds.put(copy, heldBy(copy).stream().filter(it -> keep.equals(Optional.of(it.round().capture()))).toList());
+    rounds.put(
+        copy,
+        heldBy(copy).stream()
+            .filter(it -> keep.equals(Optional.of(it.round().capture())))
+            .toList());
     copy.content = Content.EMPTY;
     schedule(
         world.random().between(0, ROUND_INTERVAL),
@@ -243,7 +279,10 @@ final class SimFailoverActivity extends SimLeaderActivity {
                   Round round = sent.round();
                   update(
                       volume,
-                      Standbys.of(volume).withLatest(new Standby.Round(target, round.capture(), round.capturedAt(), Duration.ZERO, 0)));
+                      Standbys.of(volume)
+                          .withLatest(
+                              new Standby.Round(
+                                  target, round.capture(), round.capturedAt(), Duration.ZERO, 0)));
                 },
                 _ -> stepAfter(POLL_INTERVAL)));
   }
@@ -258,6 +297,7 @@ final class SimFailoverActivity extends SimLeaderActivity {
   private void update(Volume volume, Standby standby) {
     submit(
         "update the standby of " + name,
-        (state, request) -> StandbyAdmission.update(state, request, List.of(volume.withStandby(standby))));
+        (state, request) ->
+            StandbyAdmission.update(state, request, List.of(volume.withStandby(standby))));
   }
 }

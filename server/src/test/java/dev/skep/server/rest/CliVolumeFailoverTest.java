@@ -35,7 +35,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Fails over the volumes of a database from node-2 to their standby copies on node-1. */
-class CliFailoverTest {
+class CliVolumeFailoverTest {
   private static final byte[] COPIED = FakeVolumeStore.archive("copied rows", _ -> {});
   private static final byte[] LATEST = FakeVolumeStore.archive("latest rows", _ -> {});
   private static final List<String> VOLUMES = List.of("data", "wal");
@@ -270,6 +270,24 @@ class CliFailoverTest {
         .hasSize(2)
         .allMatch(message -> message.contains(time));
     assertThat(awaitStatus("failed over")).contains("lacks the writes after " + time);
+  }
+
+  @Test
+  void formerPrimaryBecomesTheStandbyNextToItsDivergedCopy() throws Exception {
+    deploy(MANUAL);
+    failPrimary();
+    try (var _ =
+        new LeaderTaskRunner(
+            manager.cluster(), List.of(manager.standbyTask()), new PrometheusRegistry())) {
+      run("volume failover --force data");
+      String diverged = volume("data").diverged().getFirst().nameFor("data");
+
+      restartPrimary();
+
+      skipUntil(() -> Standbys.latest(VOLUMES.stream().map(this::volume).toList()).isPresent());
+      assertThat(manager.volumes(OTHER).get("data")).isEqualTo(COPIED);
+      assertThat(manager.volumes(OTHER).get(diverged)).isEqualTo(LATEST);
+    }
   }
 
   @Test
