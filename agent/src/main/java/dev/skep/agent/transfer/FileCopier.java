@@ -21,6 +21,15 @@ final class FileCopier implements AutoCloseable {
   /** The unit in which differences are written. It is the page size of common databases. */
   private static final int BLOCK_BYTES = 8 * 1024;
 
+  /**
+   * Cloning an extent takes about as long as comparing this many bytes. Each clone makes the later
+   * writes of a database split more extents, so the pauses would otherwise keep growing.
+   */
+  private static final long MIN_BYTES_PER_EXTENT = 128 * 1024;
+
+  /** Cloning this many extents is fast, whatever the file's size. */
+  private static final long FEW_EXTENTS = 256;
+
   private final Arena arena = Arena.ofConfined();
   private final MemorySegment wanted = arena.allocate(BUFFER_BYTES, BLOCK_BYTES);
   private final MemorySegment present = arena.allocate(BUFFER_BYTES, BLOCK_BYTES);
@@ -46,13 +55,15 @@ final class FileCopier implements AutoCloseable {
       throws IOException {
     try (OpenFile from = original.open(false);
         OpenFile to = copy.open(true)) {
-      if (temporary && size >= BUFFER_BYTES && to.cloneFrom(from, BUFFER_BYTES)) {
+      // The first copy has nothing to compare with. The live pass must prepare a comparison.
+      boolean clone = (!temporary && copy.status().size() == 0) || !isFragmented(from, size);
+      if (clone && temporary && size >= BUFFER_BYTES && to.cloneFrom(from, BUFFER_BYTES)) {
         to.setSize(0);
         return;
       }
       // A clone cannot end in the middle of a longer file's block.
       resize(copy, to, size);
-      if (size > 0 && to.cloneFrom(from, 0)) {
+      if (clone && size > 0 && to.cloneFrom(from, 0)) {
         resize(copy, to, size);
         return;
       }
@@ -64,6 +75,11 @@ final class FileCopier implements AutoCloseable {
         meter.add(0);
       }
     }
+  }
+
+  private static boolean isFragmented(OpenFile file, long size) {
+    return size > FEW_EXTENTS * BLOCK_BYTES
+        && file.countExtents() > Math.max(FEW_EXTENTS, size / MIN_BYTES_PER_EXTENT);
   }
 
   private static void resize(FileHandle copy, OpenFile opened, long size) {

@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
@@ -110,10 +111,14 @@ final class Freezer {
         group.create();
       }
       cancellation.check();
-      Pause pause = new Pause(writers, groups, limit, limitedBy, ThawProcess.start(groups, limit));
+      Optional<ThawProcess> guard = ThawProcess.start(groups, limit);
+      if (guard.isEmpty()) {
+        throw new ExpiredException(limitedBy);
+      }
+      Pause pause = new Pause(writers, groups, limit, limitedBy, guard.get());
       Thread.ofPlatform().daemon().name("skep-pause-timer").start(pause::endAtDeadline);
       return pause;
-    } catch (IOException | RuntimeFailure | RuntimeException | Error e) {
+    } catch (IOException | InterruptedException | RuntimeFailure | RuntimeException | Error e) {
       remove(groups);
       turn.release();
       throw e;
@@ -199,9 +204,9 @@ final class Freezer {
       check();
     }
 
-    /** The timer of the other process started a moment before this one. */
+    /** The timer of the other process started earlier than this one, but after its launch. */
     private IOException interruption() {
-      return elapsed().compareTo(limit.dividedBy(2)) >= 0
+      return guard != null && guard.age().compareTo(limit) >= 0
           ? new ExpiredException(limitedBy)
           : new IOException("another process has ended the pause");
     }

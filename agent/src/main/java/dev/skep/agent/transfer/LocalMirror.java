@@ -129,10 +129,16 @@ final class LocalMirror implements AutoCloseable {
     listing = VolumeSender.listing(sourcePath, true);
   }
 
+  /** Lists the work of {@link #copyLive}, and returns by how many bytes the target will grow. */
+  long planLive() throws IOException, InterruptedException {
+    select(liveSource, Objects.requireNonNull(listing));
+    return totals.neededBytes();
+  }
+
   /** Copies the changes while writers may run, so that {@link #copyQuiet} has less to do. */
   void copyLive() throws IOException, InterruptedException {
     Listing flushed = Objects.requireNonNull(listing);
-    PassPlan live = select(liveSource, flushed);
+    PassPlan live = Objects.requireNonNull(plan);
     apply(live, () -> {}, flushed.settledSeconds(), true);
     writeCheckpoint(live, list(writableTarget, RESULTS));
     checkpoint = replace(NEXT_CHECKPOINT, LIVE_CHECKPOINT);

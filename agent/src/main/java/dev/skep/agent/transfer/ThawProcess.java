@@ -10,6 +10,8 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
@@ -24,6 +26,9 @@ final class ThawProcess {
 
   private static final Duration START_TIMEOUT = Duration.ofSeconds(30);
 
+  /** The exit codes of timeout(1) after it has sent SIGKILL, depending on its version. */
+  private static final Set<Integer> TIMED_OUT = Set.of(124, 137);
+
   /**
    * The arguments are the timeout in seconds and the groups. The line of output proves that the
    * timer runs. All groups are thawed before a process moves, so that the daemon can detect it.
@@ -34,6 +39,7 @@ final class ThawProcess {
       limit=$1
       shift
       timeout --foreground -s KILL "$limit" sh -c 'echo; read -r line' && exit
+      status=$?
       for group; do
         if [ -e "$group/cgroup.freeze" ]; then
           echo 0 > "$group/cgroup.freeze"
@@ -49,20 +55,25 @@ final class ThawProcess {
           if [ ! -d "$group" ] || rmdir "$group"; then break; fi
         done
       done
+      exit "$status"
       """;
 
   private final Process process;
+  private final long launchedAt;
 
-  private ThawProcess(Process process) {
+  private ThawProcess(Process process, long launchedAt) {
+    this.launchedAt = launchedAt;
     this.process = process;
   }
 
   /**
    * Starts the process, and waits until its timer runs.
    *
-   * @throws IOException if it has not become ready
+   * @return empty if the timer has expired before that
+   * @throws IOException if it has not become ready for another reason
    */
-  static ThawProcess start(List<PauseGroup> groups, Duration timeout) throws IOException {
+  static Optional<ThawProcess> start(List<PauseGroup> groups, Duration timeout)
+      throws IOException, InterruptedException {
     List<String> command =
         new ArrayList<>(
             List.of("/bin/sh", "-c", "exec setsid sh -c \"$0\" " + NAME + " \"$@\"", SCRIPT));
@@ -76,6 +87,7 @@ final class ThawProcess {
         .put(
             "PATH",
             HostPrograms.SEARCH_PATH.stream().map(Path::toString).collect(Collectors.joining(":")));
+    long launchedAt = System.nanoTime();
     Process process = builder.start();
     CompletableFuture<Boolean> ready = new CompletableFuture<>();
     Thread.ofPlatform()
@@ -88,14 +100,22 @@ final class ThawProcess {
             ready.complete(false);
           }
         });
-    ThawProcess started = new ThawProcess(process);
+    ThawProcess started = new ThawProcess(process, launchedAt);
     if (!ready.completeOnTimeout(false, START_TIMEOUT.toSeconds(), TimeUnit.SECONDS).join()) {
       started.end(false);
+      if (process.waitFor(START_TIMEOUT) && TIMED_OUT.contains(process.exitValue())) {
+        return Optional.empty();
+      }
       throw new IOException(
           "cannot start the process that would end the pause if skepd failed; it needs 'setsid' from"
               + " util-linux and 'timeout' from coreutils");
     }
-    return started;
+    return Optional.of(started);
+  }
+
+  /** Returns the time since the launch, which is longer than the timer has run. */
+  Duration age() {
+    return Duration.ofNanos(System.nanoTime() - launchedAt);
   }
 
   /** Returns whether the process has not exited yet. */
@@ -114,6 +134,10 @@ final class ThawProcess {
       input.write((removed ? "\n" : "").getBytes(US_ASCII));
     } catch (IOException _) {
       // It has already exited.
+    }
+    if (removed) {
+      // If its timer has expired, it could otherwise act on the groups of the next pause.
+      process.toHandle().destroyForcibly();
     }
   }
 }

@@ -13,6 +13,7 @@ import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.value.StoredVolume;
 import java.io.Closeable;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -36,6 +37,7 @@ final class VolumeCapturer implements Closeable {
   private final LocalMirror.Cancellation cancellation;
   private final long start = System.nanoTime();
   private final List<Part> parts = new ArrayList<>();
+  private final List<CaptureDirectory> locked = new ArrayList<>();
   private final Deque<Closeable> resources = new ArrayDeque<>();
 
   /** The name of the volume that is being copied. */
@@ -97,11 +99,26 @@ final class VolumeCapturer implements Closeable {
           work.stream().mapToLong(PassPlan.Totals::changedBytes).sum(),
           work.stream().mapToLong(PassPlan.Totals::files).sum());
     } catch (DiskBudget.ExceededException e) {
-      for (Part part : parts) {
-        part.capture().delete(server);
+      return free(e);
+    } catch (IOException e) {
+      // On a full disk, even writing a list fails, with an error that has no type.
+      for (CaptureDirectory capture : locked) {
+        try {
+          server.budget(capture.path().resolveSibling("")).require(0);
+        } catch (DiskBudget.ExceededException full) {
+          return free(full);
+        }
       }
-      return new CaptureSkipped(Cause.NO_SPACE, current, e.shortage(), 0, 0);
+      throw e;
     }
+  }
+
+  private CaptureSkipped free(DiskBudget.ExceededException cause)
+      throws IOException, InterruptedException {
+    for (CaptureDirectory capture : locked) {
+      capture.delete(server);
+    }
+    return new CaptureSkipped(Cause.NO_SPACE, current, cause.shortage(), 0, 0);
   }
 
   /** Locks the captures in the order of their names, so that two requests cannot deadlock. */
@@ -113,6 +130,7 @@ final class VolumeCapturer implements Closeable {
       CaptureDirectory capture = CaptureDirectory.of(data, request.purpose());
       capture.requireToken(request.token());
       resources.push(server.captureLocks().write(capture, abort, cancellation)::close);
+      locked.add(capture);
       Runnable keep = () -> server.captureSweeper().keep(capture, name, request.purpose());
       keep.run();
       resources.push(keep::run);
@@ -155,11 +173,12 @@ final class VolumeCapturer implements Closeable {
       return done(unchanged.get(), Duration.ZERO, Duration.ZERO);
     }
     copyLive();
-    Freezer.Pause pause =
-        server.freezer().prepare(this::findWriters, request.maxPause(), cancellation);
+    Freezer.Pause pause;
     Duration offset;
     Instant end;
-    try (pause) {
+    try (Freezer.Pause prepared =
+        server.freezer().prepare(this::findWriters, request.maxPause(), cancellation)) {
+      pause = prepared;
       offset = copyInPause(pause);
       end = Instant.now();
     } catch (Freezer.ExpiredException | SkippedException e) {
@@ -203,6 +222,16 @@ final class VolumeCapturer implements Closeable {
     for (Part part : parts) {
       part.capture().invalidate();
       part.mirror().flush();
+    }
+    // Otherwise, each round could copy one volume, only to find that the next one does not fit.
+    Map<Object, Long> neededByDevice = new HashMap<>();
+    for (Part part : parts) {
+      current = part.volume().name();
+      Path path = part.capture().path();
+      long needed = Math.max(0, part.mirror().planLive());
+      server
+          .budget(path)
+          .require(neededByDevice.merge(Files.getAttribute(path, "unix:dev"), needed, Long::sum));
     }
     for (Part part : parts) {
       current = part.volume().name();

@@ -103,7 +103,7 @@ class FreezerIT {
 
   @Test
   void deadlineEndsAPauseWhoseOwnerHangs() throws Exception {
-    try (Freezer.Pause pause = prepare(container.writer(), Duration.ofMillis(300))) {
+    try (Freezer.Pause pause = prepare(container.writer(), Duration.ofSeconds(1))) {
       try {
         pause.freeze();
       } catch (Freezer.ExpiredException _) {
@@ -120,7 +120,7 @@ class FreezerIT {
   @Test
   void healthCheckShortensThePause() throws Exception {
     VolumeWriter plain = container.writer();
-    Optional<Duration> tolerance = Optional.of(Duration.ofMillis(300));
+    Optional<Duration> tolerance = Optional.of(Duration.ofSeconds(1));
     try (Freezer.Pause pause =
         prepare(new VolumeWriter(plain.id(), "db", plain.pid(), Instant.EPOCH, tolerance), LONG)) {
       await()

@@ -109,6 +109,26 @@ class LocalMirrorIT {
   }
 
   @Test
+  void clonesAFileUnlessItIsFragmented() throws Exception {
+    mount("xfs");
+    change("head -c 8M /dev/urandom > whole; cp --reflink=never whole split");
+    mirror();
+    assertThat(Shell.run(disk, "filefrag -v b/split")).contains("shared");
+
+    change(
+        """
+        echo >> whole; xfs_io -c 'cowextsize 4096' split
+        for block in $(seq 0 4 2047); do echo "pwrite -q $((block * 4096)) 4096"; done | xfs_io split
+        """);
+    mirror();
+
+    assertThat(Shell.run(disk, "filefrag -v b/whole | grep -E '^ +[0-9]+:'").lines())
+        .allMatch(extent -> extent.contains("shared"));
+    assertThat(Shell.run(disk, "filefrag -v b/split | grep -E '^ +[0-9]+:'").lines())
+        .anyMatch(extent -> !extent.contains("shared"));
+  }
+
+  @Test
   void repairsAChangedTarget() throws Exception {
     change("echo one > file; echo one > twin");
     mirrorUntilCurrent();
@@ -241,6 +261,7 @@ class LocalMirrorIT {
   private void mirror() throws Exception {
     try (LocalMirror mirror = open(() -> {})) {
       mirror.flush();
+      mirror.planLive();
       mirror.copyLive();
       mirror.copyQuiet(() -> {});
       assertThat(mirror.isConsistent(() -> {})).isTrue();

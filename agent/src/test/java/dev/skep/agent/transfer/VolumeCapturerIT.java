@@ -134,8 +134,9 @@ class VolumeCapturerIT implements VolumeLocator {
     Id previous = capture().id();
     Shell.run(root(), "echo 2 > a/_data/file");
 
-    // The process that would thaw the writer can also expire before it is ready.
-    assertThat(call(request(Duration.ofMillis(1), false))).isNotInstanceOf(CaptureDone.class);
+    assertThat(call(request(Duration.ofMillis(1), false)))
+        .isInstanceOfSatisfying(
+            CaptureSkipped.class, it -> assertThat(it.cause()).isEqualTo(Cause.PAUSE_TOO_LONG));
 
     assertThat(isValid(previous)).isFalse();
     assertThat(standby("a").id()).isEmpty();
@@ -177,6 +178,17 @@ class VolumeCapturerIT implements VolumeLocator {
     assertThat(skipped.detail()).contains("MiB needed");
     assertThat(standby("a").path()).doesNotExist();
     assertThat(standby("b").path()).doesNotExist();
+  }
+
+  @Test
+  void capturesAreDeletedIfTheDiskIsCompletelyFull() throws Exception {
+    capture();
+    Shell.run(root(), "cat /dev/zero > filler || true; sync -f .; cat /dev/zero >> filler || true");
+    Shell.run(root(), "touch a/_data/file");
+
+    assertSkipped(Cause.NO_SPACE);
+
+    assertThat(standby("a").path()).doesNotExist();
   }
 
   @Test

@@ -18,6 +18,9 @@ public final class OpenFile implements AutoCloseable {
   private static final int PUNCH_HOLE_AND_KEEP_SIZE = 3;
   private static final long FICLONERANGE = 0x4020940dL;
 
+  private static final long FS_IOC_FIEMAP = 0xc020660bL;
+  private static final int FM_MAPPED_EXTENTS_OFFSET = 20;
+
   private static final MethodHandle PREAD =
       Libc.downcall("pread", JAVA_LONG, JAVA_INT, ADDRESS, JAVA_LONG, JAVA_LONG);
   private static final MethodHandle PWRITE =
@@ -131,6 +134,20 @@ public final class OpenFile implements AutoCloseable {
     } catch (KernelException _) {
       // File systems use many codes for this. Any other cause also makes an ordinary copy fail.
       return false;
+    }
+  }
+
+  /** Returns the number of extents, or 0 if the file system does not report it. */
+  public long countExtents() {
+    try (Arena arena = Arena.ofConfined()) {
+      // A struct fiemap for the whole file. Without room for extents, the kernel only counts them.
+      MemorySegment map = arena.allocateFrom(JAVA_LONG, 0, Long.MAX_VALUE, 0, 0);
+      Libc.call(
+          "count the extents of the file",
+          errno -> (int) IOCTL.invokeExact(errno, descriptor, FS_IOC_FIEMAP, map));
+      return Integer.toUnsignedLong(map.get(JAVA_INT, FM_MAPPED_EXTENTS_OFFSET));
+    } catch (KernelException _) {
+      return 0;
     }
   }
 
