@@ -280,16 +280,11 @@ public final class DockerVolumeStore implements VolumeStore {
   public void createCopy(StoredVolume original, String copy) throws RuntimeFailure {
     Map<String, String> labels = new HashMap<>(original.labels());
     labels.put(VolumeListing.COPY_LABEL, copy);
-    Mount marker =
-        new Mount()
-            .withType(MountType.VOLUME)
-            .withSource(VolumeListing.markerOf(copy))
-            .withTarget("/marker")
-            .withReadOnly(true);
+
     String name = original.name();
     if (find(name).filter(volume -> !volume.copy().equals(copy)).isEmpty()) {
       // The engine creates volumes in the order of the mounts, so the copy never appears complete.
-      helpers.run(Role.COPY, List.of(marker, creatingMount(original, labels)));
+      helpers.run(Role.COPY, List.of(marker(copy), creatingMount(original, labels)));
       if (find(name).filter(found -> found.copy().equals(copy)).isPresent()) {
         return;
       }
@@ -327,6 +322,25 @@ public final class DockerVolumeStore implements VolumeStore {
         helpers.remove(stopped.getId());
       }
     }
+  }
+
+  private static Mount marker(String copy) {
+    return new Mount()
+        .withType(MountType.VOLUME)
+        .withSource(VolumeListing.markerOf(copy))
+        .withTarget("/marker")
+        .withReadOnly(true);
+  }
+
+  @Override
+  public boolean markIncomplete(String name, String copy) throws RuntimeFailure {
+    Optional<StoredVolume> found = inspect(name).filter(volume -> volume.copy().equals(copy));
+    if (found.isEmpty() || stamp(name).isPresent() || !runningContainers(name).isEmpty()) {
+      return false;
+    } else if (!found.get().incomplete()) {
+      helpers.run(Role.COPY, List.of(marker(copy), Mounts.ofExisting(name, MOUNT_POINT, false)));
+    }
+    return true;
   }
 
   @Override

@@ -86,6 +86,14 @@ public interface VolumeStore extends AutoCloseable {
   /** Marks the volume that was created with the given copy ID as complete. */
   void markComplete(String copy) throws RuntimeFailure;
 
+  /**
+   * Undoes {@link #markComplete} for a copy that has never been bound.
+   *
+   * @return false, without a change, unless the volume has that copy ID, no stamp, and no running
+   *     container
+   */
+  boolean markIncomplete(String name, String copy) throws RuntimeFailure;
+
   /** Returns the runner for commands that work on these volumes. It shares this connection. */
   ContainerRunner containers() throws RuntimeFailure;
 

@@ -9,9 +9,13 @@ import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.OneTimeWork;
 import dev.skep.api.state.Standbys;
+import dev.skep.api.state.Switchovers;
 import dev.skep.api.state.VolumeRecovery;
+import dev.skep.api.state.VolumeUse;
 import dev.skep.api.value.StoredVolume;
+import dev.skep.api.value.TaskState;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collections;
@@ -130,7 +134,7 @@ public final class StandbyPlanner {
     }
     Duration timeout =
         switch (call) {
-          case StandbyStep.Check _, StandbyStep.Inspect _ -> QUERY_TIMEOUT;
+          case StandbyStep.Check _, StandbyStep.Inspect _, StandbyStep.Reopen _ -> QUERY_TIMEOUT;
           case StandbyStep.Measure _ -> MEASURE_TIMEOUT;
           case StandbyStep.Capture _ -> CAPTURE_TIMEOUT;
           case StandbyStep.Create _, StandbyStep.Reuse _, StandbyStep.Send _ -> STALL_TIMEOUT;
@@ -151,6 +155,7 @@ public final class StandbyPlanner {
       case StandbyStep.Capture capture -> capture.plan().primary();
       case StandbyStep.Create create -> create.copy().node();
       case StandbyStep.Reuse reuse -> reuse.copy().node();
+      case StandbyStep.Reopen reopen -> reopen.copy().node();
       case StandbyStep.Send send -> send.copy().node();
     };
   }
@@ -160,6 +165,7 @@ public final class StandbyPlanner {
       return false;
     }
     return call instanceof StandbyStep.Check
+        || call instanceof StandbyStep.Reopen
         || (progress.attempt == null
             ? group != null && findPrimaryProblem(group).isEmpty()
             : isCurrent(progress.attempt));
@@ -186,9 +192,44 @@ public final class StandbyPlanner {
           ? continueAttempt(group, progress.attempt)
           : new StandbyStep.Wait(Duration.ZERO);
     }
+    Optional<StandbyStep> reopening = reopen();
+    if (reopening.isPresent()) {
+      return reopening.get();
+    }
     return (group == null ? update(this::unwanted) : Optional.<StandbyStep>empty())
         .or(this::check)
         .orElseGet(() -> group == null ? WAIT : planRound(group));
+  }
+
+  /**
+   * Recovers the copies that a switchover has marked as complete before it failed. They still hold
+   * their rounds, but would otherwise look like unrelated volumes.
+   */
+  private Optional<StandbyStep> reopen() {
+    boolean awaitsReport = false;
+    for (Volume volume : volumes) {
+      Optional<Standby.Copy> copy =
+          Switchovers.copies(volume)
+              .filter(it -> isListedWithoutStamp(volume, it.node()))
+              .findFirst();
+      StandbyProgress.@Nullable Reopening last = progress.reopenings.get(volume.name());
+      if (copy.isEmpty()) {
+        continue;
+      } else if (last == null || hasPassed(CHECK_INTERVAL, last.at())) {
+        return Optional.of(new StandbyStep.Reopen(volume.name(), copy.get()));
+      }
+      awaitsReport |= !last.refused();
+    }
+    return awaitsReport ? Optional.of(WAIT) : Optional.empty();
+  }
+
+  private boolean isListedWithoutStamp(Volume volume, Id node) {
+    return isReady(node)
+        && state
+            .node(node)
+            .map(Node::description)
+            .filter(it -> it.hasLocalVolume(volume.name()) && it.volumeStamp(volume.name()) == null)
+            .isPresent();
   }
 
   /**
@@ -329,10 +370,24 @@ public final class StandbyPlanner {
     Duration delay = delay(group, plan);
     if (!isReady(target.id())) {
       return WAIT;
+    } else if (needsPreviousCopy(target)) {
+      return new StandbyStep.Wait(MIN_RETRY_DELAY);
     }
     return delay.isPositive()
         ? new StandbyStep.Wait(Collections.min(List.of(delay, POLL_INTERVAL)))
         : new StandbyStep.Inspect(plan);
+  }
+
+  /** After a switchover, the previous copy stays unchanged until the services have started. */
+  private boolean needsPreviousCopy(Node target) {
+    return volumes.stream()
+        .filter(volume -> target.description().hasLocalVolume(volume.name()))
+        .anyMatch(volume ->
+            state
+                .tasks()
+                .filter(task -> task.shouldRun() && task.state() != TaskState.RUNNING)
+                .filter(task -> !OneTimeWork.isPerformedBy(state, task.service()))
+                .anyMatch(task -> VolumeUse.follows(state, task, volume.name())));
   }
 
   private Optional<Reason> findPrimaryProblem(Standbys.Group group) {

@@ -57,6 +57,12 @@ public final class StandbyProgress {
   /** The latest measurement of each node, by node ID. */
   final Map<Id, Measurement> measurements = new HashMap<>();
 
+  /** The result of the latest {@link StandbyStep.Reopen} of each volume, by name. */
+  final Map<String, Reopening> reopenings = new HashMap<>();
+
+  /** An attempt to reopen a copy. It is refused if the node has another volume with that name. */
+  record Reopening(Instant at, boolean refused) {}
+
   /** A round that a copy holds. */
   public record Held(Id capture, Instant capturedAt) {}
 
@@ -205,6 +211,11 @@ public final class StandbyProgress {
     }
   }
 
+  /** Records whether a copy has become incomplete again. */
+  public void afterReopening(StandbyStep.Reopen step, boolean reopened, Instant now) {
+    reopenings.put(step.volume(), new Reopening(now, !reopened));
+  }
+
   /** Records a capture. */
   public void afterCapture(Captured captured) {
     attempt().captured = captured;
@@ -225,6 +236,9 @@ public final class StandbyProgress {
     if (step instanceof StandbyStep.Check) {
       checkedAt = now;
       checked = false;
+      return;
+    } else if (step instanceof StandbyStep.Reopen reopen) {
+      reopenings.put(reopen.volume(), new Reopening(now, !failure.unreachable()));
       return;
     } else if (step instanceof StandbyStep.Measure measure) {
       // A node that has not responded yet, as after an election, is measured again sooner.

@@ -46,6 +46,9 @@ public sealed interface StandbyStep {
    */
   record Check(Map<String, Standby.Copy> copies) implements Call {}
 
+  /** Makes a copy incomplete again if a switchover completed it, and then failed. */
+  record Reopen(String volume, Standby.Copy copy) implements Call {}
+
   /** Measures whether a node has room for copies of the volumes. */
   record Measure(List<String> volumes, Id primary, Id node) implements Call {}
 

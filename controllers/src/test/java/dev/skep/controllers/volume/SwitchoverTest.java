@@ -18,6 +18,7 @@ import dev.skep.api.state.Samples;
 import dev.skep.api.state.SpecModifier;
 import dev.skep.api.state.Standbys;
 import dev.skep.api.state.Switchovers;
+import dev.skep.api.value.TaskState;
 import dev.skep.controllers.ClusterFixture;
 import dev.skep.controllers.Observations;
 import dev.skep.controllers.task.VolumeCluster;
@@ -211,6 +212,36 @@ class SwitchoverTest {
     assertThat(next(progress)).isEqualTo(new MoveStep.InspectCopies());
     cluster.hasVolumes("c", "data");
     assertThat(next(observe(progress, "complete standby"))).isEqualTo(new MoveStep.Complete());
+  }
+
+  private StandbyStep nextRound(StandbyProgress progress) {
+    return StandbyPlanner.next(fixture.state(), progress, fixture.now());
+  }
+
+  @Test
+  void copyThatAFailedSwitchoverHasCompletedIsReopenedEvenWithoutThePrimary() {
+    cluster.hasVolumes("c", "data");
+    fixture.node("a", Node.State.DOWN);
+    StandbyProgress progress = new StandbyProgress("data", fixture.state().term());
+    StandbyStep.Reopen reopen = new StandbyStep.Reopen("data", COPY);
+    assertThat(nextRound(progress)).isEqualTo(reopen);
+    progress.afterReopening(reopen, true, fixture.now());
+    assertThat(nextRound(progress)).isInstanceOf(StandbyStep.Wait.class);
+    progress.afterReopening(reopen, false, fixture.now());
+    assertThat(nextRound(progress)).isInstanceOf(StandbyStep.Check.class);
+  }
+
+  @Test
+  void previousCopyIsReusedOnlyAfterTheServiceHasStarted() {
+    cluster.hasStamp(
+        "c", "data", new VolumeStamp(data().id(), data().generation() - 1, "a", false));
+    fixture.put(data().withStandby(Standby.NONE.withTarget(COPY).withPreviousNodes(List.of(C))));
+    fixture.reportTask(fixture.newestTask("db", 1), TaskState.FAILED);
+    cluster.runControllers();
+    StandbyProgress progress = new StandbyProgress("data", fixture.state().term());
+    assertThat(nextRound(progress)).isInstanceOf(StandbyStep.Wait.class);
+    cluster.settleAfter(Duration.ofMinutes(1));
+    assertThat(nextRound(progress)).isInstanceOf(StandbyStep.Inspect.class);
   }
 
   @Test

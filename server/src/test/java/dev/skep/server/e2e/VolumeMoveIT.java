@@ -126,6 +126,11 @@ public class VolumeMoveIT {
       assertThat(volumes.inspect("partial").orElseThrow().incomplete()).isTrue();
 
       volumes.markComplete("c1");
+      assertThat(volumes.markIncomplete("partial", "c2")).isFalse();
+      assertThat(volumes.markIncomplete("partial", "c1")).isTrue();
+      assertThat(volumes.inspect("partial").orElseThrow().incomplete()).isTrue();
+
+      volumes.markComplete("c1");
       assertThat(volumes.inspect("partial").orElseThrow().incomplete()).isFalse();
       volumes.remove("partial");
       assertThat(host.docker("volume", "ls").orThrow().stdout())

@@ -172,6 +172,20 @@ class CliSwitchoverTest {
   }
 
   @Test
+  void copyThatAFailedSwitchoverHasCompletedBecomesAStandbyCopyAgain() {
+    Standby.Copy copy = Objects.requireNonNull(standby("data").target());
+    manager.volumes(OTHER).markComplete(copy.id());
+    Polling.until(() -> node(OTHER).description().hasLocalVolume("data"));
+    try (var _ =
+        new LeaderTaskRunner(
+            manager.cluster(), List.of(manager.standbyTask()), new PrometheusRegistry())) {
+      Polling.until(() -> node(OTHER).description().lacksLocalVolume("data"));
+    }
+    assertThat(standby("data").copies()).containsExactly(copy);
+    assertThat(standby("data").latest()).isNotNull();
+  }
+
+  @Test
   void moveToAThirdNodeKeepsTheStandby() {
     manager.join("node-3");
     Standby before = standby("data");

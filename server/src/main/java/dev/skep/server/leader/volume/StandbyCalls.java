@@ -46,6 +46,13 @@ record StandbyCalls(
         yield progress -> progress.afterCheck(check, rounds, clock.instant());
       }
       case StandbyStep.Inspect(StandbyStep.Plan plan) -> inspect(plan, state, term);
+      case StandbyStep.Reopen reopen -> {
+        try (NodeVolumes node = NodeVolumes.connect(connector, state, reopen.copy().node())) {
+          boolean reopened =
+              node.get(volumes -> volumes.markIncomplete(reopen.volume(), reopen.copy().id()));
+          yield progress -> progress.afterReopening(reopen, reopened, clock.instant());
+        }
+      }
       case StandbyStep.Measure measure -> measure(measure, state);
       case StandbyStep.Capture capture -> capture(capture, term);
       case StandbyStep.Create(Id primary, String volume, Standby.Copy copy) -> {

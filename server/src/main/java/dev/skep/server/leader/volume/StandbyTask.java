@@ -112,7 +112,8 @@ public final class StandbyTask implements LeaderTask<String> {
       }
       if (step instanceof StandbyStep.Capture
           || step instanceof StandbyStep.Send
-          || step instanceof StandbyStep.Reuse) {
+          || step instanceof StandbyStep.Reuse
+          || step instanceof StandbyStep.Reopen) {
         // A deposed leader must not freeze a service, or name an outdated round to keep.
         step = StandbyPlanner.next(context.confirmedState(), progress, clock.instant());
       }

@@ -211,6 +211,18 @@ public final class FakeVolumeStore implements VolumeStore {
     report();
   }
 
+  @Override
+  public boolean markIncomplete(String name, String copy) {
+    if (!copy.equals(copies.get(name))
+        || stamp(name).isPresent()
+        || !runningContainers(name).isEmpty()) {
+      return false;
+    }
+    incompleteCopies.add(copy);
+    report();
+    return true;
+  }
+
   /** Writes the files of an incomplete copy, as a pass of a transfer does. */
   void receive(String name, String copy, byte[] archive, Optional<Id> keep)
       throws RuntimeFailure, InterruptedException {
