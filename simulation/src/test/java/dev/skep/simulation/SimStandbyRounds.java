@@ -40,7 +40,8 @@ final class SimStandbyRounds extends SimLeaderActivity {
       progress.afterUpdate(submitted, state(), now());
       submitted = null;
     }
-    if (StandbyPlanner.next(state(), progress, now()) instanceof StandbyStep.Send) {
+    if (StandbyPlanner.next(state(), progress, now()) instanceof StandbyStep.Send
+        || StandbyPlanner.next(state(), progress, now()) instanceof StandbyStep.Reopen) {
       confirm(this::perform, _ -> stepAfter(RETRY_DELAY));
     } else {
       perform();
@@ -95,6 +96,19 @@ final class SimStandbyRounds extends SimLeaderActivity {
         createCopy(copy.node(), volume, copy.id());
         respond();
         progress.afterCreation(volume);
+      }
+      case StandbyStep.Reopen reopen -> {
+        SimEngine engine = connect(reopen.copy().node()).engine();
+        Optional<SimVolume> copy =
+            engine
+                .volume(reopen.volume())
+                .filter(it ->
+                    it.copy.equals(reopen.copy().id())
+                        && it.stamp == null
+                        && !engine.hasWriter(it.name));
+        copy.ifPresent(it -> it.incomplete = true);
+        engine.updateInventory();
+        progress.afterReopening(reopen, copy.isPresent(), now());
       }
       case StandbyStep.Reuse reuse -> reuse(reuse);
       case StandbyStep.Send send -> {

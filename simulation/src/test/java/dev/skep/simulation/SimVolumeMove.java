@@ -7,6 +7,7 @@ import dev.skep.api.Id;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.Switchovers;
 import dev.skep.api.value.StoredVolume;
 import dev.skep.controllers.Observations;
 import dev.skep.controllers.volume.MovePlanner;
@@ -15,7 +16,9 @@ import dev.skep.controllers.volume.MoveStep;
 import dev.skep.controllers.volume.StepFailure;
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.BiFunction;
+import java.util.function.Supplier;
 
 /** Performs the steps that {@link MovePlanner} chooses on simulated volumes. */
 final class SimVolumeMove extends SimLeaderActivity {
@@ -75,8 +78,13 @@ final class SimVolumeMove extends SimLeaderActivity {
       case MoveStep.Complete _ ->
           commit(step, (state, request) -> MoveAdmission.complete(state, request, move.attempt()));
       case MoveStep.Inspect inspect -> inspect(inspect);
-      case MoveStep.InspectCopies _, MoveStep.Reuse _ ->
-          throw new AssertionError("these volumes have no standby");
+      case MoveStep.InspectCopies _ ->
+          inspect(
+              step,
+              () ->
+                  new MoveProgress.Observation(
+                      name, Optional.empty(), null, inspect(move.target(), name), List.of()));
+      case MoveStep.Reuse reuse -> perform(step, () -> reuse(reuse));
       case MoveStep.Measure _ ->
           perform(
               step,
@@ -108,16 +116,22 @@ final class SimVolumeMove extends SimLeaderActivity {
   }
 
   private void inspect(MoveStep.Inspect step) {
+    inspect(
+        step,
+        () ->
+            new MoveProgress.Observation(
+                name,
+                inspect(source, name),
+                connect(source).engine().volume(name).map(it -> it.stamp).orElse(null),
+                inspect(move.target(), name),
+                step.stopped() ? containers(source, name) : List.of()));
+  }
+
+  private void inspect(MoveStep step, Supplier<MoveProgress.Observation> calls) {
     call(
         () -> {
           inspectedAt = world.eventQueue().millis();
-          MoveProgress.Observation observed =
-              new MoveProgress.Observation(
-                  name,
-                  inspect(source, name),
-                  connect(source).engine().volume(name).map(it -> it.stamp).orElse(null),
-                  inspect(move.target(), name),
-                  step.stopped() ? containers(source, name) : List.of());
+          MoveProgress.Observation observed = calls.get();
           confirm(
               () -> {
                 progress = progress.afterInspection(List.of(observed));
@@ -134,6 +148,19 @@ final class SimVolumeMove extends SimLeaderActivity {
     }
     deleteIfUnchanged(
         move.target(), observed, volume -> invariant.checkMoveDeletes(volume, move, inspectedAt));
+  }
+
+  private void reuse(MoveStep.Reuse step) {
+    SimVolume previous =
+        connect(move.target())
+            .engine()
+            .volume(name)
+            .filter(it ->
+                it.stamp != null && !it.stamp.bound() && it.stamp.generation() <= step.generation())
+            .orElseThrow(() -> new EngineException("the volume is not an outdated copy", false));
+    deleteIfUnchanged(move.target(), previous.inspect(), _ -> {});
+    createCopy(move.target(), name, step.copy());
+    connect(move.target()).engine().updateInventory();
   }
 
   private void create(String id) {
@@ -155,6 +182,8 @@ final class SimVolumeMove extends SimLeaderActivity {
             invariant.observe("move continues the copy of an earlier leader");
           }
           copy.term = term;
+          copy.keepRound(
+              state().volumeByName(name).flatMap(it -> Switchovers.roundToKeep(it, copy.copy)));
           if (connect(source).engine().hasWriter(name)) {
             invariant.observe("write during a pass");
             original.content = content.modified();

@@ -147,6 +147,7 @@ class StandbyPlannerTest {
       return;
     }
     switch (call) {
+      case StandbyStep.Reopen reopen -> progress.afterReopening(reopen, false, fixture.now());
       case StandbyStep.Check check -> {
         Map<String, List<StandbyProgress.Held>> found = new HashMap<>();
         check.copies().forEach((name, copy) -> found.put(name, held(name, copy)));
