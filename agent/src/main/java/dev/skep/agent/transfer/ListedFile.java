@@ -70,7 +70,7 @@ record ListedFile(
     throw new ProtocolException("the list of files has a malformed entry: " + printable(line));
   }
 
-  private static boolean isInsideVolume(String path) {
+  static boolean isInsideVolume(String path) {
     String directory = path + "/";
     return directory.startsWith(ROOT + "/")
         && !directory.contains("/../")

@@ -26,13 +26,6 @@ final class Rsync {
   private static final Duration EXIT_TIMEOUT = Duration.ofSeconds(20);
 
   private static final int KIB = 1024;
-  private static final int MIN_BLOCK_BYTES = 4 * KIB;
-
-  /** The limit of rsync's protocol. */
-  private static final int MAX_BLOCK_BYTES = 128 * KIB;
-
-  /** Limits the memory of the source, which holds the checksums of all blocks of a file. */
-  private static final int MAX_BLOCKS = 1 << 18;
 
   private Rsync() {}
 
@@ -61,26 +54,10 @@ final class Rsync {
     return command;
   }
 
-  /**
-   * Returns a block size whose blocks do not straddle the pages of a database. The default, which
-   * is the square root of the size, makes a changed page spoil its neighbors too.
-   */
-  static int pageBlockSize(long largestFileBytes) {
-    return Math.clamp(
-        Long.highestOneBit(largestFileBytes / MAX_BLOCKS), MIN_BLOCK_BYTES, MAX_BLOCK_BYTES);
-  }
-
-  /**
-   * Returns the command of the target.
-   *
-   * @param blockBytes the size of the blocks that rsync compares, or 0 for its default
-   */
-  static List<String> server(HostPrograms programs, Batch batch, int blockBytes) {
+  /** Returns the command of the target. */
+  static List<String> server(HostPrograms programs, Batch batch) {
     List<String> command = new ArrayList<>(List.of(programs.path("rsync"), "--server"));
     command.addAll(common(batch));
-    if (blockBytes > 0) {
-      command.add("--block-size=" + blockBytes);
-    }
     // A client announces its capabilities in this option. All supported versions have these.
     command.add("-e.LsfxCv");
     command.addAll(List.of(".", "/"));

@@ -57,6 +57,11 @@ final class Sandbox implements AutoCloseable {
             new ChrootDirectory.Content(volume, ListedFile.ROOT.substring(1), writable));
   }
 
+  /** Returns the directory of the host that the programs see as {@link ListedFile#ROOT}. */
+  Path volume() {
+    return volume;
+  }
+
   HostPrograms programs() {
     return programs;
   }

@@ -60,7 +60,8 @@ public final class TransferLink implements AutoCloseable {
           TransferMessage.CaptureSkipped.class,
           TransferMessage.CheckCapture.class,
           TransferMessage.CaptureValidity.class,
-          TransferMessage.SetAside.class);
+          TransferMessage.SetAside.class,
+          TransferMessage.ComparePages.class);
 
   private final SocketChannel channel;
   private final DataInputStream input;

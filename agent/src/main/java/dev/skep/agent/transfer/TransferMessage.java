@@ -114,6 +114,15 @@ public sealed interface TransferMessage {
    */
   record RoundTooLarge(String shortage) implements TransferMessage {}
 
+  /**
+   * Sent by the target of a round before a stream with the CRC-32C of each requested page that its
+   * copy has. The source responds with a stream of the other pages. See {@link PagePatcher}.
+   *
+   * @param path the path of a {@link ListedFile}
+   * @param offset the position of the first page in bytes
+   */
+  record ComparePages(String path, long offset, int pages) implements TransferMessage {}
+
   /** A complete state of a standby copy, with the ID and the time of its capture. */
   record HeldRound(Id capture, Instant capturedAt) {}
 

@@ -68,6 +68,7 @@ final class TransferSession {
   private volatile long token;
   private volatile boolean aborted;
   private boolean cancelled;
+  private long mirrorSteps;
 
   TransferSession(TransferServer server, TransferLink link) {
     this.server = server;
@@ -285,7 +286,7 @@ final class TransferSession {
       Path data = acquire(request.volume(), request.copy());
       DiskBudget disk = server.budget(data.resolveSibling(""));
       disk.require(0);
-      RoundStore rounds = takeOver(data, request.copy());
+      RoundStore rounds = takeOver(data, request.copy(), this::reportMirrorProgress);
       Thread.startVirtualThread(() -> watchDisk(disk));
       try (Sandbox opened = open(data, true, request.live() || receivesRound)) {
         requireNotRestored(data.resolveSibling(""));
@@ -300,6 +301,12 @@ final class TransferSession {
     }
   }
 
+  /** Shows the manager that a long mirror has not stalled. Only the change of the number counts. */
+  private void reportMirrorProgress() throws IOException {
+    requireNotCancelled();
+    setProgress(new Copied(0, 0, ++mirrorSteps));
+  }
+
   private Rounds listRounds(ListRounds request)
       throws IOException, RuntimeFailure, InterruptedException {
     token = request.token();
@@ -308,7 +315,7 @@ final class TransferSession {
       return new Rounds(List.of());
     }
     requireToken(highestToken(data.get()));
-    return new Rounds(roundsOf(data.get(), request.copy()).list());
+    return new Rounds(roundsOf(data.get(), request.copy(), this::requireNotCancelled).list());
   }
 
   private Succeeded promote(Promote request)
@@ -317,18 +324,17 @@ final class TransferSession {
     try {
       Path data = acquire(request.volume(), request.copy());
       requireNotRestored(data.resolveSibling(""));
-      takeOver(data, request.copy()).promote(request.round());
+      takeOver(data, request.copy(), this::requireNotCancelled).promote(request.round());
       return new Succeeded();
     } finally {
       server.writers().remove(request.volume(), this);
     }
   }
 
-  private RoundStore roundsOf(Path data, String copy) {
+  private RoundStore roundsOf(Path data, String copy, LocalMirror.Cancellation check) {
     // A promotion that a crash has interrupted can leave no data directory.
     DiskBudget disk = server.budget(data.resolveSibling(""));
-    return new RoundStore(
-        data, copy, new RoundDirectories(server, disk, this::requireNotCancelled));
+    return new RoundStore(data, copy, new RoundDirectories(server, disk, check));
   }
 
   private Optional<Path> findCopy(String volume, String copy) throws RuntimeFailure {
@@ -375,14 +381,15 @@ final class TransferSession {
   }
 
   /** Locks earlier leaders out of an acquired copy, and finishes what a crash has interrupted. */
-  private RoundStore takeOver(Path data, String copy) throws IOException {
+  private RoundStore takeOver(Path data, String copy, LocalMirror.Cancellation check)
+      throws IOException {
     long highest = highestToken(data);
     requireToken(highest);
     if (token > highest) {
       Path state = AtomicFile.directory(data.resolveSibling(STATE_DIRECTORY));
       AtomicFile.write(state.resolve(TOKEN_FILE), Long.toString(token).getBytes(UTF_8));
     }
-    RoundStore rounds = roundsOf(data, copy);
+    RoundStore rounds = roundsOf(data, copy, check);
     rounds.finishPromotion();
     return rounds;
   }

@@ -78,7 +78,9 @@ record VolumeHandover(VolumeStore store) {
       throw new IOException("its volume " + name + " is the bound copy, and must keep its name");
     }
     requireUnused(name);
-    store.protect(name);
+    if (!hasGivenFiles(volume, newName)) {
+      store.protect(name);
+    }
     // The stack's label keeps other stacks from mounting the data, but its end must not delete it.
     Map<String, String> labels = new HashMap<>(volume.labels());
     labels.remove(Volume.OWNER_LABEL);

@@ -22,6 +22,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -54,6 +55,7 @@ final class VolumeReceiver {
   private final RoundStore rounds;
   private final Receive request;
   private final boolean live;
+  private final LongConsumer onChecked;
   private final Checksums checksums;
 
   /** The highest key of the batches that have succeeded. */
@@ -82,8 +84,8 @@ final class VolumeReceiver {
     this.rounds = rounds;
     this.request = request;
     this.live = request.live();
-    this.checksums =
-        new Checksums(sandbox, live, bytes -> onProgress.accept(new Copied(0, 0, bytes)));
+    this.onChecked = bytes -> onProgress.accept(new Copied(0, 0, bytes));
+    this.checksums = new Checksums(sandbox, live, onChecked);
   }
 
   /**
@@ -200,7 +202,7 @@ final class VolumeReceiver {
         char kind = line.charAt(0);
         String key = PassPlan.NO_KEY;
         long bytes = 0;
-        long largest = 0;
+        Map<String, Long> largeFiles = new LinkedHashMap<>();
         Map<String, String> inodes = new LinkedHashMap<>();
         try (OutputStream names = NulLines.create(state.resolve(BATCH))) {
           for (int files = 0, nameBytes = 0; line != null; line = queue.next(), files++) {
@@ -215,7 +217,9 @@ final class VolumeReceiver {
             key = fields[0];
             long size = Long.parseLong(fields[1]);
             bytes += size;
-            largest = Math.max(largest, size);
+            if (size >= PagePatcher.MIN_FILE_BYTES) {
+              largeFiles.put(fields[2], size);
+            }
             nameBytes += fields[2].length();
             Checksums.requireBounded(nameBytes);
             if (size > 0) {
@@ -224,16 +228,28 @@ final class VolumeReceiver {
             NulLines.write(names, fields[2]);
           }
         }
+        if (request.round() != null && (kind & (PassPlan.LINKED | PassPlan.SPARSE)) == 0) {
+          patch(largeFiles);
+        }
         receive(
             new Batch(
                 (kind & PassPlan.LINKED) != 0,
                 (kind & PassPlan.SPARSE) != 0,
                 doneBytes,
-                totalBytes),
-            request.round() == null ? 0 : Rsync.pageBlockSize(largest));
+                totalBytes));
         compareContent(plan, inodes);
         lastKey = key;
         doneBytes += bytes;
+      }
+    }
+  }
+
+  private void patch(Map<String, Long> sizes) throws IOException {
+    if (!sizes.isEmpty()) {
+      try (PagePatcher patcher = new PagePatcher(link, sandbox.volume(), onChecked)) {
+        for (Map.Entry<String, Long> file : sizes.entrySet()) {
+          patcher.update(file.getKey(), file.getValue(), disk);
+        }
       }
     }
   }
@@ -274,7 +290,7 @@ final class VolumeReceiver {
     }
   }
 
-  private void receive(Batch batch, int blockBytes) throws IOException, InterruptedException {
+  private void receive(Batch batch) throws IOException, InterruptedException {
     link.send(batch);
     try (InputStream names = Files.newInputStream(state.resolve(BATCH))) {
       link.sendStream(names);
@@ -282,8 +298,7 @@ final class VolumeReceiver {
     // The watch of the disk stops only the programs that are running when the disk fills up.
     disk.require(0);
     RsyncErrors errors = new RsyncErrors(live);
-    try (ChildProcess rsync =
-        sandbox.start(Rsync.server(sandbox.programs(), batch, blockBytes), errors)) {
+    try (ChildProcess rsync = sandbox.start(Rsync.server(sandbox.programs(), batch), errors)) {
       boolean failed = errors.isFailure(Rsync.exchange(rsync, link));
       if (failed) {
         // The source's error ends the pass first, and may only say that this side has exited.

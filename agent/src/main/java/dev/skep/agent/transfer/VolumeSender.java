@@ -2,6 +2,7 @@ package dev.skep.agent.transfer;
 
 import dev.skep.agent.transfer.TransferMessage.Batch;
 import dev.skep.agent.transfer.TransferMessage.BatchDone;
+import dev.skep.agent.transfer.TransferMessage.ComparePages;
 import dev.skep.agent.transfer.TransferMessage.Copied;
 import dev.skep.agent.transfer.TransferMessage.Listing;
 import dev.skep.agent.transfer.TransferMessage.Send;
@@ -10,6 +11,7 @@ import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.net.ProtocolException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -64,7 +66,7 @@ final class VolumeSender {
     // The shell opens this file for a background command.
     Files.createFile(Files.createDirectory(sandbox.root().resolve("dev")).resolve("null"));
     while (true) {
-      Batch batch = link.receive(Batch.class);
+      Batch batch = nextBatch();
       send(batch);
       sendChecksums(batch, listing);
     }
@@ -84,6 +86,23 @@ final class VolumeSender {
     }
     String bootId = Files.readString(Path.of("/proc/sys/kernel/random/boot_id")).strip();
     return new Listing(bootId, offset, settled);
+  }
+
+  /** Answers the requests for pages that precede a batch of a round. */
+  private Batch nextBatch() throws IOException {
+    TransferMessage message = link.read().message();
+    if (message instanceof ComparePages && request.capture() != null) {
+      try (PagePatcher patcher = new PagePatcher(link, sandbox.volume(), _ -> {})) {
+        for (; message instanceof ComparePages pages; message = link.read().message()) {
+          patcher.answer(pages);
+        }
+      }
+    }
+    if (message instanceof Batch batch) {
+      return batch;
+    }
+    throw new ProtocolException(
+        "expected a batch, but received " + message.getClass().getSimpleName());
   }
 
   private void send(Batch batch) throws IOException, InterruptedException {

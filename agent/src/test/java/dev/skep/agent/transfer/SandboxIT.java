@@ -186,7 +186,7 @@ class SandboxIT {
         TransferLink second = new TransferLink(listener.accept());
         ChildProcess client =
             source.start(Rsync.client(programs, batch, 0), line -> line.startsWith("rsync"));
-        ChildProcess server = target.start(Rsync.server(programs, batch, 0), _ -> true)) {
+        ChildProcess server = target.start(Rsync.server(programs, batch), _ -> true)) {
       FutureTask<Integer> receiving = new FutureTask<>(() -> Rsync.exchange(server, second));
       Thread.ofPlatform().start(receiving);
       Rsync.exchange(client, first);

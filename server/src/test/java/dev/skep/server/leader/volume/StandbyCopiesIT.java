@@ -148,6 +148,10 @@ class StandbyCopiesIT {
     assertThat(result.changedBytes()).isEqualTo(32 * MIB);
     assertThat(result.sentBytes()).isLessThan(128 * 4096 + 64 * 1024);
     assertPromotes(second);
+    Round resized = capture("head -c 3000001 /dev/urandom >> table; truncate -s 2000001 idle");
+    assertThat(send(resized, second).sentBytes()).isLessThan(3_100_000);
+    assertPromotes(resized);
+    assertPromotes(second);
   }
 
   @Test
