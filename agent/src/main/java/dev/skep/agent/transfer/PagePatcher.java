@@ -142,7 +142,8 @@ final class PagePatcher implements AutoCloseable {
   }
 
   private void send(ByteBuffer buffer) throws IOException {
-    link.sendStream(new ByteArrayInputStream(buffer.array(), buffer.arrayOffset(), buffer.position()));
+    link.sendStream(
+        new ByteArrayInputStream(buffer.array(), buffer.arrayOffset(), buffer.position()));
   }
 
   private void receive(ByteBuffer buffer) throws IOException {

@@ -321,8 +321,11 @@ class StandbyCopiesIT {
           catchThrowable(() -> round.get(random.nextLong(nanos * 3 / 2), TimeUnit.NANOSECONDS));
       shell(directory, "xfs_io -x -c shutdown target");
       await().atMost(TIMEOUT).until(round::isDone);
-      unmount();
-      shell(directory, "mount image target");
+      // Any mount namespace that was created in the meantime keeps the previous image mounted.
+      shell(directory, "umount -l target; cp --sparse=always image next; mv next image");
+      shell(
+          directory,
+          "mount %s image target".formatted(fileSystem.equals("xfs") ? "-o nouuid" : ""));
 
       List<Round> held = copies.rounds(TARGET);
       assertThat(held).as("seed %d", seed).contains(kept);
@@ -341,13 +344,7 @@ class StandbyCopiesIT {
   private void mount(String source) throws Exception {
     shell(
         directory, "mount %s target; mkdir -p target/data/_data; sync -f target".formatted(source));
-    resources.add(this::unmount);
-  }
-
-  /** A session that has just failed can still have files open. */
-  private void unmount() {
-    await().atMost(TIMEOUT).untilAsserted(() -> shell(directory, "umount target"));
-    await().atMost(TIMEOUT).until(() -> shell(directory, "losetup --associated image").isBlank());
+    resources.add(() -> shell(directory, "umount -l target"));
   }
 
   /** Changes the captured files with a script, and gives them a new ID. */
