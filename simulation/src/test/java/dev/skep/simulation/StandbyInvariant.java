@@ -41,7 +41,7 @@ final class StandbyInvariant implements Invariant {
     observed.add(outcome);
   }
 
-  /** Records that a client has been told that a volume's current content is durable. */
+  /** Records that the writes in a volume's current content have been acknowledged. */
   void acknowledge(SimVolume volume) {
     writes
         .computeIfAbsent(volume, _ -> new TreeMap<>())

@@ -40,7 +40,7 @@ public record StandbySpec(Duration every, Duration maxPause, Failover failover, 
 
   private static final Duration MIN_MAX_AGE = Duration.ofMinutes(1);
 
-  /** Who decides to promote the copy. */
+  /** The party that decides to promote the copy. */
   public enum Failover {
     /** A user, with {@code skep volume failover}. */
     MANUAL,

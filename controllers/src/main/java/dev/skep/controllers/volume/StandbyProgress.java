@@ -20,7 +20,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a leader has done for one group of volumes. It is lost in an election, after which the next
+ * The progress of a leader on one group of volumes. It is lost in an election, after which the next
  * leader starts a new attempt. Times are on the leader's clock. This class is not thread-safe.
  */
 public final class StandbyProgress {

@@ -79,7 +79,7 @@ public sealed interface StandbyStep {
       implements Call {}
 
   /**
-   * What an attempt copies, and where to. The attempt ends if any of it changes.
+   * The volumes and the targets of an attempt, which ends if one of them changes.
    *
    * @param stamps the stamps of the bound instances, by name
    * @param targets the copies, which are on one node, by the name of their volume

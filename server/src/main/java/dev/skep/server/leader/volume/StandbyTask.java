@@ -40,7 +40,7 @@ public final class StandbyTask implements LeaderTask<String> {
   /** Maximum number of concurrent captures and transfers of one primary that update a copy. */
   private static final int MAX_ROUNDS_PER_NODE = 4;
 
-  /** The same for first copies, which take so long that they must not delay the other rounds. */
+  /** Maximum number for first copies, which take so long that they must not delay other rounds. */
   private static final int MAX_FIRST_COPIES_PER_NODE = 2;
 
   private final StandbyCalls calls;
