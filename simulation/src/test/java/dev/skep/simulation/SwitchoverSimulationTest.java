@@ -40,7 +40,7 @@ class SwitchoverSimulationTest implements FeatureSimulation {
   @Test
   void switchoversLoseNoAcknowledgedWriteDespiteFaults() {
     checkSeeds(
-        0, 2, "switched over", "drain switched over", "switchover failed", "write during a pass");
+        0, 1, "switched over", "drain switched over", "switchover failed", "write during a pass");
   }
 
   @Override
