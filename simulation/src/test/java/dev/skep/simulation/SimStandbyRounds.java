@@ -196,7 +196,11 @@ final class SimStandbyRounds extends SimLeaderActivity {
         failure -> fail(step, failure));
   }
 
+  /** The leader relays all data, and closes the connections of a round when a move begins. */
   private SimVolume.Round captured(StandbyStep.Send step) {
+    if (state().volumeByName(step.volume()).filter(it -> it.move() != null).isPresent()) {
+      throw new EngineException("the transfer was interrupted", true);
+    }
     return connect(step.primary())
         .engine()
         .volume(step.volume())

@@ -25,6 +25,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * Checks that a slot has at most one desired task and one running container. Two are allowed during
@@ -224,7 +225,11 @@ final class SlotInvariant implements Invariant {
             .filter(other -> exitedOnItsOwn(other, task) && !other.isAbandonedMove())
             .filter(other -> !isRetriedByNewRollout(other, state))
             .filter(other -> wasTerminalWhenPlanned(other, commit))
-            .filter(other -> state.node(nodeOf(other)).filter(n -> !n.evictsTasks()).isPresent());
+            // A node that was drained at planning time can be active again at the commit.
+            .filter(other ->
+                Stream.of(state, commit.planned().map(plan -> plan.baseState()).orElse(state))
+                    .allMatch(
+                        it -> it.node(nodeOf(other)).filter(n -> !n.evictsTasks()).isPresent()));
     Optional<ServiceSpec> spec = commit.after().spec(task.service());
     Optional<ServiceSpec> earlier =
         terminated.flatMap(e -> commit.after().serviceRevision(e.revision())).map(r -> r.spec());
