@@ -55,7 +55,7 @@ public final class Switchovers {
 
   /**
    * Returns whether a node still has the previous copy that a switchover has left there. That copy
-   * is meant to become the standby copy, so a move needs no consent to overwrite it.
+   * becomes the standby copy anyway, so a move needs no consent to overwrite it.
    */
   public static boolean hasReusableCopy(Volume volume, Node node) {
     @Nullable VolumeStamp found = node.description().volumeStamp(volume.name());
