@@ -106,6 +106,24 @@ class VolumeHandoverIT {
   }
 
   @Test
+  void standbyCopyIsSetAsideThroughACrashAtEveryStep() throws Exception {
+    boolean crashed = true;
+    for (int steps = 0; crashed; steps++) {
+      removeVolumes();
+      store.createCopy(template("data", Map.of()), "c1");
+      Files.writeString(path("data").resolve("file"), "rows");
+
+      crashed = crashes(steps, crashing -> crashing.setAside("data", "c1", "diverged"));
+      prune();
+      handover.setAside("data", "c1", "diverged");
+
+      assertThat(volumes()).containsExactly("diverged");
+      assertThat(path("diverged").resolve("file")).hasContent("rows");
+    }
+    assertThat(store.inspect("diverged").orElseThrow().incomplete()).isFalse();
+  }
+
+  @Test
   void previousCopyBecomesAStandbyCopyThroughACrashAtEveryStep() throws Exception {
     boolean crashed = true;
     for (int steps = 0; crashed; steps++) {
