@@ -228,7 +228,7 @@ final class VolumeReceiver {
             NulLines.write(names, fields[2]);
           }
         }
-        if (request.round() != null && (kind & (PassPlan.LINKED | PassPlan.SPARSE)) == 0) {
+        if (!request.limited() && (kind & (PassPlan.LINKED | PassPlan.SPARSE)) == 0) {
           patch(largeFiles);
         }
         receive(

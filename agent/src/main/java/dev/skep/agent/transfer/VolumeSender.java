@@ -88,10 +88,10 @@ final class VolumeSender {
     return new Listing(bootId, offset, settled);
   }
 
-  /** Answers the requests for pages that precede a batch of a round. */
+  /** Answers the requests for pages that precede a batch. */
   private Batch nextBatch() throws IOException {
     TransferMessage message = link.read().message();
-    if (message instanceof ComparePages && request.capture() != null) {
+    if (message instanceof ComparePages) {
       try (PagePatcher patcher = new PagePatcher(link, sandbox.volume(), _ -> {})) {
         for (; message instanceof ComparePages pages; message = link.read().message()) {
           patcher.answer(pages);

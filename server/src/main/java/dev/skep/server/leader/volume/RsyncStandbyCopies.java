@@ -37,7 +37,8 @@ public record RsyncStandbyCopies(RsyncTransfer transfer) implements StandbyCopie
             target.volume(),
             target.copy(),
             transfer.token(target.term()),
-            false,
+            /* live= */ false,
+            /* limited= */ false,
             keep.orElse(null),
             label),
         onProgress);

@@ -73,6 +73,7 @@ public final class RsyncTransfer implements VolumeTransfer {
             request.copy(),
             token(request.term()),
             live,
+            request.bytesPerSecond() > 0,
             request.keep().orElse(null),
             null),
         onProgress);
