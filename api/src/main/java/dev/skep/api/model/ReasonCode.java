@@ -472,6 +472,10 @@ public enum ReasonCode {
       "The node has another volume with the name that the standby copy needs.",
       "volume, node",
       "has another volume named {volume} (if you no longer need its data, delete it with skep volume rm --node {node} {volume})"),
+  STANDBY_AWAITS_RENAME(
+      "The former primary's diverged copy still has the name that the standby copy needs.",
+      "volume",
+      "keeps the diverged copy of {volume}, and can be the standby once it is ready and has renamed that copy"),
   STANDBY_NODE_FULL(
       "The node does not have enough free space for the standby copy.",
       "node, needed, available",

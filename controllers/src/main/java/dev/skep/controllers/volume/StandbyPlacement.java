@@ -11,6 +11,7 @@ import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.DivergedCopies;
 import dev.skep.api.state.IncompleteCopies;
 import dev.skep.api.state.Standbys;
 import dev.skep.api.state.index.NodeReservations;
@@ -173,7 +174,14 @@ public final class StandbyPlacement {
     return volumes.stream()
         .filter(volume -> latestOn(volume, node.id()).isEmpty() && isOccupied(volume, node))
         .findFirst()
-        .map(volume -> ReasonCode.STANDBY_NAME_IN_USE.of(volume.name(), node.meta().name()));
+        .map(volume -> explainNameInUse(volume, node));
+  }
+
+  /** A diverged copy frees the name by itself, and nothing may advise its deletion until then. */
+  static Reason explainNameInUse(Volume volume, Node node) {
+    return DivergedCopies.heldBy(volume, node).isPresent()
+        ? ReasonCode.STANDBY_AWAITS_RENAME.of(volume.name())
+        : ReasonCode.STANDBY_NAME_IN_USE.of(volume.name(), node.meta().name());
   }
 
   private boolean isOccupied(Volume volume, Node node) {

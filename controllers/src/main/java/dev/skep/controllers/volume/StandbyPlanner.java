@@ -547,8 +547,7 @@ public final class StandbyPlanner {
             : fail(
                 ReasonCode.STANDBY_NODE_UNSUITABLE
                     .of(target.meta().name())
-                    .causedBy(
-                        ReasonCode.STANDBY_NAME_IN_USE.of(volume.name(), target.meta().name())));
+                    .causedBy(StandbyPlacement.explainNameInUse(volume, target)));
       }
     }
     // A measurement finds a full disk without freezing the writers.

@@ -3,6 +3,7 @@ package dev.skep.controllers.volume;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.DivergedCopy;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.Standby;
@@ -389,6 +390,18 @@ class StandbyPlannerTest {
     cluster.hasVolumes("b");
     run();
     assertThat(latest().copy().hostname()).isEqualTo("b");
+  }
+
+  @Test
+  void problemDoesNotAdviseDeletingADivergedCopy() {
+    cluster.hasVolumes("b", "data");
+    full.add(Samples.id("c"));
+    DivergedCopy copy = new DivergedCopy(Samples.id("b"), "b", 0, fixture.now(), fixture.now());
+    fixture.apply(new Mutation.Put(cluster.volume("data").leaving(copy)));
+
+    run();
+
+    assertThat(problem()).contains("b keeps the diverged copy of data").doesNotContain("volume rm");
   }
 
   @Test
