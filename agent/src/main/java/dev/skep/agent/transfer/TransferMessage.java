@@ -46,7 +46,7 @@ public sealed interface TransferMessage {
   /**
    * Makes a node the target of a pass, if it has an incomplete volume with the ID {@code copy}.
    *
-   * @param token orders the leaders. A node rejects a lower one than it has seen for the volume.
+   * @param token orders the requests. A node rejects a lower one than it has seen for the volume.
    * @param limited whether the source has a bandwidth limit, which only rsync observes
    * @param keep the round that the copy must not lose, or null for its newest one
    * @param round the round that the copy holds after the pass, or null for a pass of a move

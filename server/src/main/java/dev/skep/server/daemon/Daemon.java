@@ -334,7 +334,7 @@ final class Daemon implements AutoCloseable {
                 .node(id)
                 .map(it -> it.meta().name())
                 .orElse(id.toString()),
-        new FencingTokens(() -> node.cluster().store().state()));
+        FencingTokens.of(() -> node.cluster().store().state()));
   }
 
   private NodeApiClient daemonClient(Vertx vertx) {

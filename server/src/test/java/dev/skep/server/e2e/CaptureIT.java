@@ -42,7 +42,7 @@ class CaptureIT {
           new RsyncTransfer(
               _ -> CompletableFuture.completedStage(UnixDomainSocketAddress.of(socket)),
               _ -> host.name(),
-              term -> term));
+              (term, _) -> term));
   private long ids;
 
   @Test

@@ -1,43 +1,88 @@
 package dev.skep.server.leader.volume;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.Standby;
+import dev.skep.api.model.Volume;
 import dev.skep.api.state.ClusterState;
-import java.util.Optional;
-import java.util.function.LongUnaryOperator;
+import dev.skep.api.state.Standbys;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /**
- * Maps a Raft term to the number by which nodes order leaders, which is a revision of that term.
- * The term itself would not do: it starts again in a restored cluster, whose leader the standby
- * copies would then reject. Revisions always increase.
+ * Issues the numbers by which a node orders the requests for a copy. A token is the revision of a
+ * state in which its request was due. A node therefore rejects a delayed request once a later
+ * operation has reached it, whether that has the same leader or another one.
+ *
+ * <p>The term would not do: it does not separate a round from the failover that interrupts it, and
+ * it starts again in a restored cluster. Revisions always increase.
  */
-public final class FencingTokens implements LongUnaryOperator {
-  private final Supplier<ClusterState> states;
-  private long term = -1;
-  private Optional<Id> leader = Optional.empty();
-  private long token;
+@FunctionalInterface
+public interface FencingTokens {
+  /**
+   * Returns the token of a request.
+   *
+   * @throws VolumeException if the term has ended, or the request is no longer due
+   */
+  long issue(long term, Predicate<ClusterState> isDue);
 
-  /** Creates the mapping from a source of this manager's latest state. */
-  public FencingTokens(Supplier<ClusterState> states) {
-    this.states = states;
+  /** Returns the tokens for a source of this manager's latest state. */
+  static FencingTokens of(Supplier<ClusterState> states) {
+    return (term, isDue) -> {
+      ClusterState state = states.get();
+      if (state.term() != term) {
+        throw new VolumeException("the leader has changed", true);
+      } else if (!isDue.test(state)) {
+        throw new VolumeException("another operation has taken over the volume", true);
+      }
+      return state.revision().value();
+    };
   }
 
-  /**
-   * Returns the token of a term, which does not change while the term lasts.
-   *
-   * @throws VolumeException if the term has ended
-   */
-  @Override
-  public synchronized long applyAsLong(long requested) {
-    ClusterState state = states.get();
-    if (state.term() != requested) {
-      throw new VolumeException("the leader has changed", true);
-    }
-    if (term != requested || !leader.equals(state.leader())) {
-      term = requested;
-      leader = state.leader();
-      token = state.revision().value();
-    }
-    return token;
+  /** Returns the token of a request that is due throughout its term. */
+  default long forTerm(long term) {
+    return issue(term, _ -> true);
+  }
+
+  /** Returns the token of a round's pass, which any move or failover ends. */
+  default long forRound(StandbyCopies.Target target) {
+    return forVolume(
+        target.term(),
+        target.volume(),
+        volume ->
+            volume.move() == null
+                && Stream.ofNullable(Standbys.of(volume).target())
+                    .anyMatch(copy -> copy.id().equals(target.copy())));
+  }
+
+  /** Returns the token of a move's pass to a node. */
+  default long forMove(long term, String name, Id node) {
+    return forVolume(
+        term,
+        name,
+        volume ->
+            volume.move() != null
+                && volume.move().failover() == null
+                && volume.move().target().equals(node));
+  }
+
+  /** Returns the token for the promotion of a failover's copy, or of a retained round. */
+  default long forPromotion(StandbyCopies.Target target) {
+    return forVolume(
+        target.term(),
+        target.volume(),
+        volume ->
+            Stream.concat(
+                    Stream.ofNullable(volume.move())
+                        .filter(move -> move.failover() != null)
+                        .map(Volume.Move::copy),
+                    Standbys.of(volume).retained().stream()
+                        .map(Standby.Round::copy)
+                        .map(Standby.Copy::id))
+                .anyMatch(target.copy()::equals));
+  }
+
+  private long forVolume(long term, String name, Predicate<Volume> isDue) {
+    return issue(term, state -> state.volumeByName(name).filter(isDue).isPresent());
   }
 }

@@ -59,7 +59,7 @@ public record NodeCaptures(RsyncTransfer transfer) implements VolumeCaptures {
             stamps,
             purposeOf(request),
             request.id(),
-            transfer.token(request.term()),
+            transfer.tokens().forTerm(request.term()),
             request.maxPause(),
             prepareOnly);
     TransferMessage response = transfer.call(request.node(), capture, TransferMessage.class);

@@ -36,7 +36,7 @@ public record RsyncStandbyCopies(RsyncTransfer transfer) implements StandbyCopie
         new Receive(
             target.volume(),
             target.copy(),
-            transfer.token(target.term()),
+            transfer.tokens().forRound(target),
             /* live= */ false,
             /* limited= */ false,
             keep.orElse(null),
@@ -47,7 +47,7 @@ public record RsyncStandbyCopies(RsyncTransfer transfer) implements StandbyCopie
   @Override
   public List<Round> rounds(Target target) throws InterruptedException {
     ListRounds request =
-        new ListRounds(target.volume(), target.copy(), transfer.token(target.term()));
+        new ListRounds(target.volume(), target.copy(), transfer.tokens().forTerm(target.term()));
     return transfer.call(target.node(), request, Rounds.class).rounds().stream()
         .limit(MAX_ROUNDS)
         .map(round -> new Round(round.capture(), round.capturedAt()))
@@ -58,13 +58,13 @@ public record RsyncStandbyCopies(RsyncTransfer transfer) implements StandbyCopie
   public void promote(Target target, Id round) throws InterruptedException {
     transfer.call(
         target.node(),
-        new Promote(target.volume(), target.copy(), transfer.token(target.term()), round),
+        new Promote(target.volume(), target.copy(), transfer.tokens().forPromotion(target), round),
         Succeeded.class);
   }
 
   @Override
   public void createFromPrevious(Target target, long generation) throws InterruptedException {
-    transfer.token(target.term());
+    transfer.tokens().forTerm(target.term());
     transfer.call(
         target.node(),
         new CreateFromPrevious(target.volume(), target.copy(), generation),
@@ -74,13 +74,13 @@ public record RsyncStandbyCopies(RsyncTransfer transfer) implements StandbyCopie
   @Override
   public void rename(Id node, String volume, String newName, long generation, long term)
       throws InterruptedException {
-    transfer.token(term);
+    transfer.tokens().forTerm(term);
     transfer.call(node, new Rename(volume, newName, generation), Succeeded.class);
   }
 
   @Override
   public void setAside(Target target, String newName) throws InterruptedException {
-    transfer.token(target.term());
+    transfer.tokens().forTerm(target.term());
     transfer.call(
         target.node(), new SetAside(target.volume(), target.copy(), newName), Succeeded.class);
   }

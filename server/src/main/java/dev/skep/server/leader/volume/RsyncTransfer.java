@@ -28,7 +28,6 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -43,19 +42,18 @@ public final class RsyncTransfer implements VolumeTransfer {
 
   private final Function<Id, CompletionStage<SocketAddress>> addresses;
   private final Function<Id, String> names;
-  private final LongUnaryOperator tokens;
+  private final FencingTokens tokens;
 
   /**
    * Creates the transfer.
    *
    * @param addresses returns the local socket that leads to a node's transfer server
    * @param names returns the name of a node for messages
-   * @param tokens returns the {@linkplain FencingTokens token} of a term
    */
   public RsyncTransfer(
       Function<Id, CompletionStage<SocketAddress>> addresses,
       Function<Id, String> names,
-      LongUnaryOperator tokens) {
+      FencingTokens tokens) {
     this.addresses = addresses;
     this.names = names;
     this.tokens = tokens;
@@ -71,7 +69,7 @@ public final class RsyncTransfer implements VolumeTransfer {
         new Receive(
             request.volume(),
             request.copy(),
-            token(request.term()),
+            tokens.forMove(request.term(), request.volume(), request.target()),
             live,
             request.bytesPerSecond() > 0,
             request.keep().orElse(null),
@@ -79,9 +77,8 @@ public final class RsyncTransfer implements VolumeTransfer {
         onProgress);
   }
 
-  /** Returns the number by which nodes order the leader of a term, and fails if it has ended. */
-  long token(long term) {
-    return tokens.applyAsLong(term);
+  FencingTokens tokens() {
+    return tokens;
   }
 
   Result pass(

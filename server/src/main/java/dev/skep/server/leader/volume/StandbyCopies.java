@@ -12,7 +12,7 @@ import java.util.function.Consumer;
  *
  * <p>Calls block, and an interrupt stops them. Each can be repeated after a crash of either side at
  * any point, and fails with a {@link VolumeException}. A call fails if its term has ended, and a
- * copy rejects a lower term than it has seen.
+ * copy rejects a call that a later operation has overtaken (see {@link FencingTokens}).
  */
 public interface StandbyCopies {
   /**
@@ -35,7 +35,7 @@ public interface StandbyCopies {
 
   /**
    * Makes a round the volume's data, durably. The volume stays incomplete until the caller marks
-   * it, and a later pass of the same or a later term makes it an ordinary standby copy again.
+   * it, and a pass that starts after the failover has ended makes it a standby copy again.
    */
   void promote(Target target, Id round) throws InterruptedException;
 

@@ -129,7 +129,7 @@ class RsyncTransferIT {
         new RsyncTransfer(
             node -> CompletableFuture.completedStage(addresses.get(node)),
             node -> node.equals(SOURCE) ? "a" : "b",
-            term -> term);
+            (term, _) -> term);
   }
 
   private SocketAddress listen(String node, Path data) throws IOException {

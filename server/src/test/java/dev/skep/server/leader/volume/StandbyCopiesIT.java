@@ -85,7 +85,7 @@ class StandbyCopiesIT {
         new RsyncTransfer(
             node -> CompletableFuture.completedStage(addresses.get(node)),
             node -> node.equals(SOURCE) ? "a" : "b",
-            term -> term);
+            (term, _) -> term);
     copies = new RsyncStandbyCopies(transfer);
   }
 
