@@ -133,7 +133,6 @@ public final class FailoverAdmission {
                     .formatted(cause, Failovers.seconds(capturedAt)),
                 true)));
     Failovers.primary(state, group).ifPresent(tx::requireUnchanged);
-    state.backups().forEach(tx::requireUnchanged);
     for (Volume volume : group) {
       tx.update(
           volume,
@@ -148,7 +147,7 @@ public final class FailoverAdmission {
    * and still lost.
    */
   public static AdmittedRequest recordPromoted(
-      ClusterState state, Request request, Id attempt, Id capture, Instant capturedAt) {
+      ClusterState state, Request request, Id attempt, Id capture) {
     TransactionBuilder tx = new TransactionBuilder(request, OPERATION);
     List<Volume> group = VolumeMoves.of(state, attempt);
     for (Volume volume : group) {
@@ -162,7 +161,7 @@ public final class FailoverAdmission {
             volume,
             volume.withMove(
                 move.withPhase(Volume.Move.Phase.SWITCHING)
-                    .withFailover(failover.withCapture(capture).withCapturedAt(capturedAt))));
+                    .withFailover(failover.withCapture(capture))));
       }
     }
     return tx.build();

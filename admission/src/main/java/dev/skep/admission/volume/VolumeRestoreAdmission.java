@@ -16,6 +16,7 @@ import dev.skep.api.model.VolumeRestore;
 import dev.skep.api.model.VolumeRestore.Phase;
 import dev.skep.api.state.BackupTargets;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.Mutation;
 import dev.skep.api.state.RestorePhases;
 import dev.skep.api.state.Standbys;
 import dev.skep.api.validation.engine.VolumeOptions;
@@ -138,6 +139,13 @@ public final class VolumeRestoreAdmission {
         .forEach(tx::warn);
     // Another backup must not start restoring the same volume concurrently.
     state.backups().forEach(tx::requireUnchanged);
+    // The volume gets a new version, which conflicts with a concurrent move or failover.
+    state
+        .volumeByName(name)
+        .ifPresent(volume -> {
+          tx.requireUnchanged(volume);
+          tx.mutate(new Mutation.Put(volume));
+        });
     tx.update(backup, backup.withRestores(restores));
     return tx.event(
             backup,

@@ -9,6 +9,7 @@ import dev.skep.admission.decision.AdmissionWarning;
 import dev.skep.admission.decision.Rejection;
 import dev.skep.api.Id;
 import dev.skep.api.model.DivergedCopy;
+import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Standby;
 import dev.skep.api.model.Task;
@@ -21,6 +22,8 @@ import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
 import dev.skep.api.state.SpecModifier;
 import dev.skep.api.state.Standbys;
+import dev.skep.api.state.Transaction;
+import dev.skep.api.state.TransactionOutcome;
 import dev.skep.api.value.TaskState;
 import dev.skep.api.wire.rest.VolumeRestoreRequest;
 import java.time.Duration;
@@ -119,9 +122,8 @@ class FailoverAdmissionTest {
 
   private void recordPromoted() {
     Id attempt = move().attempt();
-    cluster.request((state, request) ->
-        FailoverAdmission.recordPromoted(
-            state, request, attempt, id("newer"), CAPTURED.plusSeconds(30)));
+    cluster.request(
+        (state, request) -> FailoverAdmission.recordPromoted(state, request, attempt, id("newer")));
   }
 
   private void complete() {
@@ -195,6 +197,47 @@ class FailoverAdmissionTest {
   }
 
   @Test
+  void restoreConflictsWithAFailoverThatIsDecidedAtTheSameTime() {
+    report("a", Node.State.DOWN);
+    Transaction restore = cluster.evaluate(restoreOn("c")).transaction();
+    cluster.request(START);
+    assertThat(cluster.commit(restore)).isInstanceOf(TransactionOutcome.Conflicted.class);
+
+    cluster.request(CANCEL);
+    Transaction manual = cluster.evaluate(START).transaction();
+    // The controller's plan depends only on the versions of the volumes.
+    Transaction automatic =
+        new Transaction(
+            id("automatic"),
+            List.of(Transaction.Precondition.unchanged(data())),
+            List.of(
+                new Mutation.Put(
+                    Failovers.started(cluster.state(), data(), id("attempt"), true, false))),
+            Transaction.ANY_TERM);
+    cluster.request(restoreOn("c"));
+    assertThat(cluster.commit(manual)).isInstanceOf(TransactionOutcome.Conflicted.class);
+    assertThat(cluster.commit(automatic)).isInstanceOf(TransactionOutcome.Conflicted.class);
+  }
+
+  /** A task's failure counts as a start error only if it is later than that time. */
+  @Test
+  void roundsAndRenamesKeepTheTimeAtWhichTheVolumeLastChanged() {
+    startAndFence();
+    recordPromoted();
+    complete();
+    Metadata bound = data().meta();
+
+    Volume next = data().withStandby(Standby.NONE.withSkippedRounds(1));
+    cluster.request((state, request) -> StandbyAdmission.update(state, request, List.of(next)));
+    Node former = cluster.state().node(id("a")).orElseThrow();
+    cluster.request((state, request) ->
+        FailoverAdmission.recordRename(state, request, "data", next.diverged().getFirst(), former));
+
+    assertThat(data().meta().updatedAt()).isEqualTo(bound.updatedAt());
+    assertThat(data().meta().version()).isGreaterThan(bound.version());
+  }
+
+  @Test
   void bindsOnlyAfterTheFenceAndThePromotion() {
     report("a", Node.State.DOWN);
     cluster.request(START);
@@ -208,7 +251,7 @@ class FailoverAdmissionTest {
 
     assertThat(data().node()).isEqualTo(id("b"));
     assertThat(Standbys.of(data()).copies()).isEmpty();
-    assertThat(cluster.lastEvent().message()).contains("2025-12-31T23:59:30Z");
+    assertThat(cluster.lastEvent().message()).contains(CAPTURED.toString());
     assertThat(
             DivergedCopies.awaitsRename(
                 cluster.state(), cluster.state().node(id("a")).orElseThrow(), "data"))

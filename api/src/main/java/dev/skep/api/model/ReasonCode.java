@@ -435,9 +435,9 @@ public enum ReasonCode {
       "node, time",
       "node {node} no longer has the complete copy of {time}, or a newer one"),
   VOLUME_STANDBY_TOO_OLD(
-      "When the primary went down, the standby copy was older than `max_age`.",
+      "The time from the standby copy until the primary could no longer write exceeds `max_age`.",
       "age, maxAge",
-      "it would lose the writes of {age}, and max_age is {maxAge}"),
+      "it could lose the writes of {age}, and max_age is {maxAge}"),
   VOLUME_WRITER_NOT_FENCED(
       "A task that is not a singleton may still be writing to the volume on the unreachable primary.",
       "service, node",

@@ -20,6 +20,7 @@ import dev.skep.api.model.StackExpiry;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.UpdateStatus;
 import dev.skep.api.model.Verification;
+import dev.skep.api.model.Volume;
 import dev.skep.api.value.RegistryLogin;
 import dev.skep.api.value.TaskState;
 import java.time.Duration;
@@ -74,8 +75,24 @@ record CommitStamp(
                   .map(sync -> sync.revision() == 0 ? sync.withRevision(revision.value()) : sync)
                   .toList());
       case ScheduledBackup backup -> backup(backup, existing.map(ScheduledBackup.class::cast));
+      case Volume volume when existing.isPresent() -> volume(volume, (Volume) existing.get());
       case Resource other -> other;
     };
+  }
+
+  /**
+   * Keeps the time of a volume's last update if only the records of its other copies change. That
+   * time separates the failures of tasks on the current binding from earlier ones.
+   */
+  private static Volume volume(Volume requested, Volume existing) {
+    Volume withSameCopies =
+        existing
+            .withMeta(requested.meta())
+            .withStandby(requested.standby())
+            .withDiverged(requested.diverged());
+    return withSameCopies.equals(requested)
+        ? requested.withMeta(requested.meta().withUpdatedAt(existing.meta().updatedAt()))
+        : requested;
   }
 
   /**

@@ -7,7 +7,6 @@ import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.Service;
-import dev.skep.api.model.Standby;
 import dev.skep.api.model.StandbySpec;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.Volume;
@@ -28,6 +27,7 @@ import dev.skep.controllers.placement.VolumeCopies;
 import dev.skep.controllers.slots.SingletonFence;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -155,7 +155,7 @@ public final class FailoverController implements Controller<Id, FailoverControll
     Optional<Reason> refusal =
         Failovers.findNewerBinding(state, group)
             .or(() -> Failovers.findMissingCopy(state, group))
-            .or(() -> findExcessiveLoss(Failovers.round(state, group), downSince, maxAge.get()))
+            .or(() -> findExcessiveLoss(view, downSince, maxAge.get()))
             .or(() -> Failovers.findUnfencedWriter(state, group))
             .or(() -> FailoverTargets.findObstacle(state, group));
     if (refusal.isPresent()) {
@@ -186,10 +186,20 @@ public final class FailoverController implements Controller<Id, FailoverControll
         .map(it -> it.spec().maxAge());
   }
 
-  /** The copy does not age while the primary is down, so a long wait never prevents a failover. */
-  private static Optional<Reason> findExcessiveLoss(
-      Standby.Round round, Instant downSince, Duration maxAge) {
-    Duration age = Duration.between(round.capturedAt(), downSince);
+  /**
+   * A primary that is only disconnected accepts writes until its leases expire. The copy does not
+   * age after that, so a long wait never prevents a failover.
+   */
+  private static Optional<Reason> findExcessiveLoss(View view, Instant downSince, Duration maxAge) {
+    ClusterState state = view.state();
+    Duration lease =
+        Failovers.writers(state, view.group()).stream()
+            .flatMap(task -> state.serviceRevision(task.revision()).stream())
+            .flatMap(revision -> revision.spec().task().isolation().singletonLease().stream())
+            .max(Comparator.naturalOrder())
+            .orElse(Duration.ZERO);
+    Duration age =
+        Duration.between(Failovers.round(state, view.group()).capturedAt(), downSince.plus(lease));
     return age.compareTo(maxAge) > 0
         ? Optional.of(
             ReasonCode.VOLUME_STANDBY_TOO_OLD.of(

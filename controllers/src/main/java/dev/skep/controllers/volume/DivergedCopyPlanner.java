@@ -33,6 +33,7 @@ public final class DivergedCopyPlanner {
     return entries(state)
         .filter(it -> DivergedCopies.heldBy(it.volume(), it.node()).equals(Optional.of(it.copy())))
         .filter(it -> it.volume().newer() == null)
+        .filter(it -> !isCompletingCopy(it))
         .filter(it -> VolumeUse.usersOn(state, it.node().id(), it.volume().name()).isEmpty())
         .filter(it ->
             state
@@ -59,6 +60,14 @@ public final class DivergedCopyPlanner {
                         .filter(round -> round.copy().node().equals(it.node().id()))
                         .isPresent()))
         .toList();
+  }
+
+  /** A host that has lost its data keeps its record, and a move or failover can return to it. */
+  private static boolean isCompletingCopy(Entry entry) {
+    return Optional.ofNullable(entry.volume().move())
+        .filter(move -> move.phase() == Volume.Move.Phase.SWITCHING)
+        .filter(move -> move.target().equals(entry.node().id()))
+        .isPresent();
   }
 
   private static Stream<Entry> entries(ClusterState state) {

@@ -64,30 +64,27 @@ public final class FailoverPlanner {
     boolean areStandbyCopies =
         volumes.stream()
             .allMatch(it -> copyOf(it, progress).filter(StoredVolume::incomplete).isPresent());
-    Optional<Round> round =
-        selectRound(progress.observed(), failover).filter(_ -> areStandbyCopies);
+    Optional<Id> round = selectRound(progress.observed(), failover).filter(_ -> areStandbyCopies);
     if (round.isEmpty()) {
       return roundMissing(standby, failover);
     }
     return progress.promoted()
         ? new FailoverStep.RecordPromoted(round.get())
-        : new FailoverStep.Promote(volumes, round.get().capture());
+        : new FailoverStep.Promote(volumes, round.get());
   }
 
   /**
    * Returns the newest round that all copies hold, unless it is older than the announced one. It is
    * newer if a round was sent but not committed, or if the cluster state was restored.
    */
-  private static Optional<Round> selectRound(List<Observation> observed, Failover failover) {
+  private static Optional<Id> selectRound(List<Observation> observed, Failover failover) {
     return observed.getFirst().rounds().stream()
-        .filter(round -> observed.stream().allMatch(it -> holds(it, round.capture())))
         // The time of an unchanged round advances only in the cluster state.
-        .map(round ->
+        .filter(round ->
             round.capture().equals(failover.capture())
-                    && round.capturedAt().isBefore(failover.capturedAt())
-                ? new Round(round.capture(), failover.capturedAt())
-                : round)
-        .filter(round -> !round.capturedAt().isBefore(failover.capturedAt()))
+                || !round.capturedAt().isBefore(failover.capturedAt()))
+        .map(Round::capture)
+        .filter(capture -> observed.stream().allMatch(it -> holds(it, capture)))
         .findFirst();
   }
 

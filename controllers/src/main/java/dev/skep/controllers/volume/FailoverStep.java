@@ -25,7 +25,7 @@ public sealed interface FailoverStep {
   /**
    * Commits the promoted round. A primary that returns afterward no longer cancels the failover.
    */
-  record RecordPromoted(FailoverProgress.Round round) implements FailoverStep {}
+  record RecordPromoted(Id capture) implements FailoverStep {}
 
   /** Marks the copies with the given IDs as complete, so that their node reports them. */
   record MarkComplete(List<String> copies) implements FailoverStep {}

@@ -32,6 +32,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class FailoverControllerTest {
   private static final String REFUSED = "the automatic failover was refused because ";
@@ -152,13 +154,13 @@ class FailoverControllerTest {
 
   @Test
   void refusesACopyThatWasOlderThanMaxAgeAndAdvisesTheCommand() {
-    fixture.advanceTime(Duration.ofSeconds(61));
+    fixture.advanceTime(Duration.ofSeconds(46));
 
     db.setState("a", Node.State.DOWN);
     db.cluster.settleAfter(Duration.ofHours(1));
 
     assertThat(db.status())
-        .isEqualTo(REFUSED + "it would lose the writes of 61 s, and max_age is 60 s");
+        .isEqualTo(REFUSED + "it could lose the writes of 61 s, and max_age is 60 s");
     assertThat(events("VolumeFailoverRefused")).isOne();
     assertThat(waitReason())
         .containsSubsequence(
@@ -169,6 +171,15 @@ class FailoverControllerTest {
             "'skep volume release data'");
     db.setState("a", Node.State.READY);
     assertThat(db.status()).isEmpty();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"45, fencing", "46, the writes of 61 s"})
+  void maxAgeIncludesTheLeaseOfADisconnectedPrimary(int age, String status) {
+    fixture.advanceTime(Duration.ofSeconds(age));
+    db.setState("a", Node.State.DOWN);
+
+    assertThat(db.status()).contains(status);
   }
 
   @Test

@@ -93,6 +93,18 @@ class DivergedCopyPlannerTest {
   }
 
   @Test
+  void copyThatAMoveCompletesOnAFormerPrimaryWithoutDataIsNotRenamed() {
+    db.cluster.hasVolumes("a");
+    db.setState("a", Node.State.READY);
+    Volume.Move move = new Volume.Move(Samples.id("a"), Samples.id("move"));
+    fixture.put(db.volume("data").withMove(move.withPhase(Volume.Move.Phase.SWITCHING)));
+
+    db.cluster.hasVolumes("a", "data");
+
+    assertThat(renamable()).isEmpty();
+  }
+
+  @Test
   void anotherNodeCannotEndTheRecord() {
     db.cluster.hasVolumes("c", RENAMED);
 

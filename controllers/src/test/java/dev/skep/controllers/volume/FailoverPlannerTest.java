@@ -3,6 +3,7 @@ package dev.skep.controllers.volume;
 import static dev.skep.controllers.volume.FailoverCluster.ROUND;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.StandbySpec;
@@ -55,7 +56,7 @@ class FailoverPlannerTest {
   }
 
   /** Returns the round that is committed if the copies hold the given ones. */
-  private Optional<Round> promoted(List<Round> data, List<Round> wal) {
+  private Optional<Id> promoted(List<Round> data, List<Round> wal) {
     FailoverStep step =
         after(
             copy("data", "incomplete ID", data.toArray(Round[]::new)),
@@ -65,9 +66,8 @@ class FailoverPlannerTest {
       return Optional.empty();
     }
     progress = progress.after(step);
-    Round round = ((FailoverStep.RecordPromoted) next()).round();
-    assertThat(round.capture()).isEqualTo(promote.capture());
-    return Optional.of(round);
+    assertThat(next()).isEqualTo(new FailoverStep.RecordPromoted(promote.capture()));
+    return Optional.of(promote.capture());
   }
 
   private static void assertAborts(FailoverStep step, ReasonCode code) {
@@ -78,18 +78,20 @@ class FailoverPlannerTest {
 
   @Test
   void promotesTheNewestRoundThatAllVolumesHave() {
-    assertThat(promoted(List.of(NEWER, RECORDED), List.of(RECORDED, OLDER))).contains(RECORDED);
-    assertThat(promoted(List.of(NEWER, RECORDED), List.of(NEWER, RECORDED))).contains(NEWER);
+    assertThat(promoted(List.of(NEWER, RECORDED), List.of(RECORDED, OLDER)))
+        .contains(RECORDED.capture());
+    assertThat(promoted(List.of(NEWER, RECORDED), List.of(NEWER, RECORDED)))
+        .contains(NEWER.capture());
     assertThat(promoted(List.of(NEWEST, NEWER), List.of(NEWER)))
         .as("after a restore")
-        .contains(NEWER);
+        .contains(NEWER.capture());
   }
 
   @Test
-  void unchangedRoundKeepsItsAnnouncedTime() {
+  void unchangedRoundIsPromotedDespiteItsEarlierLabel() {
     List<Round> held = List.of(new Round(ROUND, OLDER.capturedAt()));
 
-    assertThat(promoted(held, held)).contains(RECORDED);
+    assertThat(promoted(held, held)).contains(RECORDED.capture());
   }
 
   @Test

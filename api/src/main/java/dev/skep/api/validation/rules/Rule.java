@@ -145,6 +145,9 @@ public enum Rule {
   STANDBY_INTERVAL("'every' must be between 5s and 24h"),
   STANDBY_PAUSE("'max_pause' must be between 10ms and 1m, and not longer than 'every'"),
   STANDBY_AGE("'max_age' must be between 'every' (%ss) and 720h"),
+  STANDBY_LEASE(
+      "with 'failover: automatic', 'max_age' must be longer than 'every' plus the singleton's lease"
+          + " (%ss), because a disconnected node accepts writes until the lease expires"),
   BACKUP_PAUSE("'max_pause' must be between 10ms and 1m"),
   BACKUP_JOB("'backup' applies only to services, not to jobs"),
   BACKUP_VOLUME("'backup' has no effect, because the service does not mount a named local volume"),

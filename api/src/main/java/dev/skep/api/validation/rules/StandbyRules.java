@@ -41,11 +41,15 @@ final class StandbyRules {
             && standby.maxPause().compareTo(standby.every()) <= 0,
         PATH + ".maxPause",
         Rule.STANDBY_PAUSE);
-    violations.require(
-        isBetween(standby.maxAge(), standby.every(), StandbySpec.MAX_MAX_AGE),
-        PATH + ".maxAge",
-        Rule.STANDBY_AGE,
-        standby.every().toSeconds());
+    @Nullable Duration lease = spec.task().isolation().lease();
+    if (!isBetween(standby.maxAge(), standby.every(), StandbySpec.MAX_MAX_AGE)) {
+      violations.add(PATH + ".maxAge", Rule.STANDBY_AGE, standby.every().toSeconds());
+    } else if (standby.failover() == StandbySpec.Failover.AUTOMATIC
+        && lease != null
+        && standby.maxAge().minus(standby.every()).compareTo(lease) <= 0) {
+      violations.add(
+          PATH + ".maxAge", Rule.STANDBY_LEASE, standby.every().toSeconds() + lease.toSeconds());
+    }
   }
 
   private static void checkVolumes(ServiceSpec spec, Violations violations) {

@@ -3,6 +3,7 @@ package dev.skep.api.validation.rules;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.model.ContainerSpec.Mount;
+import dev.skep.api.model.IsolationPolicy;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.StandbySpec;
 import dev.skep.api.state.Samples;
@@ -44,6 +45,12 @@ class StandbyRulesTest {
         Arguments.of(VALID.withStandby(DEFAULTS.withEvery(Duration.ofDays(2))), "'every' must be"),
         Arguments.of(
             VALID.withStandby(DEFAULTS.withMaxPause(Duration.ZERO)), "'max_pause' must be"),
+        Arguments.of(
+            VALID
+                .withTask(
+                    VALID.task().withIsolation(new IsolationPolicy(null, Duration.ofMinutes(5))))
+                .withStandby(DEFAULTS.withFailover(StandbySpec.Failover.AUTOMATIC)),
+            "longer than 'every' plus the singleton's lease (360s)"),
         Arguments.of(
             VALID.withStandby(DEFAULTS.withMaxAge(Duration.ofSeconds(59))), "'max_age' must be"));
   }

@@ -106,12 +106,11 @@ public final class FailoverTask implements LeaderTask<Id> {
             copies.promote(target(volume), capture);
           }
         }
-        case FailoverStep.RecordPromoted(FailoverProgress.Round round) ->
+        case FailoverStep.RecordPromoted(Id capture) ->
             commit(
                 step,
                 (state, request) ->
-                    FailoverAdmission.recordPromoted(
-                        state, request, attempt, round.capture(), round.capturedAt()));
+                    FailoverAdmission.recordPromoted(state, request, attempt, capture));
         case FailoverStep.MarkComplete(List<String> ids) -> {
           try (NodeVolumes node = connect(volumes)) {
             ids.forEach(id -> node.run(store -> store.markComplete(id)));
