@@ -1,16 +1,13 @@
 package dev.skep.simulation;
 
-import dev.skep.api.Id;
+import dev.skep.api.model.DivergedCopy;
 import dev.skep.api.model.Failover;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
 import dev.skep.simulation.SimVolume.Content;
-import java.time.Instant;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
@@ -21,9 +18,8 @@ import java.util.TreeSet;
  */
 final class FailoverInvariant implements Invariant {
   private final SimWorld world;
+  private final StandbyInvariant rounds;
   private final Set<String> observed = new TreeSet<>();
-  private final Map<Id, Content> captures = new HashMap<>();
-  private final Map<Id, Instant> announced = new HashMap<>();
   private final List<Diverged> diverged = new ArrayList<>();
 
   /**
@@ -34,12 +30,13 @@ final class FailoverInvariant implements Invariant {
   private record Diverged(SimHost host, SimVolume original, Content content, boolean fenced) {
     boolean isIn(SimVolume volume) {
       return !volume.incomplete
-          && volume.name.startsWith(original.name)
+          && DivergedCopy.volumeOf(volume.name).orElse(volume.name).equals(original.name)
           && volume.content.includes(content);
     }
   }
 
-  FailoverInvariant(SimWorld world) {
+  FailoverInvariant(SimWorld world, StandbyInvariant rounds) {
+    this.rounds = rounds;
     this.world = world;
   }
 
@@ -52,21 +49,11 @@ final class FailoverInvariant implements Invariant {
     observed.add(outcome);
   }
 
-  void onCaptured(Id capture, Content content) {
-    captures.put(capture, content);
-  }
-
   @Override
   public void check(Commit commit) {
     for (Change change : commit.committed().changes()) {
       if (change instanceof Change.Updated(Volume before, Volume after)) {
-        if (after.move() != null) {
-          after
-              .failover()
-              .ifPresent(it ->
-                  announced.putIfAbsent(
-                      Objects.requireNonNull(after.move()).attempt(), it.capturedAt()));
-        } else if (before.move() != null && before.failover().isPresent()) {
+        if (after.move() == null && before.move() != null && before.failover().isPresent()) {
           if (before.move().target().equals(after.node())) {
             checkPromoted(before, before.move(), before.failover().get());
           } else {
@@ -78,6 +65,7 @@ final class FailoverInvariant implements Invariant {
   }
 
   private void checkPromoted(Volume volume, Volume.Move move, Failover failover) {
+    observe("promoted " + volume.name());
     observe(failover.automatic() ? "automatic" : failover.forced() ? "forced" : "manual");
     // A user can delete the copy just before the commit.
     boolean wrong =
@@ -85,10 +73,9 @@ final class FailoverInvariant implements Invariant {
             .hostOf(move.target())
             .flatMap(host -> host.engine().volume(volume.name()))
             .filter(copy -> !copy.recreated)
-            .filter(copy -> copy.incomplete || copy.content != captures.get(failover.capture()))
+            .filter(copy -> copy.incomplete || !hasRound(copy, failover))
             .isPresent();
-    if (wrong
-        || failover.capturedAt().isBefore(Objects.requireNonNull(announced.get(move.attempt())))) {
+    if (wrong) {
       throw new InvariantViolation(
           "only a complete copy is promoted", volume.name() + ": " + failover);
     }
@@ -99,6 +86,13 @@ final class FailoverInvariant implements Invariant {
         .filter(original -> !original.recreated)
         .ifPresent(original ->
             diverged.add(new Diverged(primary, original, original.content, !failover.forced())));
+  }
+
+  private boolean hasRound(SimVolume copy, Failover failover) {
+    return copy.round(failover.capture())
+        .filter(round -> round.content() == copy.content)
+        .filter(round -> rounds.findMissingWrite(round, failover.capturedAt()).isEmpty())
+        .isPresent();
   }
 
   @Override

@@ -3,40 +3,46 @@ package dev.skep.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.admission.volume.FailoverAdmission;
+import dev.skep.admission.volume.SwitchoverAdmission;
 import dev.skep.api.model.IsolationPolicy;
-import dev.skep.api.model.Node;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.StandbySpec;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.DivergedCopies;
+import dev.skep.api.state.Failovers;
+import dev.skep.api.state.SpecModifier;
+import dev.skep.api.state.Standbys;
 import dev.skep.simulation.SimNetwork.Link;
 import java.time.Duration;
-import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
- * Cuts the power and the network of primaries while other faults are injected. A singleton fails
- * over automatically, and users fail over, cancel, and prune at any time.
+ * Cuts the power and the network of primaries while other faults are injected. The real planners
+ * run the rounds. A singleton with two volumes fails over automatically, and users fail over,
+ * switch over, cancel, and prune at any time.
  */
 class FailoverSimulationTest implements FeatureSimulation {
-  private static final long FAULT_PHASE_DURATION = 400_000;
+  private static final long FAULT_PHASE_DURATION = 300_000;
   private static final long SETTLE_TIME = 90_000;
 
-  /** The volumes. Each has a service with the same name, and only the first is a singleton. */
-  private static final List<String> VOLUMES = List.of("db", "files");
+  /** The volumes. The first two belong to the singleton. */
+  private static final List<String> VOLUMES = List.of("db", "db-wal", "files");
 
   @Test
   void failoverLosesNothingButTheAnnouncedWrites() {
     checkSeeds(
-        0,
         3,
+        2,
         "automatic",
         "forced",
+        "promoted db-wal",
+        "move succeeded",
         "renamed",
         "VolumePrimaryReturned",
         "promotion after an interrupted round");
@@ -46,20 +52,24 @@ class FailoverSimulationTest implements FeatureSimulation {
   public Set<String> run(SimWorld world) {
     Scenario scenario = new Scenario(world);
     scenario.run();
-    return scenario.invariant.observed();
+    Set<String> observed = new TreeSet<>(scenario.invariant.observed());
+    observed.addAll(scenario.volumes.observed());
+    return observed;
   }
 
   private static final class Scenario {
     private final SimWorld world;
     private final SimRandom random;
     private final FailoverInvariant invariant;
-    private final IdentityHashMap<SimVolume, List<SimFailoverActivity.Held>> rounds =
-        new IdentityHashMap<>();
+    private final SimStandbyTasks standbys;
+    private final SimVolumeTasks volumes;
 
     Scenario(SimWorld world) {
       this.world = world;
       random = world.random();
-      invariant = new FailoverInvariant(world);
+      standbys = new SimStandbyTasks(world);
+      volumes = new SimVolumeTasks(world);
+      invariant = new FailoverInvariant(world, standbys.invariant());
       world.invariants().add(invariant);
       world.invariants().add(new VolumeInstanceInvariant());
     }
@@ -67,8 +77,9 @@ class FailoverSimulationTest implements FeatureSimulation {
     void run() {
       world.startWithoutOperators();
       ServiceOperations services = new ServiceOperations(world, world.generator());
-      StandbySpec standby = StandbySpec.every(Duration.ofSeconds(10));
-      ServiceSpec db = BackupOperations.service("db", 1, "db");
+      StandbySpec standby =
+          StandbySpec.every(Duration.ofSeconds(5)).withMaxAge(Duration.ofMinutes(10));
+      ServiceSpec db = SpecModifier.volume("db-wal").apply(BackupOperations.service("db", 1, "db"));
       world.submit(
           services.create(
               db.withTask(
@@ -76,6 +87,8 @@ class FailoverSimulationTest implements FeatureSimulation {
                   .withStandby(standby.withFailover(StandbySpec.Failover.AUTOMATIC))));
       world.submit(
           services.create(BackupOperations.service("files", 1, "files").withStandby(standby)));
+      standbys.start();
+      volumes.start();
       world.onEachTerm(this::startActivities);
       world.eventQueue().schedule(20_000, this::act);
       world.runUntil(FAULT_PHASE_DURATION);
@@ -90,8 +103,7 @@ class FailoverSimulationTest implements FeatureSimulation {
     private void startActivities(SimManager manager) {
       long term = manager.store().leadership().view().term();
       if (manager.store().state().term() == term) {
-        VOLUMES.forEach(
-            name -> new SimFailoverActivity(world, manager, invariant, rounds, name).step());
+        VOLUMES.forEach(name -> new SimFailoverActivity(world, manager, invariant, name).step());
       } else if (manager.store().leadership().view().isSelf()) {
         manager
             .store()
@@ -106,13 +118,21 @@ class FailoverSimulationTest implements FeatureSimulation {
       }
       String name = random.pick(VOLUMES);
       Optional<SimHost> primary =
-          state().volumeByName(name).map(Volume::node).flatMap(world::hostOf);
-      boolean allUp = state().nodes().noneMatch(Node::isDown);
+          state()
+              .volumeByName(name)
+              .filter(this::canFailOver)
+              .map(Volume::node)
+              .flatMap(world::hostOf)
+              .filter(SimHost::isUp);
       switch (random.below(16)) {
-        case 0 -> primary.filter(host -> allUp && host.isUp()).ifPresent(this::cutPower);
-        case 1, 2 -> primary.filter(_ -> allUp).ifPresent(this::isolate);
+        case 0, 8 -> primary.ifPresent(this::cutPower);
+        case 1, 2, 9 -> primary.ifPresent(this::isolate);
         case 3 -> world.submit(VolumeOperations.cancelMove(name));
         case 4, 5, 6 -> prune(random.pick(world.hosts()));
+        case 7 ->
+            world.submit(
+                "switch over " + name,
+                (state, request) -> SwitchoverAdmission.start(state, request, name));
         default -> {
           // The singleton mostly fails over without a user.
           String selected = random.withProbability(0.8) ? "files" : name;
@@ -124,11 +144,19 @@ class FailoverSimulationTest implements FeatureSimulation {
       world.eventQueue().schedule(random.between(500, 6_000), this::act);
     }
 
+    private boolean canFailOver(Volume volume) {
+      return Standbys.isPrimaryIntact(state(), volume)
+          && Failovers.latestRound(state(), volume)
+              .flatMap(round -> state().node(round.copy().node()))
+              .filter(node -> !node.isDown())
+              .isPresent();
+    }
+
     private void cutPower(SimHost host) {
       world.trace().log("! " + host.name(), "loses power");
       world.managerAt(host.name()).ifPresent(SimManager::kill);
       host.crash(false);
-      world.eventQueue().schedule(random.between(5_000, 70_000), () -> world.boot(host));
+      world.eventQueue().schedule(random.between(15_000, 80_000), () -> world.boot(host));
     }
 
     private void isolate(SimHost host) {
@@ -141,7 +169,9 @@ class FailoverSimulationTest implements FeatureSimulation {
               .toList();
       world.trace().log("! network", host.name() + " is isolated");
       world.network().cut(links);
-      world.eventQueue().schedule(random.between(5_000, 70_000), () -> world.network().heal(links));
+      world
+          .eventQueue()
+          .schedule(random.between(15_000, 80_000), () -> world.network().heal(links));
     }
 
     /** A prune is not a deletion that a user has asked for, so no invariant is notified. */

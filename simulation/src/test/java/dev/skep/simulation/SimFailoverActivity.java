@@ -1,13 +1,10 @@
 package dev.skep.simulation;
 
 import dev.skep.admission.volume.FailoverAdmission;
-import dev.skep.admission.volume.StandbyAdmission;
 import dev.skep.api.Id;
-import dev.skep.api.model.Node;
 import dev.skep.api.model.Reason;
-import dev.skep.api.model.Standby;
 import dev.skep.api.model.Volume;
-import dev.skep.api.state.Standbys;
+import dev.skep.api.state.VolumeMoves;
 import dev.skep.controllers.volume.DivergedCopyPlanner;
 import dev.skep.controllers.volume.FailoverPlanner;
 import dev.skep.controllers.volume.FailoverProgress;
@@ -15,40 +12,25 @@ import dev.skep.controllers.volume.FailoverProgress.Round;
 import dev.skep.controllers.volume.FailoverStep;
 import dev.skep.controllers.volume.StepFailure;
 import dev.skep.simulation.SimVolume.Content;
-import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Performs the failovers of one volume and renames its diverged copies during one term. In between,
- * it sends rounds, in the simplest way that keeps the committed one.
+ * Renames the diverged copies of one volume during one term, and performs the failovers of the
+ * group that begins with it.
  */
 final class SimFailoverActivity extends SimLeaderActivity {
-  private static final long ROUND_INTERVAL = 3_000;
-
   private final FailoverInvariant invariant;
-  private final Map<SimVolume, List<Held>> rounds;
   private final String name;
   private @Nullable FailoverProgress progress;
 
-  /** A round that a standby copy holds. */
-  record Held(Round round, Content content) {}
-
-  /** Creates an activity that shares the rounds of all copies, newest first, with the others. */
   SimFailoverActivity(
-      SimWorld world,
-      SimManager manager,
-      FailoverInvariant invariant,
-      Map<SimVolume, List<Held>> rounds,
-      String name) {
+      SimWorld world, SimManager manager, FailoverInvariant invariant, String name) {
     super(world, manager, FailoverAdmission.OPERATION);
     this.invariant = invariant;
-    this.rounds = rounds;
     this.name = name;
   }
 
@@ -62,16 +44,27 @@ final class SimFailoverActivity extends SimLeaderActivity {
     if (state().term() != term) {
       return;
     }
-    @Nullable Volume volume = state().volumeByName(name).orElse(null);
-    if (volume != null && volume.move() != null) {
-      failOver(volume.move());
-    } else if (volume == null || !(renameDivergedCopy() || startRound(volume))) {
+    List<Volume> group =
+        state()
+            .volumeByName(name)
+            .filter(volume -> volume.failover().isPresent())
+            .map(volume -> VolumeMoves.of(state(), moveOf(volume).attempt()))
+            .orElse(List.of());
+    if (!group.isEmpty() && group.getFirst().name().equals(name)) {
+      failOver(group);
+    } else if (!renameDivergedCopy()) {
       stepAfter(POLL_INTERVAL);
     }
   }
 
-  private void failOver(Volume.Move move) {
+  private static Volume.Move moveOf(Volume volume) {
+    return Objects.requireNonNull(volume.move());
+  }
+
+  private void failOver(List<Volume> group) {
+    Volume.Move move = moveOf(group.getFirst());
     Id attempt = move.attempt();
+    long token = token();
     FailoverProgress before =
         progress != null && progress.attempt().equals(attempt)
             ? progress
@@ -93,29 +86,19 @@ final class SimFailoverActivity extends SimLeaderActivity {
       case FailoverStep.Inspect _ ->
           call(
               () -> {
-                Optional<SimVolume> copy = connect(move.target()).engine().volume(name);
-                List<Round> held =
-                    copy.filter(it -> it.incomplete).stream()
-                        .flatMap(it -> heldBy(it).stream())
-                        .map(Held::round)
-                        .toList();
-                progress =
-                    before.afterInspection(
-                        List.of(
-                            new FailoverProgress.Observation(
-                                name, copy.map(SimVolume::inspect), held)));
+                progress = before.afterInspection(group.stream().map(this::inspect).toList());
                 confirm(this::step, fail);
               },
               fail);
-      case FailoverStep.Promote(_, Id capture) -> perform(() -> promote(move, capture), fail);
+      case FailoverStep.Promote(List<Volume> volumes, Id capture) ->
+          perform(volumes, volume -> promote(volume, capture, token), fail);
       case FailoverStep.MarkComplete(List<String> copies) ->
-          perform(() -> copies.forEach(connect(move.target()).engine()::markComplete), fail);
-      case FailoverStep.RecordPromoted(Round round) ->
+          perform(copies, copy -> connect(move.target()).engine().markComplete(copy), fail);
+      case FailoverStep.RecordPromoted(Id capture) ->
           submit(
               "promote " + name,
               (state, request) ->
-                  FailoverAdmission.recordPromoted(
-                      state, request, attempt, round.capture(), round.capturedAt()));
+                  FailoverAdmission.recordPromoted(state, request, attempt, capture));
       case FailoverStep.Complete _ ->
           submit(
               "bind " + name,
@@ -127,22 +110,35 @@ final class SimFailoverActivity extends SimLeaderActivity {
     }
   }
 
-  private void perform(Runnable calls, Consumer<StepFailure> onFailure) {
+  /** Makes one call for each item, so that a failure can leave a group half done. */
+  private <T> void perform(List<T> items, Consumer<T> action, Consumer<StepFailure> onFailure) {
+    if (items.isEmpty()) {
+      stepAfter(0);
+      return;
+    }
     call(
         () -> {
-          calls.run();
+          action.accept(items.getFirst());
           respond();
-          stepAfter(0);
+          perform(items.subList(1, items.size()), action, onFailure);
         },
         onFailure);
   }
 
-  private void promote(Volume.Move move, Id capture) {
-    SimVolume copy = takeOver(move.target(), move.copy());
+  private FailoverProgress.Observation inspect(Volume volume) {
+    List<Round> rounds =
+        findCopy(volume).stream()
+            .flatMap(copy -> copy.rounds.stream())
+            .map(round -> new Round(round.capture(), round.capturedAt()))
+            .toList();
+    return new FailoverProgress.Observation(
+        volume.name(), inspect(moveOf(volume).target(), volume.name()), rounds);
+  }
+
+  private void promote(Volume volume, Id capture, long token) {
+    SimVolume copy = takeOver(findCopy(volume), token);
     Content content =
-        heldBy(copy).stream()
-            .filter(held -> held.round().capture().equals(capture))
-            .findFirst()
+        copy.round(capture)
             .orElseThrow(() -> new EngineException("the copy does not hold the round", false))
             .content();
     if (copy.content != content) {
@@ -151,20 +147,11 @@ final class SimFailoverActivity extends SimLeaderActivity {
     copy.content = content;
   }
 
-  /** Returns a standby copy under the conditions of its node's transfer server. */
-  private SimVolume takeOver(Id node, String id) {
-    SimVolume copy =
-        connect(node)
-            .engine()
-            .volume(name)
-            .filter(it -> it.incomplete && it.copy.equals(id) && it.term <= term)
-            .orElseThrow(() -> new EngineException("the copy has changed", false));
-    copy.term = term;
-    return copy;
-  }
-
-  private List<Held> heldBy(SimVolume copy) {
-    return rounds.getOrDefault(copy, List.of());
+  private Optional<SimVolume> findCopy(Volume volume) {
+    return connect(moveOf(volume).target())
+        .engine()
+        .volume(volume.name())
+        .filter(it -> it.incomplete && it.copy.equals(moveOf(volume).copy()));
   }
 
   private boolean renameDivergedCopy() {
@@ -176,7 +163,7 @@ final class SimFailoverActivity extends SimLeaderActivity {
                 FailoverAdmission.recordRename(state, request, name, entry.copy(), entry.node())));
     Optional<DivergedCopyPlanner.Entry> due =
         own(DivergedCopyPlanner.renamable(state())).filter(_ -> finished.isEmpty());
-    due.ifPresent(entry -> perform(() -> rename(entry), _ -> stepAfter(RETRY_DELAY)));
+    due.ifPresent(entry -> perform(List.of(entry), this::rename, _ -> stepAfter(RETRY_DELAY)));
     return finished.isPresent() || due.isPresent();
   }
 
@@ -201,103 +188,5 @@ final class SimFailoverActivity extends SimLeaderActivity {
     note("renames " + name + " to " + entry.newName());
     invariant.observe("renamed");
     engine.renameVolume(name, entry.newName());
-  }
-
-  private boolean startRound(Volume volume) {
-    if (!Standbys.isPrimaryIntact(state(), volume)) {
-      return false;
-    }
-    Standby standby = Standbys.of(volume);
-    Standby.@Nullable Copy target = standby.target();
-    if (target != null
-        && state().node(target.node()).filter(node -> canReceive(volume, node)).isPresent()) {
-      call(() -> capture(volume, target), _ -> stepAfter(RETRY_DELAY));
-      return true;
-    }
-    Optional<Node> next =
-        state().nodesById().stream().filter(node -> canReceive(volume, node)).findFirst();
-    next.ifPresent(node -> {
-      Standby.Copy copy =
-          Standbys.newCopy(volume, node.id(), node.meta().name(), world.random().id());
-      update(volume, standby.without(node.id()).withTarget(copy));
-    });
-    return next.isPresent();
-  }
-
-  private boolean canReceive(Volume volume, Node node) {
-    return !node.isDown()
-        && !node.id().equals(volume.node())
-        && !node.description().hasLocalVolume(name);
-  }
-
-  private void capture(Volume volume, Standby.Copy target) {
-    SimVolume original =
-        connect(Objects.requireNonNull(volume.node()))
-            .engine()
-            .volume(name)
-            .filter(it -> volume.matches(it.stamp))
-            .orElseThrow(() -> new EngineException("the original is missing", false));
-    Held sent = new Held(new Round(world.random().id(), state().time()), original.content);
-    invariant.onCaptured(sent.round().capture(), sent.content());
-    original.content = original.content.modified();
-    confirm(
-        () -> call(() -> send(volume, target, sent), _ -> stepAfter(RETRY_DELAY)),
-        _ -> stepAfter(RETRY_DELAY));
-  }
-
-  /** The copy has no complete state while a round is being written to it. */
-  private void send(Volume volume, Standby.Copy target, Held sent) {
-    requireCurrent(volume);
-    SimEngine engine = connect(target.node()).engine();
-    if (engine
-        .volume(name)
-        .filter(it -> it.incomplete && it.term <= term && !it.copy.equals(target.id()))
-        .isPresent()) {
-      engine.removeVolume(name);
-    }
-    if (!engine.hasVolume(name)) {
-      createCopy(target.node(), name, target.id());
-    }
-    SimVolume copy = takeOver(target.node(), target.id());
-    Optional<Id> keep = Standbys.latest(List.of(volume)).map(Standby.Round::capture);
-    rounds.put(
-        copy,
-        heldBy(copy).stream()
-            .filter(it -> keep.equals(Optional.of(it.round().capture())))
-            .toList());
-    copy.content = Content.EMPTY;
-    schedule(
-        world.random().between(0, ROUND_INTERVAL),
-        () ->
-            call(
-                () -> {
-                  requireCurrent(volume);
-                  connect(Objects.requireNonNull(volume.node()));
-                  takeOver(target.node(), target.id()).content = sent.content();
-                  rounds.put(copy, Stream.concat(Stream.of(sent), heldBy(copy).stream()).toList());
-                  respond();
-                  Round round = sent.round();
-                  update(
-                      volume,
-                      Standbys.of(volume)
-                          .withLatest(
-                              new Standby.Round(
-                                  target, round.capture(), round.capturedAt(), Duration.ZERO, 0)));
-                },
-                _ -> stepAfter(POLL_INTERVAL)));
-  }
-
-  /** A manager interrupts a round when it sees a failover, which a deposed leader does not. */
-  private void requireCurrent(Volume volume) {
-    if (state().volumeByName(name).filter(it -> it.meta().equals(volume.meta())).isEmpty()) {
-      throw new EngineException("the round was interrupted", false);
-    }
-  }
-
-  private void update(Volume volume, Standby standby) {
-    submit(
-        "update the standby of " + name,
-        (state, request) ->
-            StandbyAdmission.update(state, request, List.of(volume.withStandby(standby))));
   }
 }

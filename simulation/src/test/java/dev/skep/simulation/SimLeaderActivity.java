@@ -156,6 +156,20 @@ abstract class SimLeaderActivity {
         });
   }
 
+  /** Returns the fencing token for a step that has just been planned. */
+  final long token() {
+    return state().revision().value();
+  }
+
+  /** Lets a request write to a copy, unless a later one has overtaken it. */
+  static SimVolume takeOver(Optional<SimVolume> copy, long token) {
+    SimVolume found =
+        copy.filter(it -> it.incomplete && it.token <= token)
+            .orElseThrow(() -> new EngineException("the copy has changed", false));
+    found.token = token;
+    return found;
+  }
+
   final boolean isDeposed() {
     return world.consensus().state().term() != term;
   }

@@ -22,6 +22,9 @@ final class SimStandbyRounds extends SimLeaderActivity {
   private final StandbyInvariant invariant;
   private final StandbyProgress progress;
 
+  /** The fencing token of the call in progress. */
+  private long token;
+
   SimStandbyRounds(SimWorld world, SimManager manager, StandbyInvariant invariant, String volume) {
     super(world, manager, StandbyAdmission.OPERATION);
     this.invariant = invariant;
@@ -51,6 +54,7 @@ final class SimStandbyRounds extends SimLeaderActivity {
   private void perform() {
     StandbyStep step = StandbyPlanner.next(state(), progress, now());
     progress.begin(step, now());
+    token = token();
     switch (step) {
       case StandbyStep.Wait(Duration delay) ->
           stepAfter(Math.clamp(delay.toMillis(), 1, RETRY_DELAY));
@@ -196,11 +200,7 @@ final class SimStandbyRounds extends SimLeaderActivity {
         failure -> fail(step, failure));
   }
 
-  /** The leader relays all data, and closes the connections of a round when a move begins. */
   private SimVolume.Round captured(StandbyStep.Send step) {
-    if (state().volumeByName(step.volume()).filter(it -> it.move() != null).isPresent()) {
-      throw new EngineException("the transfer was interrupted", true);
-    }
     return connect(step.primary())
         .engine()
         .volume(step.volume())
@@ -210,7 +210,7 @@ final class SimStandbyRounds extends SimLeaderActivity {
   }
 
   private SimVolume writable(String name, Standby.Copy copy) {
-    return find(name, copy).orElseThrow(() -> new EngineException("the copy has changed", false));
+    return takeOver(find(name, copy), token);
   }
 
   private List<StandbyProgress.Held> rounds(String name, Standby.Copy copy) {
@@ -220,19 +220,15 @@ final class SimStandbyRounds extends SimLeaderActivity {
         .toList();
   }
 
-  /** A copy rejects a lower term than it has seen. */
   private Optional<SimVolume> find(String name, Standby.Copy copy) {
     Optional<SimVolume> found =
         connect(copy.node())
             .engine()
             .volume(name)
             .filter(it -> it.incomplete && it.copy.equals(copy.id()));
-    found.ifPresent(it -> {
-      if (it.term > term) {
-        throw new EngineException("a newer leader has taken over the copy", false);
-      }
-      it.term = term;
-    });
+    if (found.filter(it -> it.token > token).isPresent()) {
+      throw new EngineException("a later request has taken over the copy", false);
+    }
     return found;
   }
 

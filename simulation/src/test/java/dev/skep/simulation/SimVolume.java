@@ -29,6 +29,9 @@ final class SimVolume {
   /** The highest leader term of a pass that has written to the volume, or 0. */
   long term;
 
+  /** The highest fencing token of a pass or promotion that has reached the volume, or 0. */
+  long token;
+
   /** The owner label, which the engine sets only when it creates the volume. */
   Map<String, String> labels = Map.of();
 

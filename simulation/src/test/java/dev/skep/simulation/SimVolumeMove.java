@@ -18,14 +18,14 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BiFunction;
-import java.util.function.Supplier;
+import java.util.function.Function;
 
 /** Performs the steps that {@link MovePlanner} chooses on simulated volumes. */
 final class SimVolumeMove extends SimLeaderActivity {
   private static final long PAUSE = 15_000;
 
   private final VolumeDataInvariant invariant;
-  private final String name;
+  private final List<String> names;
   private final Volume.Move move;
   private final Id source;
   private MoveProgress progress;
@@ -36,7 +36,7 @@ final class SimVolumeMove extends SimLeaderActivity {
     super(world, manager, MoveAdmission.OPERATION);
     this.invariant = invariant;
     progress = MoveProgress.start(state(), volume, now()).orElseThrow();
-    name = volume.name();
+    names = progress.volumes();
     move = progress.move();
     source = progress.source();
   }
@@ -57,7 +57,7 @@ final class SimVolumeMove extends SimLeaderActivity {
     if (!(step instanceof MoveStep.Wait
         || step instanceof MoveStep.Retry
         || step instanceof MoveStep.Done)) {
-      note("moves " + name + ": " + step);
+      note("moves " + names + ": " + step);
       invariant.observe("move " + step.getClass().getSimpleName());
       disturb(step instanceof MoveStep.Delete ? 0.6 : 0.03);
     }
@@ -81,7 +81,7 @@ final class SimVolumeMove extends SimLeaderActivity {
       case MoveStep.InspectCopies _ ->
           inspect(
               step,
-              () ->
+              name ->
                   new MoveProgress.Observation(
                       name, Optional.empty(), null, inspect(move.target(), name), List.of()));
       case MoveStep.Reuse reuse -> perform(step, () -> reuse(reuse));
@@ -95,7 +95,8 @@ final class SimVolumeMove extends SimLeaderActivity {
       case MoveStep.Delete delete ->
           schedule(
               isUnlucky(0.5) ? PAUSE : 0, () -> perform(step, () -> delete(delete.observed())));
-      case MoveStep.Create(_, String copy) -> perform(step, () -> create(copy));
+      case MoveStep.Create(StoredVolume original, String copy) ->
+          perform(step, () -> create(original.name(), copy));
       case MoveStep.LivePass _, MoveStep.FinalPass _ -> pass(step);
       case MoveStep.MarkComplete(List<String> copies) ->
           perform(
@@ -112,13 +113,13 @@ final class SimVolumeMove extends SimLeaderActivity {
 
   private void commit(MoveStep step, BiFunction<ClusterState, Request, AdmittedRequest> admission) {
     progress = progress.after(step, now());
-    submit("move " + name + ": " + step, admission);
+    submit("move " + names + ": " + step, admission);
   }
 
   private void inspect(MoveStep.Inspect step) {
     inspect(
         step,
-        () ->
+        name ->
             new MoveProgress.Observation(
                 name,
                 inspect(source, name),
@@ -127,14 +128,14 @@ final class SimVolumeMove extends SimLeaderActivity {
                 step.stopped() ? containers(source, name) : List.of()));
   }
 
-  private void inspect(MoveStep step, Supplier<MoveProgress.Observation> calls) {
+  private void inspect(MoveStep step, Function<String, MoveProgress.Observation> calls) {
     call(
         () -> {
           inspectedAt = world.eventQueue().millis();
-          MoveProgress.Observation observed = calls.get();
+          List<MoveProgress.Observation> observed = names.stream().map(calls).toList();
           confirm(
               () -> {
-                progress = progress.afterInspection(List.of(observed));
+                progress = progress.afterInspection(observed);
                 step();
               },
               failure -> fail(step, failure));
@@ -151,6 +152,7 @@ final class SimVolumeMove extends SimLeaderActivity {
   }
 
   private void reuse(MoveStep.Reuse step) {
+    String name = step.volume();
     SimVolume previous =
         connect(move.target())
             .engine()
@@ -163,8 +165,8 @@ final class SimVolumeMove extends SimLeaderActivity {
     connect(move.target()).engine().updateInventory();
   }
 
-  private void create(String id) {
-    SimVolume original = original();
+  private void create(String name, String id) {
+    SimVolume original = original(name);
     SimVolume copy = createCopy(move.target(), name, id);
     copy.labels = original.labels;
     copy.creator = original.creator;
@@ -173,24 +175,16 @@ final class SimVolumeMove extends SimLeaderActivity {
 
   /** A pass delivers the content from its start, and a running task writes in the meantime. */
   private void pass(MoveStep step) {
+    long token = token();
     call(
         () -> {
-          SimVolume original = original();
-          SimVolume.Content content = original.content;
-          SimVolume copy = writableCopy();
-          if (copy.term != 0 && copy.term < term) {
-            invariant.observe("move continues the copy of an earlier leader");
-          }
-          copy.term = term;
-          copy.keepRound(
-              state().volumeByName(name).flatMap(it -> Switchovers.roundToKeep(it, copy.copy)));
-          if (connect(source).engine().hasWriter(name)) {
-            invariant.observe("write during a pass");
-            original.content = content.modified();
-          }
+          List<SimVolume.Content> contents =
+              names.stream().map(name -> beginPass(name, token)).toList();
           call(
               () -> {
-                writableCopy().content = content;
+                for (int i = 0; i < names.size(); i++) {
+                  writableCopy(names.get(i), token).content = contents.get(i);
+                }
                 respond();
                 if (step instanceof MoveStep.LivePass) {
                   long bytes = world.random().between(0, 12) << 20;
@@ -203,18 +197,35 @@ final class SimVolumeMove extends SimLeaderActivity {
         failure -> fail(step, failure));
   }
 
+  private SimVolume.Content beginPass(String name, long token) {
+    SimVolume original = original(name);
+    SimVolume.Content content = original.content;
+    SimVolume copy = writableCopy(name, token);
+    if (copy.term != 0 && copy.term < term) {
+      invariant.observe("move continues the copy of an earlier leader");
+    }
+    copy.term = term;
+    copy.keepRound(
+        state().volumeByName(name).flatMap(it -> Switchovers.roundToKeep(it, copy.copy)));
+    if (connect(source).engine().hasWriter(name)) {
+      invariant.observe("write during a pass");
+      original.content = content.modified();
+    }
+    return content;
+  }
+
   /** Returns the copy under the conditions of the target's transfer server. */
-  private SimVolume writableCopy() {
-    return connect(move.target())
-        .engine()
-        .volume(name)
-        .filter(it -> it.incomplete && it.copy.equals(progress.copies().get(name)))
-        .filter(it -> it.term <= term && it.exchanges.isEmpty())
-        .orElseThrow(() -> new EngineException("the copy has changed", false));
+  private SimVolume writableCopy(String name, long token) {
+    return takeOver(
+        connect(move.target())
+            .engine()
+            .volume(name)
+            .filter(it -> it.copy.equals(progress.copies().get(name)) && it.exchanges.isEmpty()),
+        token);
   }
 
   /** The transfer reads whichever volume has the name. */
-  private SimVolume original() {
+  private SimVolume original(String name) {
     return connect(source)
         .engine()
         .volume(name)

@@ -4,11 +4,13 @@ import dev.skep.api.Id;
 import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.VolumeMoves;
 import dev.skep.api.store.Leadership;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
@@ -56,7 +58,11 @@ final class SimVolumeTasks {
             .forEach(backup -> startOperations(manager, backup, view.term()));
         state
             .volumes()
-            .filter(volume -> volume.move() != null)
+            .filter(volume -> volume.move() != null && volume.failover().isEmpty())
+            .filter(volume ->
+                VolumeMoves.of(state, Objects.requireNonNull(volume.move()).attempt())
+                    .getFirst()
+                    .equals(volume))
             .sorted(Comparator.comparing(Volume::name))
             .forEach(volume -> startMove(manager, volume, view.term()));
       }

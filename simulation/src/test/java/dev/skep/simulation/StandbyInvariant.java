@@ -112,11 +112,10 @@ final class StandbyInvariant implements Invariant {
         find(volume, latest)
             .orElseThrow(
                 () -> new InvariantViolation(COMPLETE, volume.name() + " does not hold " + latest));
-    Map.@Nullable Entry<Instant, SimVolume.Content> write =
-        writes.getOrDefault(round.original(), new TreeMap<>()).lowerEntry(latest.capturedAt());
-    if (write != null && !round.content().includes(write.getValue())) {
+    Optional<Instant> missing = findMissingWrite(round, latest.capturedAt());
+    if (missing.isPresent()) {
       throw new InvariantViolation(
-          COMPLETE, volume.name() + " lacks the write at " + write.getKey());
+          COMPLETE, volume.name() + " lacks the write at " + missing.get());
     }
     boolean isNew = previous == null || !previous.capture().equals(latest.capture());
     if (isNew
@@ -124,6 +123,16 @@ final class StandbyInvariant implements Invariant {
       throw new InvariantViolation(
           COMPLETE, "the other volumes of " + volume.name() + " lack " + latest);
     }
+  }
+
+  /**
+   * Returns the time of the last write that was acknowledged before a time, if a round lacks it.
+   */
+  Optional<Instant> findMissingWrite(SimVolume.Round round, Instant before) {
+    return Optional.ofNullable(
+            writes.getOrDefault(round.original(), new TreeMap<>()).lowerEntry(before))
+        .filter(write -> !round.content().includes(write.getValue()))
+        .map(Map.Entry::getKey);
   }
 
   private boolean isExcused(Volume volume, Standby.Round round) {

@@ -29,8 +29,14 @@ final class VolumeDataInvariant implements Invariant {
   private final List<Deletion> deletedByUsers = new ArrayList<>();
   private final Set<String> observed = new TreeSet<>();
 
-  /** The original of each move by its attempt, even if a user has deleted it since. */
-  private final Map<Id, SimVolume> originals = new HashMap<>();
+  /** The original of each volume in a move, even if a user has deleted it since. */
+  private final Map<Moved, SimVolume> originals = new HashMap<>();
+
+  private record Moved(Id attempt, String volume) {
+    Moved(Volume volume) {
+      this(Objects.requireNonNull(volume.move()).attempt(), volume.name());
+    }
+  }
 
   private record Deletion(SimVolume volume, long millis) {}
 
@@ -129,14 +135,15 @@ final class VolumeDataInvariant implements Invariant {
     for (Change change : commit.committed().changes()) {
       switch (change) {
         case Change.Updated(Volume before, Volume after)
-            when before.move() != null && before.move().target().equals(after.node()) ->
+            when before.move() != null
+                && before.failover().isEmpty()
+                && before.move().target().equals(after.node()) ->
             checkMoved(before, before.move().target());
         case Change.Updated(Volume _, Volume after)
             when after.move() != null && !after.move().stopsTasks() ->
             find(Objects.requireNonNull(after.node()), after.name())
                 .filter(original -> after.stamped() && after.matches(original.stamp))
-                .ifPresent(original ->
-                    originals.put(Objects.requireNonNull(after.move()).attempt(), original));
+                .ifPresent(original -> originals.put(new Moved(after), original));
         case Change.Updated(ScheduledBackup before, ScheduledBackup after) ->
             before
                 .activeRestores()
@@ -152,7 +159,7 @@ final class VolumeDataInvariant implements Invariant {
   private void checkMoved(Volume volume, Id target) {
     observe("move succeeded");
     Optional<SimVolume> original =
-        Optional.ofNullable(originals.remove(Objects.requireNonNull(volume.move()).attempt()))
+        Optional.ofNullable(originals.remove(new Moved(volume)))
             .or(() -> find(Objects.requireNonNull(volume.node()), volume.name()));
     if (find(target, volume.name())
         .filter(copy ->
