@@ -9,6 +9,7 @@ import dev.skep.api.wire.agent.AssignedTask;
 import dev.skep.api.wire.agent.SessionMessage.PullReport;
 import dev.skep.api.wire.agent.SessionMessage.PullResult;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -20,12 +21,23 @@ import org.slf4j.LoggerFactory;
 /**
  * Pulls the images of updates before their tasks are created, and reports the results. A result is
  * kept for as long as the managers request the image, so that a new leader receives it again.
+ *
+ * <p>The request of a standby's node lasts until the service changes. A pull is therefore repeated
+ * if it has failed, or if its image has been deleted since.
  */
 final class UpdateImagePuller {
   private static final Logger LOG = LoggerFactory.getLogger(UpdateImagePuller.class);
 
   /** Delay before a pull is attempted again because the engine was unavailable. */
   private static final Duration RETRY_DELAY = Duration.ofSeconds(2);
+
+  /**
+   * Interval between the checks of an image, and the first delay after a failure, which doubles.
+   */
+  private static final Duration CHECK_INTERVAL = Duration.ofMinutes(1);
+
+  /** Longest delay after a failure. Registries limit the rate of pulls. */
+  private static final Duration MAX_FAILURE_DELAY = Duration.ofMinutes(10);
 
   private final TaskExecutor executor;
   private final AgentScheduler scheduler;
@@ -40,6 +52,7 @@ final class UpdateImagePuller {
     private final CoalescingTask action = scheduler.coalescing(() -> run(this));
     private @Nullable Thread thread;
     private @Nullable PullResult result;
+    private Duration failureDelay = CHECK_INTERVAL;
 
     Pull(AssignedTask template) {
       this.template = template;
@@ -111,15 +124,16 @@ final class UpdateImagePuller {
   }
 
   private void run(Pull pull) {
+    boolean provided;
     synchronized (this) {
       if (!pull.isRequested() || scheduler.isStopped()) {
         return;
       }
       pull.thread = Thread.currentThread();
+      provided = pull.result != null && pull.result.error().isEmpty();
     }
-    // The update's status already names the nodes that are pulling.
-    try (TaskPermit permit = executor.acquirePermit(pull.template.queueOwner(), _ -> {})) {
-      finish(pull, provideImage(pull.template, permit));
+    try {
+      finish(pull, provided && executor.hasImage(pull.template) ? "" : provideImage(pull.template));
     } catch (RuntimeFailure.Rejected e) {
       finish(pull, e.message());
     } catch (RuntimeFailure | InterruptedException e) {
@@ -139,6 +153,13 @@ final class UpdateImagePuller {
         // Clear the interrupt flag, which was only intended to cancel the pull.
         Thread.interrupted();
       }
+    }
+  }
+
+  private String provideImage(AssignedTask template) throws RuntimeFailure, InterruptedException {
+    // The update's status already names the nodes that are pulling.
+    try (TaskPermit permit = executor.acquirePermit(template.queueOwner(), _ -> {})) {
+      return provideImage(template, permit);
     }
   }
 
@@ -166,10 +187,18 @@ final class UpdateImagePuller {
   }
 
   private void finish(Pull pull, String error) {
+    PullResult result = new PullResult(pull.template.id(), pull.template.service(), error);
+    Duration delay;
     synchronized (this) {
-      pull.result = new PullResult(pull.template.id(), pull.template.service(), error);
-      reportPending |= pull.isRequested();
+      reportPending |= pull.isRequested() && !result.equals(pull.result);
+      pull.result = result;
+      delay = error.isEmpty() ? CHECK_INTERVAL : pull.failureDelay;
+      pull.failureDelay =
+          error.isEmpty()
+              ? CHECK_INTERVAL
+              : Collections.min(List.of(delay.multipliedBy(2), MAX_FAILURE_DELAY));
     }
+    scheduler.schedule(delay, pull.action::request);
     onReportPending.run();
   }
 }

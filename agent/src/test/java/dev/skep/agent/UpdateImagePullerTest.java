@@ -85,6 +85,38 @@ class UpdateImagePullerTest {
   }
 
   @Test
+  void failedPullIsRepeatedWhileItIsRequested() {
+    node.runtime.missingImages.add("web:2");
+    node.runtime.pullError = "access denied";
+    request(template);
+    assertThat(reportedErrors()).containsExactly("access denied");
+
+    node.advance(Duration.ofMinutes(10));
+    assertThat(node.runtime.pulls).hasSize(4);
+    assertThat(reportedErrors()).isEmpty();
+
+    node.runtime.pullError = "";
+    node.advance(Duration.ofMinutes(10));
+    assertThat(reportedErrors()).containsExactly("");
+  }
+
+  @Test
+  void prunedImageIsPulledAgainWhileItIsRequested() {
+    request(template);
+    node.advance(Duration.ofMinutes(10));
+    assertThat(node.runtime.pulls).hasSize(1);
+
+    node.runtime.missingImages.add("web:2");
+    node.advance(Duration.ofMinutes(1));
+    assertThat(node.runtime.pulls).hasSize(2);
+
+    request();
+    node.runtime.missingImages.add("web:2");
+    node.advance(Duration.ofMinutes(10));
+    assertThat(node.runtime.pulls).hasSize(2);
+  }
+
+  @Test
   void taskWithoutItsImageReportsTheCause() {
     node.runtime.missingImages.add("web:2");
     node.runtime.pullError = "access denied";

@@ -17,6 +17,9 @@ final class SimImagePuller {
   /** Time in milliseconds after which a stalled pull fails. */
   private static final long STALL_TIMEOUT = 20_000;
 
+  /** Time in milliseconds after which a failed pull is repeated. */
+  private static final long FAILURE_DELAY = 60_000;
+
   private final SimWorld world;
   private final SimProcess process;
   private final Consumer<PullReport> send;
@@ -33,18 +36,26 @@ final class SimImagePuller {
     pulls.keySet().retainAll(templates.stream().map(AssignedTask::id).toList());
     for (AssignedTask template : templates) {
       if (pulls.putIfAbsent(template.id(), Optional.empty()) == null) {
-        boolean stalls = world.random().withProbability(world.faultSettings().pullStallRate);
-        process.schedule(
-            stalls ? STALL_TIMEOUT : world.random().between(5, MAX_PULL_TIME),
-            () -> finish(template, stalls ? "the registry is not responding" : ""));
+        pull(template);
       }
     }
     report();
   }
 
+  private void pull(AssignedTask template) {
+    if (pulls.containsKey(template.id())) {
+      boolean stalls = world.random().withProbability(world.faultSettings().pullStallRate);
+      process.schedule(
+          stalls ? STALL_TIMEOUT : world.random().between(5, MAX_PULL_TIME),
+          () -> finish(template, stalls ? "the registry is not responding" : ""));
+    }
+  }
+
   private void finish(AssignedTask template, String error) {
     if (error.isEmpty()) {
       world.onImagePulled(template.id(), template.node());
+    } else {
+      process.schedule(FAILURE_DELAY, () -> pull(template));
     }
     pulls.replace(
         template.id(), Optional.of(new PullResult(template.id(), template.service(), error)));
