@@ -9,9 +9,7 @@ import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.api.value.Kind;
-import dev.skep.controllers.placement.Constraint;
-import dev.skep.controllers.placement.NodeEligibility;
-import java.util.List;
+import dev.skep.controllers.health.StandbyHealth;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.function.Predicate;
@@ -63,13 +61,7 @@ public final class StandbyCheck {
   }
 
   private static Optional<String> findMissingNode(ClusterState state, ServiceSpec spec) {
-    List<Constraint> constraints = NodeEligibility.of(spec).constraints();
-    long suitable =
-        state
-            .nodes()
-            .filter(node -> !node.isDown() && constraints.stream().allMatch(it -> it.matches(node)))
-            .count();
-    return suitable > 1
+    return StandbyHealth.hasSecondNode(state, spec)
         ? Optional.empty()
         : Optional.of(
             "service %s has no standby copy until %s"

@@ -330,4 +330,14 @@ class FailoverAdmissionTest {
 
     assertThat(data().diverged()).extracting(DivergedCopy::node).containsExactly(id("a"));
   }
+
+  @Test
+  void retainedRoundIsReplacedByNeitherAMoveNorARestore() {
+    apply(new Mutation.Put(data().withRetiredStandby()));
+    Operation move = (state, request) -> MoveAdmission.start(state, request, "data", "b", true);
+
+    assertThat(List.of(move, restoreOn("b")))
+        .allSatisfy(it -> assertThat(rejection(it)).contains("which is being renamed"));
+    cluster.request(restoreOn("c"));
+  }
 }

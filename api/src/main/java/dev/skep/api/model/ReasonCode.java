@@ -706,6 +706,10 @@ public enum ReasonCode {
       "The volume's standby copy is stale or unavailable. `skep status` shows the cause.",
       "",
       "waiting for a current standby copy"),
+  STANDBY_IMAGE_MISSING(
+      "The standby's node lacks a service's image, so the service could not start there. The node repeats the pull.",
+      "node, service, error",
+      "node {node} cannot get the image of service {service}: {error}"),
 
   // ---- update states, in Swarm's wording
 

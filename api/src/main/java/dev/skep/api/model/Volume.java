@@ -256,6 +256,15 @@ public record Volume(
     return withStandby(standby == null ? null : standby.retired());
   }
 
+  /**
+   * Returns whether the drain of the bound node has found a switchover impossible, or it failed.
+   */
+  public boolean hasGivenUpSwitchover() {
+    return moveFailure != null
+        && (moveFailure.is(ReasonCode.SWITCHOVER_FAILED)
+            || moveFailure.is(ReasonCode.SWITCHOVER_UNAVAILABLE));
+  }
+
   /** Returns whether a standby copy holds a round, so that the volume's record must be kept. */
   public boolean hasStandbyRounds() {
     return standby != null && standby.rounds().findAny().isPresent();

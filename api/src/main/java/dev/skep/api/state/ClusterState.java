@@ -449,6 +449,16 @@ public final class ClusterState {
     return activeServices().flatMap(service -> spec(service.id()).stream());
   }
 
+  /** Returns the services that ask for a standby and are not being removed. */
+  public Stream<Service> standbyServices() {
+    return resolveAll(Kind.SERVICE, indexes.standbys().get(Kind.SERVICE), Service.class);
+  }
+
+  /** Returns the volumes that have a standby, or {@link Volume#hasGivenUpSwitchover}. */
+  public Stream<Volume> standbyVolumes() {
+    return resolveAll(Kind.VOLUME, indexes.standbys().get(Kind.VOLUME), Volume.class);
+  }
+
   /** Returns the cluster's settings, or the defaults if the cluster has not been initialized. */
   public Cluster.Spec settings() {
     return cluster().map(Cluster::spec).orElseGet(Cluster.Spec::defaults);

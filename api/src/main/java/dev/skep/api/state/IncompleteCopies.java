@@ -46,12 +46,16 @@ public final class IncompleteCopies {
         .toList();
   }
 
-  /** Returns whether a standby or an operation in progress owns a node's copy of a volume. */
-  public static boolean isOwned(ClusterState state, Id node, String name) {
-    return isOwnedByOperation(state, node, name)
-        || state.volumeByName(name).map(Volume::standby).stream()
+  /**
+   * Returns whether a standby or an operation in progress owns a copy. A standby does not own an
+   * earlier copy on its node, which must be deleted before the standby can create its own.
+   */
+  public static boolean isOwned(ClusterState state, IncompleteCopy found) {
+    Id node = found.node().id();
+    return isOwnedByOperation(state, node, found.name())
+        || state.volumeByName(found.name()).map(Volume::standby).stream()
             .flatMap(Standby::copies)
-            .anyMatch(copy -> Standbys.isOn(state, copy, node));
+            .anyMatch(copy -> copy.id().equals(found.id()) && Standbys.isOn(state, copy, node));
   }
 
   /**

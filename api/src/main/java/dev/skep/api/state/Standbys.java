@@ -80,18 +80,21 @@ public final class Standbys {
     return Objects.requireNonNullElse(volume.standby(), Standby.NONE);
   }
 
+  /** Returns the volumes for which a service asks for a standby, without their companions. */
+  public static Stream<Volume> requested(ClusterState state) {
+    List<Service> asking = state.standbyServices().toList();
+    return asking.isEmpty()
+        ? Stream.empty()
+        : state
+            .volumes()
+            .filter(volume -> asking.stream().anyMatch(service -> follows(state, service, volume)));
+  }
+
   /** Returns the groups of bound volumes for which a service asks for a standby, sorted by name. */
   public static List<Group> groups(ClusterState state) {
-    List<Service> asking =
-        state.activeServices().filter(it -> specOf(state, it).standby() != null).toList();
-    if (asking.isEmpty()) {
-      return List.of();
-    }
     List<Group> groups = new ArrayList<>();
     Set<String> grouped = new HashSet<>();
-    state
-        .volumes()
-        .filter(volume -> asking.stream().anyMatch(service -> follows(state, service, volume)))
+    requested(state)
         .sorted(Comparator.comparing(Volume::name))
         .forEachOrdered(volume -> {
           if (!grouped.contains(volume.name())) {
@@ -109,9 +112,7 @@ public final class Standbys {
   /** Returns the group of a volume, or empty if it is not bound or needs no standby. */
   public static Optional<Group> groupOf(ClusterState state, String name) {
     @Nullable Volume volume = state.volumeByName(name).orElse(null);
-    if (volume == null
-        || volume.node() == null
-        || state.activeSpecs().allMatch(spec -> spec.standby() == null)) {
+    if (volume == null || volume.node() == null || state.standbyServices().findAny().isEmpty()) {
       return Optional.empty();
     }
     Id primary = volume.node();
@@ -173,11 +174,6 @@ public final class Standbys {
                     round != null
                         && round.capture().equals(first.capture())
                         && round.copy().node().equals(first.copy().node())));
-  }
-
-  /** Returns whether a volume belongs to a group whose standby {@link Group#isStale}. */
-  public static boolean isStale(ClusterState state, Volume volume, Instant now) {
-    return groupOf(state, volume.name()).filter(group -> group.isStale(now)).isPresent();
   }
 
   /**
@@ -284,14 +280,18 @@ public final class Standbys {
   /** Returns the images that a node must get, because it has standby copies of their volumes. */
   public static List<VolumeMoves.Pull> pulls(ClusterState state, Id node) {
     return state
-        .volumes()
+        .standbyVolumes()
         .filter(volume -> of(volume).target() != null && nodesOf(volume).anyMatch(node::equals))
         .flatMap(volume -> state.activeServices().filter(it -> follows(state, it, volume)))
-        .map(
-            service -> new VolumeMoves.Pull(Id.derive(service.revision(), "standby pull"), service))
+        .map(service -> new VolumeMoves.Pull(pullId(service), service))
         .distinct()
         .sorted(Comparator.comparing(VolumeMoves.Pull::id))
         .toList();
+  }
+
+  /** Returns the ID under which a standby's node reports whether it has a service's image. */
+  public static Id pullId(Service service) {
+    return Id.derive(service.revision(), "standby pull");
   }
 
   /** Returns the nodes that receive the rounds of a volume or hold the latest one. */

@@ -72,13 +72,6 @@ public final class Switchovers {
         && !node.isShuttingDown();
   }
 
-  /** Returns whether the drain of a volume's node has found its switchover impossible or failed. */
-  public static boolean isGivenUp(Volume volume) {
-    return hasFailed(volume)
-        || (volume.moveFailure() != null
-            && volume.moveFailure().is(ReasonCode.SWITCHOVER_UNAVAILABLE));
-  }
-
   /** Returns whether a switchover has failed during the current drain, which does not repeat it. */
   public static boolean hasFailed(Volume volume) {
     return volume.moveFailure() != null && volume.moveFailure().is(ReasonCode.SWITCHOVER_FAILED);
@@ -91,6 +84,6 @@ public final class Switchovers {
     }
     List<Volume> volumes = VolumeUse.bindings(state, task);
     return volumes.stream().anyMatch(volume -> appliesTo(state, volume))
-        && volumes.stream().noneMatch(Switchovers::isGivenUp);
+        && volumes.stream().noneMatch(Volume::hasGivenUpSwitchover);
   }
 }

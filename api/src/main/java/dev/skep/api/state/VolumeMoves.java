@@ -140,6 +140,16 @@ public final class VolumeMoves {
                     new Pull(Id.derive(move.attempt(), "pull " + service.revision()), service)));
   }
 
+  /** Returns whether a task is running the image that a pull for its service requests. */
+  public static boolean runsCurrentImage(ClusterState state, Task task) {
+    String image = state.spec(task.service()).orElseThrow().task().container().image();
+    return task.state() == TaskState.RUNNING
+        && state
+            .serviceRevision(task.revision())
+            .filter(revision -> revision.spec().task().container().image().equals(image))
+            .isPresent();
+  }
+
   /** Returns the images that a node must get for moves and for its standby copies. */
   public static List<Pull> allPulls(ClusterState state, Id node) {
     return Stream.concat(pulls(state, node).stream(), Standbys.pulls(state, node).stream())

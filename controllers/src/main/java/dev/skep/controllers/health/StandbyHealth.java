@@ -2,28 +2,56 @@ package dev.skep.controllers.health;
 
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Reason;
+import dev.skep.api.model.ReasonCode;
+import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Standby;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Standbys;
 import dev.skep.api.wire.rest.HealthView;
+import dev.skep.controllers.placement.Constraint;
+import dev.skep.controllers.placement.NodeEligibility;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.Comparator;
+import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
  * Computes the condition of a group's standby. It is not part of the condition of a service, so it
  * never fails or delays a rollout.
+ *
+ * @param missingImage why a service could not start on the node of the latest round
  */
-public record StandbyHealth(ClusterState state, Standbys.Group group) {
+public record StandbyHealth(
+    ClusterState state, Standbys.Group group, Optional<Reason> missingImage) {
   /** Maximum time for the choice of a node, which includes an election. */
   private static final Duration TARGET_TIMEOUT = Duration.ofMinutes(1);
 
   /** Time after which a first copy needs attention. It suffices for 1 TB at 50 MB/s. */
   private static final Duration FIRST_COPY_TIMEOUT = Duration.ofHours(6);
+
+  /** Takes the missing image from the wait reason of the volumes. */
+  public StandbyHealth(ClusterState state, Standbys.Group group) {
+    this(
+        state,
+        group,
+        state
+            .waitReason(group.volumes().getFirst().id())
+            .filter(reason -> reason.is(ReasonCode.STANDBY_IMAGE_MISSING)));
+  }
+
+  /** Returns whether at least two nodes that are not down satisfy a service's constraints. */
+  public static boolean hasSecondNode(ClusterState state, ServiceSpec spec) {
+    List<Constraint> constraints = NodeEligibility.of(spec).constraints();
+    return state
+            .nodes()
+            .filter(node -> !node.isDown() && constraints.stream().allMatch(it -> it.matches(node)))
+            .count()
+        > 1;
+  }
 
   /** Returns the condition at the given time. */
   public HealthView at(Instant now) {
@@ -57,6 +85,12 @@ public record StandbyHealth(ClusterState state, Standbys.Group group) {
               .orElse(round.capturedAt()));
     } else if (group.isStale(now)) {
       return HealthView.degraded("StandbyStale", copy + ": " + cause(), deadline());
+    }
+    Optional<Reason> obstacle =
+        group.problem().filter(_ -> target().isEmpty()).or(() -> missingImage);
+    if (obstacle.isPresent()) {
+      return HealthView.degraded(
+          "StandbyUnavailable", copy + ", but " + obstacle.get().message(), round.capturedAt());
     }
     // A round that arrives in the second half of its validity expires before an equally slow one
     // follows. Ending the condition for it would produce two events in each round.

@@ -116,7 +116,7 @@ public final class RestartController implements Controller<SlotId, SlotView> {
               !before.revision().equals(after.revision()) || after.isRemoving();
           default -> false;
         };
-    return relevant && state.volumes().anyMatch(volume -> volume.standby() != null);
+    return relevant && state.standbyVolumes().findAny().isPresent();
   }
 
   /**

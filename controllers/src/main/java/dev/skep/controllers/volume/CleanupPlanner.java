@@ -77,7 +77,7 @@ public final class CleanupPlanner {
   public static List<Abandoned> abandoned(ClusterState state) {
     return IncompleteCopies.all(state).stream()
         .filter(copy -> copy.node().status().state() == Node.State.READY)
-        .filter(copy -> !IncompleteCopies.isOwned(state, copy.node().id(), copy.name()))
+        .filter(copy -> !IncompleteCopies.isOwned(state, copy))
         .flatMap(copy ->
             state.volumeByName(copy.name()).stream()
                 .filter(volume -> copy.isCopyOf(volume) && isSafeElsewhere(state, volume, copy))

@@ -13,7 +13,6 @@ import dev.skep.api.state.VolumeMoves;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.api.value.Quantities;
 import dev.skep.api.value.StoredVolume;
-import dev.skep.api.value.TaskState;
 import dev.skep.controllers.Observations;
 import dev.skep.controllers.placement.PlacementCheck;
 import dev.skep.controllers.volume.MoveProgress.Observation;
@@ -316,7 +315,9 @@ public final class MovePlanner {
   private Optional<MoveStep> findMissingImage(Observations nodes) {
     for (VolumeMoves.Pull pull : VolumeMoves.pulls(state, target)) {
       Id service = pull.service().id();
-      if (users().anyMatch(task -> task.service().equals(service) && runsCurrentImage(task))) {
+      if (users()
+          .anyMatch(task ->
+              task.service().equals(service) && VolumeMoves.runsCurrentImage(state, task))) {
         Optional<String> error = nodes.pullResult(target, pull.id()).map(result -> result.error());
         if (error.isEmpty()) {
           return Optional.of(new MoveStep.Wait(Awaited.IMAGE));
@@ -326,15 +327,6 @@ public final class MovePlanner {
       }
     }
     return Optional.empty();
-  }
-
-  private boolean runsCurrentImage(Task task) {
-    String image = state.spec(task.service()).orElseThrow().task().container().image();
-    return task.state() == TaskState.RUNNING
-        && state
-            .serviceRevision(task.revision())
-            .filter(revision -> revision.spec().task().container().image().equals(image))
-            .isPresent();
   }
 
   /** Returns why a service could not start after the move. It may have changed during the copy. */

@@ -5,12 +5,15 @@ import dev.skep.api.model.Node;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Service;
+import dev.skep.api.model.Standby;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Standbys;
+import dev.skep.api.state.VolumeMoves;
 import dev.skep.api.value.Kind;
+import dev.skep.api.wire.agent.SessionMessage.PullResult;
 import dev.skep.api.wire.rest.HealthView;
 import dev.skep.controllers.Controller;
 import dev.skep.controllers.Observations;
@@ -39,9 +42,14 @@ public final class StandbyHealthController implements Controller<Id, StandbyHeal
 
   @Override
   public Stream<Id> allKeys(ClusterState state, Observations observations) {
-    return state.count(Kind.VOLUME) > 0 && state.activeSpecs().anyMatch(it -> it.standby() != null)
-        ? state.volumes().map(Volume::id)
-        : known(state);
+    return candidates(state);
+  }
+
+  /** Includes the volumes whose standby has no node yet, and those that no longer need one. */
+  private static Stream<Id> candidates(ClusterState state) {
+    Stream<Volume> reported = state.volumes().filter(it -> state.waitReason(it.id()).isPresent());
+    Stream<Volume> first = Standbys.groups(state).stream().map(it -> it.volumes().getFirst());
+    return Stream.concat(reported, first).map(Volume::id).distinct();
   }
 
   @Override
@@ -50,15 +58,24 @@ public final class StandbyHealthController implements Controller<Id, StandbyHeal
         switch (change.resource()) {
           case Volume volume when volume.standby() != null && Standbys.isRoundResult(change) ->
               Stream.of(volume.id());
-          case Volume volume -> Stream.concat(Stream.of(volume.id()), known(state));
-          case Service service ->
-              state.spec(service.id()).filter(spec -> spec.standby() != null).isPresent()
-                  ? state.volumes().map(Volume::id)
-                  : known(state);
-          case Node _ when !keepsNodeStatus(change) -> known(state);
+          case Volume volume ->
+              Stream.of(
+                      Stream.of(volume),
+                      state.standbyVolumes(),
+                      Standbys.groupOf(state, volume.name()).stream()
+                          .map(it -> it.volumes().getFirst()))
+                  .flatMap(volumes -> volumes.map(Volume::id));
+          case Service _ when !keepsSpec(change) -> candidates(state);
+          case Node _ when !keepsNodeStatus(change) -> state.standbyVolumes().map(Volume::id);
           case null, default -> Stream.empty();
         };
     return keys.collect(Collectors.toSet());
+  }
+
+  private static boolean keepsSpec(Change change) {
+    return change instanceof Change.Updated(Service before, Service after)
+        && before.revision().equals(after.revision())
+        && before.isRemoving() == after.isRemoving();
   }
 
   private static boolean keepsNodeStatus(Change change) {
@@ -66,30 +83,53 @@ public final class StandbyHealthController implements Controller<Id, StandbyHeal
         && before.status().equals(after.status());
   }
 
-  /** Returns the volumes that have a standby or a wait reason. */
-  private static Stream<Id> known(ClusterState state) {
-    return state
-        .volumes()
-        .filter(volume -> volume.standby() != null || state.waitReason(volume.id()).isPresent())
-        .map(Volume::id);
-  }
-
   @Override
   public Optional<View> observe(ClusterState state, Observations observations, Id key) {
     if (!(state.resource(Kind.VOLUME, key).orElse(null) instanceof Volume volume)) {
       return Optional.empty();
     }
-    Optional<Standbys.Group> group =
-        state.activeSpecs().anyMatch(spec -> spec.standby() != null)
-            ? Standbys.groupOf(state, volume.name())
-            : Optional.empty();
+    Optional<Standbys.Group> group = Standbys.groupOf(state, volume.name());
     boolean responsible =
         group
             .map(it -> it.name().equals(volume.name()))
             .orElseGet(() -> state.waitReason(key).isPresent());
     return responsible
-        ? Optional.of(new View(volume, group.map(it -> new StandbyHealth(state, it))))
+        ? Optional.of(new View(volume, group.map(it -> health(state, observations, it))))
         : Optional.empty();
+  }
+
+  /**
+   * The recorded result of the pulls stands until the node has reported to this leader. A new
+   * result is noticed at the next round or resync.
+   */
+  private static StandbyHealth health(
+      ClusterState state, Observations nodes, Standbys.Group group) {
+    Optional<Standby.Copy> copy = group.latest().map(Standby.Round::copy);
+    if (copy.isEmpty()) {
+      return new StandbyHealth(state, group, Optional.empty());
+    }
+    StandbyHealth recorded = new StandbyHealth(state, group);
+    boolean reported = true;
+    for (Service service : group.services()) {
+      Optional<String> error =
+          nodes.pullResult(copy.get().node(), Standbys.pullId(service)).map(PullResult::error);
+      reported &= error.isPresent();
+      if (!error.orElse("").isEmpty()
+          && (recorded.missingImage().isPresent() || needsCurrentImage(state, service))) {
+        Reason reason =
+            ReasonCode.STANDBY_IMAGE_MISSING.of(
+                copy.get().hostname(), service.meta().name(), error.get());
+        return new StandbyHealth(state, group, Optional.of(reason));
+      }
+    }
+    return reported ? new StandbyHealth(state, group, Optional.empty()) : recorded;
+  }
+
+  /** An image that no task runs, such as that of a failing update, may not exist at all. */
+  private static boolean needsCurrentImage(ClusterState state, Service service) {
+    return state
+        .tasksOfService(service.id())
+        .anyMatch(task -> VolumeMoves.runsCurrentImage(state, task));
   }
 
   @Override
@@ -97,7 +137,8 @@ public final class StandbyHealthController implements Controller<Id, StandbyHeal
     Volume volume = view.volume();
     if (view.health().isEmpty()) {
       String message = "the volume is not bound, or no service asks for a standby copy of it";
-      return mark(List.of(volume), false, List.of(event(volume, "StandbyDisabled", message)));
+      return mark(
+          List.of(volume), Optional.empty(), List.of(event(volume, "StandbyDisabled", message)));
     }
     StandbyHealth health = view.health().get();
     HealthView condition = health.at(now);
@@ -110,13 +151,12 @@ public final class StandbyHealthController implements Controller<Id, StandbyHeal
         degraded == health.isReported()
             ? List.of()
             : List.of(event(volume, reason, condition.message()));
-    return mark(health.group().volumes(), degraded, events)
+    Reason waitReason = health.missingImage().orElseGet(ReasonCode.STANDBY_NOT_CURRENT::of);
+    return mark(health.group().volumes(), Optional.of(waitReason).filter(_ -> degraded), events)
         .withRequeueAt(Optional.of(health.deadline().plusMillis(1)).filter(_ -> !degraded));
   }
 
-  private static Plan mark(List<Volume> volumes, boolean degraded, List<Mutation> events) {
-    Optional<Reason> reason =
-        degraded ? Optional.of(ReasonCode.STANDBY_NOT_CURRENT.of()) : Optional.empty();
+  private static Plan mark(List<Volume> volumes, Optional<Reason> reason, List<Mutation> events) {
     return new Plan(
         List.of(),
         events,

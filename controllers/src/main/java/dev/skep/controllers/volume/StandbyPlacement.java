@@ -67,7 +67,7 @@ public final class StandbyPlacement {
   public List<Node> rank() {
     Map<Id, Long> standbys =
         state
-            .volumes()
+            .standbyVolumes()
             .filter(volume -> !volumes.contains(volume))
             .flatMap(volume -> Stream.ofNullable(Standbys.of(volume).target()))
             .collect(Collectors.groupingBy(Standby.Copy::node, Collectors.counting()));

@@ -6,12 +6,10 @@ import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Standby;
 import dev.skep.api.model.Volume;
-import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.OneTimeWork;
 import dev.skep.api.state.Standbys;
-import dev.skep.api.state.Switchovers;
 import dev.skep.api.state.VolumeRecovery;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.api.value.StoredVolume;
@@ -27,8 +25,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.function.Function;
-import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -74,12 +70,12 @@ public final class StandbyPlanner {
   private static final Duration MIN_PAUSE_RETRY_DELAY = Duration.ofSeconds(30);
 
   /** Longest delay after a failure, unless it may have frozen them and the interval is longer. */
-  private static final Duration MAX_RETRY_DELAY = Duration.ofMinutes(1);
+  static final Duration MAX_RETRY_DELAY = Duration.ofMinutes(1);
 
   /** Longest wait. Timeouts and the capacity of nodes change without a wake-up. */
   private static final Duration POLL_INTERVAL = Duration.ofSeconds(5);
 
-  private static final StandbyStep WAIT = new StandbyStep.Wait(POLL_INTERVAL);
+  static final StandbyStep WAIT = new StandbyStep.Wait(POLL_INTERVAL);
 
   private final ClusterState state;
   private final StandbyProgress progress;
@@ -89,6 +85,8 @@ public final class StandbyPlanner {
   /** The volumes of the group, or the one volume that no longer needs its standby. */
   private final List<Volume> volumes;
 
+  private final StandbySnapshot snapshot;
+
   private StandbyPlanner(ClusterState state, StandbyProgress progress, Instant now) {
     this.state = state;
     this.progress = progress;
@@ -96,6 +94,7 @@ public final class StandbyPlanner {
     this.group = Standbys.groupOf(state, progress.volume()).orElse(null);
     this.volumes =
         group == null ? state.volumeByName(progress.volume()).stream().toList() : group.volumes();
+    this.snapshot = new StandbySnapshot(state, volumes, now);
   }
 
   /**
@@ -104,7 +103,7 @@ public final class StandbyPlanner {
    */
   public static Set<String> keys(ClusterState state) {
     Set<String> keys = new TreeSet<>();
-    state.volumes().filter(it -> it.standby() != null).forEach(it -> keys.add(it.name()));
+    state.standbyVolumes().filter(it -> it.standby() != null).forEach(it -> keys.add(it.name()));
     for (Standbys.Group group : Standbys.groups(state)) {
       group.names().forEach(keys::remove);
       keys.add(group.name());
@@ -139,7 +138,7 @@ public final class StandbyPlanner {
           case StandbyStep.Capture _ -> CAPTURE_TIMEOUT;
           case StandbyStep.Create _, StandbyStep.Reuse _, StandbyStep.Send _ -> STALL_TIMEOUT;
         };
-    if (!planner.hasPassed(timeout, progressAt)) {
+    if (!planner.snapshot.hasPassed(timeout, progressAt)) {
       return Optional.empty();
     }
     Reason stalled =
@@ -183,8 +182,8 @@ public final class StandbyPlanner {
     if (isSuspended()) {
       return WAIT;
     }
-    Optional<StandbyStep> correction =
-        update(this::withCurrentNodes).or(() -> update(this::withHeldRound));
+    StandbyRepair repair = new StandbyRepair(snapshot, progress);
+    Optional<StandbyStep> correction = repair.correct();
     if (correction.isPresent()) {
       return correction.get();
     } else if (group != null && progress.attempt != null) {
@@ -192,168 +191,18 @@ public final class StandbyPlanner {
           ? continueAttempt(group, progress.attempt)
           : new StandbyStep.Wait(Duration.ZERO);
     }
-    Optional<StandbyStep> reopening = reopen();
-    if (reopening.isPresent()) {
-      return reopening.get();
-    }
-    return (group == null ? update(this::unwanted) : Optional.<StandbyStep>empty())
-        .or(this::check)
+    return repair
+        .reopen()
+        .or(() -> group == null ? repair.dropUnwanted() : Optional.empty())
+        .or(repair::check)
         .orElseGet(() -> group == null ? WAIT : planRound(group));
-  }
-
-  /**
-   * Recovers the copies that a switchover has marked as complete before it failed. They still hold
-   * their rounds, but would otherwise look like unrelated volumes.
-   */
-  private Optional<StandbyStep> reopen() {
-    boolean awaitsReport = false;
-    for (Volume volume : volumes) {
-      Optional<Standby.Copy> copy =
-          Switchovers.copies(volume)
-              .filter(it -> isListedWithoutStamp(volume, it.node()))
-              .findFirst();
-      StandbyProgress.@Nullable Reopening last = progress.reopenings.get(volume.name());
-      if (copy.isEmpty()) {
-        continue;
-      } else if (last == null || hasPassed(CHECK_INTERVAL, last.at())) {
-        return Optional.of(new StandbyStep.Reopen(volume.name(), copy.get()));
-      }
-      awaitsReport |= !last.refused();
-    }
-    return awaitsReport ? Optional.of(WAIT) : Optional.empty();
-  }
-
-  private boolean isListedWithoutStamp(Volume volume, Id node) {
-    return isReady(node)
-        && state
-            .node(node)
-            .map(Node::description)
-            .filter(it -> it.hasLocalVolume(volume.name()) && it.volumeStamp(volume.name()) == null)
-            .isPresent();
-  }
-
-  /**
-   * The cleanup deletes the copies that the standby no longer names. The copy of a missing volume
-   * is consistent only with the other copies of its round, so those stay too.
-   */
-  private @Nullable Standby unwanted(Volume volume) {
-    Standby standby = Standbys.of(volume);
-    boolean intact =
-        Standbys.capturedWith(state, volume).stream()
-            .allMatch(it -> Standbys.isPrimaryIntact(state, it));
-    return standby.latest() == null || intact ? standby.withLatest(null).retired() : standby;
-  }
-
-  /** Follows the hosts that have joined again under a new ID, and forgets what no longer exists. */
-  private @Nullable Standby withCurrentNodes(Volume volume) {
-    @Nullable Standby standby = volume.standby();
-    if (standby == null) {
-      return null;
-    }
-    UnaryOperator<Standby.Round> follow = it -> it.withCopy(successor(volume, it.copy()));
-    Standby.@Nullable Copy target = standby.target();
-    return standby
-        .withTarget(target == null ? null : successor(volume, target))
-        .withLatest(standby.latest() == null ? null : follow.apply(standby.latest()))
-        .withRetained(
-            standby.retained().stream()
-                .map(follow)
-                .filter(round -> state.node(round.copy().node()).isPresent())
-                .toList())
-        .withPreviousNodes(
-            standby.previousNodes().stream()
-                .filter(id ->
-                    (target != null && target.node().equals(id))
-                        || state
-                            .node(id)
-                            .filter(node -> !node.description().lacksLocalVolume(volume.name()))
-                            .isPresent())
-                .toList());
-  }
-
-  private Standby.Copy successor(Volume volume, Standby.Copy copy) {
-    if (state.node(copy.node()).filter(node -> !node.isDown()).isPresent()) {
-      return copy;
-    }
-    return state.nodesById().stream()
-        .filter(node -> isReady(node.id()) && Standbys.isOn(state, copy, node.id()))
-        .filter(node -> reports(node, volume, copy))
-        .findFirst()
-        .map(node -> new Standby.Copy(node.id(), copy.hostname(), copy.id()))
-        .orElse(copy);
-  }
-
-  private static boolean reports(Node node, Volume volume, Standby.Copy copy) {
-    @Nullable VolumeInventory inventory = node.description().volumes();
-    return inventory != null && copy.id().equals(inventory.incomplete().get(volume.name()));
-  }
-
-  /**
-   * Corrects a latest round that its copy does not hold. Either a user has deleted the copy, or the
-   * cluster state has been restored, and the copies of all volumes have received a later round.
-   */
-  private @Nullable Standby withHeldRound(Volume volume) {
-    Standby.@Nullable Round latest = Standbys.of(volume).latest();
-    @Nullable List<StandbyProgress.Held> held = heldBy(volume);
-    if (latest == null || held == null || holds(held, latest.capture())) {
-      return volume.standby();
-    }
-    Optional<Standby.Round> later =
-        held.stream()
-            .filter(round -> round.capturedAt().isAfter(latest.capturedAt()))
-            .filter(round -> !round.capturedAt().isAfter(now))
-            .filter(round ->
-                volumes.stream()
-                    .map(this::heldBy)
-                    .allMatch(it -> it == null || holds(it, round.capture())))
-            .findFirst()
-            .map(round -> latest.withCapture(round.capture()).withCapturedAt(round.capturedAt()));
-    if (later.isPresent()) {
-      return Standbys.of(volume).withLatest(later.get());
-    }
-    // Without the primary, a round of any time is worth keeping.
-    return held.isEmpty() || Standbys.isPrimaryIntact(state, volume)
-        ? Standbys.of(volume)
-            .withLatest(null)
-            .withProblem(ReasonCode.STANDBY_COPY_LOST.of(latest.copy().hostname()))
-        : volume.standby();
-  }
-
-  private @Nullable List<StandbyProgress.Held> heldBy(Volume volume) {
-    Standby.@Nullable Round latest = Standbys.of(volume).latest();
-    return latest == null
-        ? null
-        : progress.held.get(new StandbyProgress.Location(volume.name(), latest.copy()));
-  }
-
-  private static boolean holds(List<StandbyProgress.Held> held, Id capture) {
-    return held.stream().anyMatch(round -> round.capture().equals(capture));
-  }
-
-  /** Checks the latest round once in each term, and whenever its node does not report the copy. */
-  private Optional<StandbyStep> check() {
-    Map<String, Standby.Copy> copies = new TreeMap<>();
-    boolean reported = true;
-    for (Volume volume : volumes) {
-      Standby.@Nullable Round latest = Standbys.of(volume).latest();
-      if (latest != null && isReady(latest.copy().node())) {
-        copies.put(volume.name(), latest.copy());
-        reported &= reports(state.node(latest.copy().node()).orElseThrow(), volume, latest.copy());
-      }
-    }
-    boolean due =
-        progress.checkedAt == null
-            || (!reported && hasPassed(CHECK_INTERVAL, progress.checkedAt))
-            || (!progress.checked
-                && hasPassed(MAX_RETRY_DELAY.plus(QUERY_TIMEOUT), progress.checkedAt));
-    return due && !copies.isEmpty() ? Optional.of(new StandbyStep.Check(copies)) : Optional.empty();
   }
 
   private StandbyStep planRound(Standbys.Group group) {
     Optional<Reason> problem = findPrimaryProblem(group);
     if (problem.isPresent()) {
       return report(problem.get());
-    } else if (!isReady(group.primary())
+    } else if (!snapshot.isReady(group.primary())
         || volumes.stream().anyMatch(Volume::provisional)
         || VolumeRecovery.findAwaitedNode(state, group.primary()).isPresent()) {
       return WAIT;
@@ -368,7 +217,7 @@ public final class StandbyPlanner {
       return report(ReasonCode.STANDBY_NODE_DOWN.of(target.meta().name()));
     }
     Duration delay = delay(group, plan);
-    if (!isReady(target.id())) {
+    if (!snapshot.isReady(target.id())) {
       return WAIT;
     } else if (needsPreviousCopy(target)) {
       return new StandbyStep.Wait(MIN_RETRY_DELAY);
@@ -378,13 +227,17 @@ public final class StandbyPlanner {
         : new StandbyStep.Inspect(plan);
   }
 
-  /** After a switchover, the previous copy stays unchanged until the services have started. */
+  /**
+   * After a switchover, the previous copy stays unchanged until the services that ask for a standby
+   * have started. Another service that keeps failing must not leave them unprotected.
+   */
   private boolean needsPreviousCopy(Node target) {
     return volumes.stream()
         .filter(volume -> target.description().hasLocalVolume(volume.name()))
         .anyMatch(volume ->
             state
-                .tasks()
+                .standbyServices()
+                .flatMap(service -> state.tasksOfService(service.id()))
                 .filter(task -> task.shouldRun() && task.state() != TaskState.RUNNING)
                 .filter(task -> !OneTimeWork.isPerformedBy(state, task.service()))
                 .anyMatch(task -> VolumeUse.follows(state, task, volume.name())));
@@ -412,14 +265,14 @@ public final class StandbyPlanner {
       Duration max =
           failures.paused() ? Collections.max(List.of(every, MAX_RETRY_DELAY)) : MAX_RETRY_DELAY;
       Duration doubled = first.multipliedBy(1L << Math.min(failures.count() - 1, Short.SIZE));
-      return remaining(Collections.min(List.of(doubled, max)), failures.at());
+      return snapshot.remaining(Collections.min(List.of(doubled, max)), failures.at());
     }
     // A recorded problem has ended by now, and only a round clears it.
     return group
         .latest()
         .filter(round -> round.copy().node().equals(plan.target()) && group.problem().isEmpty())
         .map(round ->
-            remaining(
+            snapshot.remaining(
                 every, Objects.requireNonNullElse(progress.completedStart, round.capturedAt())))
         .orElse(Duration.ZERO);
   }
@@ -435,20 +288,22 @@ public final class StandbyPlanner {
             .filter(node -> !node.id().equals(group.primary()) && !placement.isExcluded(node))
             .findFirst();
     for (Node node : placement.rank()) {
-      if (isReady(node.id())
+      if (snapshot.isReady(node.id())
           && findMeasuredProblem(node).isEmpty()
           && current.filter(it -> !isWorthReplacing(placement, group, it, node)).isEmpty()) {
         return measurement(node).isPresent()
-            ? update(volume -> withTarget(volume, node))
+            ? snapshot.update(volume -> withTarget(volume, node))
             : Optional.of(new StandbyStep.Measure(group.names(), group.primary(), node.id()));
       }
     }
     if (current.isPresent()) {
-      return update(volume -> withTarget(volume, current.get()));
+      return snapshot.update(volume -> withTarget(volume, current.get()));
     }
     Reason problem = placement.explain(this::findMeasuredProblem);
     return Optional.of(
-        update(volume -> Standbys.of(volume).withTarget(null).withProblem(problem)).orElse(WAIT));
+        snapshot
+            .update(volume -> Standbys.of(volume).withTarget(null).withProblem(problem))
+            .orElse(WAIT));
   }
 
   private boolean isWorthReplacing(
@@ -459,15 +314,17 @@ public final class StandbyPlanner {
       @Nullable Instant since = current.status().downSince();
       return !placement.hasData(current.id())
           || (VolumeRecovery.isLost(current, now)
-              && (since == null || hasPassed(OUTAGE_TIMEOUT, since)));
+              && (since == null || snapshot.hasPassed(OUTAGE_TIMEOUT, since)));
     } else if (findMeasuredProblem(current)
             .filter(it -> it.is(ReasonCode.STANDBY_NODE_FULL))
             .isPresent()
-        || current.hasDiskPressure()
-        || currentPlan(group)
-            .filter(it -> progress.failuresOf(it).onTarget() >= MAX_TARGET_FAILURES)
-            .isPresent()) {
+        || current.hasDiskPressure()) {
       return true;
+    } else if (currentPlan(group)
+        .filter(it -> progress.failuresOf(it).onTarget() >= MAX_TARGET_FAILURES)
+        .isPresent()) {
+      // Each new target starts with short delays, so taking turns would freeze the writers often.
+      return !progress.hasKeptFailing(other.id(), now) || placement.hasData(other.id());
     }
     // A node that has kept failing is not an improvement, although it looks like one.
     return other.availability() == Node.Availability.ACTIVE
@@ -479,21 +336,23 @@ public final class StandbyPlanner {
 
   private Standby withTarget(Volume volume, Node node) {
     Standby standby = Standbys.of(volume);
+    // A host that has joined again can become the target before it has reported its copy.
+    Optional<Standby.Copy> existing = StandbyPlacement.latestOn(volume, node.id());
     if (standby.target() != null && standby.target().node().equals(node.id())) {
-      return standby;
+      return standby.withTarget(existing.orElse(standby.target()));
     }
     Id unique = Id.derive(volume.id(), "standby", state.revision().value());
     // A first copy is not stale because of an earlier target's problem.
     return standby
         .withProblem(null)
         .withTarget(
-            StandbyPlacement.latestOn(volume, node.id())
-                .orElseGet(() -> Standbys.newCopy(volume, node.id(), node.meta().name(), unique)));
+            existing.orElseGet(
+                () -> Standbys.newCopy(volume, node.id(), node.meta().name(), unique)));
   }
 
   private Optional<StandbyProgress.Measurement> measurement(Node node) {
     return Optional.ofNullable(progress.measurements.get(node.id()))
-        .filter(it -> !hasPassed(MEASUREMENT_LIFETIME, it.at()));
+        .filter(it -> !snapshot.hasPassed(MEASUREMENT_LIFETIME, it.at()));
   }
 
   private Optional<Reason> findMeasuredProblem(Node node) {
@@ -577,7 +436,7 @@ public final class StandbyPlanner {
     }
     for (Volume volume : volumes) {
       if (!attempt.sent.contains(volume.name())
-          && !holds(observed(attempt, volume).rounds(), captured.id())) {
+          && !StandbyProgress.holds(observed(attempt, volume).rounds(), captured.id())) {
         Standby.Copy copy = copyOf(attempt, volume);
         Optional<Id> keep =
             Optional.ofNullable(Standbys.of(volume).latest())
@@ -588,7 +447,7 @@ public final class StandbyPlanner {
       }
     }
     return new StandbyStep.Update(
-        apply(volume -> withRound(volume, copyOf(attempt, volume), captured)),
+        snapshot.apply(volume -> withRound(volume, copyOf(attempt, volume), captured)),
         StandbyStep.Update.Outcome.COMPLETED);
   }
 
@@ -627,7 +486,7 @@ public final class StandbyPlanner {
 
   private StandbyStep fail(Reason problem) {
     return new StandbyStep.Update(
-        apply(volume -> {
+        snapshot.apply(volume -> {
           Standby standby = Standbys.of(volume);
           return standby.withProblem(problem).withSkippedRounds(standby.skippedRounds() + 1);
         }),
@@ -636,32 +495,7 @@ public final class StandbyPlanner {
 
   /** Records why no attempt can start, and waits once that is recorded. */
   private StandbyStep report(Reason problem) {
-    return update(volume -> Standbys.of(volume).withProblem(problem)).orElse(WAIT);
-  }
-
-  /** Returns the step that gives the volumes new standbys, or empty if none would change. */
-  private Optional<StandbyStep> update(Function<Volume, @Nullable Standby> change) {
-    List<Volume> changed = apply(change);
-    return changed.equals(volumes)
-        ? Optional.empty()
-        : Optional.of(new StandbyStep.Update(changed, StandbyStep.Update.Outcome.NONE));
-  }
-
-  private List<Volume> apply(Function<Volume, @Nullable Standby> change) {
-    return volumes.stream().map(volume -> volume.withStandby(change.apply(volume))).toList();
-  }
-
-  private boolean hasPassed(Duration duration, Instant since) {
-    return !remaining(duration, since).isPositive();
-  }
-
-  /** A clock that is set back delays nothing for longer than twice the duration. */
-  private Duration remaining(Duration duration, Instant since) {
-    return duration.minus(Duration.between(since, now).abs());
-  }
-
-  private boolean isReady(Id node) {
-    return state.node(node).filter(it -> it.status().state() == Node.State.READY).isPresent();
+    return snapshot.update(volume -> Standbys.of(volume).withProblem(problem)).orElse(WAIT);
   }
 
   private String hostname(Id node) {

@@ -263,6 +263,11 @@ public final class StandbyProgress {
     }
   }
 
+  /** Returns whether one of the rounds is of the given capture. */
+  static boolean holds(List<Held> held, Id capture) {
+    return held.stream().anyMatch(round -> round.capture().equals(capture));
+  }
+
   /** Returns the failed attempts. They do not count once the volumes or the target have changed. */
   Failures failuresOf(StandbyStep.Plan plan) {
     return plan.equals(failures.plan()) ? failures : Failures.NONE;

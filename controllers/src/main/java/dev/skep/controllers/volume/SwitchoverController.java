@@ -12,6 +12,7 @@ import dev.skep.api.model.Volume;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
+import dev.skep.api.state.Standbys;
 import dev.skep.api.state.Switchovers;
 import dev.skep.api.state.Transaction.Precondition;
 import dev.skep.api.state.VolumeMoves;
@@ -50,16 +51,20 @@ public final class SwitchoverController implements Controller<Id, SwitchoverCont
 
   @Override
   public Stream<Id> allKeys(ClusterState state, Observations observations) {
-    return keys(state);
+    return keys(state, candidates(state));
   }
 
-  private static Stream<Id> keys(ClusterState state) {
-    return state
-        .volumes()
+  /** A volume has no standby until the leader has looked for a node. */
+  private static Stream<Volume> candidates(ClusterState state) {
+    return state.standbyServices().findAny().isPresent() ? state.volumes() : state.standbyVolumes();
+  }
+
+  private static Stream<Id> keys(ClusterState state, Stream<Volume> volumes) {
+    return volumes
         .flatMap(volume ->
             Optional.ofNullable(volume.node())
                 .flatMap(state::node)
-                .filter(node -> Switchovers.isDraining(node) || Switchovers.isGivenUp(volume))
+                .filter(node -> Switchovers.isDraining(node) || volume.hasGivenUpSwitchover())
                 .stream())
         .map(Node::id)
         .distinct();
@@ -76,7 +81,12 @@ public final class SwitchoverController implements Controller<Id, SwitchoverCont
               case Volume _, Node _, Service _, ScheduledBackup _, Task _ -> true;
               case null, default -> false;
             };
-    return relevant ? keys(state).collect(Collectors.toSet()) : Set.of();
+    if (!relevant) {
+      return Set.of();
+    }
+    boolean frequent = change.resource() instanceof Task || Standbys.isRoundResult(change);
+    return keys(state, frequent ? state.standbyVolumes() : candidates(state))
+        .collect(Collectors.toSet());
   }
 
   @Override
@@ -90,7 +100,7 @@ public final class SwitchoverController implements Controller<Id, SwitchoverCont
     if (node.availability() != Node.Availability.DRAIN) {
       state
           .volumes()
-          .filter(volume -> node.id().equals(volume.node()) && Switchovers.isGivenUp(volume))
+          .filter(volume -> node.id().equals(volume.node()) && volume.hasGivenUpSwitchover())
           .sorted(Comparator.comparing(Volume::name))
           .forEach(volume -> update(view, volume, afterDrain(volume)));
     } else if (Switchovers.isDraining(node) && node.status().state() == Node.State.READY) {

@@ -12,10 +12,14 @@ import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.RolloutOutcome;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.Standby;
+import dev.skep.api.model.StandbySpec;
 import dev.skep.api.model.Task;
+import dev.skep.api.model.Volume;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
 import dev.skep.api.state.SpecModifier;
+import dev.skep.api.state.Standbys;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.TaskState;
 import dev.skep.controllers.ClusterFixture;
@@ -61,6 +65,33 @@ class GitSyncControllerTest {
     assertThat(reconcile().outcome()).isEqualTo(RolloutOutcome.CONVERGED);
     assertThat(reconcile().services()).isEmpty();
     assertThat(cluster.events()).containsOnlyOnce("CommitConverged prod: commit 1a2b3c4 converged");
+  }
+
+  @Test
+  void convergesAlthoughAStandbyIsStale() {
+    cluster.updateService(
+        "web",
+        spec ->
+            SpecModifier.volume("data")
+                .apply(spec.withStandby(StandbySpec.every(Duration.ofSeconds(5)))));
+    Standby.Copy copy = new Standby.Copy(Samples.id("n2"), "n2", "copy");
+    Standby.Round round = new Standby.Round(copy, SOURCE, cluster.now(), Duration.ZERO, 0);
+    GitSync sync =
+        Samples.sync(RolloutOutcome.PROGRESSING)
+            .withAt(cluster.now())
+            .withServices(List.of(cluster.service("web").revision()));
+    cluster
+        .put(Samples.node("n2"))
+        .put(Samples.source("prod").withSyncs(List.of(sync)))
+        .put(
+            Volume.bound(Metadata.of(Samples.id("data"), "data", Map.of()), cluster.node("n1"))
+                .withStandby(new Standby(copy, round, null, 0)));
+    assertThat(reconcile().outcome()).isEqualTo(RolloutOutcome.PROGRESSING);
+
+    startTask();
+
+    assertThat(Standbys.groups(cluster.state()).getFirst().isStale(cluster.now())).isTrue();
+    assertThat(reconcile().outcome()).isEqualTo(RolloutOutcome.CONVERGED);
   }
 
   @Test

@@ -23,6 +23,7 @@ import dev.skep.controllers.ClusterFixture;
 import dev.skep.controllers.task.VolumeCluster;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -207,7 +208,8 @@ class StandbyPlannerTest {
     assertThat(group().isStale(fixture.now().plusSeconds(50))).isFalse();
     assertThat(group().isStale(fixture.now().plusSeconds(51))).isTrue();
     assertThat(VolumeMoves.allPulls(fixture.state(), Samples.id("b"))).hasSize(1);
-    assertThat(IncompleteCopies.isOwned(fixture.state(), Samples.id("b"), "wal")).isTrue();
+    reportCopies(Samples.id("b"));
+    assertThat(CleanupPlanner.abandoned(fixture.state())).isEmpty();
   }
 
   @Test
@@ -491,5 +493,84 @@ class StandbyPlannerTest {
     cluster.settle();
 
     assertThat(StandbyPlanner.keys(fixture.state())).containsExactly("data", "shard-1", "shard-2");
+  }
+
+  @Test
+  void nodesThatAllKeepFailingAreNotTriedInTurn() {
+    fixture.updateService("db", spec -> spec.withStandby(StandbySpec.every(Duration.ofHours(1))));
+    fails = StandbyStep.Send.class::isInstance;
+
+    int pauses = 0;
+    for (int minute = 0; minute < 60; minute++) {
+      stored.clear();
+      pauses += Collections.frequency(runAfter(Duration.ofMinutes(1)), "Capture");
+    }
+
+    // A new target starts with the shortest delay.
+    assertThat(pauses).isLessThanOrEqualTo(3 * StandbyPlanner.MAX_TARGET_FAILURES);
+  }
+
+  @Test
+  void abandonedCopyOnTheTargetIsLeftToTheCleanup() {
+    fails = StandbyStep.Create.class::isInstance;
+    run();
+    String abandoned = "earlier" + IncompleteCopies.idSuffix(cluster.volume("data"));
+    String own = Objects.requireNonNull(Standbys.of(cluster.volume("wal")).target()).id();
+
+    report("b", VolumeInventory.EMPTY.withIncomplete(Map.of("data", abandoned, "wal", own)));
+
+    assertThat(CleanupPlanner.abandoned(fixture.state()))
+        .extracting(it -> it.copy().id())
+        .containsExactly(abandoned);
+  }
+
+  /** Node b joins again under a new ID, and has not reported its volumes yet. */
+  private Id rejoin() {
+    fixture.node("c", Node.State.DOWN).node("b", Node.State.DOWN);
+    Node node = Samples.node("b2");
+    fixture.put(node.withMeta(node.meta().withName("b")));
+    fixture.apply(new Mutation.ReportNode(node.id(), new Node.Status(Node.State.READY, "", "")));
+    return node.id();
+  }
+
+  private void reportCopies(Id node) {
+    Map<String, String> copies = new HashMap<>();
+    for (Volume volume : group().volumes()) {
+      copies.put(volume.name(), Objects.requireNonNull(Standbys.of(volume).latest()).copy().id());
+    }
+    Node.Description description = fixture.state().node(node).orElseThrow().description();
+    fixture.apply(
+        new Mutation.DescribeNode(
+            node, description.withVolumes(VolumeInventory.EMPTY.withIncomplete(copies))));
+  }
+
+  @Test
+  void hostThatJoinsAgainKeepsItsCopies() {
+    run();
+    Standby.Round round = latest();
+    Id successor = rejoin();
+    reportCopies(successor);
+    assertThat(CleanupPlanner.abandoned(fixture.state())).isEmpty();
+
+    assertThat(runAfter(EVERY)).containsExactly("Inspect", "Capture", "Send", "Send");
+
+    assertThat(standby().copies())
+        .containsExactly(new Standby.Copy(successor, "b", round.copy().id()));
+  }
+
+  @Test
+  void hostThatJoinsAgainKeepsItsCopiesEvenIfItReportsThemLate() {
+    run();
+    Standby.Round round = latest();
+    Id successor = rejoin();
+    fails = StandbyStep.Inspect.class::isInstance;
+    runAfter(StandbyPlanner.OUTAGE_TIMEOUT);
+    assertThat(standby().copies()).hasSize(2);
+
+    reportCopies(successor);
+    run();
+
+    assertThat(standby().copies())
+        .containsExactly(new Standby.Copy(successor, "b", round.copy().id()));
   }
 }

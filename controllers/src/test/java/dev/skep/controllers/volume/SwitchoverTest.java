@@ -18,9 +18,13 @@ import dev.skep.api.state.Samples;
 import dev.skep.api.state.SpecModifier;
 import dev.skep.api.state.Standbys;
 import dev.skep.api.state.Switchovers;
+import dev.skep.api.state.VolumeMoves;
 import dev.skep.api.value.TaskState;
+import dev.skep.api.wire.agent.SessionMessage.PullResult;
+import dev.skep.api.wire.rest.HealthView;
 import dev.skep.controllers.ClusterFixture;
 import dev.skep.controllers.Observations;
+import dev.skep.controllers.health.StandbyHealth;
 import dev.skep.controllers.task.VolumeCluster;
 import java.time.Duration;
 import java.time.Instant;
@@ -255,5 +259,70 @@ class SwitchoverTest {
     cluster.hasVolumes("c");
     cluster.settle();
     assertThat(cluster.running("mq")).containsExactly("1@c");
+  }
+
+  @Test
+  void serviceWithoutAStandbyThatFailsDoesNotPreventTheRounds() {
+    cluster.hasStamp(
+        "c", "data", new VolumeStamp(data().id(), data().generation() - 1, "a", false));
+    fixture.put(data().withStandby(Standby.NONE.withTarget(COPY).withPreviousNodes(List.of(C))));
+    fixture.service("export", 1, SpecModifier.volume("data"));
+    cluster.settle();
+    fixture.reportTask(fixture.newestTask("export", 1), TaskState.FAILED);
+    cluster.runControllers();
+
+    assertThat(nextRound(new StandbyProgress("data", fixture.state().term())))
+        .isInstanceOf(StandbyStep.Inspect.class);
+  }
+
+  private HealthView health() {
+    return new StandbyHealth(fixture.state(), Standbys.groups(fixture.state()).getFirst())
+        .at(ROUND.capturedAt());
+  }
+
+  private void reportPull(String error) {
+    VolumeMoves.Pull pull = Standbys.pulls(fixture.state(), C).getFirst();
+    fixture.observePull("c", new PullResult(pull.id(), pull.service().id(), error));
+    cluster.settle();
+  }
+
+  @Test
+  void standbyIsDegradedWhileItsNodeLacksTheImage() {
+    reportPull("access denied");
+    assertThat(health().state()).isEqualTo(HealthView.DEGRADED);
+    assertThat(health().message()).contains("node c", "service db", "access denied");
+
+    // A new leader has no results at first.
+    fixture.observePull("c", new PullResult(B, B, ""));
+    cluster.settle();
+    assertThat(health().state()).isEqualTo(HealthView.DEGRADED);
+
+    fixture.reportTask(fixture.newestTask("db", 1), TaskState.FAILED);
+    reportPull("access denied");
+    assertThat(health().state()).isEqualTo(HealthView.DEGRADED);
+
+    reportPull("");
+    assertThat(health().state()).isEqualTo(HealthView.HEALTHY);
+    assertThat(fixture.events()).filteredOn(it -> it.startsWith("Standby")).hasSize(2);
+  }
+
+  @Test
+  void standbyIsDegradedAsSoonAsNoNodeIsSuitable() {
+    fixture.put(
+        data().withStandby(new Standby(null, ROUND, ReasonCode.STANDBY_WITHOUT_NODE.of(), 0)));
+
+    assertThat(health().reason()).isEqualTo("StandbyUnavailable");
+  }
+
+  @Test
+  void volumesWithoutAStandbyAreNoKeys() {
+    fixture.service("mq", 1, SpecModifier.volume("other"));
+    cluster.settle();
+    assertThat(new StandbyHealthController().allKeys(fixture.state(), Observations.none()))
+        .containsExactly(data().id());
+
+    fixture.updateService("db", spec -> spec.withStandby(null));
+    fixture.put(data().withStandby(null)).node("a", Availability.DRAIN);
+    assertThat(new SwitchoverController().allKeys(fixture.state(), Observations.none())).isEmpty();
   }
 }

@@ -23,6 +23,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CountDownLatch;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -150,6 +151,48 @@ class CliStandbyRoundsTest {
         .contains("'standby' cannot copy volume data, because several replicas share its name");
     assertThat(state().activeSpecs().map(ServiceSpec::standby))
         .containsExactly(StandbySpec.every(Duration.ofHours(1)));
+  }
+
+  @Test
+  void settingsAppearInConfigDiffAndExportAndAreRolledBack() throws IOException {
+    Standby.Copy copy = latest().copy();
+    cli.write("stack.yml", STACK.formatted("{standby: {every: 2h, max_pause: 500ms}}"));
+    assertThat(cli.runOk("config", "-f", "stack.yml")).contains("every: 2h", "max_pause: 500ms");
+    assertThat(cli.skep("diff", "-f", "stack.yml").out())
+        .containsPattern("x-skep.standby.every.*1h.*2h")
+        .containsPattern("x-skep.standby.max_age.*5h.*10h")
+        .containsPattern("x-skep.standby.max_pause.*2s.*500ms");
+
+    cli.runOk("apply", "-f", "stack.yml");
+    cli.write("export.yml", cli.runOk("get", "stack", "shop", "-o", "yaml"));
+    cli.runOk("diff", "-f", "export.yml");
+
+    cli.runOk("rollback", "stack", "--to=1", "shop");
+    assertThat(state().activeSpecs().map(ServiceSpec::standby))
+        .containsExactly(StandbySpec.every(Duration.ofHours(1)));
+    assertThat(latest().copy()).isEqualTo(copy);
+
+    cli.write("stack.yml", STACK.formatted("{singleton: true, standby: {failover: automatic}}"));
+    assertThat(cli.skep("diff", "-f", "stack.yml").out())
+        .containsPattern("x-skep.standby.failover.*manual.*automatic");
+  }
+
+  @Test
+  void nodeNeedsRoomForTwoStates() throws IOException {
+    manager.volumes(SELF).put("wiki", OLD);
+    Polling.until(() -> state().node(SELF).orElseThrow().description().hasLocalVolume("wiki"));
+    manager.transfer().setAvailableBytes(2L * OLD.length - 1);
+    Supplier<Standby> wiki =
+        () -> state().volumeByName("wiki").map(Standbys::of).orElse(Standby.NONE);
+
+    cli.write(
+        "wiki.yml",
+        STACK.formatted("{standby: {}}").replace("shop", "wiki").replace("data", "wiki"));
+    cli.runOk("apply", "-f", "wiki.yml");
+
+    Polling.until(() -> !wiki.get().equals(Standby.NONE));
+    assertThat(wiki.get().target()).isNull();
+    assertThat(String.valueOf(wiki.get().problem())).contains("node node-2 has room for");
   }
 
   @Test

@@ -84,7 +84,7 @@ final class WriteCases {
           writeCase("Volume.hold", "no longer needed", mutation);
       case Mutation.Put(Volume volume) when Switchovers.isInProgress(volume) ->
           writeCase("Volume.move", "its node is drained", mutation);
-      case Mutation.Put(Volume volume) when Switchovers.isGivenUp(volume) ->
+      case Mutation.Put(Volume volume) when volume.hasGivenUpSwitchover() ->
           writeCase("Volume.moveFailure", "its node is or was drained", mutation);
       case Mutation.Put(Volume volume) when volume.move() != null || volume.moveFailure() != null ->
           writeCase("Volume", "it fails over", mutation);

@@ -29,6 +29,8 @@ import org.jspecify.annotations.Nullable;
  * @param revisions the service revision IDs, by service ID
  * @param dependents the IDs of the revisions that depend on a service, by that service's name
  * @param routes the IDs of the services that have routes and are not being removed, by host
+ * @param standbys the IDs of the active services that ask for a standby, and of the volumes that
+ *     have a standby or whose switchover has been given up, by kind
  * @param ports the index of published ports
  * @param networks the index of subnets and VNIs
  * @param allocations the address usage of each network
@@ -41,6 +43,7 @@ public record Indexes(
     IdMultimap<Id> revisions,
     IdMultimap<String> dependents,
     IdMultimap<String> routes,
+    IdMultimap<Kind> standbys,
     PortIndex ports,
     NetworkIndex networks,
     NetworkAllocations allocations,
@@ -51,6 +54,7 @@ public record Indexes(
       new Indexes(
           HashMap.empty(),
           TaskIndex.EMPTY,
+          IdMultimap.empty(),
           IdMultimap.empty(),
           IdMultimap.empty(),
           IdMultimap.empty(),
@@ -92,13 +96,16 @@ public record Indexes(
         ServiceSpec spec = specOfRevision.apply(service.revision());
         yield base.withPorts(ports.added(service, spec))
             .withRoutes(routes.withAll(hosts(service, spec), service.id()))
+            .withStandbys(standbys.withAll(standbyKind(service, spec), service.id()))
             .withAllocations(allocations.withService(service));
       }
       case Network network ->
           base.withNetworks(networks.added(network))
               .withAllocations(allocations.withNetwork(network));
       case Node node -> base.withAllocations(allocations.withNode(node));
-      case Volume volume -> base.withAllocations(allocations.withVolume(volume));
+      case Volume volume ->
+          base.withAllocations(allocations.withVolume(volume))
+              .withStandbys(standbys.withAll(standbyKind(volume), volume.id()));
       case ServiceRevision revision ->
           base.withRevisions(revisions.with(revision.service(), revision.id()))
               .withDependents(dependents.withAll(dependencies(revision), revision.id()));
@@ -122,13 +129,16 @@ public record Indexes(
         ServiceSpec spec = specOfRevision.apply(service.revision());
         yield base.withPorts(ports.removed(service, spec))
             .withRoutes(routes.withoutAll(hosts(service, spec), service.id()))
+            .withStandbys(standbys.withoutAll(standbyKind(service, spec), service.id()))
             .withAllocations(allocations.withoutService(service));
       }
       case Network network ->
           base.withNetworks(networks.removed(network))
               .withAllocations(allocations.withoutNetwork(network));
       case Node node -> base.withAllocations(allocations.withoutNode(node));
-      case Volume volume -> base.withAllocations(allocations.withoutVolume(volume));
+      case Volume volume ->
+          base.withAllocations(allocations.withoutVolume(volume))
+              .withStandbys(standbys.withoutAll(standbyKind(volume), volume.id()));
       case ServiceRevision revision ->
           base.withRevisions(revisions.without(revision.service(), revision.id()))
               .withDependents(dependents.withoutAll(dependencies(revision), revision.id()));
@@ -172,7 +182,16 @@ public record Indexes(
 
   private Indexes with(TaskIndex changed, NetworkAllocations newAllocations) {
     return new Indexes(
-        names, changed, revisions, dependents, routes, ports, networks, newAllocations, usage);
+        names,
+        changed,
+        revisions,
+        dependents,
+        routes,
+        standbys,
+        ports,
+        networks,
+        newAllocations,
+        usage);
   }
 
   @SuppressWarnings("ReferenceEquality") // Identity is a fast path.
@@ -182,6 +201,18 @@ public record Indexes(
 
   private static Stream<String> hosts(Service service, ServiceSpec spec) {
     return service.isRemoving() ? Stream.empty() : spec.routes().stream().map(Route::host);
+  }
+
+  private static Stream<Kind> standbyKind(Service service, ServiceSpec spec) {
+    return service.isRemoving() || spec.standby() == null
+        ? Stream.empty()
+        : Stream.of(Kind.SERVICE);
+  }
+
+  private static Stream<Kind> standbyKind(Volume volume) {
+    return volume.standby() != null || volume.hasGivenUpSwitchover()
+        ? Stream.of(Kind.VOLUME)
+        : Stream.empty();
   }
 
   private static Stream<String> dependencies(ServiceRevision revision) {

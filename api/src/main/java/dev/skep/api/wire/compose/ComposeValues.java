@@ -25,7 +25,9 @@ public final class ComposeValues {
           "stopAfter",
           "scaleUpWindow",
           "scaleDownWindow",
+          "every",
           "maxPause",
+          "maxAge",
           "lease");
   private static final Set<String> ENUM_COMPONENTS =
       Set.of(
@@ -37,6 +39,7 @@ public final class ComposeValues {
           "protocol",
           "pull",
           "concurrency",
+          "failover",
           "missedFires");
 
   private ComposeValues() {}

@@ -55,7 +55,7 @@ public final class RetainedRoundTask implements LeaderTask<RetainedRoundTask.Key
   @Override
   public Set<Key> keys(ClusterState state) {
     return state
-        .volumes()
+        .standbyVolumes()
         .flatMap(volume ->
             Standbys.of(volume).retained().stream()
                 .filter(round ->

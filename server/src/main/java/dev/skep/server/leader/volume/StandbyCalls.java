@@ -105,10 +105,16 @@ record StandbyCalls(
   private Consumer<StandbyProgress> measure(StandbyStep.Measure step, ClusterState state)
       throws InterruptedException {
     List<VolumeTransfer.Space> spaces = new ArrayList<>();
+    long total = 0;
     for (String volume : step.volumes()) {
-      spaces.add(transfer.measure(volume, step.primary(), step.node()));
+      VolumeTransfer.Space space = transfer.measure(volume, step.primary(), step.node());
+      spaces.add(space);
+      // The node keeps a round while it receives the next. A previous copy becomes one of the two.
+      boolean hasPrevious =
+          state.node(step.node()).filter(it -> it.description().hasLocalVolume(volume)).isPresent();
+      total += space.neededBytes() * (hasPrevious ? 1 : 2);
     }
-    long needed = spaces.stream().mapToLong(VolumeTransfer.Space::neededBytes).sum();
+    long needed = total;
     long available =
         spaces.stream().mapToLong(VolumeTransfer.Space::availableBytes).min().orElseThrow();
     String hostname = VolumeLookup.hostname(state, step.node());

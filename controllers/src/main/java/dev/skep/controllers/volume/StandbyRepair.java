@@ -1,0 +1,191 @@
+package dev.skep.controllers.volume;
+
+import dev.skep.api.Id;
+import dev.skep.api.model.Node;
+import dev.skep.api.model.ReasonCode;
+import dev.skep.api.model.Standby;
+import dev.skep.api.model.Volume;
+import dev.skep.api.model.VolumeInventory;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.Standbys;
+import dev.skep.api.state.Switchovers;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Chooses the steps that make the recorded standbys of a group agree with what the nodes hold. They
+ * take precedence over the rounds of {@link StandbyPlanner}, and do not need the primary.
+ */
+final class StandbyRepair {
+  private final StandbySnapshot snapshot;
+  private final StandbyProgress progress;
+  private final ClusterState state;
+  private final List<Volume> volumes;
+
+  StandbyRepair(StandbySnapshot snapshot, StandbyProgress progress) {
+    this.snapshot = snapshot;
+    this.progress = progress;
+    this.state = snapshot.state();
+    this.volumes = snapshot.volumes();
+  }
+
+  /** Returns the update that the nodes' reports or the latest call require. */
+  Optional<StandbyStep> correct() {
+    return snapshot.update(this::withCurrentNodes).or(() -> snapshot.update(this::withHeldRound));
+  }
+
+  /** Returns the update that drops a standby for which no service asks, once that is safe. */
+  Optional<StandbyStep> dropUnwanted() {
+    return snapshot.update(this::unwanted);
+  }
+
+  /**
+   * Recovers the copies that a switchover has marked as complete before it failed. They still hold
+   * their rounds, but would otherwise look like unrelated volumes.
+   */
+  Optional<StandbyStep> reopen() {
+    boolean awaitsReport = false;
+    for (Volume volume : volumes) {
+      Optional<Standby.Copy> copy =
+          Switchovers.copies(volume)
+              .filter(it -> isListedWithoutStamp(volume, it.node()))
+              .findFirst();
+      StandbyProgress.@Nullable Reopening last = progress.reopenings.get(volume.name());
+      if (copy.isEmpty()) {
+        continue;
+      } else if (last == null || snapshot.hasPassed(StandbyPlanner.CHECK_INTERVAL, last.at())) {
+        return Optional.of(new StandbyStep.Reopen(volume.name(), copy.get()));
+      }
+      awaitsReport |= !last.refused();
+    }
+    return awaitsReport ? Optional.of(StandbyPlanner.WAIT) : Optional.empty();
+  }
+
+  private boolean isListedWithoutStamp(Volume volume, Id node) {
+    return snapshot.isReady(node)
+        && state
+            .node(node)
+            .map(Node::description)
+            .filter(it -> it.hasLocalVolume(volume.name()) && it.volumeStamp(volume.name()) == null)
+            .isPresent();
+  }
+
+  /**
+   * The cleanup deletes the copies that the standby no longer names. The copy of a missing volume
+   * is consistent only with the other copies of its round, so those stay too.
+   */
+  private @Nullable Standby unwanted(Volume volume) {
+    Standby standby = Standbys.of(volume);
+    boolean intact =
+        Standbys.capturedWith(state, volume).stream()
+            .allMatch(it -> Standbys.isPrimaryIntact(state, it));
+    return standby.latest() == null || intact ? standby.withLatest(null).retired() : standby;
+  }
+
+  /** Follows the hosts that have joined again under a new ID, and forgets what no longer exists. */
+  private @Nullable Standby withCurrentNodes(Volume volume) {
+    @Nullable Standby standby = volume.standby();
+    if (standby == null) {
+      return null;
+    }
+    UnaryOperator<Standby.Round> follow = it -> it.withCopy(successor(volume, it.copy()));
+    Standby.@Nullable Copy target = standby.target();
+    return standby
+        .withTarget(target == null ? null : successor(volume, target))
+        .withLatest(standby.latest() == null ? null : follow.apply(standby.latest()))
+        .withRetained(
+            standby.retained().stream()
+                .map(follow)
+                .filter(round -> state.node(round.copy().node()).isPresent())
+                .toList())
+        .withPreviousNodes(
+            standby.previousNodes().stream()
+                .filter(id ->
+                    (target != null && target.node().equals(id))
+                        || state
+                            .node(id)
+                            .filter(node -> !node.description().lacksLocalVolume(volume.name()))
+                            .isPresent())
+                .toList());
+  }
+
+  private Standby.Copy successor(Volume volume, Standby.Copy copy) {
+    if (state.node(copy.node()).filter(node -> !node.isDown()).isPresent()) {
+      return copy;
+    }
+    return state.nodesById().stream()
+        .filter(node -> snapshot.isReady(node.id()) && Standbys.isOn(state, copy, node.id()))
+        .filter(node -> reports(node, volume, copy))
+        .findFirst()
+        .map(node -> new Standby.Copy(node.id(), copy.hostname(), copy.id()))
+        .orElse(copy);
+  }
+
+  private static boolean reports(Node node, Volume volume, Standby.Copy copy) {
+    @Nullable VolumeInventory inventory = node.description().volumes();
+    return inventory != null && copy.id().equals(inventory.incomplete().get(volume.name()));
+  }
+
+  /**
+   * Corrects a latest round that its copy does not hold. Either a user has deleted the copy, or the
+   * cluster state has been restored, and the copies of all volumes have received a later round.
+   */
+  private @Nullable Standby withHeldRound(Volume volume) {
+    Standby.@Nullable Round latest = Standbys.of(volume).latest();
+    @Nullable List<StandbyProgress.Held> held = heldBy(volume);
+    if (latest == null || held == null || StandbyProgress.holds(held, latest.capture())) {
+      return volume.standby();
+    }
+    Optional<Standby.Round> later =
+        held.stream()
+            .filter(round -> round.capturedAt().isAfter(latest.capturedAt()))
+            .filter(round -> !round.capturedAt().isAfter(snapshot.now()))
+            .filter(round ->
+                volumes.stream()
+                    .map(this::heldBy)
+                    .allMatch(it -> it == null || StandbyProgress.holds(it, round.capture())))
+            .findFirst()
+            .map(round -> latest.withCapture(round.capture()).withCapturedAt(round.capturedAt()));
+    if (later.isPresent()) {
+      return Standbys.of(volume).withLatest(later.get());
+    }
+    // Without the primary, a round of any time is worth keeping.
+    return held.isEmpty() || Standbys.isPrimaryIntact(state, volume)
+        ? Standbys.of(volume)
+            .withLatest(null)
+            .withProblem(ReasonCode.STANDBY_COPY_LOST.of(latest.copy().hostname()))
+        : volume.standby();
+  }
+
+  private @Nullable List<StandbyProgress.Held> heldBy(Volume volume) {
+    Standby.@Nullable Round latest = Standbys.of(volume).latest();
+    return latest == null
+        ? null
+        : progress.held.get(new StandbyProgress.Location(volume.name(), latest.copy()));
+  }
+
+  /** Checks the latest round once in each term, and whenever its node does not report the copy. */
+  Optional<StandbyStep> check() {
+    Map<String, Standby.Copy> copies = new TreeMap<>();
+    boolean reported = true;
+    for (Volume volume : volumes) {
+      Standby.@Nullable Round latest = Standbys.of(volume).latest();
+      if (latest != null && snapshot.isReady(latest.copy().node())) {
+        copies.put(volume.name(), latest.copy());
+        reported &= reports(state.node(latest.copy().node()).orElseThrow(), volume, latest.copy());
+      }
+    }
+    boolean due =
+        progress.checkedAt == null
+            || (!reported && snapshot.hasPassed(StandbyPlanner.CHECK_INTERVAL, progress.checkedAt))
+            || (!progress.checked
+                && snapshot.hasPassed(
+                    StandbyPlanner.MAX_RETRY_DELAY.plus(StandbyPlanner.QUERY_TIMEOUT),
+                    progress.checkedAt));
+    return due && !copies.isEmpty() ? Optional.of(new StandbyStep.Check(copies)) : Optional.empty();
+  }
+}
