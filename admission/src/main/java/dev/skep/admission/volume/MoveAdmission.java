@@ -370,6 +370,9 @@ public final class MoveAdmission {
   /** Binds the volumes of a move to its target. Does nothing unless their copies are verified. */
   public static AdmittedRequest complete(ClusterState state, Request request, Id attempt) {
     TransactionBuilder tx = new TransactionBuilder(request, OPERATION);
+    // A volume that was added just before the switchover has no standby copy.
+    boolean switchover =
+        VolumeMoves.of(state, attempt).stream().anyMatch(Switchovers::isInProgress);
     for (Volume volume : inPhase(state, attempt, Phase.SWITCHING)) {
       Optional<Node> target = state.node(moveOf(volume).target());
       if (target.isEmpty()) {
@@ -384,13 +387,13 @@ public final class MoveAdmission {
       Volume moved = volume.boundTo(target.get()).withNetworks(volume.networks());
       tx.update(
           volume,
-          Switchovers.isInProgress(volume)
+          switchover
               ? moved.withStandby(Standbys.reversed(volume, target.get().id(), attempt))
               : moved);
       tx.event(
           volume,
           "VolumeMoved",
-          (Switchovers.isInProgress(volume)
+          (switchover
                   ? "switched over to node %s; node %s becomes the standby"
                   : "moved to node %s; the previous copy remains on node %s")
               .formatted(target.get().meta().name(), volume.hostname()));

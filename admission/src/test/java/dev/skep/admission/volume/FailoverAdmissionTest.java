@@ -340,4 +340,20 @@ class FailoverAdmissionTest {
         .allSatisfy(it -> assertThat(rejection(it)).contains("which is being renamed"));
     cluster.request(restoreOn("c"));
   }
+
+  @Test
+  void switchoverAlsoReversesAVolumeThatHadNoStandbyCopyYet() {
+    Volume.Move move =
+        new Volume.Move(id("b"), id("attempt"))
+            .withPhase(Volume.Move.Phase.SWITCHING)
+            .withCopy("c");
+    Volume added = Volume.bound(Metadata.of(id("wal"), "wal", Map.of()), Samples.node("a"));
+    apply(new Mutation.Put(data().withMove(move)), new Mutation.Put(added.withMove(move)));
+
+    cluster.request((state, request) -> MoveAdmission.complete(state, request, id("attempt")));
+
+    assertThat(cluster.state().volumes())
+        .hasSize(2)
+        .allSatisfy(it -> assertThat(Standbys.of(it).previousNodes()).containsExactly(id("a")));
+  }
 }

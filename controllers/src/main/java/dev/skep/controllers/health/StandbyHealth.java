@@ -10,6 +10,7 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Standbys;
 import dev.skep.api.wire.rest.HealthView;
 import dev.skep.controllers.placement.Constraint;
+import dev.skep.controllers.placement.FailoverTargets;
 import dev.skep.controllers.placement.NodeEligibility;
 import java.time.Duration;
 import java.time.Instant;
@@ -64,6 +65,17 @@ public record StandbyHealth(
     return group
         .staleAt()
         .orElseGet(() -> changedAt().plus(choosing ? TARGET_TIMEOUT : FIRST_COPY_TIMEOUT));
+  }
+
+  /**
+   * Returns why the services could not start on the node of the latest round now, for example
+   * because it is drained. That is normal during maintenance, so it does not affect the condition.
+   */
+  public Optional<Reason> findFailoverObstacle() {
+    return group
+        .latest()
+        .filter(round -> !isLost(round.copy()))
+        .flatMap(_ -> FailoverTargets.findObstacle(state, group.volumes()));
   }
 
   /** Returns whether an event has reported a degraded condition, and none has reported its end. */

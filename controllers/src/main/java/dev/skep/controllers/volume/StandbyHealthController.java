@@ -99,7 +99,7 @@ public final class StandbyHealthController implements Controller<Id, StandbyHeal
   }
 
   /**
-   * The recorded result of the pulls stands until the node has reported to this leader. A new
+   * The recorded result of the pulls applies until the node has reported to this leader. A new
    * result is noticed at the next round or resync.
    */
   private static StandbyHealth health(

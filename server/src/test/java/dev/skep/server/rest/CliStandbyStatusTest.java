@@ -156,4 +156,14 @@ class CliStandbyStatusTest {
     assertThat(cli.skep("wait", "volume", "plain").err()).contains("NoStandby", "x-skep.standby");
     assertThat(cli.skep("wait", "volume").err()).contains("specify the volumes");
   }
+
+  @Test
+  void statusWarnsIfTheNodeOfACurrentCopyCannotTakeOver() {
+    commit(withRound(Duration.ZERO));
+    assertThat(output("status")).doesNotContain("cannot fail over");
+
+    cli.runOk("node", "update", "--availability=pause", "node-2");
+
+    assertThat(output("status")).contains("volume shop_data cannot fail over", "paused");
+  }
 }

@@ -40,6 +40,7 @@ final class StatusWarnings {
             unmountedVolumes(state),
             backups(state),
             skippedRounds(health),
+            unsuitableStandbyNodes(health.state()),
             checks.warnings().stream())
         .flatMap(warnings -> warnings)
         .limit(StatusView.MAX_PROBLEMS)
@@ -168,6 +169,18 @@ final class StatusWarnings {
                         "StandbyRoundSkipped",
                         "the standby copy of volume %s was not updated: %s"
                             .formatted(group.name(), problem.message()))));
+  }
+
+  private static Stream<Warning> unsuitableStandbyNodes(ClusterState state) {
+    return Standbys.groups(state).stream()
+        .flatMap(group ->
+            new StandbyHealth(state, group)
+                .findFailoverObstacle().stream()
+                    .map(obstacle ->
+                        new Warning(
+                            "StandbyNodeUnsuitable",
+                            "volume %s cannot fail over now: %s"
+                                .formatted(group.name(), obstacle.message()))));
   }
 
   private static Stream<Warning> backups(ClusterState state) {
