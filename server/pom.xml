@@ -210,6 +210,7 @@
             <exclude>**/SwarmWorkflowsIT.java</exclude>
             <exclude>**/VolumeMoveIT.java</exclude>
             <exclude>**/VolumePruneIT.java</exclude>
+            <exclude>**/StandbyIT.java</exclude>
             <exclude>**/VolumeBackupIT.java</exclude>
             <exclude>**/VotingIT.java</exclude>
             <exclude>**/CombinedFeaturesIT.java</exclude>

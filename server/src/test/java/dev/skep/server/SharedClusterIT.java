@@ -3,6 +3,7 @@ package dev.skep.server;
 import dev.skep.server.e2e.CombinedFeaturesIT;
 import dev.skep.server.e2e.NetworksIT;
 import dev.skep.server.e2e.RoutesIT;
+import dev.skep.server.e2e.StandbyIT;
 import dev.skep.server.e2e.SwarmWorkflowsIT;
 import dev.skep.server.e2e.VolumeBackupIT;
 import dev.skep.server.e2e.VolumeMoveIT;
@@ -24,6 +25,7 @@ import org.junit.platform.suite.api.Suite;
   SwarmWorkflowsIT.class,
   VolumeMoveIT.class,
   VolumePruneIT.class,
+  StandbyIT.class,
   VolumeBackupIT.class,
   VotingIT.class,
   CombinedFeaturesIT.class,
