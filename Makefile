@@ -9,6 +9,7 @@ FEATURE_SEEDS ?= $(if $(TEST),$(SEEDS),$(shell echo $$(( ($(SEEDS) + 19) / 20 ))
 BUGS ?=
 ROUNDS ?= 200
 MOVES ?= 20
+FAILOVERS ?= 20
 FUZZ_SECONDS ?= 90
 SEED ?= $$RANDOM$$RANDOM
 MINUTES ?= 10
@@ -42,7 +43,7 @@ ENGINE_TESTS = -Dskep.test.excluded=corpus,scenario,release,guest -Dskep.soak=tr
 LONG_SIMULATION = '-Dskep.test.effort=-Xmn200m -XX:MaxInlineLevel=7 -XX:FreqInlineSize=120 -XX:InlineSmallCode=700 -XX:LoopUnrollLimit=0 -XX:-PartialPeelLoop'
 
 SOAK_PARTS = soak-kill soak-power soak-damage soak-damage-stale soak-engine-installed soak-engine-newest \
-  soak-scenarios soak-pressure soak-compose soak-moves soak-chaos soak-ipvs soak-package soak-install soak-guest soak-simulation soak-fuzz mutations
+  soak-scenarios soak-pressure soak-compose soak-moves soak-failovers soak-chaos soak-ipvs soak-package soak-install soak-guest soak-simulation soak-fuzz mutations
 
 .PHONY: help build test lint e2e chaos test-one golden test-engine test-corpus test-arm64 coverage lint-workflows simulate soak soak-parts \
   $(SOAK_PARTS) bench dist packages demo demo-down format clean require-root
@@ -63,7 +64,7 @@ e2e: require-root ## Run the integration tests with real hosts, Docker Engines, 
 	@$(INTEGRATION_TESTS) $(TEST_TIMEOUT) -T 2
 	@$(JDK) && server/src/dist/assemble && $(CHAOS) target/dist/skep $(E2E_SEED) 0 target
 
-chaos: require-root $(if $(DIST),build,dist) ## Run all features together under random faults (MINUTES=10; SEED=N repeats a schedule; FAVOR=a,b favors faults, or transfer; DIST=DIR tests another build)
+chaos: require-root $(if $(DIST),build,dist) ## Run all features together under random faults (MINUTES=10; SEED=N repeats a schedule; FAVOR=a,b favors faults, transfer, or standby; DIST=DIR tests another build)
 	@$(JDK) && $(CHAOS) '$(or $(DIST),target/dist/skep)' "$(SEED)" '$(MINUTES)' target '$(FAVOR)'
 
 test-one: ## Run one test class or method (TEST=RestartControllerTest, TEST=NetworksIT)
@@ -133,7 +134,7 @@ soak-engine-newest: require-root ## Run the same tests on the latest Docker Engi
 	@$(INTEGRATION_TESTS) $(ENGINE_TESTS) -Dskep.testbed.engines=newest
 
 soak-scenarios: require-root ## Run PostgreSQL, Traefik, node failure, and network scenarios, and compare placement with Swarm
-	@$(INTEGRATION_TESTS) -Dskep.test.excluded=corpus,pressure,compose,moves -Dskep.soak=true -pl server -am -Dgroups=scenario
+	@$(INTEGRATION_TESTS) -Dskep.test.excluded=corpus,pressure,compose,moves,failovers -Dskep.soak=true -pl server -am -Dgroups=scenario
 
 soak-pressure: require-root ## Flood the logs on a small disk, fill it, and run a hostile deployer
 	@$(INTEGRATION_TESTS) $(WITH_SOAK) -pl server -am -Dgroups=pressure -Dskep.it.forks=1
@@ -143,6 +144,9 @@ soak-compose: require-root ## Compare skep with Docker Compose, and run ten Comp
 
 soak-moves: require-root ## Move the volumes of PostgreSQL and SQLite while both are under load (MOVES=20)
 	@$(INTEGRATION_TESTS) $(WITH_SOAK) -pl server -am -Dgroups=moves -Dskep.moves=$(MOVES)
+
+soak-failovers: require-root ## Cut the power under PostgreSQL, MariaDB, and SQLite, and check their promoted standby copies (FAILOVERS=20)
+	@$(INTEGRATION_TESTS) $(WITH_SOAK) -pl server -am -Dgroups=failovers -Dskep.failovers=$(FAILOVERS)
 
 soak-chaos: ## Run the chaos test for 35 minutes with a new seed
 	@$(MAKE) chaos MINUTES=35
