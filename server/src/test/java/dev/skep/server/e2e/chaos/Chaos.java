@@ -151,6 +151,7 @@ public final class Chaos {
         cluster.hosts().forEach(cluster::requireDaemon);
         recovered = recover();
         if (recovered) {
+          workload.journal().readCopies();
           preview.awaitRemoval();
           Transfers.awaitCleanup(workload);
         }

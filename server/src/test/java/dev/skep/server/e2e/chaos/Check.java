@@ -10,6 +10,8 @@ interface Check {
   List<Check> ALL =
       List.of(
           new LedgerCheck(),
+          new JournalCheck(),
+          new SingleWriterCheck(),
           new HealthyMeansServingCheck(),
           new OutageIsReportedCheck(),
           new FullDiskIsReportedCheck(),

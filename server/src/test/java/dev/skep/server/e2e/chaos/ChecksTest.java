@@ -10,6 +10,8 @@ import dev.skep.server.e2e.chaos.Event.Expiry;
 import dev.skep.server.e2e.chaos.Event.FullDisk;
 import dev.skep.server.e2e.chaos.Event.ImageRun;
 import dev.skep.server.e2e.chaos.Event.JobLogEntry;
+import dev.skep.server.e2e.chaos.Event.JournalCopies;
+import dev.skep.server.e2e.chaos.Event.JournalEntry;
 import dev.skep.server.e2e.chaos.Event.Leftovers;
 import dev.skep.server.e2e.chaos.Event.Note;
 import dev.skep.server.e2e.chaos.Event.Page;
@@ -24,6 +26,7 @@ import dev.skep.server.e2e.chaos.Event.Restore;
 import dev.skep.server.e2e.chaos.Event.Revision;
 import dev.skep.server.e2e.chaos.Event.ScheduledRun;
 import dev.skep.server.e2e.chaos.Event.Snapshot;
+import dev.skep.server.e2e.chaos.Event.StandbyReport;
 import dev.skep.server.e2e.chaos.Event.Status;
 import dev.skep.server.e2e.chaos.Event.VolumeDeleted;
 import dev.skep.server.e2e.chaos.Event.Write;
@@ -33,6 +36,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 /** Gives each check histories that it must accept, and histories that it must reject. */
@@ -79,6 +83,46 @@ class ChecksTest {
     for (int second = from; second <= to; second += 2) {
       events.add(new Request(at(second), at(second + 1), "web", outcome, "503"));
     }
+  }
+
+  /** The first node writes two entries, and the second node writes one after a failover. */
+  private void failOver(int reportedSecond, Set<String> diverged) {
+    events.add(new JournalEntry(at(10), "node-1", "a/1"));
+    events.add(new JournalEntry(at(20), "node-1", "a/2"));
+    events.add(new StandbyReport(at(30), "node-1", at(reportedSecond)));
+    events.add(new StandbyReport(at(50), "node-2", Instant.MIN));
+    events.add(new JournalEntry(at(60), "node-2", "b/1"));
+    events.add(new StandbyReport(at(70), "node-2", at(65)));
+    events.add(new StandbyReport(at(80), "node-1", at(75)));
+    events.add(new JournalCopies(at(90), Set.of("a/1", "b/1"), diverged));
+  }
+
+  @Test
+  void failoverMayGiveUpEntriesAfterTheReportedTime() {
+    failOver(15, Set.of("a/1", "a/2"));
+    assertThat(violations()).isEmpty();
+  }
+
+  @Test
+  void failoverMustKeepEntriesBeforeTheReportedTime() {
+    failOver(25, Set.of("a/1", "a/2"));
+    assertViolation("JournalCheck", "a/2", "reported time");
+  }
+
+  @Test
+  void divergedCopyMustKeepTheEntriesThatAFailoverGaveUp() {
+    failOver(15, Set.of());
+    assertViolation("JournalCheck", "a/2", "diverged copy");
+  }
+
+  @Test
+  void oldWriterMustNotWriteAfterItsSuccessor() {
+    events.add(new JournalEntry(at(10), "node-1", "a/1"));
+    events.add(new JournalEntry(at(20), "node-2", "b/1"));
+    events.add(new JournalEntry(at(30), "node-1", "c/1"));
+    assertThat(violations()).isEmpty();
+    events.add(new JournalEntry(at(40), "node-2", "b/2"));
+    assertViolation("SingleWriterCheck", "b/2");
   }
 
   @Test

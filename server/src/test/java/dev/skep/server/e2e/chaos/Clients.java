@@ -7,6 +7,7 @@ import dev.skep.server.e2e.chaos.Event.Page;
 import dev.skep.server.e2e.chaos.Event.PortProbe;
 import dev.skep.server.e2e.chaos.Event.Read;
 import dev.skep.server.e2e.chaos.Event.Request;
+import dev.skep.server.e2e.chaos.Event.StandbyReport;
 import dev.skep.server.e2e.chaos.Event.Status;
 import dev.skep.server.e2e.chaos.Event.Write;
 import dev.skep.testbed.Host;
@@ -32,8 +33,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import tools.jackson.databind.JsonNode;
 
 /**
- * Sends requests to every route and to the loopback port through every node, and samples the status
- * and the expiring stacks on every manager.
+ * Sends requests to every route and to the loopback port through every node, and samples the
+ * status, the expiring stacks, and the standby on every manager.
  */
 final class Clients implements AutoCloseable {
   private static final Duration LEDGER_INTERVAL = Duration.ofSeconds(2);
@@ -48,7 +49,7 @@ final class Clients implements AutoCloseable {
   private static final int CURL_TIMED_OUT = 28;
 
   /** Enough for all clients, so that one that waits for a timeout delays no other. */
-  private static final int THREADS = 8 * ChaosCluster.HOSTS;
+  private static final int THREADS = 9 * ChaosCluster.HOSTS;
 
   private final ChaosCluster cluster;
   private final Recorder recorder;
@@ -65,6 +66,7 @@ final class Clients implements AutoCloseable {
     for (Host host : cluster.managers()) {
       repeat(host, STATUS_INTERVAL, () -> sampleStatus(host));
       repeat(host, STATUS_INTERVAL, () -> sampleExpiringStacks(host));
+      repeat(host, STATUS_INTERVAL, () -> sampleStandby(host));
     }
     for (Host host : cluster.hosts()) {
       repeat(host, LEDGER_INTERVAL, () -> append(host));
@@ -96,6 +98,20 @@ final class Clients implements AutoCloseable {
     cluster
         .expiringStacks(host)
         .ifPresent(stacks -> recorder.add(new ExpiringStacks(start, Instant.now(), stacks)));
+  }
+
+  private void sampleStandby(Host host) {
+    Instant start = Instant.now();
+    cluster
+        .get(host, "/volumes/" + Journal.VOLUME + "?fresh=true")
+        .ifPresent(volume -> {
+          JsonNode time = volume.path("standby").path("capturedAt");
+          recorder.add(
+              new StandbyReport(
+                  start,
+                  volume.path("node").asString(""),
+                  time.isString() ? Instant.parse(time.asString()) : Instant.MIN));
+        });
   }
 
   /** A running job is not a problem. Ignoring it subjects more of the run to the checks. */

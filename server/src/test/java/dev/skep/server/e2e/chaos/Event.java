@@ -5,6 +5,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /** An entry of the {@link History}. All hosts share one clock, so times are comparable. */
 sealed interface Event {
@@ -161,7 +162,34 @@ sealed interface Event {
   /** The start of a series of prunes, which may delete any volume that no service mounts. */
   record Prune(Instant start, String node) implements Event {}
 
-  /** A fault that hit a push or a move in the intended phase. */
+  /**
+   * An entry that the journal's writer has acknowledged.
+   *
+   * @param start a time after the entry was written
+   * @param id the ID of the writer's container, a slash, and a number
+   */
+  record JournalEntry(Instant start, String node, String id) implements Event {
+    String writer() {
+      return id.substring(0, id.indexOf('/'));
+    }
+  }
+
+  /**
+   * A linearizable read of the journal's volume.
+   *
+   * @param capturedAt the time of its standby, or {@link Instant#MIN} if it has no round
+   */
+  record StandbyReport(Instant start, String primary, Instant capturedAt) implements Event {}
+
+  /**
+   * The entries that a cluster has after its recovery.
+   *
+   * @param current the IDs in the journal's volume
+   * @param diverged the IDs in all of its diverged copies
+   */
+  record JournalCopies(Instant start, Set<String> current, Set<String> diverged) implements Event {}
+
+  /** A fault that hit a transfer in the intended phase. */
   record Interrupted(Instant start) implements Event {}
 
   /**

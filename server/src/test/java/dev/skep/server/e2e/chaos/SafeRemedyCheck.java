@@ -6,11 +6,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
 
-/** The first remedy of a problem does not give up data. The ledger always has a backup. */
+/**
+ * The first remedy of a problem does not give up data. The ledger always has a backup, and the
+ * journal a standby.
+ */
 final class SafeRemedyCheck implements Check {
   private static final Pattern UNSAFE =
       Pattern.compile(
-          "skep volume (release|rm) .*%s\\b.*|skep volume .*--force.*".formatted(Workload.VOLUME));
+          "skep volume (release|rm) .*(%s|%s)\\b.*|skep volume .*--force.*"
+              .formatted(Workload.VOLUME, Journal.VOLUME));
 
   @Override
   public List<Violation> violations(History history) {

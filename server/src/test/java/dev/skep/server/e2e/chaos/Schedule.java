@@ -20,15 +20,18 @@ final class Schedule {
   static final Duration ROUND = Duration.ofSeconds(50);
 
   /** The number of steps of each kind in a round. */
-  private record Mix(int faults, int actions, int transfers) {}
+  private record Mix(int faults, int actions, int transfers, int standbys) {}
 
   /** The first round has no transfer, because a single round must stay short. */
-  private static final Mix FIRST_ROUND = new Mix(6, 4, 0);
+  private static final Mix FIRST_ROUND = new Mix(6, 4, 0, 0);
 
-  private static final Mix LATER_ROUND = new Mix(6, 4, 2);
+  private static final Mix LATER_ROUND = new Mix(6, 4, 2, 1);
 
   /** Has fewer other steps, which would often keep a transfer from starting. */
-  private static final Mix TRANSFER_ROUND = new Mix(2, 2, 7);
+  private static final Mix TRANSFER_ROUND = new Mix(2, 2, 7, 0);
+
+  /** The operations on the standby run one after another, and a failover takes a minute. */
+  private static final Mix STANDBY_ROUND = new Mix(2, 2, 0, 5);
 
   /** The host that a step affects. It is looked up when the step starts. */
   enum Target {
@@ -59,25 +62,32 @@ final class Schedule {
   private final Deque<Operation> faults = new ArrayDeque<>();
   private final Deque<Operation> actions = new ArrayDeque<>();
   private final Deque<Operation> transfers = new ArrayDeque<>();
-  private final boolean favorsTransfers;
+  private final Deque<Operation> standbys = new ArrayDeque<>();
+  private final List<Mix> favoredMixes;
   private int rounds;
 
   /**
    * Creates a schedule.
    *
    * @param names the {@linkplain Faults#favoring faults to favor}, which may include {@link
-   *     Transfers#FAVOR}
+   *     Transfers#FAVOR} and {@link Standbys#FAVOR}
    * @throws IllegalArgumentException if a name is unknown
    */
   static Schedule favoring(long seed, String names) {
     List<String> faults = new ArrayList<>(Splitter.on(',').splitToList(names));
-    boolean transfers = faults.removeIf(Transfers.FAVOR::equals);
-    return new Schedule(seed, Faults.favoring(String.join(",", faults)), transfers);
+    List<Mix> mixes = new ArrayList<>();
+    if (faults.removeIf(Transfers.FAVOR::equals)) {
+      mixes.add(TRANSFER_ROUND);
+    }
+    if (faults.removeIf(Standbys.FAVOR::equals)) {
+      mixes.add(STANDBY_ROUND);
+    }
+    return new Schedule(seed, Faults.favoring(String.join(",", faults)), mixes);
   }
 
-  private Schedule(long seed, List<Operation> allFaults, boolean favorsTransfers) {
+  private Schedule(long seed, List<Operation> allFaults, List<Mix> favoredMixes) {
     this.allFaults = allFaults;
-    this.favorsTransfers = favorsTransfers;
+    this.favoredMixes = favoredMixes;
     // The first numbers of Random are similar for neighboring seeds, so the seed is mixed first.
     random = new Random(new SplittableRandom(seed).nextLong());
   }
@@ -85,7 +95,7 @@ final class Schedule {
   /** Returns the steps of the next round, in the order of their start. */
   List<Step> nextRound() {
     Mix usual = ++rounds == 1 ? FIRST_ROUND : LATER_ROUND;
-    Mix mix = favorsTransfers ? TRANSFER_ROUND : usual;
+    Mix mix = favoredMixes.isEmpty() ? usual : favoredMixes.get(rounds % favoredMixes.size());
     List<Step> steps = new ArrayList<>();
     for (int i = 0; i < mix.faults(); i++) {
       steps.add(step(draw(faults, allFaults)));
@@ -95,6 +105,9 @@ final class Schedule {
     }
     for (int i = 0; i < mix.transfers(); i++) {
       steps.add(step(draw(transfers, Transfers.ALL)));
+    }
+    for (int i = 0; i < mix.standbys(); i++) {
+      steps.add(step(draw(standbys, Standbys.ALL)));
     }
     steps.sort(Comparator.comparing(Step::offset));
     return steps;

@@ -53,6 +53,16 @@ class ScheduleTest {
   }
 
   @Test
+  void fewRoundsThatFavorTheStandbyCoverEveryOperation() {
+    assertThat(rounds(7, 4, "standby")).extracting(Step::operation).containsAll(Standbys.ALL);
+    assertThat(rounds(7, 2)).extracting(Step::operation).containsAnyElementsOf(Standbys.ALL);
+    assertThat(rounds(7, 8, "standby,transfer"))
+        .extracting(Step::operation)
+        .containsAll(Standbys.ALL)
+        .containsAll(Transfers.ALL);
+  }
+
+  @Test
   void seedOfTheIntegrationTestsHasTheStepsThatTheMakefileNames() {
     assertThat(rounds(102615, 1))
         .extracting(step -> step.operation().name())

@@ -2,25 +2,18 @@ package dev.skep.server.e2e.chaos;
 
 import static dev.skep.server.e2e.chaos.ChaosCluster.docker;
 import static dev.skep.server.e2e.chaos.ChaosCluster.retryLater;
-import static dev.skep.server.e2e.chaos.ChaosCluster.sleep;
 
-import dev.skep.server.e2e.chaos.Event.Interrupted;
 import dev.skep.server.e2e.chaos.Event.Leftovers;
 import dev.skep.server.e2e.chaos.Operation.Resource;
 import dev.skep.server.e2e.chaos.Schedule.Step;
 import dev.skep.testbed.Host;
 import dev.skep.testbed.process.Wait;
 import java.io.File;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
-import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
 
 /** Pushes, moves, and drains, each with a fault that begins in a certain phase of the transfer. */
 final class Transfers {
@@ -41,21 +34,6 @@ final class Transfers {
     }
   }
 
-  private enum Interruption {
-    CLI("killed CLI"),
-    LEADER("killed leader"),
-    SOURCE("killed source"),
-    TARGET("killed target"),
-    PARTITION("partition"),
-    PRUNE("prune");
-
-    private final String label;
-
-    Interruption(String label) {
-      this.label = label;
-    }
-  }
-
   /** All combinations of a transfer, a phase, and an interruption. */
   static final List<Operation> ALL = combinations();
 
@@ -63,14 +41,6 @@ final class Transfers {
   private static final String BANDWIDTH = "--bwlimit=8M";
 
   private static final String TIMEOUT = "--timeout=60s";
-
-  /** Other faults can keep a transfer from starting, so it is repeated for this long. */
-  private static final Duration START_TIMEOUT = Duration.ofSeconds(40);
-
-  /** Transfers of one kind run one after another, so their faults are short. */
-  private static final Duration MAX_FAULT_DURATION = Duration.ofSeconds(15);
-
-  private static final Duration POLL_INTERVAL = Duration.ofMillis(30);
 
   private final Workload workload;
   private final ChaosCluster cluster;
@@ -81,15 +51,7 @@ final class Transfers {
   private Transfers(Workload workload, Step step, Phase phase, Interruption interruption) {
     this.workload = workload;
     this.cluster = workload.cluster();
-    this.step =
-        new Step(
-            step.operation(),
-            step.offset(),
-            Stream.of(step.duration(), MAX_FAULT_DURATION)
-                .min(Comparator.naturalOrder())
-                .orElseThrow(),
-            step.target(),
-            step.choice());
+    this.step = step;
     this.phase = phase;
     this.interruption = interruption;
   }
@@ -111,7 +73,7 @@ final class Transfers {
   private static Operation operation(
       String kind, Consumer<Transfers> body, Resource resource, Phase phase, Interruption fault) {
     return Operation.of(
-        "%s with a %s in the %s phase".formatted(kind, fault.label, phase.label),
+        "%s with a %s in the %s phase".formatted(kind, fault.label(), phase.label),
         (workload, _, step) -> body.accept(new Transfers(workload, step, phase, fault)),
         resource);
   }
@@ -143,7 +105,9 @@ final class Transfers {
   /** Repeats the command if it fails, as an operator would. */
   private void interruptMove(List<String> command, Host source, Host target) {
     AtomicBoolean succeeded = new AtomicBoolean();
-    interrupt(
+    interruption.interrupt(
+        workload,
+        step,
         source,
         target,
         this::isMoveInPhase,
@@ -168,7 +132,13 @@ final class Transfers {
     Host target = cluster.otherThan(source).getFirst();
     Pushes.Attempt push = workload.pushes().newImage();
     long start = System.currentTimeMillis();
-    interrupt(source, target, () -> isPushInPhase(start), fault -> push.run(source, fault));
+    interruption.interrupt(
+        workload,
+        step,
+        source,
+        target,
+        () -> isPushInPhase(start),
+        fault -> push.run(source, fault));
   }
 
   private boolean isPushInPhase(long startMillis) {
@@ -187,64 +157,6 @@ final class Transfers {
   }
 
   /**
-   * Runs a transfer, and injects the fault as soon as it is in the phase.
-   *
-   * @param transfer runs the command, and passes its process to the given callback
-   */
-  private void interrupt(
-      Host source, Host target, BooleanSupplier isInPhase, Consumer<Consumer<Process>> transfer) {
-    Host victim =
-        switch (interruption) {
-          case CLI, SOURCE -> source;
-          case LEADER -> cluster.leader();
-          case TARGET -> target;
-          // The lowest digits of the choice have already selected a host.
-          case PARTITION, PRUNE -> step.choice() / 100 % 2 == 0 ? source : target;
-        };
-    Operation fault =
-        switch (interruption) {
-          case CLI, LEADER, SOURCE, TARGET -> Faults.named("kill skepd");
-          case PARTITION -> Faults.named("partition");
-          case PRUNE -> Faults.named("prune");
-        };
-    AtomicBoolean finished = new AtomicBoolean();
-    Consumer<Process> inject =
-        cli -> {
-          while (cli.isAlive() && !isInPhase.getAsBoolean()) {
-            sleep(POLL_INTERVAL);
-          }
-          if (!cli.isAlive()) {
-            finished.set(cli.exitValue() == 0);
-            return;
-          }
-          finished.set(true);
-          workload.recorder().add(new Interrupted(Instant.now()));
-          if (interruption == Interruption.CLI) {
-            workload.recorder().note("interrupting the transfer: kill the CLI");
-            cli.toHandle().destroyForcibly();
-          } else {
-            workload
-                .recorder()
-                .note("interrupting the transfer: %s (%s)".formatted(fault.name(), victim));
-            fault.body().run(workload, victim, step);
-          }
-        };
-    // A wait for the fault's resources would otherwise miss the phase.
-    cluster.withResources(
-        interruption == Interruption.CLI ? Set.of() : fault.needs(),
-        victim,
-        () -> {
-          var _ =
-              Wait.until(
-                  START_TIMEOUT,
-                  () -> {
-                    transfer.accept(inject);
-                    return finished.get() || retryLater();
-                  });
-        });
-  }
-
-  /**
    * Waits until the processes and temporary data of all transfers are gone, and records the rest.
    */
   static void awaitCleanup(Workload workload) {
@@ -256,21 +168,29 @@ final class Transfers {
             () -> {
               items.clear();
               for (Host host : cluster.hosts()) {
-                leftovers(cluster, host).forEach(item -> items.add(item + " on " + host));
+                leftovers(workload, host).forEach(item -> items.add(item + " on " + host));
               }
               return items.isEmpty() || retryLater();
             });
     workload.recorder().add(new Leftovers(Instant.now(), items));
   }
 
-  private static List<String> leftovers(ChaosCluster cluster, Host host) {
-    List<String> items = new ArrayList<>();
-    host.runningProcesses().stream()
+  /** Returns the rsync processes of a host, which belong to moves and to rounds. */
+  static List<ProcessHandle> rsyncProcesses(Host host) {
+    return host.runningProcesses().stream()
         .filter(process -> process.info().command().orElse("").endsWith("/rsync"))
-        .forEach(process -> items.add("rsync process " + process.pid()));
+        .toList();
+  }
+
+  private static List<String> leftovers(Workload workload, Host host) {
+    ChaosCluster cluster = workload.cluster();
+    List<String> items = new ArrayList<>();
+    rsyncProcesses(host).forEach(process -> items.add("rsync process " + process.pid()));
     docker(host, "volume", "ls", "--quiet", "--filter=name=skep-incomplete")
         .stdout()
         .lines()
+        // The journal's standby copy is incomplete too.
+        .skip(workload.journal().standby().filter(host::equals).stream().count())
         .forEach(marker -> items.add("the incomplete copy with the marker " + marker));
     cluster
         .layerFiles(host, "uploads")

@@ -61,6 +61,7 @@ final class Workload implements AutoCloseable {
   private final AtomicInteger version = new AtomicInteger();
   private final Set<Event> collected = new HashSet<>();
   private final Pushes pushes;
+  private final Journal journal;
   private final GitServer git;
   private final GitServer.Repository repository;
 
@@ -70,6 +71,7 @@ final class Workload implements AutoCloseable {
     this.files = cluster.bed().directory().resolve("workload");
     this.shared = files.resolve("shared");
     this.pushes = new Pushes(cluster, recorder, files);
+    this.journal = new Journal(cluster, recorder, shared);
     this.git = new GitServer(files.resolve("git"), InetAddress.ofLiteral(cluster.bed().gateway()));
     this.repository = git.create(SOURCE);
   }
@@ -84,6 +86,10 @@ final class Workload implements AutoCloseable {
 
   Pushes pushes() {
     return pushes;
+  }
+
+  Journal journal() {
+    return journal;
   }
 
   Backups backups() {
@@ -103,7 +109,7 @@ final class Workload implements AutoCloseable {
     values.put("WEB_IMAGE", cluster.bed().images().reference("skep/web:1"));
   }
 
-  /** Deploys both stacks, and waits until they run. */
+  /** Deploys the stacks, and waits until they run. */
   void deploy() {
     Host host = cluster.bed().host(1);
     write(shared.resolve("job.log"), "");
@@ -120,6 +126,8 @@ final class Workload implements AutoCloseable {
     render("append.sh");
     write(shared.resolve("report.sh"), template("report.sh"));
     cluster.skep(host, "apply", "-f", writeStack(false).toString()).orThrow();
+    write(shared.resolve("journal.sh"), template("journal.sh"));
+    cluster.skep(host, "apply", "-f", render("journal.yml").toString()).orThrow();
     commit(false);
     cluster
         .skep(

@@ -1,0 +1,130 @@
+package dev.skep.server.e2e.chaos;
+
+import static dev.skep.server.e2e.chaos.ChaosCluster.retryLater;
+import static dev.skep.server.e2e.chaos.ChaosCluster.sleep;
+
+import dev.skep.server.e2e.chaos.Event.Interrupted;
+import dev.skep.server.e2e.chaos.Operation.Resource;
+import dev.skep.server.e2e.chaos.Schedule.Step;
+import dev.skep.testbed.Host;
+import dev.skep.testbed.process.Wait;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+
+/** A short fault that hits a participant of a transfer from a source to a target. */
+enum Interruption {
+  CLI("killed CLI"),
+  LEADER("killed leader"),
+  SOURCE("killed source"),
+  TARGET("killed target"),
+  PARTITION("partition"),
+  PRUNE("prune");
+
+  /** Other faults can keep a transfer from starting, so it is repeated for this long. */
+  static final Duration START_TIMEOUT = Duration.ofSeconds(40);
+
+  /** Transfers of one kind run one after another, so their faults are short. */
+  private static final Duration MAX_DURATION = Duration.ofSeconds(15);
+
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(30);
+
+  private final String label;
+
+  Interruption(String label) {
+    this.label = label;
+  }
+
+  String label() {
+    return label;
+  }
+
+  /** Returns the host that the fault affects. */
+  Host victim(ChaosCluster cluster, Step step, Host source, Host target) {
+    return switch (this) {
+      case CLI, SOURCE -> source;
+      case LEADER -> cluster.leader();
+      case TARGET -> target;
+      // The lowest digits of the choice have already selected a host.
+      case PARTITION, PRUNE -> step.choice() / 100 % 2 == 0 ? source : target;
+    };
+  }
+
+  /** Returns the resources of the victim that {@link #inject} requires. */
+  Set<Resource> needs() {
+    return this == CLI ? Set.of() : fault().needs();
+  }
+
+  /** Runs the fault on a host. This does not apply to {@link #CLI}. */
+  void inject(Workload workload, Host victim, Step step) {
+    workload.recorder().add(new Interrupted(Instant.now()));
+    workload
+        .recorder()
+        .note("interrupting the transfer: %s (%s)".formatted(fault().name(), victim));
+    Duration duration =
+        step.duration().compareTo(MAX_DURATION) < 0 ? step.duration() : MAX_DURATION;
+    Step limited =
+        new Step(step.operation(), step.offset(), duration, step.target(), step.choice());
+    fault().body().run(workload, victim, limited);
+  }
+
+  private Operation fault() {
+    return switch (this) {
+      case CLI, LEADER, SOURCE, TARGET -> Faults.named("kill skepd");
+      case PARTITION -> Faults.named("partition");
+      case PRUNE -> Faults.named("prune");
+    };
+  }
+
+  /**
+   * Runs a command that transfers data, and injects the fault as soon as it is in a phase.
+   *
+   * @param transfer runs the command, and passes its process to the given callback
+   */
+  void interrupt(
+      Workload workload,
+      Step step,
+      Host source,
+      Host target,
+      BooleanSupplier isInPhase,
+      Consumer<Consumer<Process>> transfer) {
+    Host victim = victim(workload.cluster(), step, source, target);
+    AtomicBoolean finished = new AtomicBoolean();
+    Consumer<Process> inject =
+        cli -> {
+          while (cli.isAlive() && !isInPhase.getAsBoolean()) {
+            sleep(POLL_INTERVAL);
+          }
+          if (!cli.isAlive()) {
+            finished.set(cli.exitValue() == 0);
+            return;
+          }
+          finished.set(true);
+          if (this == CLI) {
+            workload.recorder().add(new Interrupted(Instant.now()));
+            workload.recorder().note("interrupting the transfer: kill the CLI");
+            cli.toHandle().destroyForcibly();
+          } else {
+            inject(workload, victim, step);
+          }
+        };
+    // A wait for the fault's resources would otherwise miss the phase.
+    workload
+        .cluster()
+        .withResources(
+            needs(),
+            victim,
+            () -> {
+              var _ =
+                  Wait.until(
+                      START_TIMEOUT,
+                      () -> {
+                        transfer.accept(inject);
+                        return finished.get() || retryLater();
+                      });
+            });
+  }
+}

@@ -1,0 +1,138 @@
+package dev.skep.server.e2e.chaos;
+
+import static dev.skep.server.e2e.chaos.ChaosCluster.docker;
+import static dev.skep.server.e2e.chaos.ChaosCluster.exec;
+import static dev.skep.server.e2e.chaos.ChaosCluster.retryLater;
+import static dev.skep.server.e2e.chaos.ChaosCluster.write;
+
+import com.google.common.base.CharMatcher;
+import com.google.common.base.Splitter;
+import dev.skep.server.e2e.chaos.Event.JournalCopies;
+import dev.skep.server.e2e.chaos.Event.JournalEntry;
+import dev.skep.testbed.Host;
+import dev.skep.testbed.process.Wait;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import tools.jackson.databind.JsonNode;
+
+/** The service with a standby. Its writer appends entries to a volume. */
+final class Journal {
+  static final String STACK = "journal";
+  static final String SERVICE = "journal_writer";
+  static final String VOLUME = "journal_data";
+
+  /** A node that has returned needs some time to rename its diverged copy. */
+  private static final Duration READ_TIMEOUT = Duration.ofMinutes(1);
+
+  private final ChaosCluster cluster;
+  private final Recorder recorder;
+  private final Path shared;
+  private final Instant boot = Instant.now().minus(uptime(read(Path.of("/proc/uptime"))));
+  private int collected;
+
+  /** Creates an instance whose writer logs to a directory that all hosts share. */
+  Journal(ChaosCluster cluster, Recorder recorder, Path shared) {
+    this.cluster = cluster;
+    this.recorder = recorder;
+    this.shared = shared;
+    write(shared.resolve("journal.log"), "");
+  }
+
+  /** Returns the API's view of the volume, or empty if no manager responds. */
+  Optional<JsonNode> view() {
+    return cluster.getFromAny("/volumes/" + VOLUME);
+  }
+
+  /** Returns the host to which the volume is bound, or the first host if that is unknown. */
+  Host primary() {
+    return cluster.hostOrFirst(view().map(volume -> volume.path("node").asString("")).orElse(""));
+  }
+
+  /** Returns the host that receives the rounds, or empty if there is none. */
+  Optional<Host> standby() {
+    return view()
+        .map(volume -> volume.path("standby").path("target").asString(""))
+        .filter(name -> !name.isEmpty())
+        .map(cluster.bed()::host);
+  }
+
+  /** Makes the writer also rewrite a large file while an operation runs. */
+  void withChurn(Runnable operation) {
+    Path flag = write(shared.resolve("churn"), "");
+    try {
+      operation.run();
+    } finally {
+      flag.toFile().delete();
+    }
+  }
+
+  /** Records the acknowledged entries, and the copies that have them. No fault may be active. */
+  void readCopies() {
+    collectEntries();
+    Instant start = Instant.now();
+    List<String> acknowledged =
+        recorder.history().all(JournalEntry.class).stream().map(JournalEntry::id).toList();
+    Set<String> current = new HashSet<>();
+    Set<String> diverged = new HashSet<>();
+    var _ =
+        Wait.until(
+            READ_TIMEOUT,
+            () -> {
+              current.clear();
+              current.addAll(entries(primary(), VOLUME));
+              diverged.clear();
+              for (Host host : cluster.hosts()) {
+                docker(host, "volume", "ls", "--quiet", "--filter=name=" + VOLUME + "-diverged-")
+                    .stdout()
+                    .lines()
+                    .forEach(copy -> diverged.addAll(entries(host, copy)));
+              }
+              return acknowledged.stream()
+                      .allMatch(entry -> current.contains(entry) || diverged.contains(entry))
+                  || retryLater();
+            });
+    recorder.add(new JournalCopies(start, current, diverged));
+    recorder.note(
+        "the journal has %d of %d acknowledged entries"
+            .formatted(
+                acknowledged.stream().filter(current::contains).count(), acknowledged.size()));
+  }
+
+  private void collectEntries() {
+    String log = read(shared.resolve("journal.log"));
+    List<String> lines = log.substring(0, log.lastIndexOf('\n') + 1).lines().toList();
+    for (String line : lines.subList(collected, lines.size())) {
+      String[] fields = line.split(" ", -1);
+      recorder.add(new JournalEntry(boot.plus(uptime(line)), fields[1], fields[2]));
+    }
+    collected = lines.size();
+  }
+
+  private static List<String> entries(Host host, String volume) {
+    String data = docker(host, "volume", "inspect", "--format={{.Mountpoint}}", volume).text();
+    return Splitter.on(CharMatcher.whitespace())
+        .omitEmptyStrings()
+        .splitToList(exec(host, "cat", data + "/entries").stdout());
+  }
+
+  /** Parses the seconds at the start of a line. */
+  private static Duration uptime(String line) {
+    return Duration.parse("PT" + line.substring(0, line.indexOf(' ')) + "S");
+  }
+
+  private static String read(Path file) {
+    try {
+      return Files.readString(file);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+}

@@ -1,0 +1,14 @@
+name: journal
+services:
+  writer:
+    image: "@WEB_IMAGE@"
+    entrypoint: [sh, /shared/journal.sh]
+    environment: {NODE: "{{.Node.Hostname}}"}
+    network_mode: none
+    stop_grace_period: 3s
+    volumes: ["data:/data", "@SHARED@:/shared"]
+    x-skep:
+      singleton: true
+      standby: {every: 10s, max_pause: 5s, failover: automatic, max_age: 10m}
+volumes:
+  data: {}
