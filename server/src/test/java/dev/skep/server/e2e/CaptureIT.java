@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.skep.api.Id;
+import dev.skep.api.value.CapturePurpose;
 import dev.skep.server.leader.volume.NodeCaptures;
 import dev.skep.server.leader.volume.RsyncTransfer;
 import dev.skep.server.leader.volume.VolumeCaptures;
@@ -140,7 +141,7 @@ class CaptureIT {
     return new Request(
         new Id(0, 0),
         Map.of("data", VolumeCaptures.ANY_STAMP),
-        VolumeCaptures.Purpose.STANDBY,
+        CapturePurpose.STANDBY,
         new Id(0, ++ids),
         1,
         maxPause);

@@ -15,13 +15,13 @@ import dev.skep.api.model.Task;
 import dev.skep.api.model.VolumeRestore;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.VolumeUse;
+import dev.skep.api.value.CapturePurpose;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.TaskState;
 import dev.skep.server.leader.backup.BackupTask;
 import dev.skep.server.leader.backup.FakeRestic;
 import dev.skep.server.leader.runtime.LeaderTaskRunner;
 import dev.skep.server.leader.volume.FakeVolumeStore;
-import dev.skep.server.leader.volume.VolumeCaptures.Purpose;
 import dev.skep.server.leader.volume.VolumeException;
 import dev.skep.server.leader.volume.VolumeTransfer;
 import dev.skep.server.rest.CliFixture.CliResult;
@@ -301,7 +301,7 @@ class CliVolumeBackupTest {
 
     assertThat(error(0, "backup", "run", "--wait", name)).doesNotContain("not consistent");
 
-    assertThat(manager.volumes(SELF).capture(name, Purpose.BACKUP)).isEmpty();
+    assertThat(manager.volumes(SELF).capture(name, CapturePurpose.BACKUP)).isEmpty();
     assertThat(cli.runOk("backup", "snapshots", name)).contains("complete, not consistent");
   }
 
@@ -310,7 +310,7 @@ class CliVolumeBackupTest {
     deploy(COMMAND);
     CountDownLatch resume = runUntil("backup", "backup", "run", name);
 
-    manager.volumes(SELF).dropCapture(name, Purpose.BACKUP);
+    manager.volumes(SELF).dropCapture(name, CapturePurpose.BACKUP);
     resume.countDown();
 
     assertThat(awaitRun().message()).contains("the capture was changed or deleted");
@@ -323,7 +323,7 @@ class CliVolumeBackupTest {
     cli.runOk("service", "scale", name + "_db=0");
     Polling.until(() -> VolumeUse.usersOn(state(), SELF, name).isEmpty());
     CountDownLatch resume = runUntil("backup", "backup", "run", name);
-    assertThat(manager.volumes(SELF).capture(name, Purpose.BACKUP)).isEmpty();
+    assertThat(manager.volumes(SELF).capture(name, CapturePurpose.BACKUP)).isEmpty();
 
     cli.runOk("service", "scale", name + "_db=1");
     awaitRunningOn(SELF);

@@ -6,6 +6,7 @@ import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.value.CapturePurpose;
 import dev.skep.controllers.backup.BackupObservation.CaptureStatus;
 import dev.skep.controllers.backup.BackupStep;
 import dev.skep.server.leader.volume.VolumeCaptures;
@@ -130,7 +131,7 @@ final class RunCaptures {
     return new VolumeCaptures.Request(
         node,
         volumes.stream().collect(Collectors.toMap(name -> name, name -> stampOf(state, name))),
-        VolumeCaptures.Purpose.BACKUP,
+        CapturePurpose.BACKUP,
         // A repeated step must not give other files the ID of an earlier attempt.
         Id.derive(run, "capture " + UUID.randomUUID()),
         term,

@@ -10,7 +10,6 @@ import dev.skep.agent.transfer.TransferMessage.Succeeded;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.VolumeStamp;
-import dev.skep.api.value.CapturePurpose;
 import dev.skep.api.value.Quantities;
 import dev.skep.api.wire.compose.ComposeValues;
 import java.time.Duration;
@@ -45,7 +44,7 @@ public record NodeCaptures(RsyncTransfer transfer) implements VolumeCaptures {
 
   @Override
   public boolean isValid(Request request) throws InterruptedException {
-    CheckCapture check = new CheckCapture(namesOf(request), purposeOf(request), request.id());
+    CheckCapture check = new CheckCapture(namesOf(request), request.purpose(), request.id());
     return transfer.call(request.node(), check, CaptureValidity.class).valid();
   }
 
@@ -57,7 +56,7 @@ public record NodeCaptures(RsyncTransfer transfer) implements VolumeCaptures {
         new Capture(
             namesOf(request),
             stamps,
-            purposeOf(request),
+            request.purpose(),
             request.id(),
             transfer.tokens().forTerm(request.term()),
             request.maxPause(),
@@ -106,13 +105,6 @@ public record NodeCaptures(RsyncTransfer transfer) implements VolumeCaptures {
 
   private static List<String> namesOf(Request request) {
     return request.volumes().keySet().stream().sorted().toList();
-  }
-
-  private static CapturePurpose purposeOf(Request request) {
-    return switch (request.purpose()) {
-      case STANDBY -> CapturePurpose.STANDBY;
-      case BACKUP -> CapturePurpose.BACKUP;
-    };
   }
 
   private static Duration clamp(Duration value, Duration max) {

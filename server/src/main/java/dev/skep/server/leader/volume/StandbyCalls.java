@@ -4,6 +4,7 @@ import dev.skep.admission.volume.VolumeLookup;
 import dev.skep.api.Id;
 import dev.skep.api.model.Standby;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.value.CapturePurpose;
 import dev.skep.api.value.StoredVolume;
 import dev.skep.controllers.volume.StandbyProgress;
 import dev.skep.controllers.volume.StandbyStep;
@@ -131,7 +132,7 @@ record StandbyCalls(
             new VolumeCaptures.Request(
                 step.plan().primary(),
                 step.plan().stamps(),
-                VolumeCaptures.Purpose.STANDBY,
+                CapturePurpose.STANDBY,
                 step.id(),
                 term,
                 step.maxPause()));

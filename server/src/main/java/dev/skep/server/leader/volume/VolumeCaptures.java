@@ -2,6 +2,7 @@ package dev.skep.server.leader.volume;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.VolumeStamp;
+import dev.skep.api.value.CapturePurpose;
 import java.time.Duration;
 import java.util.Map;
 
@@ -45,12 +46,6 @@ public interface VolumeCaptures {
    */
   boolean isValid(Request request) throws InterruptedException;
 
-  /** The user of a capture. Each has its own directory, so neither waits for the other. */
-  enum Purpose {
-    STANDBY,
-    BACKUP
-  }
-
   /**
    * The parameters of a capture.
    *
@@ -61,7 +56,7 @@ public interface VolumeCaptures {
   record Request(
       Id node,
       Map<String, VolumeStamp> volumes,
-      Purpose purpose,
+      CapturePurpose purpose,
       Id id,
       long term,
       Duration maxPause) {}

@@ -6,8 +6,8 @@ import dev.skep.agent.runtime.ContainerRunner.Request;
 import dev.skep.agent.runtime.RegistryCredentials;
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.api.model.ContainerSpec.Mount;
+import dev.skep.api.value.CapturePurpose;
 import dev.skep.server.leader.volume.FakeVolumeStore;
-import dev.skep.server.leader.volume.VolumeCaptures.Purpose;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -163,7 +163,7 @@ public final class FakeRestic {
             request.mounts().getFirst().type() == Mount.Type.VOLUME
                 ? volumes.get(volume)
                 : volumes
-                    .capture(volume, Purpose.BACKUP)
+                    .capture(volume, CapturePurpose.BACKUP)
                     .map(FakeVolumeStore.Capture::archive)
                     .orElse(new byte[0]);
         yield "snapshot " + add(request, arguments.get(1), archive) + " saved\n";

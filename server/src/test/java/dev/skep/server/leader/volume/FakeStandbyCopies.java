@@ -2,6 +2,7 @@ package dev.skep.server.leader.volume;
 
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.api.Id;
+import dev.skep.api.value.CapturePurpose;
 import dev.skep.api.value.StoredVolume;
 import java.time.Duration;
 import java.util.List;
@@ -75,7 +76,7 @@ public final class FakeStandbyCopies implements StandbyCopies {
           byte[] files =
               stores
                   .apply(source)
-                  .capture(target.volume(), VolumeCaptures.Purpose.STANDBY)
+                  .capture(target.volume(), CapturePurpose.STANDBY)
                   .filter(capture -> capture.id().equals(round.capture()))
                   .orElseThrow(() -> new RuntimeFailure.Rejected("the source has another capture"))
                   .archive();

@@ -1,6 +1,7 @@
 package dev.skep.server.leader.volume;
 
 import dev.skep.api.Id;
+import dev.skep.api.value.CapturePurpose;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -55,7 +56,7 @@ public final class FakeVolumeCaptures implements VolumeCaptures {
     requests.add(request);
     beforeCapture.run(request);
     FakeVolumeStore store = open(request);
-    Purpose purpose = request.purpose();
+    CapturePurpose purpose = request.purpose();
     List<Id> ids =
         request.volumes().keySet().stream()
             .map(name ->

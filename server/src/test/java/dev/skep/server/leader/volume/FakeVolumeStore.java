@@ -6,9 +6,9 @@ import dev.skep.agent.runtime.VolumeStore;
 import dev.skep.api.Id;
 import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.model.VolumeStamp;
+import dev.skep.api.value.CapturePurpose;
 import dev.skep.api.value.StoredVolume;
 import dev.skep.server.leader.volume.StandbyCopies.Round;
-import dev.skep.server.leader.volume.VolumeCaptures.Purpose;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -33,7 +33,7 @@ public final class FakeVolumeStore implements VolumeStore {
   private final Map<String, String> copies = new ConcurrentHashMap<>();
   private final Set<String> incompleteCopies = ConcurrentHashMap.newKeySet();
   private final Map<String, Boolean> standaloneIsRunning = new ConcurrentHashMap<>();
-  private final Map<String, Map<Purpose, Capture>> captures = new ConcurrentHashMap<>();
+  private final Map<String, Map<CapturePurpose, Capture>> captures = new ConcurrentHashMap<>();
   private final Map<String, List<HeldRound>> rounds = new ConcurrentHashMap<>();
   private final AtomicLong highestTerm = new AtomicLong();
   private final Consumer<VolumeInventory> inventory;
@@ -246,15 +246,15 @@ public final class FakeVolumeStore implements VolumeStore {
     }
   }
 
-  public Optional<Capture> capture(String name, Purpose purpose) {
+  public Optional<Capture> capture(String name, CapturePurpose purpose) {
     return Optional.ofNullable(captures.getOrDefault(name, Map.of()).get(purpose));
   }
 
-  void putCapture(String name, Purpose purpose, Capture capture) {
+  void putCapture(String name, CapturePurpose purpose, Capture capture) {
     captures.computeIfAbsent(name, _ -> new ConcurrentHashMap<>()).put(purpose, capture);
   }
 
-  public void dropCapture(String name, Purpose purpose) {
+  public void dropCapture(String name, CapturePurpose purpose) {
     captures.getOrDefault(name, new HashMap<>()).remove(purpose);
   }
 
