@@ -66,6 +66,17 @@ class CgroupKillerTest {
   }
 
   @Test
+  void thawsThePauseGroupOnCgroupV1() throws IOException {
+    Path group = files.resolve("groups/freezer/docker").resolve(CONTAINER);
+    Path state = Files.createDirectories(group.resolve("skep-pause")).resolve("freezer.state");
+    Files.writeString(state, "FROZEN");
+
+    killerForCgroup("12:freezer:/docker/" + CONTAINER + "/skep-pause").kill(CONTAINER);
+
+    assertThat(state).hasContent("THAWED");
+  }
+
+  @Test
   void doesNotKillProcessesOfOtherContainers() throws IOException {
     assertThat(killerForCgroup("0::/docker/" + "d".repeat(64)).kill(CONTAINER)).isFalse();
     assertThat(process.isAlive()).isTrue();
