@@ -215,7 +215,7 @@ final class Freezer {
       return Duration.ofNanos(System.nanoTime() - start);
     }
 
-    /** Returns how long the writers were frozen, after the pause has been closed. */
+    /** Returns how long the writers were frozen at most, after the pause has been closed. */
     synchronized Duration length() {
       return length;
     }
@@ -238,12 +238,20 @@ final class Freezer {
       ended = true;
       boolean removed = false;
       try {
-        if (late) {
-          groups.forEach(Freezer::thaw);
+        for (PauseGroup group : groups) {
+          try {
+            if (late) {
+              group.thaw();
+            } else {
+              group.release();
+            }
+          } catch (IOException _) {
+            // The removal repeats this, and reports the failure.
+          }
         }
+        length = elapsed();
         removed = remove(groups);
       } finally {
-        length = elapsed().compareTo(limit) < 0 ? elapsed() : limit;
         guard.end(removed);
         turn.release();
       }
@@ -253,14 +261,6 @@ final class Freezer {
     @Override
     public void close() {
       end(false);
-    }
-  }
-
-  private static void thaw(PauseGroup group) {
-    try {
-      group.thaw();
-    } catch (IOException _) {
-      // The removal repeats this, and reports the failure.
     }
   }
 }

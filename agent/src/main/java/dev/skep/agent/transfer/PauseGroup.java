@@ -170,14 +170,19 @@ record PauseGroup(Path directory) {
     }
   }
 
-  /** Moves the processes back, which thaws them, and deletes the group if it exists. */
-  void remove() throws IOException {
+  /** Moves the processes back, which thaws them. Does nothing if the group does not exist. */
+  void release() throws IOException {
     try {
       // A process that ran in the group could look there for its resource limits.
       move(directory, parent());
     } finally {
       thaw();
     }
+  }
+
+  /** Releases the processes, and deletes the group if it exists. This can take a second. */
+  void remove() throws IOException {
+    release();
     for (int attempt = 1; ; attempt++) {
       try {
         Files.deleteIfExists(directory);

@@ -23,7 +23,6 @@ import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Freezes real processes in each cgroup hierarchy of the host. */
-@Tag("soak")
 @ParameterizedClass
 @MethodSource("dev.skep.agent.transfer.TestContainer#hierarchies")
 class FreezerIT {
@@ -72,6 +71,7 @@ class FreezerIT {
   }
 
   @Test
+  @Tag("soak")
   void freezesNestedGroupsWithoutPausingTheContainer() throws Exception {
     container.remove();
     String nested = "mkdir $0/in; sh -c 'echo $$ > $0/cgroup.procs; touch ready; %s' $0/in & ";
@@ -90,6 +90,7 @@ class FreezerIT {
   }
 
   @Test
+  @Tag("soak")
   void containerThatAUserHasPausedStaysPaused() throws Exception {
     container.setPaused(true);
 
@@ -102,6 +103,7 @@ class FreezerIT {
   }
 
   @Test
+  @Tag("soak")
   void deadlineEndsAPauseWhoseOwnerHangs() throws Exception {
     try (Freezer.Pause pause = prepare(container.writer(), Duration.ofSeconds(1))) {
       try {
@@ -118,6 +120,7 @@ class FreezerIT {
   }
 
   @Test
+  @Tag("soak")
   void healthCheckShortensThePause() throws Exception {
     VolumeWriter plain = container.writer();
     Optional<Duration> tolerance = Optional.of(Duration.ofSeconds(1));
@@ -134,6 +137,7 @@ class FreezerIT {
   }
 
   @Test
+  @Tag("soak")
   void earlyThawInvalidatesThePause() throws Exception {
     try (Freezer.Pause pause = freeze(LONG)) {
       new PauseGroup(container.pauseGroup()).thaw();
@@ -141,6 +145,22 @@ class FreezerIT {
       assertThatThrownBy(pause::requireUninterrupted).hasMessageContaining("ended the pause");
     }
     assertRuns();
+  }
+
+  @Test
+  @Tag("soak")
+  void groupThatCannotBeDeletedDoesNotProlongThePause() throws Exception {
+    long start = System.nanoTime();
+    Freezer.Pause pause = freeze(LONG);
+    Files.createDirectory(container.pauseGroup().resolve("busy"));
+
+    pause.close();
+
+    // The attempts to delete the group take a second.
+    assertThat(pause.length())
+        .isLessThan(Duration.ofNanos(System.nanoTime() - start).minusMillis(500));
+    long size = Files.size(directory.resolve("log"));
+    await().atMost(TIMEOUT).until(() -> Files.size(directory.resolve("log")) > size);
   }
 
   @Test
@@ -153,6 +173,7 @@ class FreezerIT {
   }
 
   @Test
+  @Tag("soak")
   void stoppedDaemonLeavesNothingFrozen() throws Exception {
     Process daemon = startDaemon(Duration.ofSeconds(3));
 
@@ -162,6 +183,7 @@ class FreezerIT {
   }
 
   @Test
+  @Tag("soak")
   void nextDaemonThawsIfAllProcessesWereKilled() throws Exception {
     Process daemon = startDaemon(LONG);
     List<ProcessHandle> all = new ArrayList<>(daemon.descendants().toList());
