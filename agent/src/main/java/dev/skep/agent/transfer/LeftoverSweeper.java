@@ -1,7 +1,7 @@
 package dev.skep.agent.transfer;
 
 import dev.skep.agent.runtime.RuntimeFailure;
-import dev.skep.net.netlink.KernelException;
+import dev.skep.api.value.StoredVolume;
 import java.io.IOException;
 import java.nio.file.DirectoryIteratorException;
 import java.nio.file.DirectoryStream;
@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -53,7 +54,7 @@ final class LeftoverSweeper implements Runnable {
         if (previous.contains(directory)) {
           delete(directory);
         }
-      } catch (IOException | RuntimeFailure | KernelException e) {
+      } catch (IOException | RuntimeFailure | RuntimeException e) {
         LOG.warn("cannot delete the unused files in {}; will retry: {}", directory, e.getMessage());
       }
     }
@@ -89,9 +90,12 @@ final class LeftoverSweeper implements Runnable {
 
   private void delete(Path directory) throws IOException, RuntimeFailure, InterruptedException {
     String name = String.valueOf(directory.getFileName());
+    Optional<StoredVolume> volume = server.volumes().find(name).filter(it -> !it.incomplete());
     if (isParked(directory)) {
-      server.withEngine(store -> store.remove(name));
-    } else if (server.volumes().find(name).filter(volume -> !volume.incomplete()).isPresent()) {
+      if (volume.filter(it -> it.labels().containsKey(VolumeHandover.PARKED_LABEL)).isPresent()) {
+        server.withEngine(store -> store.remove(name));
+      }
+    } else if (volume.isPresent()) {
       try (Sandbox sandbox = server.sandbox(directory, true, true)) {
         sandbox.deleteEntries(
             List.of(RoundStore.SIBLING, RoundStore.PROMOTED, RoundDirectories.MIRROR_STATE));

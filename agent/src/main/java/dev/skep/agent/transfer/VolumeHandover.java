@@ -32,6 +32,9 @@ record VolumeHandover(VolumeStore store) {
    */
   static final String PARKED_PREFIX = "skep-incomplete-previous-";
 
+  /** The label that distinguishes a parked volume from a user's volume with a similar name. */
+  static final String PARKED_LABEL = "dev.skep.parked";
+
   /** The label of a renamed volume that has its previous name. */
   private static final String RENAMED_LABEL = "dev.skep.renamed-from";
 
@@ -107,7 +110,9 @@ record VolumeHandover(VolumeStore store) {
     }
     Optional<StoredVolume> parked = store.inspect(parkedName);
     if (parked.isPresent() && store.inspect(name).isEmpty()) {
-      store.createCopy(template(name, parked.get().labels(), parked.get()), copy);
+      Map<String, String> labels = new HashMap<>(parked.get().labels());
+      labels.remove(PARKED_LABEL);
+      store.createCopy(template(name, labels, parked.get()), copy);
     }
     StoredVolume created =
         store
@@ -134,7 +139,9 @@ record VolumeHandover(VolumeStore store) {
               .formatted(volume.name()));
     }
     requireUnused(volume.name());
-    giveFilesIfPossible(volume, create(parkedName, volume.labels(), volume));
+    Map<String, String> labels = new HashMap<>(volume.labels());
+    labels.put(PARKED_LABEL, "true");
+    giveFilesIfPossible(volume, create(parkedName, labels, volume));
     store.removeIfUnchanged(volume);
   }
 

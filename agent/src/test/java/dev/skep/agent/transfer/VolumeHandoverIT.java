@@ -203,7 +203,10 @@ class VolumeHandoverIT {
   @Test
   void leftoversAreDeletedBySecondSweepAfterTheCopyIsBound(@TempDir Path run) throws Exception {
     store.createCopy(template("data", Map.of()), "c1");
-    store.createProtected(template(VolumeHandover.PARKED_PREFIX + "c1", Map.of()));
+    store.createProtected(
+        template(VolumeHandover.PARKED_PREFIX + "c1", Map.of(VolumeHandover.PARKED_LABEL, "true")));
+    String similar = VolumeHandover.PARKED_PREFIX + "stack_data";
+    store.createProtected(template(similar, Map.of()));
     Path data = path("data");
     Path sibling = data.resolveSibling(RoundStore.SIBLING);
     Shell.run(data, "echo rows > file; cp -a . ../skep-round; touch ../skep-rounds.json");
@@ -221,7 +224,7 @@ class VolumeHandoverIT {
 
     assertThat(Shell.run(data, "ls .. | xargs")).isEqualTo("_data skep-stamp");
     assertThat(data.resolve("file")).hasContent("rows");
-    assertThat(volumes()).containsExactly("data");
+    assertThat(volumes()).containsExactlyInAnyOrder("data", similar);
   }
 
   private static TransferServer listen(Path directory) throws IOException {
