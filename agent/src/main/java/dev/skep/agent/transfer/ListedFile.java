@@ -32,6 +32,9 @@ record ListedFile(
   /** The number of fields in the format. The path is the last one. */
   static final int FIELDS = 8;
 
+  /** The length from which rsync and rm cannot use a path. */
+  static final int PATH_MAX = 4096;
+
   private static final int BLOCK_BYTES = 512;
 
   /** A smaller file can be stored in its inode, and then has no blocks. */
@@ -42,7 +45,7 @@ record ListedFile(
   /**
    * Parses a line in {@link #FORMAT}, which may be from a compromised node.
    *
-   * @throws ProtocolException if it is malformed, or if its path is outside the volume
+   * @throws ProtocolException if it is malformed, or if its path is too long or outside the volume
    */
   static ListedFile parse(String line) throws ProtocolException {
     String[] fields = line.split(" ", FIELDS);
@@ -61,6 +64,9 @@ record ListedFile(
         if (!isInsideVolume(file.path)) {
           throw new ProtocolException(
               "the source listed a path outside the volume: " + printable(file.path));
+        } else if (file.path.length() >= PATH_MAX) {
+          throw new ProtocolException(
+              "the volume has a path that is too long to copy; delete or move " + file.name());
         }
         return file;
       }

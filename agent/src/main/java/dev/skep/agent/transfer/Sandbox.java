@@ -57,9 +57,12 @@ final class Sandbox implements AutoCloseable {
             new ChrootDirectory.Content(volume, ListedFile.ROOT.substring(1), writable));
   }
 
-  /** Returns the directory of the host that the programs see as {@link ListedFile#ROOT}. */
+  /**
+   * Returns the path at which this process reaches {@link ListedFile#ROOT}. It leads to the same
+   * directory after a restore has replaced the volume's data.
+   */
   Path volume() {
-    return volume;
+    return Path.of(root() + ListedFile.ROOT);
   }
 
   HostPrograms programs() {
@@ -83,14 +86,18 @@ final class Sandbox implements AutoCloseable {
     return track(confined(command).redirectInput(lines.toFile()).start(), _ -> true);
   }
 
-  /** Passes the volume's files to a reader, as lines for {@link ListedFile} that are sorted. */
+  /**
+   * Passes the volume's files to a reader, as lines for {@link ListedFile} that are sorted. The
+   * first path that is too long ends the search, and {@link ListedFile#parse} rejects it. The list
+   * would otherwise grow with the square of a tree's depth, and could fill the disk.
+   */
   void list(OutputReader reader) throws IOException, InterruptedException {
+    List<String> search = new ArrayList<>(List.of(programs.path("find"), ListedFile.ROOT));
+    search.addAll(List.of("-printf", ListedFile.FORMAT));
+    search.addAll(List.of("-path", "?".repeat(ListedFile.PATH_MAX) + "*", "-quit"));
     List<Process> pipeline =
         ProcessBuilder.startPipeline(
-            List.of(
-                confined(
-                    List.of(programs.path("find"), ListedFile.ROOT, "-printf", ListedFile.FORMAT)),
-                sorter("-t", " ", "-k", String.valueOf(ListedFile.FIELDS))));
+            List.of(confined(search), sorter("-t", " ", "-k", String.valueOf(ListedFile.FIELDS))));
     pipeline.getFirst().getOutputStream().close();
     try (ChildProcess find = track(pipeline.getFirst(), line -> !(live && isVanished(line)));
         ChildProcess sort = track(pipeline.getLast(), _ -> true)) {

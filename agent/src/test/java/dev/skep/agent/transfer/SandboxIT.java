@@ -66,6 +66,19 @@ class SandboxIT {
   }
 
   @Test
+  void passCannotReachTheDataThatARestoreHasPutInItsPlace() throws Exception {
+    Files.createFile(copy.resolve("partial"));
+    Files.move(copy, directory.resolve("previous"));
+    Files.createFile(Files.createDirectory(copy).resolve("restored"));
+
+    try (FileTree files = new FileTree(target.volume());
+        var partial = files.find("/volume/partial")) {
+      assertThat(partial).isNotNull();
+      assertThat(files.find("/volume/restored")).isNull();
+    }
+  }
+
+  @Test
   void linksInTheCopyDoNotLeadOutsideTheVolume() throws Exception {
     Files.createSymbolicLink(copy.resolve("absolute"), outside);
     Files.createSymbolicLink(copy.resolve("relative"), Path.of("../outside"));
