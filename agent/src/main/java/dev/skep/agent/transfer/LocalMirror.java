@@ -109,7 +109,7 @@ final class LocalMirror implements AutoCloseable {
       TransferServer server, Path source, Path target, Path state, Cancellation cancellation)
       throws IOException, InterruptedException {
     try (LocalMirror mirror = new LocalMirror(server, source, target, state, cancellation)) {
-      mirror.flush();
+      mirror.flush(List.of());
       mirror.copyQuiet(cancellation);
       if (!mirror.isConsistent(cancellation)) {
         throw new IOException("another process has changed " + source + " during a local copy");
@@ -120,13 +120,13 @@ final class LocalMirror implements AutoCloseable {
 
   /** Returns whether neither directory has changed since the checkpoint. Writers may run. */
   boolean isCurrent() throws IOException, InterruptedException {
-    select(liveSource, VolumeSender.listing(sourcePath, false));
+    select(liveSource, VolumeSender.listing(sourcePath, false, List.of()));
     return totals.files() == 0 && Files.size(state.resolve(DELETIONS)) == 0;
   }
 
   /** Flushes the source, so that the later passes can recognize its unchanged files. */
-  void flush() throws IOException {
-    listing = VolumeSender.listing(sourcePath, true);
+  void flush(List<VolumeWriter> writers) throws IOException {
+    listing = VolumeSender.listing(sourcePath, true, writers);
   }
 
   /** Lists the work of {@link #copyLive}, and returns by how many bytes the target will grow. */

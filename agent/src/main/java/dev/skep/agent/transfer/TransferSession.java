@@ -255,21 +255,25 @@ final class TransferSession {
 
   private TransferMessage send(Send request)
       throws IOException, RuntimeFailure, InterruptedException {
-    Path data = Path.of(original(request.volume()).mountpoint());
+    StoredVolume volume = original(request.volume());
+    Path data = Path.of(volume.mountpoint());
     Id id = request.capture();
     if (id == null) {
-      return send(request, data, request.live());
+      List<VolumeWriter> writers =
+          request.live() ? server.volumes().writers(List.of(volume)) : List.of();
+      return send(request, data, request.live(), writers);
     }
     CaptureDirectory capture = CaptureDirectory.of(data, CapturePurpose.STANDBY);
     try (CaptureLocks.Lock _ = server.captureLocks().read(capture, id, this::abort)) {
-      return send(request, capture.data(), true);
+      return send(request, capture.data(), true, List.of());
     }
   }
 
-  private TransferMessage send(Send request, Path directory, boolean lowPriority)
+  private TransferMessage send(
+      Send request, Path directory, boolean lowPriority, List<VolumeWriter> writers)
       throws IOException, InterruptedException {
     try (Sandbox opened = open(directory, false, lowPriority)) {
-      new VolumeSender(link, opened, request, this::setProgress).run(directory);
+      new VolumeSender(link, opened, request, this::setProgress).run(directory, writers);
     }
     return Objects.requireNonNull(status.get());
   }

@@ -161,7 +161,7 @@ final class VolumeCapturer implements Closeable {
     return volume;
   }
 
-  private Succeeded prepare() throws IOException, InterruptedException {
+  private Succeeded prepare() throws IOException, RuntimeFailure, InterruptedException {
     copyLive();
     saveProgress();
     return new Succeeded();
@@ -218,10 +218,11 @@ final class VolumeCapturer implements Closeable {
     return previous;
   }
 
-  private void copyLive() throws IOException, InterruptedException {
+  private void copyLive() throws IOException, RuntimeFailure, InterruptedException {
+    List<VolumeWriter> writers = findWriters();
     for (Part part : parts) {
       part.capture().invalidate();
-      part.mirror().flush();
+      part.mirror().flush(writers);
     }
     // Otherwise, each round could copy one volume, only to find that the next one does not fit.
     Map<Object, Long> neededByDevice = new HashMap<>();

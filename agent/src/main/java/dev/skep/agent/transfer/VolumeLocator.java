@@ -36,12 +36,8 @@ public interface VolumeLocator {
     return Optional.empty();
   }
 
-  /**
-   * Returns the running containers that can write to one of the volumes.
-   *
-   * @throws RuntimeFailure.Rejected if the volumes are plain directories
-   */
+  /** Returns the running containers that can write to the volumes. Plain directories have none. */
   default List<VolumeWriter> writers(List<StoredVolume> volumes) throws RuntimeFailure {
-    throw new RuntimeFailure.Rejected("no engine manages its volumes");
+    return List.of();
   }
 }

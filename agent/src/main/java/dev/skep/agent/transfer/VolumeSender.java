@@ -15,6 +15,7 @@ import java.net.ProtocolException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -32,6 +33,9 @@ final class VolumeSender {
 
   /** Covers coarse file times and small steps of the clock. */
   private static final long MARGIN_MILLIS = 1_000;
+
+  /** Covers a direct write that is in flight. Linux gives a disk this long for a request. */
+  private static final long DIRECT_MARGIN_MILLIS = 30_000;
 
   /** A progress report has no line ending, so an error of another process can follow it. */
   private static final Pattern PROGRESS =
@@ -51,8 +55,8 @@ final class VolumeSender {
   }
 
   /** Lists the files, and then sends batches until the manager closes the connection. */
-  void run(Path volume) throws IOException, InterruptedException {
-    Listing listing = listing(volume, request.live());
+  void run(Path volume, List<VolumeWriter> writers) throws IOException, InterruptedException {
+    Listing listing = listing(volume, request.live(), writers);
     if (request.capture() != null) {
       // Only the next capture changes these files, and it gives them a later ctime.
       listing =
@@ -75,14 +79,18 @@ final class VolumeSender {
   /**
    * A write to a dirty page of a mapping changes no time. After a flush, the first write does, so
    * only a file with an earlier ctime can be recognized as unchanged later.
+   *
+   * @param writers the volume's writers, which matter only for a flush
    */
-  static Listing listing(Path volume, boolean flush) throws IOException {
+  static Listing listing(Path volume, boolean flush, List<VolumeWriter> writers)
+      throws IOException {
     long now = System.currentTimeMillis();
     long offset = now - TimeUnit.NANOSECONDS.toMillis(System.nanoTime());
     long settled = 0;
     if (flush && TRACKING_FILE_SYSTEMS.contains(Files.getFileStore(volume).type())) {
+      long margin = DirectWriters.existAmong(writers) ? DIRECT_MARGIN_MILLIS : MARGIN_MILLIS;
       Libc.syncFileSystem(volume.toString());
-      settled = TimeUnit.MILLISECONDS.toSeconds(now - MARGIN_MILLIS);
+      settled = TimeUnit.MILLISECONDS.toSeconds(now - margin);
     }
     String bootId = Files.readString(Path.of("/proc/sys/kernel/random/boot_id")).strip();
     return new Listing(bootId, offset, settled);

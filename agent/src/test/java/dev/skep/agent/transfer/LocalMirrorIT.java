@@ -16,6 +16,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
@@ -27,7 +28,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Mirrors real directories, and lets rsync judge the result. */
-@Tag("soak")
 class LocalMirrorIT {
   @TempDir private Path directory;
   private Path disk;
@@ -54,6 +54,7 @@ class LocalMirrorIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"ext4", "xfs"})
+  @Tag("soak")
   void keepsEverythingThatAMoveKeeps(String fileSystem) throws Exception {
     mount(fileSystem);
     change(
@@ -89,6 +90,7 @@ class LocalMirrorIT {
   }
 
   @Test
+  @Tag("soak")
   void unchangedFilesAreNeitherReadNorTouched() throws Exception {
     mount("ext4");
     change("echo cold > cold; echo same > same; echo hot > hot");
@@ -97,7 +99,7 @@ class LocalMirrorIT {
 
     change("chmod u+r same; echo new > hot");
     try (LocalMirror mirror = open(() -> {})) {
-      mirror.flush();
+      mirror.flush(List.of());
       mirror.copyQuiet(() -> {});
       assertThat(mirror.isConsistent(() -> {})).isTrue();
       mirror.finish();
@@ -109,6 +111,7 @@ class LocalMirrorIT {
   }
 
   @Test
+  @Tag("soak")
   void clonesAFileUnlessItIsFragmented() throws Exception {
     mount("xfs");
     change("head -c 8M /dev/urandom > whole; cp --reflink=never whole split");
@@ -129,6 +132,7 @@ class LocalMirrorIT {
   }
 
   @Test
+  @Tag("soak")
   void repairsAChangedTarget() throws Exception {
     change("echo one > file; echo one > twin");
     mirrorUntilCurrent();
@@ -140,6 +144,7 @@ class LocalMirrorIT {
   }
 
   @Test
+  @Tag("soak")
   void findsWritesThroughAMapping() throws Exception {
     change("head -c 4096 /dev/zero > file");
     try (Arena arena = Arena.ofConfined();
@@ -162,7 +167,7 @@ class LocalMirrorIT {
     change("mkdir dir; echo 1 > dir/file; echo 2 > link; echo 3 > fifo; echo 4 > device");
     AtomicBoolean replaced = new AtomicBoolean();
     try (LocalMirror mirror = open(() -> {})) {
-      mirror.flush();
+      mirror.flush(List.of());
 
       mirror.copyQuiet(() -> {
         if (!replaced.getAndSet(true)) {
@@ -211,9 +216,10 @@ class LocalMirrorIT {
   }
 
   @Test
+  @Tag("soak")
   void noticesThatTheSourceWasExchanged() throws Exception {
     try (LocalMirror mirror = open(() -> {})) {
-      mirror.flush();
+      mirror.flush(List.of());
       Shell.run(disk, "mv a old; mkdir a");
 
       mirror.copyQuiet(() -> {});
@@ -222,6 +228,7 @@ class LocalMirrorIT {
   }
 
   @Test
+  @Tag("soak")
   void writesNothingIfTheCopyDoesNotFit() throws Exception {
     mount("ext4");
     change("fallocate -l 200M file");
@@ -231,6 +238,22 @@ class LocalMirrorIT {
         .hasMessageContaining("MiB needed");
 
     assertThat(disk.resolve("b")).isEmptyDirectory();
+  }
+
+  @Test
+  @Tag("soak")
+  void deepTreeIsRejectedWithoutALongList() throws Exception {
+    change("mkdir -p " + ("d".repeat(200) + "/").repeat(100));
+    try (LocalMirror mirror = open(() -> {})) {
+      mirror.flush(List.of());
+
+      assertThatThrownBy(mirror::planLive).hasMessageContaining("too long to copy");
+
+      // The complete list has a megabyte.
+      assertThat(Files.size(disk.resolve("state/originals"))).isLessThan(64 * 1024);
+    } finally {
+      change("rm -r d*");
+    }
   }
 
   private void mount(String fileSystem) throws Exception {
@@ -260,7 +283,7 @@ class LocalMirrorIT {
 
   private void mirror() throws Exception {
     try (LocalMirror mirror = open(() -> {})) {
-      mirror.flush();
+      mirror.flush(List.of());
       mirror.planLive();
       mirror.copyLive();
       mirror.copyQuiet(() -> {});

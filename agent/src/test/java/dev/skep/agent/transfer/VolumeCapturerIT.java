@@ -23,6 +23,7 @@ import java.io.IOException;
 import java.net.UnixDomainSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -39,7 +40,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Requests captures of two volumes, whose writers are processes in real cgroups. */
-@Tag("soak")
 class VolumeCapturerIT implements VolumeLocator {
   private static final Duration LONG = Duration.ofMinutes(1);
   private static final List<String> VOLUMES = List.of("a", "b");
@@ -117,6 +117,7 @@ class VolumeCapturerIT implements VolumeLocator {
   }
 
   @Test
+  @Tag("soak")
   void unchangedVolumesKeepTheirCaptureWithoutAPause() throws Exception {
     startWriter("exec sleep 600");
     CaptureDone first = await().atMost(LONG).until(this::capture, done -> done.pause().isZero());
@@ -129,6 +130,38 @@ class VolumeCapturerIT implements VolumeLocator {
   }
 
   @Test
+  @Tag("soak")
+  void directWriteThatLandsAfterTheLivePassIsCaptured() throws Exception {
+    Shell.run(root(), "head -c 1M /dev/zero > a/_data/table; sync -f .");
+    Path table = root().resolve("a/_data/table");
+    FileTime before = Files.getLastModifiedTime(table);
+    // The write stays in flight for eight seconds. Reads are not throttled.
+    startWriter(
+        """
+        device=$(mountpoint -d .)
+        if [ -d /sys/fs/cgroup/blkio ]; then
+          group=/sys/fs/cgroup/blkio/${0##*/}; mkdir $group; echo $$ > $group/cgroup.procs
+          echo $device 8192 > $group/blkio.throttle.write_bps_device
+        else
+          echo +io > $0/../cgroup.subtree_control; echo $device wbps=8192 > $0/io.max
+        fi
+        dd if=/dev/urandom of=a/_data/table bs=64k count=1 oflag=direct conv=notrunc
+        if [ -n "$group" ]; then echo $$ > $group/../cgroup.procs; rmdir $group; fi
+        touch ../written; exec sleep 600
+        """);
+    await().atMost(LONG).until(() -> !Files.getLastModifiedTime(table).equals(before));
+    Instant settled = Files.getLastModifiedTime(table).toInstant().plusSeconds(2);
+    await().atMost(LONG).until(() -> Instant.now().isAfter(settled));
+
+    // The pause begins when the write has returned.
+    capture();
+
+    await().atMost(LONG).until(() -> Files.exists(directory.resolve("written")));
+    assertThat(Files.mismatch(standby("a").data().resolve("table"), table)).isEqualTo(-1);
+  }
+
+  @Test
+  @Tag("soak")
   void pauseThatIsTooLongLeavesNoValidCapture() throws Exception {
     TestContainer container = startWriter("while :; do echo >> a/_data/log; sleep 0.01; done");
     Id previous = capture().id();
@@ -145,6 +178,7 @@ class VolumeCapturerIT implements VolumeLocator {
   }
 
   @Test
+  @Tag("soak")
   void processThatIsNotFrozenInvalidatesTheCapture() throws Exception {
     // Many files make each pass long enough for the process to write during it.
     Shell.run(root(), "cd a/_data; seq 500 | xargs touch");
@@ -157,10 +191,12 @@ class VolumeCapturerIT implements VolumeLocator {
   }
 
   @Test
+  @Tag("soak")
   void containerThatStartsTooLateToBeFrozenInvalidatesTheCapture() throws Exception {
     VolumeWriter late = new VolumeWriter("id", "late", 1, Instant.now(), Optional.empty());
     AtomicInteger calls = new AtomicInteger();
-    writers = () -> calls.getAndIncrement() == 0 ? List.of() : List.of(late);
+    // The node asks before the flush, before the pause, and after it.
+    writers = () -> calls.getAndIncrement() < 2 ? List.of() : List.of(late);
 
     assertThat(assertSkipped(Cause.DISTURBED).detail()).isEqualTo("late");
 
@@ -168,6 +204,7 @@ class VolumeCapturerIT implements VolumeLocator {
   }
 
   @Test
+  @Tag("soak")
   void captureThatDoesNotFitIsDeleted() throws Exception {
     capture();
     Shell.run(root(), "fallocate -l 35M b/_data/large");
@@ -181,6 +218,7 @@ class VolumeCapturerIT implements VolumeLocator {
   }
 
   @Test
+  @Tag("soak")
   void capturesAreDeletedIfTheDiskIsCompletelyFull() throws Exception {
     capture();
     Shell.run(root(), "cat /dev/zero > filler || true; sync -f .; cat /dev/zero >> filler || true");
@@ -205,6 +243,7 @@ class VolumeCapturerIT implements VolumeLocator {
   }
 
   @Test
+  @Tag("soak")
   void newCaptureAbortsAndExcludesReaders() throws Exception {
     Id id = capture().id();
     AtomicReference<Runnable> abort = new AtomicReference<>(() -> {});
@@ -219,6 +258,7 @@ class VolumeCapturerIT implements VolumeLocator {
   }
 
   @Test
+  @Tag("soak")
   void sweeperDeletesUnwantedCapturesAfterTheGracePeriod() throws Exception {
     Id id = capture().id();
     List<AssignedVolume> onlyA =
