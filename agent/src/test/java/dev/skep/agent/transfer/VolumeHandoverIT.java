@@ -225,6 +225,7 @@ class VolumeHandoverIT {
     assertThat(Shell.run(data, "ls .. | xargs")).isEqualTo("_data skep-stamp");
     assertThat(data.resolve("file")).hasContent("rows");
     assertThat(volumes()).containsExactlyInAnyOrder("data", similar);
+    store.remove(similar);
   }
 
   private static TransferServer listen(Path directory) throws IOException {
