@@ -197,8 +197,13 @@ final class TransferSession {
         server
             .volumes()
             .find(name)
-            .filter(it -> it.isMovable() && !it.incomplete())
-            .orElseThrow(() -> new IOException("it has no complete local volume " + name));
+            .filter(it -> !it.incomplete())
+            .orElseThrow(() -> new IOException("it has no complete volume " + name));
+    if (!volume.isMovable()) {
+      throw new IOException(
+          "the data of volume %s is on a device, host path or server; use a volume without such options"
+              .formatted(name));
+    }
     requireNoMounts(volume);
     return volume;
   }

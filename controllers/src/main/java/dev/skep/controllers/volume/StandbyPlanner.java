@@ -387,9 +387,10 @@ public final class StandbyPlanner {
     int failures = progress.failuresOf(attempt.plan).count();
     if (attempt.failure != null) {
       // A node stamps a volume just after a change of the binding, and reconnects after an
-      // election.
+      // election. Any update or switchover can start a task during a capture.
       boolean early =
           attempt.failure.unreachable()
+              || attempt.failure.reason().is(ReasonCode.CAPTURE_WRITER_STARTED)
               || attempt.failedStep instanceof StandbyStep.Reuse
               || !volumes.stream().allMatch(Volume::stamped);
       return early && failures < MAX_QUIET_FAILURES

@@ -6,6 +6,7 @@ import dev.skep.api.Id;
 import dev.skep.api.model.DivergedCopy;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Reason;
+import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Standby;
 import dev.skep.api.model.StandbySpec;
 import dev.skep.api.model.Volume;
@@ -40,7 +41,6 @@ import org.junit.jupiter.api.Test;
 /** A database on node a has the volumes {@code data} and {@code wal}. Nodes b and c are empty. */
 class StandbyPlannerTest {
   private static final Duration EVERY = Duration.ofSeconds(10);
-  private static final StepFailure FAILURE = new StepFailure("broken", false);
   private static final List<String> VOLUMES = List.of("data", "wal");
 
   private final ClusterFixture fixture = ClusterFixture.nodes("a", "b", "c");
@@ -51,6 +51,7 @@ class StandbyPlannerTest {
   private final List<StandbyStep.Call> calls = new ArrayList<>();
   private StandbyProgress progress = new StandbyProgress("data", fixture.state().term());
   private Predicate<StandbyStep.Call> fails = _ -> false;
+  private StepFailure failure = new StepFailure("broken", false);
   private @Nullable Id unchanged;
 
   StandbyPlannerTest() {
@@ -145,7 +146,7 @@ class StandbyPlannerTest {
   private void perform(StandbyStep.Call call) {
     calls.add(call);
     if (fails.test(call)) {
-      progress.afterFailure(call, FAILURE, fixture.now());
+      progress.afterFailure(call, failure, fixture.now());
       return;
     }
     switch (call) {
@@ -240,6 +241,20 @@ class StandbyPlannerTest {
     fails = _ -> false;
     runAfter(EVERY);
     assertThat(problem()).isEmpty();
+  }
+
+  @Test
+  void taskThatStartsDuringACaptureIsAProblemOnlyIfThatRepeats() {
+    Reason started = ReasonCode.CAPTURE_WRITER_STARTED.of("db.1", "a");
+    failure = new StepFailure(started.message(), false, started);
+    fails = call -> call instanceof StandbyStep.Capture;
+
+    assertThat(run()).contains("Capture");
+    assertThat(problem()).isEmpty();
+
+    runAfter(Duration.ofMinutes(1));
+    runAfter(Duration.ofMinutes(1));
+    assertThat(problem()).isEqualTo(started.message());
   }
 
   @Test

@@ -196,7 +196,7 @@ class CliVolumeFailoverTest {
     assertThat(
             state().events().filter(it -> it.reason().equals("VolumeDiverged")).map(Event::message))
         .anyMatch(message -> message.contains(diverged));
-    assertThat(awaitStatus(diverged)).contains("'skep volume rm " + diverged + "'");
+    assertThat(awaitStatus(diverged)).contains("'skep volume rm --force " + diverged + "'");
     assertThat(rejected("volume rm " + diverged)).contains("lost", "--force");
     run("volume rm --force " + diverged);
     assertThat(manager.volumes(OTHER).inspect(diverged)).isEmpty();

@@ -4,9 +4,11 @@ import dev.skep.api.Id;
 import dev.skep.api.model.ContainerSpec.Mount;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.StandbySpec;
+import dev.skep.api.model.TaskSpec;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.api.validation.engine.VolumeOptions;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -57,8 +59,16 @@ final class StandbyRules {
         VolumeUse.of(new Id(0, 0), spec, spec.mode(), 1).stream()
             .filter(use -> use.writable() && use.scope() == VolumeUse.Scope.SHARED)
             .findFirst();
+    // Such a volume is pinned, but the engine does not hold its files.
+    Optional<Mount> device =
+        spec.task().container().mounts().stream()
+            .filter(mount -> mount.volumeOptions().containsKey("device"))
+            .filter(mount -> VolumeUse.pinsVolumes(withOnly(spec, mount)))
+            .findFirst();
     if (shared.isPresent()) {
       violations.add(PATH, Rule.STANDBY_SHARED, shared.get().name());
+    } else if (device.isPresent()) {
+      violations.add(PATH, Rule.STANDBY_NETWORK_VOLUME, device.get().source());
     } else if (!VolumeUse.pinsVolumes(spec)) {
       spec.task().container().mounts().stream()
           .filter(mount -> mount.type() == Mount.Type.VOLUME && !mount.source().isEmpty())
@@ -69,6 +79,11 @@ final class StandbyRules {
               mount -> violations.add(PATH, Rule.STANDBY_NETWORK_VOLUME, mount.source()),
               () -> violations.add(PATH, Rule.STANDBY_VOLUME));
     }
+  }
+
+  private static ServiceSpec withOnly(ServiceSpec spec, Mount mount) {
+    TaskSpec task = spec.task();
+    return spec.withTask(task.withContainer(task.container().withMounts(List.of(mount))));
   }
 
   private static boolean isBetween(Duration value, Duration min, Duration max) {

@@ -27,7 +27,11 @@ class StandbyRulesTest {
     Mount nfs =
         Mount.of(Mount.Type.VOLUME, "data", "/data", false)
             .withVolumeOptions(Map.of("type", "nfs", "o", "addr=192.0.2.1", "device", ":/data"));
+    Mount device =
+        Mount.of(Mount.Type.VOLUME, "wal", "/wal", false)
+            .withVolumeOptions(Map.of("type", "none", "o", "bind", "device", "/mnt/wal"));
     return Stream.of(
+        Arguments.of(SpecModifier.applyAll(VALID, SpecModifier.mount(device)), "volume wal store"),
         Arguments.of(WITHOUT_VOLUME, "requires a pinned volume"),
         Arguments.of(
             SpecModifier.applyAll(WITHOUT_VOLUME, SpecModifier.mount(nfs)),

@@ -119,7 +119,7 @@ final class StatusWarnings {
             new Warning(
                 "DivergedVolumeCopy",
                 ("volume %1$s on node %2$s has the writes that volume %3$s lost in a failover, release or restore;"
-                        + " recover them, and then delete it with 'skep volume rm %1$s'")
+                        + " recover them, and then delete it with 'skep volume rm --force %1$s'")
                     .formatted(copy.name(), copy.node().meta().name(), copy.volume())));
   }
 
