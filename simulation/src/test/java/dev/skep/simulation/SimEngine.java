@@ -235,7 +235,7 @@ final class SimEngine {
     updateInventory();
   }
 
-  /** Gives the files of a volume another name, which is protected from a prune at once. */
+  /** Gives the files of a volume another name, which is protected from a prune immediately. */
   void renameVolume(String name, String newName) {
     SimVolume.Content content = volume(name).orElseThrow().content;
     guarded.add(newName);

@@ -15,7 +15,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Finds the containers that can write to volumes, whoever has started them. */
+/** Finds the containers that can write to volumes, including those that skep did not start. */
 final class VolumeWriters {
   /** Prevents an overflow. */
   private static final int MAX_COUNTED_RETRIES = 1_000_000;

@@ -84,7 +84,7 @@ final class MirrorPass implements AutoCloseable {
     }
   }
 
-  /** Copies the files that have changed. Those that vanish are left out of the checkpoint. */
+  /** Copies the files that have changed. The checkpoint omits files that vanish. */
   void copy() throws IOException {
     source.reset();
     target.reset();

@@ -17,7 +17,7 @@ final class PassPlan {
   static final String NO_KEY = "";
 
   /**
-   * The key that follows those of all files. It stands for a {@link MirrorPass}, which rejects each
+   * The key that follows those of all files. It represents a {@link MirrorPass}, which rejects each
    * file that it skips, and does not touch a copy that is already equal.
    */
   static final String ALL_KEYS = "~";

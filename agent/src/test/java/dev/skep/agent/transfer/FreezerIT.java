@@ -40,7 +40,7 @@ class FreezerIT {
     this.hierarchy = hierarchy;
   }
 
-  /** Stands in for a daemon that freezes a container, and then does nothing. */
+  /** Simulates a daemon that freezes a container, and then does nothing. */
   static final class Daemon {
     private Daemon() {}
 

@@ -265,7 +265,7 @@ class VolumeCapturerIT implements VolumeLocator {
         List.of(
             new AssignedVolume("a", true, STAMP, AssignedVolume.Requirement.STAMPED, List.of(), "")
                 .withCaptures(List.of(CapturePurpose.STANDBY)));
-    // A new sweeper stands for a daemon that has restarted.
+    // A new sweeper simulates a daemon that has restarted.
     CaptureSweeper sweeper = new CaptureSweeper(server);
     long later = 2 * CaptureSweeper.GRACE_PERIOD.toNanos();
 

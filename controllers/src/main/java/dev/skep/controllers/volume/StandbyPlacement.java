@@ -177,7 +177,10 @@ public final class StandbyPlacement {
         .map(volume -> explainNameInUse(volume, node));
   }
 
-  /** A diverged copy frees the name by itself, and nothing may advise its deletion until then. */
+  /**
+   * A diverged copy frees the name when it is renamed, and nothing may advise its deletion until
+   * then.
+   */
   static Reason explainNameInUse(Volume volume, Node node) {
     return DivergedCopies.heldBy(volume, node).isPresent()
         ? ReasonCode.STANDBY_AWAITS_RENAME.of(volume.name())

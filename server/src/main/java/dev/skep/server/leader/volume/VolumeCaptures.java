@@ -13,8 +13,8 @@ import java.util.Map;
  */
 public interface VolumeCaptures {
   /**
-   * Stands in a {@link Request} for the stamp of a volume that is not bound, or that has no stamp
-   * yet. The node then accepts any complete volume with that name.
+   * The placeholder in a {@link Request} for the stamp of a volume that is not bound, or that has
+   * no stamp yet. The node then accepts any complete volume with that name.
    */
   VolumeStamp ANY_STAMP = new VolumeStamp(new Id(0, 0), 0, "", false);
 
