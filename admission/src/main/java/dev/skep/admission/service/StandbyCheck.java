@@ -6,20 +6,24 @@ import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.api.Id;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.StandbySpec;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.Failovers;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.api.value.Kind;
 import dev.skep.controllers.health.StandbyHealth;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /** Checks the standbys of services against the other services and the nodes. */
 public final class StandbyCheck {
   private StandbyCheck() {}
 
   /**
-   * Checks the services that a transaction creates or changes, and warns if one has no second node.
+   * Checks the services that a transaction creates or changes, and warns if one has no second node
+   * or prevents an automatic failover.
    *
    * @throws dev.skep.admission.decision.RejectedException if a volume with a standby would also be
    *     mounted without pinning. Such a task needs its own volume with that name on each node.
@@ -37,6 +41,8 @@ public final class StandbyCheck {
       after.forEach((otherId, other) -> {
         if (isChanged.test(id) || isChanged.test(otherId)) {
           requirePinned(id, spec, otherId, other);
+          unfencedWriters(id, spec, otherId, other)
+              .forEach(text -> tx.warn(new AdmissionWarning(text, false)));
         }
       });
       if (isChanged.test(id)) {
@@ -47,17 +53,30 @@ public final class StandbyCheck {
 
   private static void requirePinned(Id id, ServiceSpec spec, Id otherId, ServiceSpec other) {
     for (VolumeUse use : VolumeUse.of(otherId, other, other.mode(), 1)) {
-      if (!use.followsBinding()
-          && VolumeUse.slotOf(id, spec, use.name()).stream()
-              .boxed()
-              .flatMap(slot -> VolumeUse.of(id, spec, spec.mode(), slot).stream())
-              .anyMatch(own -> own.name().equals(use.name()) && own.followsBinding())) {
+      if (!use.followsBinding() && follows(id, spec, use.name())) {
         throw Rejection.invalid(
             ("volume %s of service %s cannot have a standby, because service %s also mounts it and is"
                     + " global, has several replicas, or disables pinning; remove that mount or 'standby'")
                 .formatted(use.name(), spec.name(), other.name()));
       }
     }
+  }
+
+  private static Stream<String> unfencedWriters(
+      Id id, ServiceSpec spec, Id otherId, ServiceSpec other) {
+    return spec.standby() == null || spec.standby().failover() != StandbySpec.Failover.AUTOMATIC
+        ? Stream.empty()
+        : VolumeUse.of(otherId, other, other.mode(), 1).stream()
+            .map(VolumeUse::name)
+            .filter(volume -> follows(id, spec, volume))
+            .flatMap(volume -> Failovers.warnAboutWriter(otherId, other, volume).stream());
+  }
+
+  private static boolean follows(Id id, ServiceSpec spec, String volume) {
+    return VolumeUse.slotOf(id, spec, volume).stream()
+        .boxed()
+        .flatMap(slot -> VolumeUse.of(id, spec, spec.mode(), slot).stream())
+        .anyMatch(own -> own.name().equals(volume) && own.followsBinding());
   }
 
   private static Optional<String> findMissingNode(ClusterState state, ServiceSpec spec) {

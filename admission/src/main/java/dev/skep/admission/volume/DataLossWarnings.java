@@ -372,6 +372,11 @@ public final class DataLossWarnings {
 
   private static String recovery(ClusterState state, String name, String condition) {
     Reason options = VolumeRecovery.options(state, name);
+    if (options.is(ReasonCode.VOLUME_SNAPSHOT_UNKNOWN)) {
+      // The full advice ends with a release, which may be the request that is being refused.
+      return "%s, run 'skep backup snapshots %s' to look for a snapshot to restore."
+          .formatted(condition, options.argument("backup"));
+    }
     return options.is(ReasonCode.VOLUME_WITHOUT_BACKUP)
         ? "No backup covers the volume."
         : condition + ", " + options.message() + ".";

@@ -2,6 +2,7 @@ package dev.skep.admission.volume;
 
 import dev.skep.admission.decision.AdmittedRequest;
 import dev.skep.admission.decision.ObjectLookup;
+import dev.skep.admission.decision.RejectedException;
 import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.decision.Request;
 import dev.skep.admission.decision.TransactionBuilder;
@@ -11,6 +12,7 @@ import dev.skep.api.model.Node;
 import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.Volume;
+import dev.skep.api.state.BackupTargets;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.IncompleteCopies;
 import dev.skep.api.state.Standbys;
@@ -115,7 +117,7 @@ public final class VolumeAdmission {
     }
     for (Node selected : nodes) {
       if (VolumeLookup.isDown(selected)) {
-        throw VolumeLookup.unreachable(state, name, selected.meta().name());
+        throw undeletable(state, name, selected);
       }
       VolumeLookup.requireUnused(state, selected, name);
       if (bound.equals(Optional.of(selected.id()))) {
@@ -132,6 +134,17 @@ public final class VolumeAdmission {
             .flatMap(it -> DataLossWarnings.ofDeletion(state, name, it).stream())
             .toList());
     return nodes;
+  }
+
+  /** Advises on a recovery only if the node has the current data, which a restore would replace. */
+  private static RejectedException undeletable(ClusterState state, String name, Node down) {
+    List<Node> current = BackupTargets.locate(state, name);
+    return current.contains(down) && current.stream().allMatch(Node::isDown)
+        ? VolumeLookup.unreachable(state, name, down.meta().name())
+        : Rejection.failedPrecondition(
+            "cannot delete the copy of volume %s on node %s, which is down"
+                .formatted(name, down.meta().name()),
+            "Repeat the command when the node has returned. If it is lost, remove it from the cluster.");
   }
 
   private static List<Node> locations(ClusterState state, String name) {

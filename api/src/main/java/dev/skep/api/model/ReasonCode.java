@@ -324,6 +324,11 @@ public enum ReasonCode {
       "volume {volume} cannot switch over to its standby: {causes}"),
   SWITCHOVER_WITHOUT_NODE(
       "The standby has no node to switch over to.", "", "the standby has no node yet[: {causes}]"),
+  SWITCHOVER_AWAITS_FIRST_COPY(
+      "The standby's node is still turning its previous copy into the standby copy.",
+      "volume, node",
+      "the first copy to node {node} is in progress; wait for it with '{remedy1}'",
+      safe("skep wait volume {volume}", "wait for the standby copy")),
   SWITCHOVER_DURING_RESTORE(
       "A volume cannot switch over while it is being restored.",
       "volume",
@@ -472,8 +477,12 @@ public enum ReasonCode {
       "The node has another volume with the name that the standby copy needs.",
       "volume, node",
       "has another volume named {volume} (if you no longer need its data, delete it with skep volume rm --node {node} {volume})"),
+  STANDBY_NODE_HAS_RELEASED_COPY(
+      "A copy that a release or restore has abandoned has the name that the standby copy needs.",
+      "volume",
+      "has a released copy of volume {volume}, which may have writes that no other copy has"),
   STANDBY_AWAITS_RENAME(
-      "The former primary's diverged copy still has the name that the standby copy needs.",
+      "A diverged copy still has the name that the standby copy needs.",
       "volume",
       "keeps the diverged copy of {volume}, and can be the standby once it is ready and has renamed that copy"),
   STANDBY_NODE_FULL(

@@ -188,6 +188,21 @@ public final class Failovers {
             ReasonCode.VOLUME_WRITER_NOT_FENCED.of(service, group.getFirst().hostname()));
   }
 
+  /**
+   * Returns a warning if the tasks of a service would prevent the automatic failover of a volume. A
+   * job has none, because it does so only during a run.
+   */
+  public static Optional<String> warnAboutWriter(Id service, ServiceSpec spec, String volume) {
+    return spec.task().isolation().lease() == null
+            && !spec.isJob()
+            && VolumeUse.mountsOf(service, spec, volume).anyMatch(mount -> !mount.readOnly())
+        ? Optional.of(
+            ("volume %s cannot fail over automatically while service %s runs, which writes to it and"
+                    + " is not a singleton; set 'x-skep.singleton' for it, or make its mount read-only")
+                .formatted(volume, spec.name()))
+        : Optional.empty();
+  }
+
   private static boolean mayWrite(ServiceRevision revision, List<Volume> group) {
     return group.stream()
         .flatMap(volume -> VolumeUse.mountsOf(revision.service(), revision.spec(), volume.name()))

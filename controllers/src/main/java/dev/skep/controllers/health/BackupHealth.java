@@ -88,15 +88,22 @@ final class BackupHealth {
     return BackupTargets.of(state, backup.spec()).stream()
         .flatMap(target ->
             BackupTargets.findProblem(state, target)
-                .map(problem ->
-                    HealthView.degraded(
-                        "VolumeUnavailable",
-                        target + ": " + problem,
-                        downSince(
-                            BackupTargets.locate(state, target).stream(),
-                            backup.meta().updatedAt())))
+                .map(problem -> unavailable(state, backup, target, problem))
                 .stream())
         .findFirst();
+  }
+
+  private static HealthView unavailable(
+      ClusterState state, ScheduledBackup backup, String target, String problem) {
+    Optional<Volume> lost = state.volumeByName(target).filter(Volume::isMissingOrOutdated);
+    return HealthView.degraded(
+        "VolumeUnavailable",
+        lost.filter(Volume::missing)
+            .map(it -> "volume %s was deleted on node %s".formatted(target, it.hostname()))
+            .orElse(target + ": " + problem),
+        downSince(
+            BackupTargets.locate(state, target).stream(),
+            lost.map(Volume::meta).orElse(backup.meta()).updatedAt()));
   }
 
   /** Returns when the first of some nodes went down, or the fallback if none is down. */

@@ -116,7 +116,11 @@ public record StandbyHealth(
   private HealthView ofFirstCopy(Instant now) {
     if (group.isStale(now) || findPrimaryProblem().isPresent() || now.isAfter(deadline())) {
       return HealthView.degraded(
-          "StandbyUnavailable", "there is no standby copy: " + cause(), changedAt());
+          "StandbyUnavailable",
+          "there is no standby copy: "
+              + cause()
+              + findFailedFailover().map("; "::concat).orElse(""),
+          changedAt());
     }
     String step =
         target()
@@ -124,6 +128,16 @@ public record StandbyHealth(
             .orElse("no node has been chosen for the standby copy");
     return HealthView.progressing(
         "StandbyCopying", step + ", so the volume is not protected yet", changedAt());
+  }
+
+  /** Without a round, the condition of the service does not mention a failover. */
+  private Optional<String> findFailedFailover() {
+    return group.volumes().stream()
+        .flatMap(volume -> Stream.ofNullable(volume.moveFailure()))
+        .filter(it ->
+            it.is(ReasonCode.VOLUME_FAILOVER_FAILED) || it.is(ReasonCode.VOLUME_FAILOVER_REFUSED))
+        .map(Reason::message)
+        .findFirst();
   }
 
   /** Returns why no round has completed, with the remedy. */

@@ -141,7 +141,15 @@ public record Switchover(List<Volume> volumes, @Nullable Node target, @Nullable 
     } else if (VolumeCopies.hasNonLocalVolume(target, name)
         || (target.description().hasLocalVolume(name)
             && !Switchovers.hasReusableCopy(volume, target))) {
-      return Optional.of(ReasonCode.VOLUME_EXISTS_ON_TARGET.of(name, target.meta().name()));
+      // A round that fails because of another volume with this name records a problem.
+      Standby standby = Standbys.of(volume);
+      boolean copying =
+          standby.latest() == null
+              && standby.problem() == null
+              && !VolumeCopies.hasNonLocalVolume(target, name);
+      return Optional.of(
+          (copying ? ReasonCode.SWITCHOVER_AWAITS_FIRST_COPY : ReasonCode.VOLUME_EXISTS_ON_TARGET)
+              .of(name, target.meta().name()));
     }
     return VolumeUse.usersOn(state, source.id(), name).stream()
         .filter(task -> task.shouldRun() && !VolumeUse.follows(state, task, name))

@@ -85,7 +85,9 @@ public final class StandbyPlacement {
 
   /** Returns why a node cannot become the target now, or empty if it can. */
   Optional<Reason> whyUnsuitable(Node node) {
+    // Nothing can be deleted on a node that is down, so its volumes are not the cause to report.
     return findOccupant(node)
+        .filter(_ -> !node.isDown())
         .or(() -> findFilter(node.withAvailability(Node.Availability.ACTIVE), true))
         .map(cause -> ReasonCode.STANDBY_NODE_UNSUITABLE.of(node.meta().name()).causedBy(cause));
   }
@@ -178,13 +180,21 @@ public final class StandbyPlacement {
   }
 
   /**
-   * A diverged copy frees the name when it is renamed, and nothing may advise its deletion until
-   * then.
+   * Never advises deleting a copy that may have the only record of some writes. A diverged copy and
+   * a retained round free the name when they are renamed.
    */
   static Reason explainNameInUse(Volume volume, Node node) {
-    return DivergedCopies.heldBy(volume, node).isPresent()
-        ? ReasonCode.STANDBY_AWAITS_RENAME.of(volume.name())
+    if (DivergedCopies.heldBy(volume, node).isPresent() || hasRetainedRound(volume, node)) {
+      return ReasonCode.STANDBY_AWAITS_RENAME.of(volume.name());
+    }
+    return volume.releasedNodes().contains(node.id())
+        ? ReasonCode.STANDBY_NODE_HAS_RELEASED_COPY.of(volume.name())
         : ReasonCode.STANDBY_NAME_IN_USE.of(volume.name(), node.meta().name());
+  }
+
+  private static boolean hasRetainedRound(Volume volume, Node node) {
+    return Standbys.of(volume).retained().stream()
+        .anyMatch(round -> round.copy().node().equals(node.id()));
   }
 
   private boolean isOccupied(Volume volume, Node node) {
@@ -197,8 +207,7 @@ public final class StandbyPlacement {
     return inventory.nonLocal().contains(volume.name())
         || (inventory.local().contains(volume.name()) && !isReusable(volume, node))
         || (copy != null && !copy.endsWith(IncompleteCopies.idSuffix(volume)))
-        || Standbys.of(volume).retained().stream()
-            .anyMatch(it -> it.copy().node().equals(node.id()));
+        || hasRetainedRound(volume, node);
   }
 
   /** A job competes for no capacity until it runs. */

@@ -132,6 +132,19 @@ class BackupControllerTest {
   }
 
   @Test
+  void volumeIsUnavailableSinceItWasDeleted() {
+    removeSecretReferences();
+    backups.deploy();
+    cluster.settleAfter(Duration.ofMinutes(6));
+    fixture.put(cluster.volume("data").withMissing(true));
+
+    HealthView health = new ClusterHealth(fixture.state(), fixture.now()).of(backups.backup());
+
+    assertThat(health.message()).isEqualTo("volume data was deleted on node a");
+    assertThat(health.since()).isEqualTo(cluster.volume("data").meta().updatedAt());
+  }
+
+  @Test
   void conditionReportsARestoreWhoseNodeIsDown() {
     removeSecretReferences();
     backups.startRestore(VolumeRestore.Phase.SWITCHING);

@@ -31,6 +31,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 /** The service {@code db} has the volume {@code data} on node a, and its standby copy on node c. */
@@ -324,5 +325,55 @@ class SwitchoverTest {
     fixture.updateService("db", spec -> spec.withStandby(null));
     fixture.put(data().withStandby(null)).node("a", Availability.DRAIN);
     assertThat(new SwitchoverController().allKeys(fixture.state(), Observations.none())).isEmpty();
+  }
+
+  @Test
+  void drainDuringTheFirstCopyAdvisesWaitingForIt() {
+    fixture.put(data().withStandby(Standby.NONE.withTarget(COPY)));
+    cluster.hasVolumes("c", "data");
+    set("a", Availability.DRAIN);
+    assertThat(String.valueOf(data().moveFailure()))
+        .contains("first copy to node c is in progress", "'skep wait volume data'");
+
+    cluster.hasVolumes("c");
+    cluster.settle();
+    assertThat(Switchovers.isInProgress(data())).isTrue();
+  }
+
+  @Test
+  void conditionWithoutARoundNamesTheFailedFailover() {
+    fixture.node("a", Node.State.DOWN);
+    Reason cause = ReasonCode.VOLUME_WITHOUT_STANDBY_COPY.of("data");
+    fixture.put(
+        data()
+            .withStandby(Standby.NONE.withTarget(COPY))
+            .withMoveFailure(ReasonCode.VOLUME_FAILOVER_FAILED.of().causedBy(cause)));
+
+    assertThat(health().message()).contains("the failover failed: " + cause.message());
+  }
+
+  private String explainPlacement() {
+    return new StandbyPlacement(fixture.state(), Standbys.groups(fixture.state()).getFirst())
+        .explain(_ -> Optional.empty())
+        .message();
+  }
+
+  @Test
+  void placementNeverAdvisesDeletingCopiesWithTheLatestWrites() {
+    cluster.hasVolumes("b", "data");
+    cluster.hasVolumes("c", "data");
+    fixture.put(data().ignoring(List.of(B)).withRetiredStandby());
+
+    assertThat(explainPlacement())
+        .contains("node b has a released copy", "node c keeps the diverged copy")
+        .doesNotContain("volume rm");
+  }
+
+  @Test
+  void placementDoesNotAdviseDeletingAVolumeOnADownNode() {
+    cluster.hasVolumes("b", "data");
+    fixture.node("b", Node.State.DOWN);
+
+    assertThat(explainPlacement()).contains("node b is down").doesNotContain("volume rm");
   }
 }

@@ -334,6 +334,9 @@ class CliLostVolumeTest {
 
     assertThat(firstCommand(awaitProblem("look for a snapshot")))
         .isEqualTo("backup snapshots nightly");
+    assertThat(needsForce("volume release data"))
+        .contains("'skep backup snapshots nightly'")
+        .doesNotContain("skep volume release");
   }
 
   @Test
@@ -415,5 +418,18 @@ class CliLostVolumeTest {
     cli.skep("backup", "run", "--wait", "nightly");
 
     assertThat(firstCommand(cli.skep("status").out())).isEqualTo("backup run nightly");
+  }
+
+  @Test
+  void leftoverCopyOnADownNodeGetsNoAdviceAboutRecovery() throws IOException {
+    saveSnapshot();
+    failOtherNode();
+    assertThat(cli.skep("volume", "rm", "--node", "node-2", "data").err())
+        .contains("'skep volume restore data'");
+    run("volume restore --force data");
+
+    assertThat(cli.skep("volume", "rm", "--node", "node-2", "data").err())
+        .contains("cannot delete the copy of volume data on node node-2, which is down")
+        .doesNotContain("restore", "release");
   }
 }

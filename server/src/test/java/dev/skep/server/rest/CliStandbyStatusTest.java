@@ -166,4 +166,32 @@ class CliStandbyStatusTest {
 
     assertThat(output("status")).contains("volume shop_data cannot fail over", "paused");
   }
+
+  @Test
+  void applyAndStatusWarnAboutAWriterThatPreventsAnAutomaticFailover() throws IOException {
+    cli.write(
+        "stack.yml",
+        STACK
+            .formatted(1)
+            .replace(
+                "standby: {every: 1h}",
+                "{singleton: true, standby: {every: 1h, failover: automatic, max_age: 5h}}"));
+    cli.runOk("apply", "-f", "stack.yml");
+    String side =
+        """
+        name: side
+        services: {tool: {image: "tool:1", volumes: ["shop_data:/data:%s"]}}
+        volumes: {shop_data: {external: true}}
+        """;
+    String warning = "volume shop_data cannot fail over automatically while service side_tool runs";
+
+    cli.write("side.yml", side.formatted("ro"));
+    CliResult reader = cli.skep("apply", "-f", "side.yml");
+    assertThat(reader.out() + reader.err() + cli.skep("status").out()).doesNotContain(warning);
+
+    cli.write("side.yml", side.formatted("rw"));
+    CliResult writer = cli.skep("apply", "-f", "side.yml");
+    assertThat(writer.out() + writer.err()).contains(warning);
+    assertThat(cli.skep("status").out()).contains(warning);
+  }
 }

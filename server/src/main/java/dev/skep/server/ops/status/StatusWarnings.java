@@ -1,7 +1,9 @@
 package dev.skep.server.ops.status;
 
 import dev.skep.api.model.Node;
+import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.StandbySpec;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.BackupCoverage;
 import dev.skep.api.state.ClusterLimits;
@@ -41,6 +43,7 @@ final class StatusWarnings {
             backups(state),
             skippedRounds(health),
             unsuitableStandbyNodes(health.state()),
+            unfencedWriters(state),
             checks.warnings().stream())
         .flatMap(warnings -> warnings)
         .limit(StatusView.MAX_PROBLEMS)
@@ -181,6 +184,21 @@ final class StatusWarnings {
                             "StandbyNodeUnsuitable",
                             "volume %s cannot fail over now: %s"
                                 .formatted(group.name(), obstacle.message()))));
+  }
+
+  private static Stream<Warning> unfencedWriters(ClusterState state) {
+    return Standbys.groups(state).stream()
+        .filter(group -> group.spec().failover() == StandbySpec.Failover.AUTOMATIC)
+        .flatMap(group -> group.services().stream().flatMap(it -> unfencedWrites(state, group, it)))
+        .map(message -> new Warning("StandbyWriterNotFenced", message));
+  }
+
+  private static Stream<String> unfencedWrites(
+      ClusterState state, Standbys.Group group, Service service) {
+    ServiceSpec spec = state.spec(service.id()).orElseThrow();
+    return group.names().stream()
+        .flatMap(volume -> Failovers.warnAboutWriter(service.id(), spec, volume).stream())
+        .limit(1);
   }
 
   private static Stream<Warning> backups(ClusterState state) {
