@@ -9,7 +9,7 @@ FEATURE_SEEDS ?= $(if $(TEST),$(SEEDS),$(shell echo $$(( ($(SEEDS) + 19) / 20 ))
 BUGS ?=
 ROUNDS ?= 200
 MOVES ?= 20
-FAILOVERS ?= 20
+FAILOVERS ?= 10
 FUZZ_SECONDS ?= 90
 SEED ?= $$RANDOM$$RANDOM
 MINUTES ?= 10
@@ -43,7 +43,7 @@ ENGINE_TESTS = -Dskep.test.excluded=corpus,scenario,release,guest -Dskep.soak=tr
 LONG_SIMULATION = '-Dskep.test.effort=-Xmn200m -XX:MaxInlineLevel=7 -XX:FreqInlineSize=120 -XX:InlineSmallCode=700 -XX:LoopUnrollLimit=0 -XX:-PartialPeelLoop'
 
 SOAK_PARTS = soak-kill soak-power soak-damage soak-damage-stale soak-engine-installed soak-engine-newest \
-  soak-scenarios soak-pressure soak-compose soak-moves soak-failovers soak-chaos soak-ipvs soak-package soak-install soak-guest soak-simulation soak-fuzz mutations
+  soak-scenarios soak-pressure soak-compose soak-moves soak-failovers-ext4 soak-failovers-xfs soak-replication soak-chaos soak-ipvs soak-package soak-install soak-guest soak-simulation soak-fuzz mutations
 
 .PHONY: help build test lint e2e chaos test-one golden test-engine test-corpus test-arm64 coverage lint-workflows simulate soak soak-parts \
   $(SOAK_PARTS) bench dist packages demo demo-down format clean require-root
@@ -145,8 +145,14 @@ soak-compose: require-root ## Compare skep with Docker Compose, and run ten Comp
 soak-moves: require-root ## Move the volumes of PostgreSQL and SQLite while both are under load (MOVES=20)
 	@$(INTEGRATION_TESTS) $(WITH_SOAK) -pl server -am -Dgroups=moves -Dskep.moves=$(MOVES)
 
-soak-failovers: require-root ## Cut the power under PostgreSQL, MariaDB, and SQLite, and check their promoted standby copies (FAILOVERS=20)
-	@$(INTEGRATION_TESTS) $(WITH_SOAK) -pl server -am -Dgroups=failovers -Dskep.failovers=$(FAILOVERS)
+soak-failovers-ext4: require-root ## Cut the power under PostgreSQL, MariaDB, and SQLite, and check their promoted standby copies (FAILOVERS=10)
+	@$(INTEGRATION_TESTS) $(WITH_SOAK) -pl server -am '-Dit.test=DatabaseFailoversIT#*OnExt4*' -Dskep.failovers=$(FAILOVERS)
+
+soak-failovers-xfs: require-root ## Run the same test on a file system with reflinks
+	@$(INTEGRATION_TESTS) $(WITH_SOAK) -pl server -am '-Dit.test=DatabaseFailoversIT#*OnXfs*' -Dskep.failovers=$(FAILOVERS)
+
+soak-replication: require-root ## Fill a standby's disk, partition its primary, kill skepd in a pause, and run the Patroni example under faults
+	@$(INTEGRATION_TESTS) $(WITH_SOAK) -pl server -am '-Dit.test=DatabaseFailoversIT#databasesSurvive*,PatroniIT' -Dskep.it.forks=1
 
 soak-chaos: ## Run the chaos test for 35 minutes with a new seed
 	@$(MAKE) chaos MINUTES=35

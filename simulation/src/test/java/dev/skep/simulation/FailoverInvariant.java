@@ -1,5 +1,6 @@
 package dev.skep.simulation;
 
+import dev.skep.api.state.Standbys;
 import dev.skep.api.model.DivergedCopy;
 import dev.skep.api.model.Failover;
 import dev.skep.api.model.Volume;
@@ -67,6 +68,9 @@ final class FailoverInvariant implements Invariant {
   private void checkPromoted(Volume volume, Volume.Move move, Failover failover) {
     observe("promoted " + volume.name());
     observe(failover.automatic() ? "automatic" : failover.forced() ? "forced" : "manual");
+    if (Standbys.of(volume).previousNodes().contains(move.target())) {
+      observe("promoted the former primary");
+    }
     // A user can delete the copy just before the commit.
     boolean wrong =
         world

@@ -31,17 +31,21 @@ class FailoverSimulationTest implements FeatureSimulation {
   private static final long FAULT_PHASE_DURATION = 300_000;
   private static final long SETTLE_TIME = 90_000;
 
+  /** The number of times that a fault checks whether a switchover has ended. */
+  private static final int SWITCHOVER_POLLS = 200;
+
   /** The volumes. The first two belong to the singleton. */
   private static final List<String> VOLUMES = List.of("db", "db-wal", "files");
 
   @Test
   void failoverLosesNothingButTheAnnouncedWrites() {
     checkSeeds(
-        3,
+        43,
         2,
         "automatic",
         "forced",
         "promoted db-wal",
+        "promoted the former primary",
         "move succeeded",
         "renamed",
         "VolumePrimaryReturned",
@@ -129,10 +133,14 @@ class FailoverSimulationTest implements FeatureSimulation {
         case 1, 2, 9 -> primary.ifPresent(this::isolate);
         case 3 -> world.submit(VolumeOperations.cancelMove(name));
         case 4, 5, 6 -> prune(random.pick(world.hosts()));
-        case 7 ->
-            world.submit(
-                "switch over " + name,
-                (state, request) -> SwitchoverAdmission.start(state, request, name));
+        case 7, 10 -> {
+          world.submit(
+              "switch over " + name,
+              (state, request) -> SwitchoverAdmission.start(state, request, name));
+          if (random.withProbability(0.5)) {
+            cutPowerAfterSwitchover(name, SWITCHOVER_POLLS);
+          }
+        }
         default -> {
           // The singleton mostly fails over without a user.
           String selected = random.withProbability(0.8) ? "files" : name;
@@ -150,6 +158,16 @@ class FailoverSimulationTest implements FeatureSimulation {
               .flatMap(round -> state().node(round.copy().node()))
               .filter(node -> !node.isDown())
               .isPresent();
+    }
+
+    private void cutPowerAfterSwitchover(String name, int polls) {
+      Optional<Volume> switched =
+          state().volumeByName(name).filter(it -> Standbys.of(it).inherited() != null);
+      if (switched.isPresent()) {
+        switched.map(Volume::node).flatMap(world::hostOf).filter(SimHost::isUp).ifPresent(this::cutPower);
+      } else if (polls > 0 && !world.isFaultFree()) {
+        world.eventQueue().schedule(SimLeaderActivity.POLL_INTERVAL, () -> cutPowerAfterSwitchover(name, polls - 1));
+      }
     }
 
     private void cutPower(SimHost host) {

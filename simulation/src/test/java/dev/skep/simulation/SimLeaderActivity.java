@@ -1,5 +1,6 @@
 package dev.skep.simulation;
 
+import dev.skep.api.model.Standby;
 import dev.skep.admission.decision.AdmittedRequest;
 import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.decision.Request;
@@ -139,6 +140,29 @@ abstract class SimLeaderActivity {
       throw new EngineException("volume " + name + " already exists", false);
     }
     return engine.createCopy(name, copy);
+  }
+
+  /** Turns an outdated copy into an incomplete one, whose content can become a round. */
+  final void createFromPrevious(
+      Id node, String name, String copy, long generation, Optional<Standby.Round> round) {
+    SimEngine engine = connect(node).engine();
+    if (engine.volume(name).filter(it -> it.incomplete && it.copy.equals(copy)).isPresent()) {
+      return;
+    }
+    SimVolume previous =
+        engine
+            .volume(name)
+            .filter(it ->
+                it.stamp != null && !it.stamp.bound() && it.stamp.generation() <= generation)
+            .orElseThrow(() -> new EngineException("the volume is not an outdated copy", false));
+    deleteIfUnchanged(node, previous.inspect(), _ -> {});
+    SimVolume created = createCopy(node, name, copy);
+    round.ifPresent(it -> {
+      created.content = previous.content;
+      created.rounds =
+          List.of(new SimVolume.Round(it.capture(), previous, previous.content, it.capturedAt()));
+    });
+    engine.updateInventory();
   }
 
   /** Deletes a volume under the same conditions as a real engine, and calls a check first. */

@@ -1,5 +1,7 @@
 package dev.skep.simulation;
 
+import dev.skep.api.state.Switchovers;
+import dev.skep.api.model.Volume;
 import dev.skep.admission.volume.StandbyAdmission;
 import dev.skep.api.Id;
 import dev.skep.api.model.Standby;
@@ -114,7 +116,12 @@ final class SimStandbyRounds extends SimLeaderActivity {
         engine.updateInventory();
         progress.afterReopening(reopen, copy.isPresent(), now());
       }
-      case StandbyStep.Reuse reuse -> reuse(reuse);
+      case StandbyStep.Inherit inherit -> inherit(inherit);
+      case StandbyStep.Reuse(String volume, Standby.Copy copy, long generation) -> {
+        createFromPrevious(copy.node(), volume, copy.id(), generation, Optional.empty());
+        respond();
+        progress.afterCreation(volume);
+      }
       case StandbyStep.Send send -> {
         send(send);
         return;
@@ -157,18 +164,11 @@ final class SimStandbyRounds extends SimLeaderActivity {
     progress.afterCapture(new StandbyProgress.Captured(id, start, Duration.ZERO, Map.of()));
   }
 
-  private void reuse(StandbyStep.Reuse step) {
-    SimEngine engine = connect(step.copy().node()).engine();
-    SimVolume previous =
-        engine
-            .volume(step.volume())
-            .filter(it ->
-                it.stamp != null && !it.stamp.bound() && it.stamp.generation() <= step.generation())
-            .orElseThrow(() -> new EngineException("the volume is not an outdated copy", false));
-    deleteIfUnchanged(step.copy().node(), previous.inspect(), _ -> {});
-    createCopy(step.copy().node(), step.volume(), step.copy().id());
+  private void inherit(StandbyStep.Inherit step) {
+    Standby.Copy copy = step.round().copy();
+    createFromPrevious(copy.node(), step.volume(), copy.id(), step.generation(), Optional.of(step.round()));
     respond();
-    progress.afterCreation(step.volume());
+    progress.afterInheriting(step, rounds(step.volume(), copy));
   }
 
   /** A transfer gives up a round when it starts, and has the new one only if it finishes. */

@@ -152,17 +152,7 @@ final class SimVolumeMove extends SimLeaderActivity {
   }
 
   private void reuse(MoveStep.Reuse step) {
-    String name = step.volume();
-    SimVolume previous =
-        connect(move.target())
-            .engine()
-            .volume(name)
-            .filter(it ->
-                it.stamp != null && !it.stamp.bound() && it.stamp.generation() <= step.generation())
-            .orElseThrow(() -> new EngineException("the volume is not an outdated copy", false));
-    deleteIfUnchanged(move.target(), previous.inspect(), _ -> {});
-    createCopy(move.target(), name, step.copy());
-    connect(move.target()).engine().updateInventory();
+    createFromPrevious(move.target(), step.volume(), step.copy(), step.generation(), step.round());
   }
 
   private void create(String name, String id) {

@@ -64,7 +64,19 @@ final class StandbyInvariant implements Invariant {
               throw new InvariantViolation(KEPT, volume.name() + " has lost " + round);
             }
           });
+      Standby.@Nullable Round inherited = Standbys.of(volume).inherited();
+      if (inherited != null && isOverwritten(volume, inherited)) {
+        throw new InvariantViolation(KEPT, "the former primary has lost " + volume.name());
+      }
     }
+  }
+
+  private boolean isOverwritten(Volume volume, Standby.Round inherited) {
+    return world
+        .hostOf(inherited.copy().node())
+        .flatMap(host -> host.engine().volume(volume.name()))
+        .filter(copy -> copy.copy.equals(inherited.copy().id()) && copy.rounds.isEmpty())
+        .isPresent();
   }
 
   @Override
@@ -117,7 +129,8 @@ final class StandbyInvariant implements Invariant {
       throw new InvariantViolation(
           COMPLETE, volume.name() + " lacks the write at " + missing.get());
     }
-    boolean isNew = previous == null || !previous.capture().equals(latest.capture());
+    // The volumes of a switchover inherit their round one after another.
+    boolean isNew = (previous == null || !previous.capture().equals(latest.capture())) && !latest.equals(Standbys.of(before).inherited());
     if (isNew
         && Standbys.groupOf(state, volume.name()).filter(it -> it.latest().isEmpty()).isPresent()) {
       throw new InvariantViolation(

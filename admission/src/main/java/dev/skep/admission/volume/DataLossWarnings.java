@@ -198,7 +198,8 @@ public final class DataLossWarnings {
   }
 
   private static Optional<Standby.Round> latestRound(Volume volume) {
-    return Optional.ofNullable(volume.standby()).map(Standby::latest);
+    Standby standby = Standbys.of(volume);
+    return Optional.ofNullable(standby.latest()).or(() -> Optional.ofNullable(standby.inherited()));
   }
 
   /** Returns the warning for a move that replaces a copy that is not known to be older. */

@@ -388,7 +388,7 @@ public final class MoveAdmission {
       tx.update(
           volume,
           switchover
-              ? moved.withStandby(Standbys.reversed(volume, target.get().id(), attempt))
+              ? moved.withStandby(Standbys.reversed(volume, target.get().id(), attempt, request.receivedAt()))
               : moved);
       tx.event(
           volume,

@@ -17,8 +17,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Deletes the rounds of standby copies that have been bound, and the files that an interrupted
- * {@link VolumeHandover} has parked. It finds them on disk, so no crash makes it forget one.
+ * Deletes the rounds of standby copies that have been bound, and finishes each {@link
+ * VolumeHandover} that was interrupted while its files were parked. It finds them on disk, so no crash makes it forget one.
  */
 final class LeftoverSweeper implements Runnable {
   /** A leftover is deleted by the second sweep that finds it, when its task has long started. */
@@ -90,17 +90,19 @@ final class LeftoverSweeper implements Runnable {
 
   private void delete(Path directory) throws IOException, RuntimeFailure, InterruptedException {
     String name = String.valueOf(directory.getFileName());
-    Optional<StoredVolume> volume = server.volumes().find(name).filter(it -> !it.incomplete());
     if (isParked(directory)) {
-      if (volume.filter(it -> it.labels().containsKey(VolumeHandover.PARKED_LABEL)).isPresent()) {
-        server.withEngine(store -> store.remove(name));
-      }
-    } else if (volume.isPresent()) {
+      server.withEngine(store -> new VolumeHandover(store).unpark(name));
+    } else if (server.volumes().find(name).filter(it -> !it.incomplete()).isPresent()) {
       try (Sandbox sandbox = server.sandbox(directory, true, true)) {
         sandbox.deleteEntries(
             List.of(RoundStore.SIBLING, RoundStore.PROMOTED, RoundDirectories.MIRROR_STATE));
       }
-      Files.deleteIfExists(directory.resolve(RoundStore.LABELS));
+      // A switchover can have made the volume a standby copy again in the meantime.
+      server.withEngine(_ -> {
+        if (Files.exists(directory.resolve(VolumeLocator.STAMP_FILE))) {
+          Files.deleteIfExists(directory.resolve(RoundStore.LABELS));
+        }
+      });
     }
   }
 }

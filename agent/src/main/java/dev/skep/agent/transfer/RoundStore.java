@@ -157,6 +157,14 @@ final class RoundStore {
     write(Stream.concat(Stream.of(label), labeled().stream().map(Labeled::label)).toList());
   }
 
+  /**
+   * Returns the content of a {@link #LABELS} file for any volume that takes over the data
+   * directory, which must be on disk.
+   */
+  byte[] describe(HeldRound round) throws IOException, InterruptedException {
+    return encode(List.of(new Label(inodeOf(data), directories.fingerprint(data).digest(), round)));
+  }
+
   /** Makes a round the content of the data directory. The copy keeps its other round. */
   void promote(Id round) throws IOException, InterruptedException {
     List<Labeled> candidates =
@@ -218,7 +226,11 @@ final class RoundStore {
   }
 
   private void write(List<Label> labels) throws IOException {
-    AtomicFile.write(labelFile, ApiCodec.encode(new Labels(copy, labels)).getBytes(UTF_8));
+    AtomicFile.write(labelFile, encode(labels));
+  }
+
+  private byte[] encode(List<Label> labels) {
+    return ApiCodec.encode(new Labels(copy, labels)).getBytes(UTF_8);
   }
 
   private static long inodeOf(Path directory) throws IOException {

@@ -137,8 +137,12 @@ public sealed interface TransferMessage {
   /** Makes a round the data of a standby copy. */
   record Promote(String volume, String copy, long token, Id round) implements TransferMessage {}
 
-  /** Turns an outdated copy of at most the given generation into a standby copy. */
-  record CreateFromPrevious(String volume, String copy, long generation)
+  /**
+   * Turns an outdated copy of at most the given generation into a standby copy.
+   *
+   * @param round the round that its files become, or null if they may be given up
+   */
+  record CreateFromPrevious(String volume, String copy, long generation, @Nullable HeldRound round)
       implements TransferMessage {}
 
   /** Renames a volume, unless it is the bound copy of the given generation or a later one. */

@@ -145,7 +145,7 @@ public final class TransferServer implements AutoCloseable {
   }
 
   interface EngineChange {
-    void apply(VolumeStore store) throws IOException, RuntimeFailure;
+    void apply(VolumeStore store) throws IOException, RuntimeFailure, InterruptedException;
   }
 
   /** Creates or deletes volumes. Changes take turns, so that a repeat waits for the first call. */

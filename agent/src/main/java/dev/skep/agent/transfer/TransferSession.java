@@ -1,5 +1,9 @@
 package dev.skep.agent.transfer;
 
+import java.math.BigDecimal;
+import java.time.Instant;
+import dev.skep.agent.transfer.TransferMessage.HeldRound;
+import dev.skep.net.netlink.Libc;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.skep.agent.runtime.RuntimeFailure;
@@ -46,7 +50,7 @@ import org.slf4j.LoggerFactory;
 /** Serves one connection of a {@link TransferServer}, which carries one request of a manager. */
 final class TransferSession {
   /** The directory next to a copy's data that has the checkpoint and the highest token. */
-  private static final String STATE_DIRECTORY = "skep-transfer";
+  static final String STATE_DIRECTORY = "skep-transfer";
 
   private static final String TOKEN_FILE = "token";
 
@@ -98,11 +102,7 @@ final class TransferSession {
         case Receive request -> receive(request);
         case ListRounds request -> listRounds(request);
         case Promote request -> promote(request);
-        case CreateFromPrevious(String volume, String copy, long generation) -> {
-          server.withEngine(
-              store -> new VolumeHandover(store).createFromPrevious(volume, copy, generation));
-          yield new Succeeded();
-        }
+        case CreateFromPrevious request -> createFromPrevious(request);
         case SetAside(String volume, String copy, String newName) -> {
           server.withEngine(store -> new VolumeHandover(store).setAside(volume, copy, newName));
           yield new Succeeded();
@@ -325,6 +325,38 @@ final class TransferSession {
     }
     requireToken(highestToken(data.get()));
     return new Rounds(roundsOf(data.get(), request.copy(), this::requireNotCancelled).list());
+  }
+
+  private Succeeded createFromPrevious(CreateFromPrevious request) throws IOException, RuntimeFailure, InterruptedException {
+    HeldRound round = request.round();
+    VolumeHandover.Labeler labeler =
+        round == null
+            ? null
+            : data -> {
+              requireUnchangedSinceStamp(request.volume(), data);
+              Libc.syncFileSystem(data.toString());
+              return roundsOf(data, request.copy(), this::requireNotCancelled).describe(round);
+            };
+    server.withEngine(
+        store -> new VolumeHandover(store).createFromPrevious(request.volume(), request.copy(), request.generation(), labeler));
+    return new Succeeded();
+  }
+
+  /** The node stamps a volume as outdated after its tasks have stopped for good. */
+  private void requireUnchangedSinceStamp(String volume, Path data) throws IOException, InterruptedException {
+    Instant stamped = Files.getLastModifiedTime(data.resolveSibling(VolumeLocator.STAMP_FILE)).toInstant();
+    BigDecimal limit = BigDecimal.valueOf(stamped.getNano(), 9).add(BigDecimal.valueOf(stamped.getEpochSecond()));
+    try (Sandbox opened = open(data, false, true)) {
+      opened.list(output -> {
+        NulLines lines = new NulLines(output);
+        for (String line = lines.next(); line != null; line = lines.next()) {
+          ListedFile file = ListedFile.parse(line);
+          if (new BigDecimal(file.changed()).compareTo(limit) > 0) {
+            throw new IOException("its volume %s was modified after the switchover".formatted(volume));
+          }
+        }
+      });
+    }
   }
 
   private Succeeded promote(Promote request)

@@ -1,5 +1,6 @@
 package dev.skep.agent.transfer;
 
+import org.jspecify.annotations.Nullable;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.skep.agent.runtime.RuntimeFailure;
@@ -32,7 +33,7 @@ record VolumeHandover(VolumeStore store) {
    */
   static final String PARKED_PREFIX = "skep-incomplete-previous-";
 
-  /** The label that distinguishes a parked volume from a user's volume with a similar name. */
+  /** The label of a parked volume that has the name to which its files return. */
   static final String PARKED_LABEL = "dev.skep.parked";
 
   /** The label of a renamed volume that has its previous name. */
@@ -58,11 +59,7 @@ record VolumeHandover(VolumeStore store) {
    * becomes complete, so no task can start on it in the meantime.
    */
   void setAside(String name, String copy, String newName) throws IOException, RuntimeFailure {
-    rename(
-        store.inspect(name).filter(it -> it.incomplete() && it.copy().equals(copy)),
-        name,
-        newName,
-        0);
+    rename(findCopy(name, copy), name, newName, 0);
   }
 
   private void rename(Optional<StoredVolume> original, String name, String newName, long generation)
@@ -95,41 +92,32 @@ record VolumeHandover(VolumeStore store) {
     store.removeIfUnchanged(volume);
   }
 
+  /** Flushes a data directory, and returns the labels that make it a round of a standby copy. */
+  interface Labeler {
+    byte[] label(Path data) throws IOException, InterruptedException;
+  }
+
   /**
-   * Replaces an outdated copy with an incomplete one that has the same files. They only shorten the
-   * first round, so the new copy is empty if they cannot be moved.
+   * Replaces an outdated copy with an incomplete one that has the same files.
    *
    * @param generation the highest generation that the outdated copy may have recorded
+   * @param labeler makes the files a round, or null if they only shorten the first round. In that
+   *     case, the new copy is empty if they cannot be moved.
    */
-  void createFromPrevious(String name, String copy, long generation)
-      throws IOException, RuntimeFailure {
-    String parkedName = PARKED_PREFIX + copy;
+  void createFromPrevious(String name, String copy, long generation, @Nullable Labeler labeler)
+      throws IOException, RuntimeFailure, InterruptedException {
     Optional<StoredVolume> previous = findComplete(name);
-    if (previous.isPresent()) {
-      park(previous.get(), parkedName, generation);
+    if (previous.isPresent() && !hasGivenFiles(previous.get(), PARKED_PREFIX + copy)) {
+      park(previous.get(), PARKED_PREFIX + copy, generation, labeler);
     }
-    Optional<StoredVolume> parked = store.inspect(parkedName);
-    if (parked.isPresent() && store.inspect(name).isEmpty()) {
-      Map<String, String> labels = new HashMap<>(parked.get().labels());
-      labels.remove(PARKED_LABEL);
-      store.createCopy(template(name, labels, parked.get()), copy);
-    }
-    StoredVolume created =
-        store
-            .inspect(name)
-            .filter(it -> it.incomplete() && it.copy().equals(copy))
-            .orElseThrow(() -> notFound(name));
-    if (parked.isPresent()) {
-      // After a crash, a round may have come before this call.
-      if (isEmpty(created) && !Files.exists(beside(created, RoundStore.LABELS))) {
-        giveFilesIfPossible(parked.get(), created);
-      }
-      store.remove(parkedName);
+    unpark(PARKED_PREFIX + copy);
+    if (findCopy(name, copy).isEmpty()) {
+      throw notFound(name);
     }
   }
 
-  private void park(StoredVolume volume, String parkedName, long generation)
-      throws IOException, RuntimeFailure {
+  private void park(StoredVolume volume, String parkedName, long generation, @Nullable Labeler labeler)
+      throws IOException, RuntimeFailure, InterruptedException {
     Optional<VolumeStamp> stamp = store.stamp(volume.name());
     if (!stamp
         .map(it -> !it.bound() && it.generation() <= generation)
@@ -139,10 +127,71 @@ record VolumeHandover(VolumeStore store) {
               .formatted(volume.name()));
     }
     requireUnused(volume.name());
+    // An empty directory whose files went to another volume is not a round.
+    byte[] round = labeler == null || hasGivenFiles(volume) ? null : labeler.label(Path.of(volume.mountpoint()));
     Map<String, String> labels = new HashMap<>(volume.labels());
-    labels.put(PARKED_LABEL, "true");
-    giveFilesIfPossible(volume, create(parkedName, labels, volume));
-    store.removeIfUnchanged(volume);
+    labels.put(PARKED_LABEL, volume.name());
+    StoredVolume parked = create(parkedName, labels, volume);
+    requireUnchanged(volume);
+    if (round != null) {
+      AtomicFile.write(beside(parked, RoundStore.LABELS), round);
+    }
+    try {
+      giveFiles(volume, parked);
+    } catch (AtomicMoveNotSupportedException e) {
+      if (round != null) {
+        store.remove(parkedName);
+        throw new IOException(
+            "the files of its volume %s cannot move to another directory, for example because of a quota"
+                .formatted(volume.name()), e);
+      }
+      store.removeIfUnchanged(volume);
+    }
+  }
+
+  /**
+   * Finishes {@link #createFromPrevious} from a parked volume, if it exists. Its files are deleted
+   * only if skep has put other data under their name. They wait for a volume that a user has created.
+   */
+  void unpark(String parkedName) throws IOException, RuntimeFailure {
+    StoredVolume parked = store.inspect(parkedName).orElse(null);
+    String name = parked == null ? null : parked.labels().get(PARKED_LABEL);
+    if (parked == null || name == null) {
+      return;
+    }
+    Optional<StoredVolume> previous = findComplete(name);
+    if (previous.isPresent() && hasGivenFiles(previous.get(), parkedName)) {
+      giveFiles(previous.get(), parked);
+      store.removeIfUnchanged(previous.get());
+    }
+    String copy = parkedName.substring(PARKED_PREFIX.length());
+    if (store.inspect(name).isEmpty()) {
+      Map<String, String> labels = new HashMap<>(parked.labels());
+      labels.remove(PARKED_LABEL);
+      store.createCopy(template(name, labels, parked), copy);
+    }
+    if (findComplete(name).isPresent() && store.stamp(name).isEmpty() && !isEmpty(parked)) {
+      throw new IOException("its volume %s was re-created; delete it, so that the earlier files can return".formatted(name));
+    }
+    StoredVolume created = findCopy(name, copy).orElse(null);
+    if (created != null
+        && isEmpty(created)
+        && !Files.exists(beside(created, TransferSession.STATE_DIRECTORY))) {
+      Path labels = beside(parked, RoundStore.LABELS);
+      if (Files.exists(labels)) {
+        AtomicFile.write(beside(created, RoundStore.LABELS), Files.readAllBytes(labels));
+      }
+      try {
+        giveFiles(parked, created);
+      } catch (AtomicMoveNotSupportedException _) {
+        // The files could not be parked either.
+      }
+    }
+    store.remove(parkedName);
+  }
+
+  private Optional<StoredVolume> findCopy(String name, String copy) throws RuntimeFailure {
+    return store.inspect(name).filter(it -> it.incomplete() && it.copy().equals(copy));
   }
 
   private Optional<StoredVolume> findComplete(String name) throws RuntimeFailure {
@@ -180,16 +229,6 @@ record VolumeHandover(VolumeStore store) {
   private static StoredVolume template(
       String name, Map<String, String> labels, StoredVolume original) {
     return new StoredVolume(name, labels, original.options(), true, "", false, "");
-  }
-
-  private static void giveFilesIfPossible(StoredVolume from, StoredVolume to) throws IOException {
-    try {
-      if (isEmpty(to)) {
-        giveFiles(from, to);
-      }
-    } catch (AtomicMoveNotSupportedException _) {
-      // The volumes are on different file systems, or have project quotas.
-    }
   }
 
   /**

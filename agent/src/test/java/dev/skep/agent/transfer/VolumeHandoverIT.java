@@ -1,5 +1,7 @@
 package dev.skep.agent.transfer;
 
+import dev.skep.agent.transfer.TransferMessage.HeldRound;
+import java.time.Instant;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -123,20 +125,33 @@ class VolumeHandoverIT {
     assertThat(store.inspect("diverged").orElseThrow().incomplete()).isFalse();
   }
 
-  @Test
-  void previousCopyBecomesAStandbyCopyThroughACrashAtEveryStep() throws Exception {
+  /** Either the leader repeats the call, or the node's sweeper finishes it. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void previousCopyBecomesARoundThroughACrashAtEveryStep(boolean swept, @TempDir Path run) throws Exception {
+    HeldRound round = new HeldRound(new Id(0, 3), Instant.EPOCH);
     boolean crashed = true;
     for (int steps = 0; crashed; steps++) {
       removeVolumes();
       create("2 outdated");
       store.protect("data");
+      // A server that ran for longer would start a sweep of its own.
+      try (TransferServer server = listen(Files.createDirectory(run.resolve("run" + steps)))) {
+        RoundDirectories directories = new RoundDirectories(server, server.budget(run), () -> {});
+        VolumeHandover.Labeler labeler = data -> new RoundStore(data, "c1", directories).describe(round);
 
-      crashed = crashes(steps, crashing -> crashing.createFromPrevious("data", "c1", 2));
-      prune();
-      handover.createFromPrevious("data", "c1", 2);
+        crashed = crashes(steps, crashing -> crashing.createFromPrevious("data", "c1", 2, labeler));
+        prune();
+        LeftoverSweeper sweeper = new LeftoverSweeper(server);
+        for (int i = 0; swept && i < 2; i++) {
+          sweeper.sweep();
+        }
+        handover.createFromPrevious("data", "c1", 2, labeler);
 
-      assertThat(volumes()).containsExactlyInAnyOrder("data", "skep-incomplete-c1");
-      assertThat(path("data").resolve("file")).hasContent("rows");
+        assertThat(volumes()).containsExactlyInAnyOrder("data", "skep-incomplete-c1");
+        assertThat(path("data").resolve("file")).hasContent("rows");
+        assertThat(new RoundStore(path("data"), "c1", directories).list()).containsExactly(round);
+      }
     }
     StoredVolume copy = store.inspect("data").orElseThrow();
     assertThat(copy.incomplete()).isTrue();
@@ -145,14 +160,28 @@ class VolumeHandoverIT {
   }
 
   @Test
+  void parkedFilesWaitForAVolumeThatAUserHasCreatedInTheirPlace() throws Exception {
+    String parked = VolumeHandover.PARKED_PREFIX + "c1";
+    store.createProtected(template(parked, Map.of(VolumeHandover.PARKED_LABEL, "data")));
+    Files.writeString(path(parked).resolve("file"), "rows");
+    docker("volume", "create", "data");
+
+    assertThatThrownBy(() -> handover.unpark(parked)).hasMessageContaining("was re-created");
+    docker("volume", "rm", "data");
+    handover.unpark(parked);
+
+    assertThat(path("data").resolve("file")).hasContent("rows");
+  }
+
+  @Test
   void volumeThatIsCurrentOrInUseIsLeftAlone() throws Exception {
     Path data = create("2 bound");
     assertThatThrownBy(() -> handover.rename("data", "diverged", 2))
         .hasMessageContaining("is the bound copy");
-    assertThatThrownBy(() -> handover.createFromPrevious("data", "c1", 3))
+    assertThatThrownBy(() -> handover.createFromPrevious("data", "c1", 3, null))
         .hasMessageContaining("not an outdated copy");
     stamp(data, "3 outdated");
-    assertThatThrownBy(() -> handover.createFromPrevious("data", "c1", 2))
+    assertThatThrownBy(() -> handover.createFromPrevious("data", "c1", 2, null))
         .hasMessageContaining("not an outdated copy");
 
     docker(
@@ -166,7 +195,7 @@ class VolumeHandoverIT {
     for (String next : List.of("kill", "rm")) {
       assertThatThrownBy(() -> handover.rename("data", "diverged", 3))
           .hasMessageContaining("in use by container tool");
-      assertThatThrownBy(() -> handover.createFromPrevious("data", "c1", 3))
+      assertThatThrownBy(() -> handover.createFromPrevious("data", "c1", 3, null))
           .hasMessageContaining("in use by container tool");
       docker(next, "tool");
     }
@@ -204,7 +233,7 @@ class VolumeHandoverIT {
   void leftoversAreDeletedBySecondSweepAfterTheCopyIsBound(@TempDir Path run) throws Exception {
     store.createCopy(template("data", Map.of()), "c1");
     store.createProtected(
-        template(VolumeHandover.PARKED_PREFIX + "c1", Map.of(VolumeHandover.PARKED_LABEL, "true")));
+        template(VolumeHandover.PARKED_PREFIX + "c1", Map.of(VolumeHandover.PARKED_LABEL, "data")));
     String similar = VolumeHandover.PARKED_PREFIX + "stack_data";
     store.createProtected(template(similar, Map.of()));
     Path data = path("data");

@@ -233,6 +233,10 @@ public enum ReasonCode {
       "The node that has the standby copy of the unavailable volume is down too.",
       "node, time",
       "wait for node {node}, which is down but has a standby copy of {time}[, {causes}]"),
+  VOLUME_STANDBY_PENDING(
+      "The former primary is about to turn its volume into a standby copy.",
+      "node, time",
+      "fail over as soon as 'skep volume ls' shows the standby copy of {time} on node {node}[, {causes}]"),
   VOLUME_NOT_PROMOTED(
       "The automatic failover was refused or has failed.",
       "",
@@ -431,6 +435,10 @@ public enum ReasonCode {
       "No node has a complete round of a volume that must fail over.",
       "volume",
       "volume {volume} has no complete standby copy"),
+  VOLUME_AWAITS_FORMER_PRIMARY(
+      "The former primary has not turned its volume into a standby copy since a switchover.",
+      "volume, node, time",
+      "volume {volume} has no standby copy until node {node} is ready and has registered the data that it kept at the switchover at {time}[: {causes}]"),
   VOLUME_STANDBY_COPIES_DIFFER(
       "Two volumes that must fail over together have no round in common.",
       "volume, other",

@@ -22,6 +22,8 @@ import org.jspecify.annotations.Nullable;
  *     standby copy may therefore replace
  * @param retained the rounds of data that the volume no longer has, at most one for each node. They
  *     cannot be promoted. The leader turns each into an ordinary volume with another name.
+ * @param inherited the data that the latest switchover left on the former primary, or null. It
+ *     exists only without a latest round, which it becomes once that node has turned its volume into a standby copy.
  */
 @Withers
 public record Standby(
@@ -30,7 +32,8 @@ public record Standby(
     @Nullable Reason problem,
     long skippedRounds,
     List<Id> previousNodes,
-    List<Round> retained)
+    List<Round> retained,
+    @Nullable Round inherited)
     implements StandbyBuilder.With {
   /** A standby that has no node yet. */
   public static final Standby NONE = new Standby(null, null, null, 0);
@@ -40,10 +43,10 @@ public record Standby(
     retained = Immutable.list(retained);
   }
 
-  /** Creates a standby without previous copies and retained rounds. */
+  /** Creates a standby without previous copies and other rounds. */
   public Standby(
       @Nullable Copy target, @Nullable Round latest, @Nullable Reason problem, long skippedRounds) {
-    this(target, latest, problem, skippedRounds, List.of(), List.of());
+    this(target, latest, problem, skippedRounds, List.of(), List.of(), null);
   }
 
   /**
@@ -74,7 +77,8 @@ public record Standby(
 
   /** Returns the distinct copies that the standby needs, which nothing else may delete. */
   public Stream<Copy> copies() {
-    return Stream.concat(Stream.ofNullable(target), rounds().map(Round::copy)).distinct();
+    Stream<Round> all = Stream.concat(rounds(), Stream.ofNullable(inherited));
+    return Stream.concat(Stream.ofNullable(target), all.map(Round::copy)).distinct();
   }
 
   /** Returns the latest round, if there is one, followed by the retained rounds. */
@@ -90,7 +94,8 @@ public record Standby(
         problem,
         skippedRounds,
         previousNodes.stream().filter(id -> !id.equals(node)).toList(),
-        retained);
+        retained,
+        inherited == null || inherited.copy().node().equals(node) ? null : inherited);
   }
 
   /**

@@ -71,7 +71,14 @@ public final class Failovers {
     Optional<Volume> without =
         group.stream().filter(volume -> latestRound(state, volume).isEmpty()).findFirst();
     if (without.isPresent()) {
-      return Optional.of(ReasonCode.VOLUME_WITHOUT_STANDBY_COPY.of(without.get().name()));
+      String name = without.get().name();
+      Standby.@Nullable Round inherited = Standbys.of(without.get()).inherited();
+      return Optional.of(
+          inherited == null
+              ? ReasonCode.VOLUME_WITHOUT_STANDBY_COPY.of(name)
+              : ReasonCode.VOLUME_AWAITS_FORMER_PRIMARY.of(
+                  name, inherited.copy().hostname(), seconds(inherited.capturedAt()))
+                  .causedBy(Stream.ofNullable(Standbys.of(without.get()).problem()).filter(it -> !it.is(ReasonCode.STANDBY_PRIMARY_DOWN)).toList()));
     }
     Standby.Round first = round(state, group);
     return group.stream()

@@ -198,7 +198,7 @@ public final class Standbys {
         .flatMap(volume ->
             isPrimaryAvailable(state, volume)
                 ? of(volume).retained().stream()
-                : of(volume).rounds())
+                : Stream.concat(of(volume).rounds(), Stream.ofNullable(of(volume).inherited())))
         .anyMatch(round -> isOn(state, round.copy(), node));
   }
 
@@ -229,18 +229,22 @@ public final class Standbys {
 
   /**
    * Returns the standby of a volume after a switchover. The old primary becomes the target, and its
-   * previous copy may be reused.
+   * previous copy becomes the first round, unless a third node has a round.
    *
    * @param volume the volume before the switchover
    * @param newPrimary the node to which the same commit binds the volume
    * @param attempt the ID of the switchover
+   * @param now a time at which no task has written to the volume on the new primary
    */
-  public static Standby reversed(Volume volume, Id newPrimary, Id attempt) {
+  public static Standby reversed(Volume volume, Id newPrimary, Id attempt, Instant now) {
     Id old = Objects.requireNonNull(volume.node());
     Standby standby = of(volume).without(newPrimary).without(old);
+    Standby.Copy copy =
+        newCopy(volume, old, volume.hostname(), Id.derive(attempt, "standby " + volume.name()));
+    long bytes = Optional.ofNullable(of(volume).latest()).map(Standby.Round::bytes).orElse(0L);
     return standby
-        .withTarget(
-            newCopy(volume, old, volume.hostname(), Id.derive(attempt, "standby " + volume.name())))
+        .withTarget(copy)
+        .withInherited(standby.latest() == null ? new Standby.Round(copy, attempt, now, Duration.ZERO, bytes) : null)
         .withProblem(null)
         .withPreviousNodes(
             Stream.concat(standby.previousNodes().stream(), Stream.of(old)).toList());
@@ -254,7 +258,7 @@ public final class Standbys {
     Volume restored = volume.boundTo(node);
     @Nullable Standby standby = restored.standby();
     return standby != null && isPrimaryIntact(state, volume)
-        ? restored.withStandby(standby.withLatest(null))
+        ? restored.withStandby(standby.withLatest(null).withInherited(null))
         : restored.withRetiredStandby();
   }
 
@@ -269,6 +273,7 @@ public final class Standbys {
         && !before.standby().equals(after.standby())
         && before.withMeta(after.meta()).withStandby(after.standby()).equals(after)
         && Objects.equals(before.standby().target(), after.standby().target())
+        && Objects.equals(before.standby().inherited(), after.standby().inherited())
         && before
             .standby()
             .rounds()

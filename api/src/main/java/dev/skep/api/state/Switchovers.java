@@ -27,11 +27,11 @@ public final class Switchovers {
     return copies(volume).filter(copy -> copy.node().equals(node)).findFirst();
   }
 
-  /** Returns the copy that has the latest round, followed by the one that receives the next. */
+  /** Returns the copies that have or inherit a round, followed by the one that receives the next. */
   public static Stream<Standby.Copy> copies(Volume volume) {
     Standby standby = Standbys.of(volume);
     return Stream.concat(
-        Stream.ofNullable(standby.latest()).map(Standby.Round::copy),
+        Stream.concat(Stream.ofNullable(standby.latest()), Stream.ofNullable(standby.inherited())).map(Standby.Round::copy),
         Stream.ofNullable(standby.target()));
   }
 
@@ -63,6 +63,12 @@ public final class Switchovers {
         && volume.stamp().supersedes(found)
         && !volume.releasedNodes().contains(node.id())
         && Standbys.of(volume).previousNodes().contains(node.id());
+  }
+
+  /** Returns the round that a node's previous copy of a volume is about to become. */
+  public static Optional<Standby.Round> inheritedOn(Volume volume, Id node) {
+    return Optional.ofNullable(Standbys.of(volume).inherited())
+        .filter(round -> round.copy().node().equals(node));
   }
 
   /** Returns whether a user has drained a node, and the node can still send its volumes. */

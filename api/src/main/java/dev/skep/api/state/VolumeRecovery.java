@@ -48,7 +48,7 @@ public final class VolumeRecovery {
 
   /**
    * Returns the advice to use the standby copy, with its {@code node} and {@code time}. The result
-   * is empty unless the primary is lost, and all volumes of the group have a complete copy.
+   * is empty unless the primary is lost, and all volumes of the group have a complete copy, or a former primary still has their data.
    */
   public static Optional<Reason> failover(ClusterState state, String name) {
     @Nullable Volume volume = state.volumeByName(name).orElse(null);
@@ -59,9 +59,16 @@ public final class VolumeRecovery {
       return Optional.empty();
     }
     List<Volume> group = Standbys.members(state, volume);
-    if (!Failovers.isPrimaryLost(state, group)
-        || Failovers.findMissingCopy(state, group).isPresent()) {
+    if (!Failovers.isPrimaryLost(state, group)) {
       return Optional.empty();
+    } else if (Failovers.findMissingCopy(state, group).isPresent()) {
+      return Optional.ofNullable(Standbys.of(volume).inherited())
+          .flatMap(round ->
+              state
+                  .node(round.copy().node())
+                  .map(node ->
+                      (node.isDown() ? ReasonCode.VOLUME_STANDBY_NODE_DOWN : ReasonCode.VOLUME_STANDBY_PENDING)
+                          .of(node.meta().name(), Failovers.seconds(round.capturedAt()))));
     }
     Node standby = Failovers.standby(state, group);
     Instant time = Failovers.seconds(Failovers.round(state, group).capturedAt());

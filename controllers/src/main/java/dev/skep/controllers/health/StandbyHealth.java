@@ -149,6 +149,10 @@ public record StandbyHealth(
                 .findFirst()
                 .map(it -> "rounds wait for the move, failover or restore of volume " + it.name()))
         .or(() -> group.problem().map(Reason::message))
+        .or(() ->
+            target()
+                .filter(copy -> Standbys.of(first()).previousNodes().contains(copy.node()))
+                .map(_ -> "the first round after a switchover starts once the services run, and reads all files"))
         .orElseGet(() ->
             target()
                 .map(copy ->

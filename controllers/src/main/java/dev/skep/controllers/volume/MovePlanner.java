@@ -259,7 +259,8 @@ public final class MovePlanner {
         : new MoveStep.Reuse(
             name,
             progress.standbyCopies().getOrDefault(name, progress.newCopy(volume)),
-            volume.generation());
+            volume.generation(),
+            Switchovers.inheritedOn(volume, target));
   }
 
   /** Returns whether another pass is likely to shorten the final pass. */

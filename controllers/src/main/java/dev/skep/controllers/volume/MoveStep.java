@@ -1,5 +1,7 @@
 package dev.skep.controllers.volume;
 
+import dev.skep.api.model.Standby;
+import java.util.Optional;
 import dev.skep.api.model.Reason;
 import dev.skep.api.value.StoredVolume;
 import java.util.List;
@@ -54,8 +56,9 @@ public sealed interface MoveStep {
    * Turns the target's previous copy into an incomplete copy with the given ID.
    *
    * @param generation the current generation, which the previous copy's stamp must not exceed
+   * @param round the round that the previous copy becomes, so that an aborted move can keep it
    */
-  record Reuse(String volume, String copy, long generation) implements MoveStep {}
+  record Reuse(String volume, String copy, long generation, Optional<Standby.Round> round) implements MoveStep {}
 
   /** Brings the incomplete copies up to date while the tasks run. */
   record LivePass() implements MoveStep {}

@@ -136,7 +136,7 @@ public final class StandbyPlanner {
           case StandbyStep.Check _, StandbyStep.Inspect _, StandbyStep.Reopen _ -> QUERY_TIMEOUT;
           case StandbyStep.Measure _ -> MEASURE_TIMEOUT;
           case StandbyStep.Capture _ -> CAPTURE_TIMEOUT;
-          case StandbyStep.Create _, StandbyStep.Reuse _, StandbyStep.Send _ -> STALL_TIMEOUT;
+          case StandbyStep.Create _, StandbyStep.Inherit _, StandbyStep.Reuse _, StandbyStep.Send _ -> STALL_TIMEOUT;
         };
     if (!planner.snapshot.hasPassed(timeout, progressAt)) {
       return Optional.empty();
@@ -153,6 +153,7 @@ public final class StandbyPlanner {
       case StandbyStep.Measure measure -> measure.node();
       case StandbyStep.Capture capture -> capture.plan().primary();
       case StandbyStep.Create create -> create.copy().node();
+      case StandbyStep.Inherit inherit -> inherit.round().copy().node();
       case StandbyStep.Reuse reuse -> reuse.copy().node();
       case StandbyStep.Reopen reopen -> reopen.copy().node();
       case StandbyStep.Send send -> send.copy().node();
@@ -165,6 +166,7 @@ public final class StandbyPlanner {
     }
     return call instanceof StandbyStep.Check
         || call instanceof StandbyStep.Reopen
+        || call instanceof StandbyStep.Inherit
         || (progress.attempt == null
             ? group != null && findPrimaryProblem(group).isEmpty()
             : isCurrent(progress.attempt));
@@ -193,7 +195,7 @@ public final class StandbyPlanner {
     }
     return repair
         .reopen()
-        .or(() -> group == null ? repair.dropUnwanted() : Optional.empty())
+        .or(() -> group == null ? repair.dropUnwanted() : repair.inherit())
         .or(repair::check)
         .orElseGet(() -> group == null ? WAIT : planRound(group));
   }
@@ -233,7 +235,7 @@ public final class StandbyPlanner {
    */
   private boolean needsPreviousCopy(Node target) {
     return volumes.stream()
-        .filter(volume -> target.description().hasLocalVolume(volume.name()))
+        .filter(volume -> Standbys.of(volume).previousNodes().contains(target.id()))
         .anyMatch(volume ->
             state
                 .standbyServices()
@@ -271,6 +273,8 @@ public final class StandbyPlanner {
     return group
         .latest()
         .filter(round -> round.copy().node().equals(plan.target()) && group.problem().isEmpty())
+        // The first round after a switchover is the slowest, so it does not wait.
+        .filter(_ -> !Standbys.of(volumes.getFirst()).previousNodes().contains(plan.target()))
         .map(round ->
             snapshot.remaining(
                 every, Objects.requireNonNullElse(progress.completedStart, round.capturedAt())))
@@ -462,6 +466,7 @@ public final class StandbyPlanner {
     long bytes = captured.bytes().getOrDefault(volume.name(), 0L);
     return standby
         .withLatest(new Standby.Round(copy, captured.id(), captured.at(), pause, bytes))
+        .withInherited(null)
         .withProblem(null)
         .withPreviousNodes(standby.without(copy.node()).previousNodes());
   }

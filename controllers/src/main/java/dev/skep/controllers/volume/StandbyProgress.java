@@ -1,5 +1,6 @@
 package dev.skep.controllers.volume;
 
+import dev.skep.api.state.Standbys;
 import dev.skep.api.Id;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
@@ -59,6 +60,17 @@ public final class StandbyProgress {
 
   /** The result of the latest {@link StandbyStep.Reopen} of each volume, by name. */
   final Map<String, Reopening> reopenings = new HashMap<>();
+
+  private @Nullable InheritFailures inheritFailures;
+
+  /**
+   * The failed attempts to inherit the round of a copy.
+   *
+   * @param refusals how many of them have reached the node
+   * @param since the time of the first one
+   * @param at the time of the latest one
+   */
+  record InheritFailures(Standby.Copy copy, int refusals, Instant since, Instant at, Reason reason) {}
 
   /** An attempt to reopen a copy. It is refused if the node has another volume with that name. */
   record Reopening(Instant at, boolean refused) {}
@@ -216,6 +228,18 @@ public final class StandbyProgress {
     reopenings.put(step.volume(), new Reopening(now, !reopened));
   }
 
+  /** Records the rounds that the copy of a former primary holds. */
+  public void afterInheriting(StandbyStep.Inherit step, List<Held> rounds) {
+    held = Map.of(new Location(step.volume(), step.round().copy()), rounds);
+  }
+
+  /** Returns the failed attempts to inherit a round, or null if there are none. */
+  @Nullable InheritFailures inheritFailures(Standby.Round round) {
+    return inheritFailures != null && inheritFailures.copy().equals(round.copy())
+        ? inheritFailures
+        : null;
+  }
+
   /** Records a capture. */
   public void afterCapture(Captured captured) {
     attempt().captured = captured;
@@ -239,6 +263,16 @@ public final class StandbyProgress {
       return;
     } else if (step instanceof StandbyStep.Reopen reopen) {
       reopenings.put(reopen.volume(), new Reopening(now, !failure.unreachable()));
+      return;
+    } else if (step instanceof StandbyStep.Inherit inherit) {
+      @Nullable InheritFailures earlier = inheritFailures(inherit.round());
+      inheritFailures =
+          new InheritFailures(
+              inherit.round().copy(),
+              (earlier == null ? 0 : earlier.refusals()) + (failure.unreachable() ? 0 : 1),
+              earlier == null ? now : earlier.since(),
+              now,
+              failure.reason());
       return;
     } else if (step instanceof StandbyStep.Measure measure) {
       // A node that has not responded yet, as after an election, is measured again sooner.

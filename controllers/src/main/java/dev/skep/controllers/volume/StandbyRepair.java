@@ -1,5 +1,8 @@
 package dev.skep.controllers.volume;
 
+import java.util.stream.Stream;
+import dev.skep.api.model.VolumeStamp;
+import java.util.Objects;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.ReasonCode;
@@ -21,6 +24,9 @@ import org.jspecify.annotations.Nullable;
  * take precedence over the rounds of {@link StandbyPlanner}, and do not need the primary.
  */
 final class StandbyRepair {
+  /** Number of refusals after which the data of a former primary is no longer a round. */
+  static final int MAX_INHERIT_REFUSALS = 3;
+
   private final StandbySnapshot snapshot;
   private final StandbyProgress progress;
   private final ClusterState state;
@@ -35,7 +41,7 @@ final class StandbyRepair {
 
   /** Returns the update that the nodes' reports or the latest call require. */
   Optional<StandbyStep> correct() {
-    return snapshot.update(this::withCurrentNodes).or(() -> snapshot.update(this::withHeldRound));
+    return snapshot.update(this::withCurrentNodes).or(() -> snapshot.update(this::withInheritedRound)).or(() -> snapshot.update(this::withHeldRound));
   }
 
   /** Returns the update that drops a standby for which no service asks, once that is safe. */
@@ -63,6 +69,72 @@ final class StandbyRepair {
       awaitsReport |= !last.refused();
     }
     return awaitsReport ? Optional.of(StandbyPlanner.WAIT) : Optional.empty();
+  }
+
+  /**
+   * Makes the data of the former primary a round as soon as a switchover has ended, so that the new
+   * primary can fail at any time. A round would overwrite that data, so none starts before.
+   */
+  Optional<StandbyStep> inherit() {
+    return volumes.stream()
+        .flatMap(volume ->
+            Stream.ofNullable(Standbys.of(volume).inherited())
+                .filter(round -> snapshot.isReady(round.copy().node()))
+                .map(round -> inherit(volume, round)))
+        .findFirst();
+  }
+
+  private StandbyStep inherit(Volume volume, Standby.Round round) {
+    StandbyStep step = new StandbyStep.Inherit(volume.name(), round, volume.generation());
+    StandbyProgress.@Nullable InheritFailures failures = progress.inheritFailures(round);
+    if (hasBoundStamp(volume, round.copy().node())
+        && !snapshot.hasPassed(StandbyPlanner.OUTAGE_TIMEOUT, round.capturedAt())) {
+      // The node refuses until it has stamped its volume as outdated.
+      return StandbyPlanner.WAIT;
+    } else if (failures == null) {
+      return step;
+    }
+    StandbyStep retry =
+        snapshot.hasPassed(StandbyPlanner.CHECK_INTERVAL, failures.at()) ? step : StandbyPlanner.WAIT;
+    if (failures.refusals() < MAX_INHERIT_REFUSALS
+        && !snapshot.hasPassed(StandbyPlanner.OUTAGE_TIMEOUT, failures.since())) {
+      return retry;
+    }
+    // The rounds need the copy, but only an intact primary makes its data dispensable.
+    boolean intact = volumes.stream().allMatch(it -> Standbys.isPrimaryIntact(state, it));
+    return snapshot
+        .update(it -> {
+          Standby standby = Standbys.of(it).withProblem(failures.reason());
+          return intact ? standby.withInherited(null) : standby;
+        })
+        .orElse(retry);
+  }
+
+  private boolean hasBoundStamp(Volume volume, Id node) {
+    return state
+        .node(node)
+        .map(it -> it.description().volumeStamp(volume.name()))
+        .filter(VolumeStamp::bound)
+        .isPresent();
+  }
+
+  /** Commits an inherited round that its copy holds, and gives up one that it lacks. */
+  private @Nullable Standby withInheritedRound(Volume volume) {
+    Standby standby = Standbys.of(volume);
+    Standby.@Nullable Round round = standby.inherited();
+    if (round == null) {
+      return volume.standby();
+    } else if (state.node(round.copy().node()).isEmpty()) {
+      return standby.withInherited(null);
+    }
+    @Nullable List<StandbyProgress.Held> held =
+        progress.held.get(new StandbyProgress.Location(volume.name(), round.copy()));
+    if (held == null) {
+      return standby;
+    }
+    return StandbyProgress.holds(held, round.capture())
+        ? standby.withInherited(null).withLatest(round).withProblem(null)
+        : standby.withInherited(null);
   }
 
   private boolean isListedWithoutStamp(Volume volume, Id node) {

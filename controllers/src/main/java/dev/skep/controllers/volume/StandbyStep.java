@@ -49,6 +49,12 @@ public sealed interface StandbyStep {
   /** Makes a copy incomplete again if a switchover completed it, and then failed. */
   record Reopen(String volume, Standby.Copy copy) implements Call {}
 
+  /**
+   * Turns the volume that a switchover left on the former primary into a standby copy that holds
+   * its data as a round, and lists the rounds. A volume that cannot keep its data is not changed.
+   */
+  record Inherit(String volume, Standby.Round round, long generation) implements Call {}
+
   /** Measures whether a node has room for copies of the volumes. */
   record Measure(List<String> volumes, Id primary, Id node) implements Call {}
 
@@ -61,7 +67,7 @@ public sealed interface StandbyStep {
   /** Creates an empty copy of a volume. */
   record Create(Id primary, String volume, Standby.Copy copy) implements Call {}
 
-  /** Turns the previous copy that a switchover left behind into a standby copy. */
+  /** Turns a previous copy whose data could not be inherited into a standby copy without a round. */
   record Reuse(String volume, Standby.Copy copy, long generation) implements Call {}
 
   /**

@@ -1,5 +1,6 @@
 package dev.skep.controllers.volume;
 
+import dev.skep.api.state.Switchovers;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.ScheduledBackup;
@@ -191,6 +192,7 @@ public final class VolumeAssignments {
     boolean newer = found != null && found.bound() && found.supersedes(volume.stamp());
     boolean protect =
         (volume.move() != null && volume.move().target().equals(node.id()))
+            || Switchovers.inheritedOn(volume, node.id()).isPresent()
             || ((sameHost || newer) && isMounted(volume.name()));
     @Nullable VolumeStamp stamp =
         !sameHost

@@ -1,5 +1,7 @@
 package dev.skep.controllers.volume;
 
+import dev.skep.api.state.VolumeRecovery;
+import dev.skep.api.state.Failovers;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.Id;
@@ -41,6 +43,7 @@ import org.junit.jupiter.api.Test;
 /** A database on node a has the volumes {@code data} and {@code wal}. Nodes b and c are empty. */
 class StandbyPlannerTest {
   private static final Duration EVERY = Duration.ofSeconds(10);
+  private static final Id SWITCHOVER = Samples.id("switchover");
   private static final List<String> VOLUMES = List.of("data", "wal");
 
   private final ClusterFixture fixture = ClusterFixture.nodes("a", "b", "c");
@@ -178,6 +181,13 @@ class StandbyPlannerTest {
                   Map.of()));
       case StandbyStep.Create create -> create(create.volume(), create.copy());
       case StandbyStep.Reuse reuse -> create(reuse.volume(), reuse.copy());
+      case StandbyStep.Inherit inherit -> {
+        Standby.Round round = inherit.round();
+        rounds.putIfAbsent(
+            key(inherit.volume(), round.copy()),
+            List.of(new StandbyProgress.Held(round.capture(), round.capturedAt())));
+        progress.afterInheriting(inherit, held(inherit.volume(), round.copy()));
+      }
       case StandbyStep.Send send -> {
         Stream<StandbyProgress.Held> kept =
             held(send.volume(), send.copy()).stream()
@@ -470,19 +480,95 @@ class StandbyPlannerTest {
     assertThat(latest().copy().hostname()).isEqualTo("c");
   }
 
-  @Test
-  void previousCopyOfASwitchoverIsReusedAfterACapture() {
+  /** Leaves the volumes as a switchover from node c does. */
+  private void switchOverFromC() {
+    Map<String, VolumeStamp> outdated = new HashMap<>();
     for (String name : VOLUMES) {
+      Volume volume = cluster.volume(name);
+      Volume before = volume.withNode(Samples.id("c")).withHostname("c");
       fixture.put(
-          cluster
-              .volume(name)
-              .withStandby(Standby.NONE.withPreviousNodes(List.of(Samples.id("c")))));
+          volume.withStandby(Standbys.reversed(before, Samples.id("a"), SWITCHOVER, fixture.now())));
       stored.put(name + "@c", new StoredVolume(name, Map.of(), Map.of(), true, "", false, ""));
+      outdated.put(name, new VolumeStamp(volume.id(), volume.generation(), "a", false));
     }
-    cluster.hasVolumes("c", "data", "wal");
+    report("c", VolumeInventory.of(VOLUMES, List.of()).withStamps(outdated));
+  }
 
-    assertThat(run()).containsSubsequence("Capture", "Reuse", "Reuse", "Send");
+  @Test
+  void dataOfTheFormerPrimaryIsKeptAsARoundWhileTheFirstOneIsSent() {
+    switchOverFromC();
+    fails = call -> call instanceof StandbyStep.Send;
+
+    assertThat(run()).startsWith("Inherit").contains("Send").doesNotContain("Reuse");
+
+    assertThat(latest().capture()).isEqualTo(SWITCHOVER);
+    assertThat(calls).filteredOn(StandbyStep.Send.class::isInstance)
+        .allSatisfy(call -> assertThat(((StandbyStep.Send) call).keep()).contains(SWITCHOVER));
+  }
+
+  @Test
+  void formerPrimaryBecomesTheStandbyWithoutTheNewPrimary() {
+    switchOverFromC();
+    fixture.node("a", Node.State.DOWN);
+    fails = call -> call instanceof StandbyStep.Inherit;
+    for (int i = 0; i <= StandbyRepair.MAX_INHERIT_REFUSALS; i++) {
+      assertThat(runAfter(StandbyPlanner.CHECK_INTERVAL)).containsExactly("Inherit");
+    }
+    assertThat(VolumeRecovery.options(fixture.state(), "data").message()).startsWith("fail over as soon as");
+    assertThat(Failovers.findMissingCopy(fixture.state(), group().volumes()).orElseThrow().message())
+        .contains("until node c is ready", "broken");
+
+    fails = _ -> false;
+    runAfter(StandbyPlanner.CHECK_INTERVAL);
+
+    assertThat(Failovers.findMissingCopy(fixture.state(), group().volumes())).isEmpty();
+  }
+
+  @Test
+  void previousCopyThatCannotBecomeARoundIsReusedAfterACapture() {
+    switchOverFromC();
+    fails = call -> call instanceof StandbyStep.Inherit;
+    for (int i = 1; i < StandbyRepair.MAX_INHERIT_REFUSALS; i++) {
+      assertThat(runAfter(StandbyPlanner.CHECK_INTERVAL)).containsExactly("Inherit");
+    }
+
+    assertThat(runAfter(StandbyPlanner.CHECK_INTERVAL)).containsSubsequence("Capture", "Reuse", "Reuse", "Send");
     assertThat(standby().previousNodes()).isEmpty();
+  }
+
+  @Test
+  void formerPrimaryThatIsUnreachableForAMomentKeepsItsRound() {
+    switchOverFromC();
+    failure = new StepFailure("unreachable", true);
+    fails = call -> call instanceof StandbyStep.Inherit;
+    for (int i = 0; i <= StandbyRepair.MAX_INHERIT_REFUSALS; i++) {
+      assertThat(runAfter(StandbyPlanner.CHECK_INTERVAL)).containsExactly("Inherit");
+    }
+
+    assertThat(runAfter(StandbyPlanner.OUTAGE_TIMEOUT)).contains("Reuse");
+  }
+
+  @Test
+  void formerPrimaryThatIsDownHasTheOnlyCopy() {
+    switchOverFromC();
+    fixture.node("a", Node.State.DOWN);
+    fixture.node("c", Node.State.DOWN);
+    run();
+
+    assertThat(Standbys.hasOnlyCopy(fixture.state(), "data", Samples.id("c"))).isTrue();
+    assertThat(VolumeRecovery.failover(fixture.state(), "data").orElseThrow().message()).contains("node c");
+  }
+
+  @Test
+  void switchoverIsNoRoundIfOneCopyLacksIt() {
+    switchOverFromC();
+    fixture.node("a", Node.State.DOWN);
+    rounds.put("wal@c", List.of());
+
+    run();
+
+    assertThat(group().latest()).isEmpty();
+    assertThat(Standbys.of(cluster.volume("wal")).inherited()).isNull();
   }
 
   @Test

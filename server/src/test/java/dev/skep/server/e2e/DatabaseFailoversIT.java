@@ -35,18 +35,20 @@ import tools.jackson.databind.JsonNode;
 
 /**
  * Cuts the power of a host that runs PostgreSQL, MariaDB and SQLite under load, and checks the
- * copies that skep promotes. The property {@code skep.failovers} sets the number of power cuts, of
- * which each file system gets half.
+ * copies that skep promotes. The property {@code skep.failovers} sets the number of power cuts on
+ * each file system.
  */
 @Tag("soak")
 @Tag("scenario")
 @Tag("failovers")
 class DatabaseFailoversIT {
-  private static final int CUTS_PER_FORMAT =
-      Math.ceilDiv(Integer.getInteger("skep.failovers", 20), Disks.Format.values().length);
+  private static final int CUTS_PER_FORMAT = Integer.getInteger("skep.failovers", 10);
 
   /** The time from the loss of the primary until a database acknowledges a row again. */
   private static final Duration MAX_OUTAGE = Duration.ofSeconds(40);
+
+  /** The default of {@code max_pause} and a margin, which is much shorter than the lease. */
+  private static final int MAX_THAW_SECONDS = 5;
 
   /** About the duration of a round. Half of the cuts fall into this time after one is due. */
   private static final Duration ROUND_WINDOW = Duration.ofSeconds(4);
@@ -59,9 +61,17 @@ class DatabaseFailoversIT {
 
   @TempDir Path directory;
 
-  @ParameterizedTest
-  @EnumSource
-  void promotedCopiesHaveEveryRowUpToTheirReportedTime(Disks.Format format) throws Exception {
+  @Test
+  void promotedCopiesOnExt4HaveEveryRowUpToTheirReportedTime() throws Exception {
+    cutPowerRepeatedly(Disks.Format.EXT4);
+  }
+
+  @Test
+  void promotedCopiesOnXfsHaveEveryRowUpToTheirReportedTime() throws Exception {
+    cutPowerRepeatedly(Disks.Format.XFS);
+  }
+
+  private void cutPowerRepeatedly(Disks.Format format) throws Exception {
     System.out.printf("%s, seed %d%n", format, seed);
     try (BankWithStandby fixture = BankWithStandby.start(directory, format);
         Failovers failovers = new Failovers(fixture)) {
@@ -127,13 +137,13 @@ class DatabaseFailoversIT {
           daemon.destroyForcibly();
           boolean hit = host.isFrozen(container);
           Instant killed = Instant.now();
-          cluster.daemon(host).kill();
-
           cluster.await("the thaw", () -> !host.isFrozen(container));
-          System.out.printf("thawed %.1f s after the kill%n", seconds(killed, Instant.now()));
-          // The end of the lease would also have ended the pause, by killing the container.
-          assertThat(containers(host, Bank.MARIADB.fullName())).containsExactly(container);
+          double frozen = seconds(killed, Instant.now());
+          System.out.printf("thawed %.1f s after the kill%n", frozen);
+          // The end of the lease also ends a pause, but only to stop the container.
+          assertThat(frozen).as("the seconds until the thaw").isLessThan(MAX_THAW_SECONDS);
           assertThat(databaseContainers(host)).noneMatch(host::isFrozen);
+          cluster.daemon(host).kill();
           cluster.startDaemon(host);
           fixture.awaitRounds();
           DATABASES.forEach(fixture.bank()::awaitRows);

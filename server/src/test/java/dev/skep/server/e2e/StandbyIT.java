@@ -78,12 +78,13 @@ public class StandbyIT {
     skep(manager, "node", "update", "--availability=active", first.name()).orThrow();
     awaitStandbyOn(first, volume);
     skep(manager, "volume", "switchover", VOLUME).orThrow();
-    List<String> beforeRound = acknowledgedOn(first);
-    assertHas(first, beforeRound);
-    awaitStandbyOn(second, volume);
+    assertHas(first, acknowledgedOn(first));
 
+    // The former primary protects the volume before the first round in the new direction.
     first.cutLink();
+    List<String> beforeRound = acknowledged().stream().filter(line -> line.startsWith(second.name())).toList();
     cluster.await("the node to be down", () -> countNodes(manager, "Down") == 1);
+    volume.awaitRoundAfter(Instant.MIN);
     skep(manager, "volume", "failover", VOLUME).orThrow();
     List<String> all = acknowledgedOn(second);
     assertHas(second, beforeRound);

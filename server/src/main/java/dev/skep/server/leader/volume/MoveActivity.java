@@ -1,5 +1,6 @@
 package dev.skep.server.leader.volume;
 
+import dev.skep.api.model.Standby;
 import dev.skep.admission.volume.MoveAdmission;
 import dev.skep.api.Id;
 import dev.skep.api.model.Reason;
@@ -229,12 +230,13 @@ final class MoveActivity implements LeaderTask.Activity {
           context.confirmedState();
           return progress.afterInspection(observed);
         }
-        case MoveStep.Reuse(String volume, String copy, long generation) ->
+        case MoveStep.Reuse(String volume, String copy, long generation, Optional<Standby.Round> round) ->
             task.standbyCopies()
                 .createFromPrevious(
                     new StandbyCopies.Target(
                         progress.move().target(), volume, copy, context.term()),
-                    generation);
+                    generation,
+                    round.map(StandbyCopies.Round::of));
         case MoveStep.Measure _ -> {
           MoveProgress.Space space = measure(progress);
           return progress.after(step, now()).withSpace(space);

@@ -28,7 +28,6 @@ public record RsyncStandbyCopies(RsyncTransfer transfer) implements StandbyCopie
       Optional<Id> keep,
       Consumer<VolumeTransfer.Progress> onProgress)
       throws InterruptedException {
-    HeldRound label = new HeldRound(round.capture(), round.capturedAt());
     return transfer.pass(
         source,
         new Send(target.volume(), false, 0, round.capture()),
@@ -40,8 +39,12 @@ public record RsyncStandbyCopies(RsyncTransfer transfer) implements StandbyCopie
             /* live= */ false,
             /* limited= */ false,
             keep.orElse(null),
-            label),
+            label(round)),
         onProgress);
+  }
+
+  private static HeldRound label(Round round) {
+    return new HeldRound(round.capture(), round.capturedAt());
   }
 
   @Override
@@ -63,11 +66,11 @@ public record RsyncStandbyCopies(RsyncTransfer transfer) implements StandbyCopie
   }
 
   @Override
-  public void createFromPrevious(Target target, long generation) throws InterruptedException {
+  public void createFromPrevious(Target target, long generation, Optional<Round> round) throws InterruptedException {
     transfer.tokens().forTerm(target.term());
     transfer.call(
         target.node(),
-        new CreateFromPrevious(target.volume(), target.copy(), generation),
+        new CreateFromPrevious(target.volume(), target.copy(), generation, round.map(RsyncStandbyCopies::label).orElse(null)),
         Succeeded.class);
   }
 

@@ -1,5 +1,7 @@
 package dev.skep.server.leader.volume;
 
+import dev.skep.api.state.Switchovers;
+import dev.skep.api.model.Volume;
 import dev.skep.admission.volume.VolumeLookup;
 import dev.skep.api.Id;
 import dev.skep.api.model.Standby;
@@ -54,6 +56,15 @@ record StandbyCalls(
           yield progress -> progress.afterReopening(reopen, reopened, clock.instant());
         }
       }
+      case StandbyStep.Inherit inherit -> {
+        Standby.Copy copy = inherit.round().copy();
+        copies.createFromPrevious(
+            target(inherit.volume(), copy, term),
+            inherit.generation(),
+            Optional.of(StandbyCopies.Round.of(inherit.round())));
+        List<StandbyProgress.Held> rounds = rounds(inherit.volume(), copy, term);
+        yield progress -> progress.afterInheriting(inherit, rounds);
+      }
       case StandbyStep.Measure measure -> measure(measure, state);
       case StandbyStep.Capture capture -> capture(capture, term);
       case StandbyStep.Create(Id primary, String volume, Standby.Copy copy) -> {
@@ -65,7 +76,7 @@ record StandbyCalls(
         yield progress -> progress.afterCreation(volume);
       }
       case StandbyStep.Reuse(String volume, Standby.Copy copy, long generation) -> {
-        copies.createFromPrevious(target(volume, copy, term), generation);
+        copies.createFromPrevious(target(volume, copy, term), generation, Optional.empty());
         yield progress -> progress.afterCreation(volume);
       }
       case StandbyStep.Send send -> {

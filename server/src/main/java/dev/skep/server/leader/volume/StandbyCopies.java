@@ -1,5 +1,6 @@
 package dev.skep.server.leader.volume;
 
+import dev.skep.api.model.Standby;
 import dev.skep.api.Id;
 import java.time.Instant;
 import java.util.List;
@@ -41,11 +42,13 @@ public interface StandbyCopies {
 
   /**
    * Creates the copy in place of a complete volume with the same name, whose files it inherits so
-   * that the first round sends only the differences. The volume's own content is given up.
+   * that the first round sends only the differences.
    *
    * @param generation the volume must have the stamp of an outdated copy of at most this generation
+   * @param round the round that the files become. The call fails without a change if it cannot
+   *     keep them. Without a round, the files are given up.
    */
-  void createFromPrevious(Target target, long generation) throws InterruptedException;
+  void createFromPrevious(Target target, long generation, Optional<Round> round) throws InterruptedException;
 
   /**
    * Gives a complete volume another name without copying its files. No crash loses them, and a
@@ -74,5 +77,9 @@ public interface StandbyCopies {
   record Target(Id node, String volume, String copy, long term) {}
 
   /** A complete state of a copy, with the ID and the time of its capture. */
-  record Round(Id capture, Instant capturedAt) {}
+  record Round(Id capture, Instant capturedAt) {
+    static Round of(Standby.Round round) {
+      return new Round(round.capture(), round.capturedAt());
+    }
+  }
 }

@@ -112,6 +112,7 @@ public final class StandbyTask implements LeaderTask<String> {
       }
       if (step instanceof StandbyStep.Capture
           || step instanceof StandbyStep.Send
+          || step instanceof StandbyStep.Inherit
           || step instanceof StandbyStep.Reuse
           || step instanceof StandbyStep.Reopen) {
         // A deposed leader must not freeze a service, or name an outdated round to keep.
@@ -146,7 +147,8 @@ public final class StandbyTask implements LeaderTask<String> {
                         new ConcurrencyLimit(MAX_FIRST_COPIES_PER_NODE)));
         Standby standby = Standbys.of(volume);
         boolean updates =
-            standby.latest() != null && standby.latest().copy().equals(standby.target());
+            standby.latest() != null && standby.latest().copy().equals(standby.target())
+ && !standby.previousNodes().contains(standby.latest().copy().node());
         context.acquire(updates ? node.rounds() : node.firstCopies());
       }
     }

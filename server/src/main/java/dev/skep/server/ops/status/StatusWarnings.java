@@ -144,7 +144,7 @@ final class StatusWarnings {
         "ReleasedVolumeCopy",
         ("node %2$s has a released copy of volume %1$s, which may have writes that the copy in use"
                 + " lacks; recover them on that node, and then delete the copy with 'skep volume rm"
-                + " --node %2$s %1$s'")
+                + " --force --node %2$s %1$s'")
             .formatted(volume, node));
   }
 

@@ -102,7 +102,7 @@ public final class FakeStandbyCopies implements StandbyCopies {
 
   /** A volume without a stamp is rejected, as it is on a real node. */
   @Override
-  public void createFromPrevious(Target target, long generation) throws InterruptedException {
+  public void createFromPrevious(Target target, long generation, Optional<Round> round) throws InterruptedException {
     String name = target.volume();
     run(
         Operation.CREATE_FROM_PREVIOUS,
@@ -122,6 +122,7 @@ public final class FakeStandbyCopies implements StandbyCopies {
           store.remove(name);
           store.createCopy(previous, target.copy());
           store.put(name, files);
+          round.ifPresent(it -> store.putRound(name, it, files));
         });
   }
 
