@@ -131,6 +131,14 @@ public record ExampleImages(
           List.of(),
           Map.of("RESTIC_IMAGE", Image.of("skep/backup:restic", "restic")));
 
+  /** The image for {@code examples/patroni}, with the packages that its Dockerfile installs. */
+  public static final ExampleImages PATRONI =
+      new ExampleImages(
+          "patroni",
+          List.of("postgresql", "patroni", "python3-etcd", "etcd-server", "etcd-client"),
+          List.of("bin/patroni"),
+          Map.of("PATRONI_IMAGE", Image.of("skep/patroni:1", "patroni")));
+
   /** An image with the SQLite shell. */
   public static final ExampleImages SQLITE =
       new ExampleImages(
