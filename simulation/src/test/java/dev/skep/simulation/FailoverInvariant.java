@@ -1,11 +1,11 @@
 package dev.skep.simulation;
 
-import dev.skep.api.state.Standbys;
 import dev.skep.api.model.DivergedCopy;
 import dev.skep.api.model.Failover;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.Standbys;
 import dev.skep.simulation.SimVolume.Content;
 import java.util.ArrayList;
 import java.util.List;

@@ -164,9 +164,16 @@ class FailoverSimulationTest implements FeatureSimulation {
       Optional<Volume> switched =
           state().volumeByName(name).filter(it -> Standbys.of(it).inherited() != null);
       if (switched.isPresent()) {
-        switched.map(Volume::node).flatMap(world::hostOf).filter(SimHost::isUp).ifPresent(this::cutPower);
+        switched
+            .map(Volume::node)
+            .flatMap(world::hostOf)
+            .filter(SimHost::isUp)
+            .ifPresent(this::cutPower);
       } else if (polls > 0 && !world.isFaultFree()) {
-        world.eventQueue().schedule(SimLeaderActivity.POLL_INTERVAL, () -> cutPowerAfterSwitchover(name, polls - 1));
+        world
+            .eventQueue()
+            .schedule(
+                SimLeaderActivity.POLL_INTERVAL, () -> cutPowerAfterSwitchover(name, polls - 1));
       }
     }
 

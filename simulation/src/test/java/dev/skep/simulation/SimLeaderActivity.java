@@ -1,10 +1,10 @@
 package dev.skep.simulation;
 
-import dev.skep.api.model.Standby;
 import dev.skep.admission.decision.AdmittedRequest;
 import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.decision.Request;
 import dev.skep.api.Id;
+import dev.skep.api.model.Standby;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.StoredVolume;
 import dev.skep.controllers.volume.StepFailure;
@@ -152,8 +152,8 @@ abstract class SimLeaderActivity {
     SimVolume previous =
         engine
             .volume(name)
-            .filter(it ->
-                it.stamp != null && !it.stamp.bound() && it.stamp.generation() <= generation)
+            .filter(
+                it -> it.stamp != null && !it.stamp.bound() && it.stamp.generation() <= generation)
             .orElseThrow(() -> new EngineException("the volume is not an outdated copy", false));
     deleteIfUnchanged(node, previous.inspect(), _ -> {});
     SimVolume created = createCopy(node, name, copy);

@@ -1,7 +1,5 @@
 package dev.skep.simulation;
 
-import dev.skep.api.state.Switchovers;
-import dev.skep.api.model.Volume;
 import dev.skep.admission.volume.StandbyAdmission;
 import dev.skep.api.Id;
 import dev.skep.api.model.Standby;
@@ -166,7 +164,8 @@ final class SimStandbyRounds extends SimLeaderActivity {
 
   private void inherit(StandbyStep.Inherit step) {
     Standby.Copy copy = step.round().copy();
-    createFromPrevious(copy.node(), step.volume(), copy.id(), step.generation(), Optional.of(step.round()));
+    createFromPrevious(
+        copy.node(), step.volume(), copy.id(), step.generation(), Optional.of(step.round()));
     respond();
     progress.afterInheriting(step, rounds(step.volume(), copy));
   }

@@ -130,7 +130,9 @@ final class StandbyInvariant implements Invariant {
           COMPLETE, volume.name() + " lacks the write at " + missing.get());
     }
     // The volumes of a switchover inherit their round one after another.
-    boolean isNew = (previous == null || !previous.capture().equals(latest.capture())) && !latest.equals(Standbys.of(before).inherited());
+    boolean isNew =
+        (previous == null || !previous.capture().equals(latest.capture()))
+            && !latest.equals(Standbys.of(before).inherited());
     if (isNew
         && Standbys.groupOf(state, volume.name()).filter(it -> it.latest().isEmpty()).isPresent()) {
       throw new InvariantViolation(

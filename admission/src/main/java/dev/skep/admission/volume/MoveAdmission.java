@@ -388,7 +388,8 @@ public final class MoveAdmission {
       tx.update(
           volume,
           switchover
-              ? moved.withStandby(Standbys.reversed(volume, target.get().id(), attempt, request.receivedAt()))
+              ? moved.withStandby(
+                  Standbys.reversed(volume, target.get().id(), attempt, request.receivedAt()))
               : moved);
       tx.event(
           volume,

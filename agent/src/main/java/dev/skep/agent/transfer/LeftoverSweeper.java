@@ -1,7 +1,6 @@
 package dev.skep.agent.transfer;
 
 import dev.skep.agent.runtime.RuntimeFailure;
-import dev.skep.api.value.StoredVolume;
 import java.io.IOException;
 import java.nio.file.DirectoryIteratorException;
 import java.nio.file.DirectoryStream;
@@ -10,7 +9,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -18,7 +16,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Deletes the rounds of standby copies that have been bound, and finishes each {@link
- * VolumeHandover} that was interrupted while its files were parked. It finds them on disk, so no crash makes it forget one.
+ * VolumeHandover} that was interrupted while its files were parked. It finds them on disk, so no
+ * crash makes it forget one.
  */
 final class LeftoverSweeper implements Runnable {
   /** A leftover is deleted by the second sweep that finds it, when its task has long started. */

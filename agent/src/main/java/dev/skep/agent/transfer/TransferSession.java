@@ -1,9 +1,5 @@
 package dev.skep.agent.transfer;
 
-import java.math.BigDecimal;
-import java.time.Instant;
-import dev.skep.agent.transfer.TransferMessage.HeldRound;
-import dev.skep.net.netlink.Libc;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.skep.agent.runtime.RuntimeFailure;
@@ -14,6 +10,7 @@ import dev.skep.agent.transfer.TransferMessage.Copied;
 import dev.skep.agent.transfer.TransferMessage.CreateFromPrevious;
 import dev.skep.agent.transfer.TransferMessage.Failure;
 import dev.skep.agent.transfer.TransferMessage.Heartbeat;
+import dev.skep.agent.transfer.TransferMessage.HeldRound;
 import dev.skep.agent.transfer.TransferMessage.ListRounds;
 import dev.skep.agent.transfer.TransferMessage.Measure;
 import dev.skep.agent.transfer.TransferMessage.PassDone;
@@ -31,11 +28,14 @@ import dev.skep.api.util.AtomicFile;
 import dev.skep.api.value.CapturePurpose;
 import dev.skep.api.value.StoredVolume;
 import dev.skep.net.netlink.KernelException;
+import dev.skep.net.netlink.Libc;
 import java.io.IOException;
+import java.math.BigDecimal;
 import java.net.ProtocolException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -327,7 +327,8 @@ final class TransferSession {
     return new Rounds(roundsOf(data.get(), request.copy(), this::requireNotCancelled).list());
   }
 
-  private Succeeded createFromPrevious(CreateFromPrevious request) throws IOException, RuntimeFailure, InterruptedException {
+  private Succeeded createFromPrevious(CreateFromPrevious request)
+      throws IOException, RuntimeFailure, InterruptedException {
     HeldRound round = request.round();
     VolumeHandover.Labeler labeler =
         round == null
@@ -337,22 +338,27 @@ final class TransferSession {
               Libc.syncFileSystem(data.toString());
               return roundsOf(data, request.copy(), this::requireNotCancelled).describe(round);
             };
-    server.withEngine(
-        store -> new VolumeHandover(store).createFromPrevious(request.volume(), request.copy(), request.generation(), labeler));
+    server.withEngine(store ->
+        new VolumeHandover(store)
+            .createFromPrevious(request.volume(), request.copy(), request.generation(), labeler));
     return new Succeeded();
   }
 
   /** The node stamps a volume as outdated after its tasks have stopped for good. */
-  private void requireUnchangedSinceStamp(String volume, Path data) throws IOException, InterruptedException {
-    Instant stamped = Files.getLastModifiedTime(data.resolveSibling(VolumeLocator.STAMP_FILE)).toInstant();
-    BigDecimal limit = BigDecimal.valueOf(stamped.getNano(), 9).add(BigDecimal.valueOf(stamped.getEpochSecond()));
+  private void requireUnchangedSinceStamp(String volume, Path data)
+      throws IOException, InterruptedException {
+    Instant stamped =
+        Files.getLastModifiedTime(data.resolveSibling(VolumeLocator.STAMP_FILE)).toInstant();
+    BigDecimal limit =
+        BigDecimal.valueOf(stamped.getNano(), 9).add(BigDecimal.valueOf(stamped.getEpochSecond()));
     try (Sandbox opened = open(data, false, true)) {
       opened.list(output -> {
         NulLines lines = new NulLines(output);
         for (String line = lines.next(); line != null; line = lines.next()) {
           ListedFile file = ListedFile.parse(line);
           if (new BigDecimal(file.changed()).compareTo(limit) > 0) {
-            throw new IOException("its volume %s was modified after the switchover".formatted(volume));
+            throw new IOException(
+                "its volume %s was modified after the switchover".formatted(volume));
           }
         }
       });

@@ -1,6 +1,5 @@
 package dev.skep.agent.transfer;
 
-import org.jspecify.annotations.Nullable;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.skep.agent.runtime.RuntimeFailure;
@@ -19,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Passes the files of one volume on to another, because the engine can change neither the name nor
@@ -116,7 +116,8 @@ record VolumeHandover(VolumeStore store) {
     }
   }
 
-  private void park(StoredVolume volume, String parkedName, long generation, @Nullable Labeler labeler)
+  private void park(
+      StoredVolume volume, String parkedName, long generation, @Nullable Labeler labeler)
       throws IOException, RuntimeFailure, InterruptedException {
     Optional<VolumeStamp> stamp = store.stamp(volume.name());
     if (!stamp
@@ -128,7 +129,10 @@ record VolumeHandover(VolumeStore store) {
     }
     requireUnused(volume.name());
     // An empty directory whose files went to another volume is not a round.
-    byte[] round = labeler == null || hasGivenFiles(volume) ? null : labeler.label(Path.of(volume.mountpoint()));
+    byte[] round =
+        labeler == null || hasGivenFiles(volume)
+            ? null
+            : labeler.label(Path.of(volume.mountpoint()));
     Map<String, String> labels = new HashMap<>(volume.labels());
     labels.put(PARKED_LABEL, volume.name());
     StoredVolume parked = create(parkedName, labels, volume);
@@ -143,7 +147,8 @@ record VolumeHandover(VolumeStore store) {
         store.remove(parkedName);
         throw new IOException(
             "the files of its volume %s cannot move to another directory, for example because of a quota"
-                .formatted(volume.name()), e);
+                .formatted(volume.name()),
+            e);
       }
       store.removeIfUnchanged(volume);
     }
@@ -151,7 +156,8 @@ record VolumeHandover(VolumeStore store) {
 
   /**
    * Finishes {@link #createFromPrevious} from a parked volume, if it exists. Its files are deleted
-   * only if skep has put other data under their name. They wait for a volume that a user has created.
+   * only if skep has put other data under their name. They wait for a volume that a user has
+   * created.
    */
   void unpark(String parkedName) throws IOException, RuntimeFailure {
     StoredVolume parked = store.inspect(parkedName).orElse(null);
@@ -171,7 +177,9 @@ record VolumeHandover(VolumeStore store) {
       store.createCopy(template(name, labels, parked), copy);
     }
     if (findComplete(name).isPresent() && store.stamp(name).isEmpty() && !isEmpty(parked)) {
-      throw new IOException("its volume %s was re-created; delete it, so that the earlier files can return".formatted(name));
+      throw new IOException(
+          "its volume %s was re-created; delete it, so that the earlier files can return"
+              .formatted(name));
     }
     StoredVolume created = findCopy(name, copy).orElse(null);
     if (created != null

@@ -1,7 +1,5 @@
 package dev.skep.agent.transfer;
 
-import dev.skep.agent.transfer.TransferMessage.HeldRound;
-import java.time.Instant;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -9,6 +7,7 @@ import dev.skep.agent.docker.DockerVolumeLocator;
 import dev.skep.agent.docker.DockerVolumeStore;
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.agent.runtime.VolumeStore;
+import dev.skep.agent.transfer.TransferMessage.HeldRound;
 import dev.skep.api.Id;
 import dev.skep.api.model.Volume;
 import dev.skep.api.value.StoredVolume;
@@ -21,6 +20,7 @@ import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -128,7 +128,8 @@ class VolumeHandoverIT {
   /** Either the leader repeats the call, or the node's sweeper finishes it. */
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void previousCopyBecomesARoundThroughACrashAtEveryStep(boolean swept, @TempDir Path run) throws Exception {
+  void previousCopyBecomesARoundThroughACrashAtEveryStep(boolean swept, @TempDir Path run)
+      throws Exception {
     HeldRound round = new HeldRound(new Id(0, 3), Instant.EPOCH);
     boolean crashed = true;
     for (int steps = 0; crashed; steps++) {
@@ -138,7 +139,8 @@ class VolumeHandoverIT {
       // A server that ran for longer would start a sweep of its own.
       try (TransferServer server = listen(Files.createDirectory(run.resolve("run" + steps)))) {
         RoundDirectories directories = new RoundDirectories(server, server.budget(run), () -> {});
-        VolumeHandover.Labeler labeler = data -> new RoundStore(data, "c1", directories).describe(round);
+        VolumeHandover.Labeler labeler =
+            data -> new RoundStore(data, "c1", directories).describe(round);
 
         crashed = crashes(steps, crashing -> crashing.createFromPrevious("data", "c1", 2, labeler));
         prune();

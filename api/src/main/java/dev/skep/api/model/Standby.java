@@ -23,7 +23,8 @@ import org.jspecify.annotations.Nullable;
  * @param retained the rounds of data that the volume no longer has, at most one for each node. They
  *     cannot be promoted. The leader turns each into an ordinary volume with another name.
  * @param inherited the data that the latest switchover left on the former primary, or null. It
- *     exists only without a latest round, which it becomes once that node has turned its volume into a standby copy.
+ *     exists only without a latest round, which it becomes once that node has turned its volume
+ *     into a standby copy.
  */
 @Withers
 public record Standby(

@@ -76,9 +76,12 @@ public final class Failovers {
       return Optional.of(
           inherited == null
               ? ReasonCode.VOLUME_WITHOUT_STANDBY_COPY.of(name)
-              : ReasonCode.VOLUME_AWAITS_FORMER_PRIMARY.of(
-                  name, inherited.copy().hostname(), seconds(inherited.capturedAt()))
-                  .causedBy(Stream.ofNullable(Standbys.of(without.get()).problem()).filter(it -> !it.is(ReasonCode.STANDBY_PRIMARY_DOWN)).toList()));
+              : ReasonCode.VOLUME_AWAITS_FORMER_PRIMARY
+                  .of(name, inherited.copy().hostname(), seconds(inherited.capturedAt()))
+                  .causedBy(
+                      Stream.ofNullable(Standbys.of(without.get()).problem())
+                          .filter(it -> !it.is(ReasonCode.STANDBY_PRIMARY_DOWN))
+                          .toList()));
     }
     Standby.Round first = round(state, group);
     return group.stream()

@@ -244,7 +244,10 @@ public final class Standbys {
     long bytes = Optional.ofNullable(of(volume).latest()).map(Standby.Round::bytes).orElse(0L);
     return standby
         .withTarget(copy)
-        .withInherited(standby.latest() == null ? new Standby.Round(copy, attempt, now, Duration.ZERO, bytes) : null)
+        .withInherited(
+            standby.latest() == null
+                ? new Standby.Round(copy, attempt, now, Duration.ZERO, bytes)
+                : null)
         .withProblem(null)
         .withPreviousNodes(
             Stream.concat(standby.previousNodes().stream(), Stream.of(old)).toList());

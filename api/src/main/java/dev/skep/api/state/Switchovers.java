@@ -27,11 +27,14 @@ public final class Switchovers {
     return copies(volume).filter(copy -> copy.node().equals(node)).findFirst();
   }
 
-  /** Returns the copies that have or inherit a round, followed by the one that receives the next. */
+  /**
+   * Returns the copies that have or inherit a round, followed by the one that receives the next.
+   */
   public static Stream<Standby.Copy> copies(Volume volume) {
     Standby standby = Standbys.of(volume);
     return Stream.concat(
-        Stream.concat(Stream.ofNullable(standby.latest()), Stream.ofNullable(standby.inherited())).map(Standby.Round::copy),
+        Stream.concat(Stream.ofNullable(standby.latest()), Stream.ofNullable(standby.inherited()))
+            .map(Standby.Round::copy),
         Stream.ofNullable(standby.target()));
   }
 

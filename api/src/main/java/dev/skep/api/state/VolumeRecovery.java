@@ -48,7 +48,8 @@ public final class VolumeRecovery {
 
   /**
    * Returns the advice to use the standby copy, with its {@code node} and {@code time}. The result
-   * is empty unless the primary is lost, and all volumes of the group have a complete copy, or a former primary still has their data.
+   * is empty unless the primary is lost, and all volumes of the group have a complete copy, or a
+   * former primary still has their data.
    */
   public static Optional<Reason> failover(ClusterState state, String name) {
     @Nullable Volume volume = state.volumeByName(name).orElse(null);
@@ -67,7 +68,9 @@ public final class VolumeRecovery {
               state
                   .node(round.copy().node())
                   .map(node ->
-                      (node.isDown() ? ReasonCode.VOLUME_STANDBY_NODE_DOWN : ReasonCode.VOLUME_STANDBY_PENDING)
+                      (node.isDown()
+                              ? ReasonCode.VOLUME_STANDBY_NODE_DOWN
+                              : ReasonCode.VOLUME_STANDBY_PENDING)
                           .of(node.meta().name(), Failovers.seconds(round.capturedAt()))));
     }
     Node standby = Failovers.standby(state, group);

@@ -152,7 +152,8 @@ public record StandbyHealth(
         .or(() ->
             target()
                 .filter(copy -> Standbys.of(first()).previousNodes().contains(copy.node()))
-                .map(_ -> "the first round after a switchover starts once the services run, and reads all files"))
+                .map(_ ->
+                    "the first round after a switchover starts once the services run, and reads all files"))
         .orElseGet(() ->
             target()
                 .map(copy ->

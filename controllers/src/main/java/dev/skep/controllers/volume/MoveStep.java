@@ -1,10 +1,10 @@
 package dev.skep.controllers.volume;
 
-import dev.skep.api.model.Standby;
-import java.util.Optional;
 import dev.skep.api.model.Reason;
+import dev.skep.api.model.Standby;
 import dev.skep.api.value.StoredVolume;
 import java.util.List;
+import java.util.Optional;
 
 /** The next step of a volume move. */
 public sealed interface MoveStep {
@@ -58,7 +58,8 @@ public sealed interface MoveStep {
    * @param generation the current generation, which the previous copy's stamp must not exceed
    * @param round the round that the previous copy becomes, so that an aborted move can keep it
    */
-  record Reuse(String volume, String copy, long generation, Optional<Standby.Round> round) implements MoveStep {}
+  record Reuse(String volume, String copy, long generation, Optional<Standby.Round> round)
+      implements MoveStep {}
 
   /** Brings the incomplete copies up to date while the tasks run. */
   record LivePass() implements MoveStep {}

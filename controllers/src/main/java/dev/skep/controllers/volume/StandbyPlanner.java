@@ -136,7 +136,11 @@ public final class StandbyPlanner {
           case StandbyStep.Check _, StandbyStep.Inspect _, StandbyStep.Reopen _ -> QUERY_TIMEOUT;
           case StandbyStep.Measure _ -> MEASURE_TIMEOUT;
           case StandbyStep.Capture _ -> CAPTURE_TIMEOUT;
-          case StandbyStep.Create _, StandbyStep.Inherit _, StandbyStep.Reuse _, StandbyStep.Send _ -> STALL_TIMEOUT;
+          case StandbyStep.Create _,
+              StandbyStep.Inherit _,
+              StandbyStep.Reuse _,
+              StandbyStep.Send _ ->
+              STALL_TIMEOUT;
         };
     if (!planner.snapshot.hasPassed(timeout, progressAt)) {
       return Optional.empty();

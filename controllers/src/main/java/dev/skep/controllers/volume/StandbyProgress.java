@@ -1,6 +1,5 @@
 package dev.skep.controllers.volume;
 
-import dev.skep.api.state.Standbys;
 import dev.skep.api.Id;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
@@ -70,7 +69,8 @@ public final class StandbyProgress {
    * @param since the time of the first one
    * @param at the time of the latest one
    */
-  record InheritFailures(Standby.Copy copy, int refusals, Instant since, Instant at, Reason reason) {}
+  record InheritFailures(
+      Standby.Copy copy, int refusals, Instant since, Instant at, Reason reason) {}
 
   /** An attempt to reopen a copy. It is refused if the node has another volume with that name. */
   record Reopening(Instant at, boolean refused) {}

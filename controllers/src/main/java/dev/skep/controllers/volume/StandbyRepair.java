@@ -1,14 +1,12 @@
 package dev.skep.controllers.volume;
 
-import java.util.stream.Stream;
-import dev.skep.api.model.VolumeStamp;
-import java.util.Objects;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Standby;
 import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeInventory;
+import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Standbys;
 import dev.skep.api.state.Switchovers;
@@ -17,6 +15,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -41,7 +40,10 @@ final class StandbyRepair {
 
   /** Returns the update that the nodes' reports or the latest call require. */
   Optional<StandbyStep> correct() {
-    return snapshot.update(this::withCurrentNodes).or(() -> snapshot.update(this::withInheritedRound)).or(() -> snapshot.update(this::withHeldRound));
+    return snapshot
+        .update(this::withCurrentNodes)
+        .or(() -> snapshot.update(this::withInheritedRound))
+        .or(() -> snapshot.update(this::withHeldRound));
   }
 
   /** Returns the update that drops a standby for which no service asks, once that is safe. */
@@ -95,7 +97,9 @@ final class StandbyRepair {
       return step;
     }
     StandbyStep retry =
-        snapshot.hasPassed(StandbyPlanner.CHECK_INTERVAL, failures.at()) ? step : StandbyPlanner.WAIT;
+        snapshot.hasPassed(StandbyPlanner.CHECK_INTERVAL, failures.at())
+            ? step
+            : StandbyPlanner.WAIT;
     if (failures.refusals() < MAX_INHERIT_REFUSALS
         && !snapshot.hasPassed(StandbyPlanner.OUTAGE_TIMEOUT, failures.since())) {
       return retry;

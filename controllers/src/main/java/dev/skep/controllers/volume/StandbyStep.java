@@ -67,7 +67,9 @@ public sealed interface StandbyStep {
   /** Creates an empty copy of a volume. */
   record Create(Id primary, String volume, Standby.Copy copy) implements Call {}
 
-  /** Turns a previous copy whose data could not be inherited into a standby copy without a round. */
+  /**
+   * Turns a previous copy whose data could not be inherited into a standby copy without a round.
+   */
   record Reuse(String volume, Standby.Copy copy, long generation) implements Call {}
 
   /**

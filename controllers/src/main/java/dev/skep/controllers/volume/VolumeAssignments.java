@@ -1,6 +1,5 @@
 package dev.skep.controllers.volume;
 
-import dev.skep.api.state.Switchovers;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.ScheduledBackup;
@@ -14,6 +13,7 @@ import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.DivergedCopies;
 import dev.skep.api.state.Standbys;
+import dev.skep.api.state.Switchovers;
 import dev.skep.api.state.VolumeRecovery;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.api.value.CapturePurpose;

@@ -1,7 +1,5 @@
 package dev.skep.controllers.volume;
 
-import dev.skep.api.state.VolumeRecovery;
-import dev.skep.api.state.Failovers;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.Id;
@@ -15,12 +13,14 @@ import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.state.Change;
+import dev.skep.api.state.Failovers;
 import dev.skep.api.state.IncompleteCopies;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
 import dev.skep.api.state.SpecModifier;
 import dev.skep.api.state.Standbys;
 import dev.skep.api.state.VolumeMoves;
+import dev.skep.api.state.VolumeRecovery;
 import dev.skep.api.value.StoredVolume;
 import dev.skep.controllers.ClusterFixture;
 import dev.skep.controllers.task.VolumeCluster;
@@ -487,7 +487,8 @@ class StandbyPlannerTest {
       Volume volume = cluster.volume(name);
       Volume before = volume.withNode(Samples.id("c")).withHostname("c");
       fixture.put(
-          volume.withStandby(Standbys.reversed(before, Samples.id("a"), SWITCHOVER, fixture.now())));
+          volume.withStandby(
+              Standbys.reversed(before, Samples.id("a"), SWITCHOVER, fixture.now())));
       stored.put(name + "@c", new StoredVolume(name, Map.of(), Map.of(), true, "", false, ""));
       outdated.put(name, new VolumeStamp(volume.id(), volume.generation(), "a", false));
     }
@@ -502,7 +503,8 @@ class StandbyPlannerTest {
     assertThat(run()).startsWith("Inherit").contains("Send").doesNotContain("Reuse");
 
     assertThat(latest().capture()).isEqualTo(SWITCHOVER);
-    assertThat(calls).filteredOn(StandbyStep.Send.class::isInstance)
+    assertThat(calls)
+        .filteredOn(StandbyStep.Send.class::isInstance)
         .allSatisfy(call -> assertThat(((StandbyStep.Send) call).keep()).contains(SWITCHOVER));
   }
 
@@ -514,8 +516,10 @@ class StandbyPlannerTest {
     for (int i = 0; i <= StandbyRepair.MAX_INHERIT_REFUSALS; i++) {
       assertThat(runAfter(StandbyPlanner.CHECK_INTERVAL)).containsExactly("Inherit");
     }
-    assertThat(VolumeRecovery.options(fixture.state(), "data").message()).startsWith("fail over as soon as");
-    assertThat(Failovers.findMissingCopy(fixture.state(), group().volumes()).orElseThrow().message())
+    assertThat(VolumeRecovery.options(fixture.state(), "data").message())
+        .startsWith("fail over as soon as");
+    assertThat(
+            Failovers.findMissingCopy(fixture.state(), group().volumes()).orElseThrow().message())
         .contains("until node c is ready", "broken");
 
     fails = _ -> false;
@@ -532,7 +536,8 @@ class StandbyPlannerTest {
       assertThat(runAfter(StandbyPlanner.CHECK_INTERVAL)).containsExactly("Inherit");
     }
 
-    assertThat(runAfter(StandbyPlanner.CHECK_INTERVAL)).containsSubsequence("Capture", "Reuse", "Reuse", "Send");
+    assertThat(runAfter(StandbyPlanner.CHECK_INTERVAL))
+        .containsSubsequence("Capture", "Reuse", "Reuse", "Send");
     assertThat(standby().previousNodes()).isEmpty();
   }
 
@@ -556,7 +561,8 @@ class StandbyPlannerTest {
     run();
 
     assertThat(Standbys.hasOnlyCopy(fixture.state(), "data", Samples.id("c"))).isTrue();
-    assertThat(VolumeRecovery.failover(fixture.state(), "data").orElseThrow().message()).contains("node c");
+    assertThat(VolumeRecovery.failover(fixture.state(), "data").orElseThrow().message())
+        .contains("node c");
   }
 
   @Test

@@ -41,6 +41,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("soak")
 @Tag("scenario")
+@Tag("failovers")
 class PatroniIT {
   private static final Path EXAMPLE = Path.of("..", "examples", "patroni", "stack.yml");
   private static final Path PACKAGES = Path.of("..", "target", "packages");

@@ -82,7 +82,8 @@ public class StandbyIT {
 
     // The former primary protects the volume before the first round in the new direction.
     first.cutLink();
-    List<String> beforeRound = acknowledged().stream().filter(line -> line.startsWith(second.name())).toList();
+    List<String> beforeRound =
+        acknowledged().stream().filter(line -> line.startsWith(second.name())).toList();
     cluster.await("the node to be down", () -> countNodes(manager, "Down") == 1);
     volume.awaitRoundAfter(Instant.MIN);
     skep(manager, "volume", "failover", VOLUME).orThrow();

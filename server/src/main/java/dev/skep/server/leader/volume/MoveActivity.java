@@ -1,9 +1,9 @@
 package dev.skep.server.leader.volume;
 
-import dev.skep.api.model.Standby;
 import dev.skep.admission.volume.MoveAdmission;
 import dev.skep.api.Id;
 import dev.skep.api.model.Reason;
+import dev.skep.api.model.Standby;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Switchovers;
 import dev.skep.api.store.StoreException;
@@ -230,7 +230,11 @@ final class MoveActivity implements LeaderTask.Activity {
           context.confirmedState();
           return progress.afterInspection(observed);
         }
-        case MoveStep.Reuse(String volume, String copy, long generation, Optional<Standby.Round> round) ->
+        case MoveStep.Reuse(
+                String volume,
+                String copy,
+                long generation,
+                Optional<Standby.Round> round) ->
             task.standbyCopies()
                 .createFromPrevious(
                     new StandbyCopies.Target(

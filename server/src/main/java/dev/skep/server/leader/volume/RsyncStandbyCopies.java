@@ -66,11 +66,16 @@ public record RsyncStandbyCopies(RsyncTransfer transfer) implements StandbyCopie
   }
 
   @Override
-  public void createFromPrevious(Target target, long generation, Optional<Round> round) throws InterruptedException {
+  public void createFromPrevious(Target target, long generation, Optional<Round> round)
+      throws InterruptedException {
     transfer.tokens().forTerm(target.term());
     transfer.call(
         target.node(),
-        new CreateFromPrevious(target.volume(), target.copy(), generation, round.map(RsyncStandbyCopies::label).orElse(null)),
+        new CreateFromPrevious(
+            target.volume(),
+            target.copy(),
+            generation,
+            round.map(RsyncStandbyCopies::label).orElse(null)),
         Succeeded.class);
   }
 

@@ -1,7 +1,5 @@
 package dev.skep.server.leader.volume;
 
-import dev.skep.api.state.Switchovers;
-import dev.skep.api.model.Volume;
 import dev.skep.admission.volume.VolumeLookup;
 import dev.skep.api.Id;
 import dev.skep.api.model.Standby;

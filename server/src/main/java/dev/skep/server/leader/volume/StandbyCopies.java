@@ -1,7 +1,7 @@
 package dev.skep.server.leader.volume;
 
-import dev.skep.api.model.Standby;
 import dev.skep.api.Id;
+import dev.skep.api.model.Standby;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -45,10 +45,11 @@ public interface StandbyCopies {
    * that the first round sends only the differences.
    *
    * @param generation the volume must have the stamp of an outdated copy of at most this generation
-   * @param round the round that the files become. The call fails without a change if it cannot
-   *     keep them. Without a round, the files are given up.
+   * @param round the round that the files become. The call fails without a change if it cannot keep
+   *     them. Without a round, the files are given up.
    */
-  void createFromPrevious(Target target, long generation, Optional<Round> round) throws InterruptedException;
+  void createFromPrevious(Target target, long generation, Optional<Round> round)
+      throws InterruptedException;
 
   /**
    * Gives a complete volume another name without copying its files. No crash loses them, and a

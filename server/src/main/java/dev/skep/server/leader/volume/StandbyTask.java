@@ -147,8 +147,9 @@ public final class StandbyTask implements LeaderTask<String> {
                         new ConcurrencyLimit(MAX_FIRST_COPIES_PER_NODE)));
         Standby standby = Standbys.of(volume);
         boolean updates =
-            standby.latest() != null && standby.latest().copy().equals(standby.target())
- && !standby.previousNodes().contains(standby.latest().copy().node());
+            standby.latest() != null
+                && standby.latest().copy().equals(standby.target())
+                && !standby.previousNodes().contains(standby.latest().copy().node());
         context.acquire(updates ? node.rounds() : node.firstCopies());
       }
     }

@@ -102,7 +102,8 @@ public final class FakeStandbyCopies implements StandbyCopies {
 
   /** A volume without a stamp is rejected, as it is on a real node. */
   @Override
-  public void createFromPrevious(Target target, long generation, Optional<Round> round) throws InterruptedException {
+  public void createFromPrevious(Target target, long generation, Optional<Round> round)
+      throws InterruptedException {
     String name = target.volume();
     run(
         Operation.CREATE_FROM_PREVIOUS,
