@@ -136,7 +136,7 @@ class VolumeHandoverIT {
       removeVolumes();
       create("2 outdated");
       store.protect("data");
-      // A server that ran for longer would start a sweep of its own.
+      // A long-running server would start a concurrent sweep.
       try (TransferServer server = listen(Files.createDirectory(run.resolve("run" + steps)))) {
         RoundDirectories directories = new RoundDirectories(server, server.budget(run), () -> {});
         VolumeHandover.Labeler labeler =

@@ -172,11 +172,14 @@ public final class StandbyBenchmark {
     manager.docker("exec", "--detach", clientContainer(), "sh", "-c", PROBE).orThrow();
     List<Double> restarts = new ArrayList<>();
     List<Double> drains = new ArrayList<>();
+    Instant switchover = Instant.MIN;
     for (int round = 0; round < rounds; round++) {
-      volume.awaitRoundAfter(Instant.MIN);
+      // The first round after a switchover would slow down the restart.
+      volume.awaitRoundAfter(switchover);
       restarts.add(interruption("service", "update", "--force", SERVICE));
       String node = volume.primary().name();
       drains.add(interruption("node", "drain", node));
+      switchover = volume.awaitRoundAfter(Instant.MIN);
       skep(manager, "node", "update", "--availability=active", node).orThrow();
     }
     double ratio = median(drains) / median(restarts);
