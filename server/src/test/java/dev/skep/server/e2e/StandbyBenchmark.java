@@ -131,7 +131,7 @@ public final class StandbyBenchmark {
   private void compareThroughput(int megabytes) throws IOException {
     double without = pgbench("no standby");
     apply(true);
-    Instant round = volume.awaitRoundAfter(Instant.MIN);
+    Instant round = volume.awaitRoundAfter(Instant.MIN, COMMAND_TIMEOUT);
     // The measured phases then each begin with a round that has changes to send.
     runPgbenchUntil(round.plus(interval).minusSeconds(1));
     double with = pgbench("standby") + pgbench("standby");
@@ -175,7 +175,7 @@ public final class StandbyBenchmark {
     Instant switchover = Instant.MIN;
     for (int round = 0; round < rounds; round++) {
       // The first round after a switchover would slow down the restart.
-      volume.awaitRoundAfter(switchover);
+      volume.awaitRoundAfter(switchover, COMMAND_TIMEOUT);
       restarts.add(interruption("service", "update", "--force", SERVICE));
       String node = volume.primary().name();
       drains.add(interruption("node", "drain", node));

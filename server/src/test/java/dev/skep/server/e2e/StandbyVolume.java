@@ -4,6 +4,7 @@ import static dev.skep.server.e2e.RealCluster.skep;
 
 import dev.skep.testbed.Host;
 import dev.skep.testbed.process.ExecResult;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -52,9 +53,16 @@ record StandbyVolume(RealCluster cluster, Host manager, String name) {
    * Waits until the standby has everything that was written before a time, and returns its time.
    */
   Instant awaitRoundAfter(Instant time) {
+    return awaitRoundAfter(time, RealCluster.TIMEOUT);
+  }
+
+  /** Waits for a round of a large volume, which can exceed the default timeout. */
+  Instant awaitRoundAfter(Instant time, Duration timeout) {
     try {
       cluster.await(
-          "a round of " + name, () -> capturedAt(inspect()).filter(time::isBefore).isPresent());
+          "a round of " + name,
+          timeout,
+          () -> capturedAt(inspect()).filter(time::isBefore).isPresent());
     } catch (AssertionError e) {
       throw new AssertionError("the volume is " + inspect(), e);
     }
