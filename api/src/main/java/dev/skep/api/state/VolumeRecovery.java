@@ -63,7 +63,9 @@ public final class VolumeRecovery {
     if (!Failovers.isPrimaryLost(state, group)) {
       return Optional.empty();
     } else if (Failovers.findMissingCopy(state, group).isPresent()) {
-      return Optional.ofNullable(Standbys.of(volume).inherited())
+      return group.stream()
+          .flatMap(member -> Stream.ofNullable(Standbys.of(member).inherited()))
+          .findFirst()
           .flatMap(round ->
               state
                   .node(round.copy().node())

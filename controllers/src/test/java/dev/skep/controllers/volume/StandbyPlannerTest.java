@@ -512,9 +512,9 @@ class StandbyPlannerTest {
   void formerPrimaryBecomesTheStandbyWithoutTheNewPrimary() {
     switchOverFromC();
     fixture.node("a", Node.State.DOWN);
-    fails = call -> call instanceof StandbyStep.Inherit;
+    fails = call -> call instanceof StandbyStep.Inherit inherit && inherit.volume().equals("wal");
     for (int i = 0; i <= StandbyRepair.MAX_INHERIT_REFUSALS; i++) {
-      assertThat(runAfter(StandbyPlanner.CHECK_INTERVAL)).containsExactly("Inherit");
+      assertThat(runAfter(StandbyPlanner.CHECK_INTERVAL)).containsOnly("Inherit");
     }
     assertThat(VolumeRecovery.options(fixture.state(), "data").message())
         .startsWith("fail over as soon as");
