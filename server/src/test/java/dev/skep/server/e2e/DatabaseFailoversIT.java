@@ -140,6 +140,7 @@ class DatabaseFailoversIT {
           System.out.printf("thawed %.1f s after the kill%n", frozen);
           // The end of the lease also ends a pause, but only to stop the container.
           assertThat(frozen).as("the seconds until the thaw").isLessThan(MAX_THAW_SECONDS);
+          assertThat(containers(host, Bank.MARIADB.fullName())).containsExactly(container);
           assertThat(databaseContainers(host)).noneMatch(host::isFrozen);
           cluster.daemon(host).kill();
           cluster.startDaemon(host);
