@@ -300,9 +300,15 @@ final class VolumeReconciler implements AutoCloseable {
     return inventory;
   }
 
-  /** Repeats the report, because the previous session may have lost it. */
+  /**
+   * Repeats the report, because the previous session may have lost it, and looks for the helper
+   * containers that the previous session's manager could not remove.
+   */
   void onSessionStart() {
     unreported.set(true);
+    if (active && inventory != null) {
+      repair.request();
+    }
   }
 
   /** Returns the report to send, or empty if the manager already has the latest inventory. */

@@ -94,7 +94,7 @@ public final class DockerVolumeStore implements VolumeStore {
             .withTarget(MOUNT_POINT)
             .withReadOnly(true);
     for (int attempt = 1; ; attempt++) {
-      // The container is not started, so that a prune removes it if this process fails.
+      // If this process fails or loses the connection, the node's agent removes the container.
       String container = helpers.create(Role.ARCHIVE, List.of(mount), Map.of());
       try {
         // The engine sends an empty archive if a prune removes the container during the read.

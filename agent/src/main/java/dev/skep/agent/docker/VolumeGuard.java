@@ -1,5 +1,7 @@
 package dev.skep.agent.docker;
 
+import java.util.stream.Collectors;
+import java.util.ArrayList;
 import static dev.skep.agent.docker.EngineModel.orEmpty;
 import static dev.skep.agent.docker.EngineModel.orZero;
 
@@ -25,8 +27,11 @@ import java.util.Set;
  * agent would protect the volume again before the manager could delete it.
  */
 final class VolumeGuard {
-  /** Age at which a deletion marker expires, because its manager has probably failed. */
-  static final Duration DELETION_TIMEOUT = Duration.ofSeconds(30);
+  /**
+   * Age at which a deletion marker or the helper of a stamp read expires, because its manager has
+   * probably failed or lost the connection.
+   */
+  static final Duration HELPER_TIMEOUT = Duration.ofSeconds(30);
 
   /** The label of a deletion marker that holds the volume's name. */
   private static final String VOLUME_LABEL = "dev.skep.volume";
@@ -46,11 +51,16 @@ final class VolumeGuard {
    * Protects those of the given volumes that exist, and no others.
    *
    * @param now the time on the engine's host
-   * @return false if a deletion is in progress, in which case the call must be repeated
+   * @return false if a manager's helper has yet to expire, in which case the call must be repeated
    */
   synchronized boolean protect(Set<String> names, Instant now) throws RuntimeFailure {
     List<Container> existing = containers.list();
-    Set<String> deleting = pendingDeletions(existing, now);
+    List<Container> helpers = removeExpiredHelpers(existing, now);
+    Set<String> deleting =
+        helpers.stream()
+            .filter(Role.DELETION::includes)
+            .map(marker -> orEmpty(marker.getLabels()).getOrDefault(VOLUME_LABEL, ""))
+            .collect(Collectors.toSet());
     Set<String> prunable = new HashSet<>();
     for (String name : names) {
       if (!deleting.contains(name)
@@ -65,23 +75,25 @@ final class VolumeGuard {
     if (names.isEmpty() && !existing.isEmpty()) {
       containers.removeImage();
     }
-    return deleting.isEmpty();
+    return helpers.isEmpty();
   }
 
-  /** Returns the volumes that are marked for deletion, and removes the expired markers. */
-  private Set<String> pendingDeletions(List<Container> existing, Instant now)
+  /** Removes the short-lived helpers that their clients have abandoned, and returns the others. */
+  private List<Container> removeExpiredHelpers(List<Container> existing, Instant now)
       throws RuntimeFailure {
-    Set<String> names = new HashSet<>();
-    for (Container marker : existing.stream().filter(Role.DELETION::includes).toList()) {
-      Duration age = Duration.between(Instant.ofEpochSecond(orZero(marker.getCreated())), now);
-      // The age is negative if the clock was set back.
-      if (age.abs().compareTo(DELETION_TIMEOUT) < 0) {
-        names.add(orEmpty(marker.getLabels()).getOrDefault(VOLUME_LABEL, ""));
-      } else {
-        containers.remove(marker.getId());
+    List<Container> remaining = new ArrayList<>();
+    for (Container helper : existing) {
+      if (Role.DELETION.includes(helper) || Role.ARCHIVE.includes(helper)) {
+        Duration age = Duration.between(Instant.ofEpochSecond(orZero(helper.getCreated())), now);
+        // The age is negative if the clock was set back.
+        if (age.abs().compareTo(HELPER_TIMEOUT) < 0) {
+          remaining.add(helper);
+        } else {
+          containers.remove(helper.getId());
+        }
       }
     }
-    return names;
+    return remaining;
   }
 
   /**

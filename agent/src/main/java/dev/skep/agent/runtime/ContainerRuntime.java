@@ -77,7 +77,8 @@ public interface ContainerRuntime extends AutoCloseable {
    * Makes the given volumes, and no others, survive a prune, also while the agent is not running.
    * Volumes that do not exist are ignored.
    *
-   * @return false if a manager is deleting a volume, which stays unprotected until a later call
+   * @return false if the call must be repeated, because a manager has a helper container that it
+   *     may abandon. A volume that a manager is deleting stays unprotected until then.
    */
   default boolean protectVolumes(Set<String> names) throws RuntimeFailure {
     return true;

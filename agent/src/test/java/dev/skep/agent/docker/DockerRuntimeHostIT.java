@@ -1,5 +1,6 @@
 package dev.skep.agent.docker;
 
+import java.util.Map;
 import static dev.skep.agent.Tasks.file;
 import static dev.skep.agent.Tasks.fullAssignment;
 import static dev.skep.agent.Tasks.incrementalAssignment;
@@ -208,6 +209,22 @@ class DockerRuntimeHostIT {
   }
 
   @Test
+  void agentRemovesTheHelperOfAnInterruptedStampRead() throws Exception {
+    try (DockerEngine client =
+        new DockerEngine("unix://" + engine.socket(), DockerEngine.Timeouts.defaults())) {
+      PauseContainers manager = new PauseContainers(client);
+      VolumeGuard agent = new VolumeGuard(client);
+      manager.create(PauseContainers.Role.ARCHIVE, List.of(), Map.of());
+
+      assertThat(agent.protect(Set.of(), Instant.now())).isFalse();
+      assertThat(manager.list()).hasSize(1);
+
+      assertThat(agent.protect(Set.of(), Instant.now().plus(VolumeGuard.HELPER_TIMEOUT))).isTrue();
+      assertThat(manager.list()).isEmpty();
+    }
+  }
+
+  @Test
   void volumeIsNotProtectedWhileItsDeletionIsMarked() throws Exception {
     Set<String> volumes = Set.of("first", "deleted");
     volumes.forEach(name -> engine.docker("volume", "create", name).orThrow());
@@ -222,7 +239,7 @@ class DockerRuntimeHostIT {
       assertThat(containersOf("first")).isNotEmpty();
       assertThat(containersOf("deleted")).isEmpty();
 
-      Instant expiry = Instant.now().plus(VolumeGuard.DELETION_TIMEOUT);
+      Instant expiry = Instant.now().plus(VolumeGuard.HELPER_TIMEOUT);
       assertThat(agent.protect(volumes, expiry)).isTrue();
       assertThat(containersOf("deleted")).as("after the manager has failed").isNotEmpty();
 
