@@ -139,6 +139,14 @@ public record ExampleImages(
           List.of("bin/patroni"),
           Map.of("PATRONI_IMAGE", Image.of("skep/patroni:1", "patroni")));
 
+  /** An image with Node.js. */
+  public static final ExampleImages NODE =
+      new ExampleImages(
+          "node",
+          List.of("nodejs"),
+          List.of(),
+          Map.of("NODE_IMAGE", Image.of("skep/node:18", "node")));
+
   /** An image with the SQLite shell. */
   public static final ExampleImages SQLITE =
       new ExampleImages(
@@ -164,6 +172,9 @@ public record ExampleImages(
         bed.images()
             .with(new PackageLayer(cacheDirectory, name, packages).get())
             .with(Layer.ofFiles(name, files));
+    if (packages.contains("haproxy")) {
+      target = target.with(HaproxyBuild.layer(cacheDirectory));
+    }
     target.publish(List.copyOf(images.values()));
     Map<String, String> variables = new TreeMap<>();
     images.forEach((variable, image) -> variables.put(variable, target.reference(image.name())));

@@ -1,5 +1,7 @@
 package dev.skep.testbed;
 
+import dev.skep.testbed.process.TestBedException;
+import dev.skep.testbed.image.Layer;
 import dev.skep.testbed.process.Command;
 import dev.skep.testbed.process.Prerequisites;
 import java.io.IOException;
@@ -10,8 +12,6 @@ import java.util.List;
 
 /** The versions of HAProxy that tests can run directly on this machine. */
 public enum HaproxyBuild {
-  /** The version of this machine's Debian release. */
-  INSTALLED,
   /** The latest version from Debian sid, which runs with its own libraries. */
   NEWEST;
 
@@ -37,11 +37,22 @@ public enum HaproxyBuild {
       done
       """;
 
-  /** Returns all versions, or only the installed one if {@link Engines#PROPERTY} selects that. */
+  /** The link to the dynamic loader gives the processes their usual name. */
+  private static final String LAYER =
+      """
+      cd "$0"; mkdir -p tree/bin tree/opt/haproxy; cd tree/opt/haproxy
+      cp -a "$1"/lib/*-linux-gnu*/lib*.so* "$1"/lib/*-linux-gnu*/ld-linux* .
+      cp "$1/sbin/haproxy" program; ln -s ld-linux* haproxy; cd ../..
+      cat >bin/haproxy <<'END'
+      #!/bin/sh
+      exec /opt/haproxy/haproxy --library-path /opt/haproxy --argv0 "$0" /opt/haproxy/program "$@"
+      END
+      chmod -R a+rx .
+      tar -c --sort=name --mtime=@0 --owner=0 --group=0 --numeric-owner -f ../layer.tar bin opt
+      """;
+
   public static List<HaproxyBuild> configured() {
-    return Engines.configuredOr(Engines.MIXED) == Engines.INSTALLED
-        ? List.of(INSTALLED)
-        : List.of(values());
+    return List.of(NEWEST);
   }
 
   /**
@@ -51,13 +62,33 @@ public enum HaproxyBuild {
    */
   public Path executable(Path directory) throws IOException {
     Prerequisites.ensureForProxy();
-    if (this == INSTALLED) {
-      return Command.find("haproxy").orElseThrow();
-    }
-    Path script =
-        Files.write(directory.resolve("sid.sh"), TestBedDirectory.scriptOnClassPath("sid.sh"));
     Path launcher = directory.resolve("haproxy");
-    Files.writeString(launcher, LAUNCHER.formatted(PACKAGES.get(script)));
+    Files.writeString(launcher, LAUNCHER.formatted(packages(directory)));
     return Files.setPosixFilePermissions(launcher, PosixFilePermissions.fromString("rwx------"));
+  }
+
+  /**
+   * Returns an image layer whose {@code /bin/haproxy} takes precedence over Debian stable's. The
+   * image needs that package too, for the libraries that are not listed here.
+   */
+  static Layer layer(Path cacheDirectory) {
+    try {
+      Path scratch = Files.createTempDirectory(Files.createDirectories(cacheDirectory), "haproxy");
+      try {
+        Command.of("sh", "-ec", LAYER, scratch.toString(), packages(scratch).toString())
+            .run()
+            .orThrow();
+        return Layer.read(scratch.resolve("layer.tar"));
+      } finally {
+        Command.of("rm", "-rf", scratch.toString()).run().orThrow();
+      }
+    } catch (IOException e) {
+      throw new TestBedException("cannot build an image in %s: %s".formatted(cacheDirectory, e), e);
+    }
+  }
+
+  private static Path packages(Path directory) throws IOException {
+    return PACKAGES.get(
+        Files.write(directory.resolve("sid.sh"), TestBedDirectory.scriptOnClassPath("sid.sh")));
   }
 }

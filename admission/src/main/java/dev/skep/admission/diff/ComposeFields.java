@@ -118,7 +118,10 @@ final class ComposeFields {
         ComposeRoutes.of(Route.of(route.host(), 0).withPath(route.path()));
     ComposeRoutes.of(route)
         .forEach((key, value) -> {
-          if (!value.equals(defaults.get(key))) {
+          if (value instanceof Map<?, ?> entries) {
+            entries.forEach(
+                (name, entry) -> put(path + key + "." + name, quoteIfEmpty(entry.toString())));
+          } else if (!value.equals(defaults.get(key))) {
             put(path + key, value.toString());
           }
         });

@@ -1,5 +1,6 @@
 package dev.skep.agent.proxy;
 
+import org.jspecify.annotations.Nullable;
 import dev.skep.api.model.Route;
 import dev.skep.api.value.Cidr;
 import dev.skep.api.value.PasswordFile;
@@ -12,6 +13,38 @@ import java.util.stream.Collectors;
 
 /** Renders the backend of one valid route, without servers. */
 final class BackendSection {
+  /** The name of the section through which a reload passes on the counters of rate limits. */
+  static final String PEERS = "reloads";
+
+  /** Number of addresses that a rate limit remembers. The least recent ones are dropped first. */
+  private static final int MAX_LIMITED_CLIENTS = 50_000;
+
+  /** One year, which is what browsers require of a preloaded host. */
+  private static final Duration HSTS_MAX_AGE = Duration.ofDays(365);
+
+  /** Event streams are not listed, and most other types are compressed already. */
+  private static final String COMPRESSION =
+      """
+        compression algo gzip
+        compression minsize-res 1024
+        compression type text/html text/plain text/css text/csv text/xml text/javascript \
+      application/javascript application/json application/xml application/wasm image/svg+xml
+      """;
+
+  /**
+   * If a reused connection fails, HAProxy tells the client that a repetition is safe. A request
+   * that is not idempotent (RFC 9110, section 9.2.2) therefore gets pools that no other request
+   * has, and so a new connection. It is retried only while no connection has been established.
+   */
+  private static final String AT_MOST_ONCE =
+      """
+        acl idempotent method GET HEAD OPTIONS PUT DELETE
+        http-request disable-l7-retry if !idempotent
+        http-request set-retries 3 if !idempotent
+        http-request set-var(txn.pool) txn.id32,add(1),mul(8) if !idempotent
+        http-request set-header Connection close if !idempotent !{ req.hdr(upgrade) -m found }
+      """;
+
   private BackendSection() {}
 
   /**
@@ -25,11 +58,16 @@ final class BackendSection {
     String users = route.basicAuth() == null ? "" : users(entry.users());
     return (users.isEmpty() ? "" : "\nuserlist " + name + "\n" + users)
         + "\nbackend %s\n  # %s\n".formatted(name, route.name())
+        + responseHeaders(route)
         + allowList(route, mesh)
+        + rateLimit(route.rateLimit())
         + basicAuth(route, users.isEmpty() ? " if TRUE" : " unless { http_auth(" + name + ") }")
         + stripPrefix(route)
         + (route.forwards()
             ? forward(route, name, layout)
+                + (route.idempotent() ? "" : AT_MOST_ONCE)
+                + (route.compress() ? COMPRESSION : "")
+                + sticky(route)
             : "  http-request redirect prefix " + route.redirect() + " code 308\n");
   }
 
@@ -54,6 +92,64 @@ final class BackendSection {
     return allowed.declare("var(txn.client)")
         + "  http-request return status 403 content-type text/plain string \"403 forbidden\\n\""
         + " unless %s\n".formatted(allowed.condition());
+  }
+
+  /** The rules also apply to the responses that the proxy generates for the route. */
+  private static String responseHeaders(Route route) {
+    StringBuilder rules = new StringBuilder();
+    if (route.hsts()) {
+      rules.append(setHeader("Strict-Transport-Security", "max-age=" + HSTS_MAX_AGE.toSeconds()));
+    }
+    route.responseHeaders().forEach((name, value) -> rules.append(setHeader(name, value)));
+    return rules.toString();
+  }
+
+  /** Within single quotes, only a quote and the percent sign of a log format have a meaning. */
+  private static String setHeader(String name, String value) {
+    return value.isBlank()
+        ? "  http-after-response del-header %s\n".formatted(name)
+        : "  http-after-response set-header %s '%s'\n"
+            .formatted(name, value.strip().replace("%", "%%").replace("'", "'\\''"));
+  }
+
+  /**
+   * Counts only the accepted requests, so a client that keeps sending still gets its share. An IPv6
+   * client controls at least a /64 network.
+   */
+  private static String rateLimit(Route.@Nullable RateLimit limit) {
+    if (limit == null) {
+      return "";
+    }
+    long millis = limit.period().toMillis();
+    return """
+      stick-table type ipv6 size %s expire %sms peers %s store gpc0_rate(%sms)
+      http-request track-sc0 var(txn.client),ipmask(32,64)
+      http-request return status 429 content-type text/plain string "429 too many requests\\n" \
+    hdr Retry-After %s if { sc_gpc0_rate(0) ge %s }
+      http-request sc-inc-gpc0(0)
+    """
+        .formatted(
+            MAX_LIMITED_CLIENTS,
+            2 * millis,
+            PEERS,
+            millis,
+            Math.ceilDiv(millis, 1_000),
+            limit.requests());
+  }
+
+  /** The cookie's value is a hash of the task's address, so every node understands it. */
+  private static String sticky(Route route) {
+    String key = BackendName.routeKey(route);
+    return switch (route.sticky()) {
+      case null -> "";
+      case ADDRESS -> "  balance hash var(txn.client)\n  hash-type consistent\n";
+      case COOKIE ->
+          """
+            cookie skep_%1$s insert indirect nocache dynamic httponly%2$s attr SameSite=Lax
+            dynamic-cookie-key %1$s
+          """
+              .formatted(key, route.issuer() == Route.Issuer.NONE ? "" : " secure");
+    };
   }
 
   private static String basicAuth(Route route, String condition) {
@@ -86,7 +182,6 @@ final class BackendSection {
     return """
       timeout server %sms
       timeout tunnel %sms
-      http-request disable-l7-retry unless { method GET HEAD OPTIONS PUT DELETE }
       force-persist if { stopping }
       use-server %%[str(%s),map_str(%s)] if { stopping }
     """

@@ -59,7 +59,7 @@ final class ConfigInstaller {
       }
       rejection =
           "the proxy rejected its new configuration and continues with the previous routes and"
-              + " certificates: %s; check that the image of the Ingress is HAProxy 2.6 or later"
+              + " certificates: %s; check that the image of the Ingress is HAProxy 3.2 or later"
                   .formatted(alerts.get());
     } catch (RuntimeFailure.Rejected e) {
       // A container has just exited, so the next attempt does not need a delay.

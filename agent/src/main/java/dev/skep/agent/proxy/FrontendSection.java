@@ -17,7 +17,8 @@ import java.util.stream.Collectors;
  * Renders the listeners and the rules that apply to every request. The number of rules does not
  * depend on the number of routes.
  *
- * @param clientTimeout how long a client may be inactive during a request
+ * @param clientTimeouts the path of the map from backend to a longer timeout than {@link
+ *     #CLIENT_TIMEOUT} in milliseconds, or empty if no route has one
  * @param certificates the path of the certificate list
  * @param hosts the path of the map from host to {@link Route.Issuer}
  * @param routes the path of the map from host and path prefix to backend
@@ -26,10 +27,13 @@ record FrontendSection(
     ProxyConfig config,
     Overlay ingress,
     String bindAddress,
-    Duration clientTimeout,
+    String clientTimeouts,
     String certificates,
     String hosts,
     String routes) {
+
+  /** How long a client may pause an upload or a download. */
+  static final Duration CLIENT_TIMEOUT = Duration.ofMinutes(5);
 
   /** Maximum number of {@code X-Forwarded-For} entries that are searched for the client. */
   private static final int MAX_TRUSTED_HOPS = 4;
@@ -65,7 +69,9 @@ record FrontendSection(
   String render() {
     return "\nfrontend routes\n"
         + listeners()
-        + "  timeout client %sms\n".formatted(clientTimeout.toMillis())
+        + proxyProtocol()
+        + "  timeout client %sms\n".formatted(CLIENT_TIMEOUT.toMillis())
+        + "  monitor-uri %s\n".formatted(ProxyService.HEALTH_PATH)
         + (config.accessLog() ? ACCESS_LOG : "")
         + "  http-request set-var(txn.client) src\n"
         + (config.trustedProxies().isEmpty() ? directHeaders() : trustedHeaders())
@@ -75,7 +81,7 @@ record FrontendSection(
         + redirectAndRoute();
   }
 
-  /** Only the node's relay, which connects from the gateway, may send a PROXY protocol header. */
+  /** Only the node's relay, which connects from the gateway, may use the relay ports. */
   private String listeners() {
     String tls = "ssl crt-list " + certificates + " strict-sni alpn h2,http/1.1";
     int httpRelay = ProxyService.relayPort(ProxyService.HTTP_PORT);
@@ -90,6 +96,21 @@ record FrontendSection(
         + bind(httpsRelay, " accept-proxy " + tls)
         + "  tcp-request connection reject if { dst_port %s %s }%s\n"
             .formatted(httpRelay, httpsRelay, notGateway);
+  }
+
+  /** A listed load balancer must send the header, so its clients cannot supply one. */
+  private String proxyProtocol() {
+    if (config.proxyProtocol().isEmpty()) {
+      return "";
+    }
+    AddressAcl balancer = new AddressAcl("balancer", config.proxyProtocol(), mesh());
+    return balancer.declare("src")
+        + "  tcp-request connection expect-proxy layer4 if { dst_port %s %s } %s\n"
+            .formatted(ProxyService.HTTP_PORT, ProxyService.HTTPS_PORT, balancer.condition());
+  }
+
+  private List<Cidr> mesh() {
+    return ingress.subnets().stream().map(Network.Subnet::range).toList();
   }
 
   private String bind(int port, String options) {
@@ -110,7 +131,7 @@ record FrontendSection(
 
   /** The client is the right-most {@code X-Forwarded-For} entry that is not a trusted proxy. */
   private String trustedHeaders() {
-    List<Cidr> mesh = ingress.subnets().stream().map(Network.Subnet::range).toList();
+    List<Cidr> mesh = mesh();
     AddressAcl peer = new AddressAcl("trusted_peer", config.trustedProxies(), mesh);
     StringBuilder rules = new StringBuilder(peer.declare("src"));
     rules.append("  acl trusted var(txn.trusted) -m found\n");
@@ -179,13 +200,21 @@ record FrontendSection(
 
   private String redirectAndRoute() {
     boolean defaultPort = config.httpsPort() == Ingress.Spec.DEFAULTS.httpsPort();
+    String backend = "var(txn.host),concat(,txn.path,/),map_beg(%s)".formatted(routes);
+    String timeout = "%s,map_str_int(%s)".formatted(backend, clientTimeouts);
     return """
-      http-request redirect location https://%%[var(txn.host)]%s%%[pathq] code 308 \
+      http-request redirect location https://%%[var(txn.host)]%1$s%%[pathq] code 308 \
     if !{ ssl_fc } !{ var(txn.issuer) -m str NONE } \
-    !{ req.hdr(x-forwarded-proto) -m str -i https }
-      use_backend %%[var(txn.host),concat(,txn.path,/),map_beg(%s)]
+    !{ req.hdr(x-forwarded-proto) -m str -i https } !{ %2$s -m end %3$s }
+    %4$s  use_backend %%[%2$s]
       default_backend not_found
     """
-        .formatted(defaultPort ? "" : ":" + config.httpsPort(), routes);
+        .formatted(
+            defaultPort ? "" : ":" + config.httpsPort(),
+            backend,
+            BackendName.Transport.DIRECT.suffix(),
+            clientTimeouts.isEmpty()
+                ? ""
+                : "  http-request set-timeout client %1$s if { %1$s -m found }\n".formatted(timeout));
   }
 }

@@ -132,7 +132,7 @@ final class ProxyProcess {
     throw new IOException("the reload failed");
   }
 
-  /** Returns the version after the reload. HAProxy 2.6 refuses connections while it reloads. */
+  /** Returns the version after the reload, during which the master may refuse connections. */
   private Optional<String> reload() throws InterruptedException {
     long deadline = System.nanoTime() + RELOAD_TIMEOUT.toNanos();
     try {

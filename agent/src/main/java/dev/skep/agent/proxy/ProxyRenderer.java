@@ -21,7 +21,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Renders the configuration for HAProxy 2.6 and later. The managers validate all values, but
+ * Renders the configuration for HAProxy 3.2 and later. The managers validate all values, but
  * invalid ones are skipped here too, so that they can never add directives.
  */
 final class ProxyRenderer {
@@ -29,14 +29,21 @@ final class ProxyRenderer {
 
   /**
    * The built-in HTTP client is never used. Without verification, it does not load the system's CA
-   * certificates, which takes most of the time of a reload.
+   * certificates, which takes most of the time of a reload. The single retry keeps a request that
+   * crashes its task from crashing all tasks.
    */
   private static final String GLOBAL =
       """
+      .if !version_atleast(3.2)
+      .alert "skep needs HAProxy 3.2 or later; change the image of the Ingress"
+      .endif
+        localpeer local
         fd-hard-limit 65536
         hard-stop-after 24h
         mworker-max-reloads 1000
-        tune.bufsize 36864
+        tune.bufsize 37888
+        tune.maxrewrite 4096
+        tune.http.maxhdr 500
         httpclient.ssl.verify none
         ssl-default-bind-options ssl-min-ver TLSv1.2
         ssl-load-extra-files none
@@ -45,7 +52,7 @@ final class ProxyRenderer {
         mode http
         balance roundrobin
         http-reuse always
-        retries 3
+        retries 1
         retry-on conn-failure empty-response
         option redispatch 1
         option idle-close-on-response
@@ -54,7 +61,9 @@ final class ProxyRenderer {
         timeout server 60s
         timeout http-request 10s
         timeout http-keep-alive 60s
+        http-error status 502 content-type text/plain string "502 no valid response from the task\\n"
         http-error status 503 content-type text/plain string "503 no task accepts connections\\n"
+        http-error status 504 content-type text/plain string "504 the task did not respond in time\\n"
 
       backend not_found
         http-request return status 404 content-type text/plain string "404 route not found\\n"
@@ -83,22 +92,22 @@ final class ProxyRenderer {
         config.hosts().stream().filter(host -> RouteRules.isHost(host.name())).toList();
     List<ProxyRoute> routes = hosts.stream().flatMap(ProxyRenderer::validRoutes).toList();
     List<Cidr> mesh = ingress.subnets().stream().map(Network.Subnet::range).toList();
-    Duration clientTimeout =
-        routes.stream()
-            .map(entry -> BackendSection.timeout(entry.route()))
-            .max(Comparator.naturalOrder())
-            .orElse(Route.DEFAULT_TIMEOUT);
+    List<String> clientTimeouts = routes.stream().flatMap(ProxyRenderer::timeoutLine).toList();
     FrontendSection frontend =
         new FrontendSection(
             config,
             ingress,
             layout.bindAddress(),
-            clientTimeout,
+            clientTimeouts.isEmpty() ? "" : addFile(".map", clientTimeouts.stream()),
             addFile(".list", hosts.stream().flatMap(host -> certificateLine(host, certificates))),
             addFile(".map", hosts.stream().map(host -> host.name() + " " + host.issuer().name())),
             addFile(".map", routes.stream().map(ProxyRenderer::routeLine).sorted(longestFirst())));
     files.put(ServerSync.OVERRIDES_FILE, Bytes.EMPTY);
     StringBuilder body = new StringBuilder(GLOBAL).append(frontend.render());
+    if (routes.stream().anyMatch(entry -> entry.route().rateLimit() != null)) {
+      body.append("\npeers %s\n".formatted(BackendSection.PEERS))
+          .append("  peer local abns@skep-proxy%s\n".formatted(layout.bindAddress()));
+    }
     routes.forEach(route -> body.append(BackendSection.render(route, mesh, layout)));
     String version = RenderedConfig.hash(body.toString());
     return new RenderedConfig("global\n  description " + version + "\n" + body, files);
@@ -116,6 +125,14 @@ final class ProxyRenderer {
   /** The trailing slash makes a prefix match whole segments. */
   private static String routeLine(ProxyRoute entry) {
     return entry.route().name() + "/ " + BackendName.of(entry);
+  }
+
+  /** The client of a bidirectional stream may be silent for as long as its task. */
+  private static Stream<String> timeoutLine(ProxyRoute entry) {
+    Duration timeout = BackendSection.timeout(entry.route());
+    return timeout.compareTo(FrontendSection.CLIENT_TIMEOUT) > 0
+        ? Stream.of(BackendName.of(entry) + " " + timeout.toMillis())
+        : Stream.empty();
   }
 
   private static Comparator<String> longestFirst() {

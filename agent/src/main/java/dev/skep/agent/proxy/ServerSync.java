@@ -168,10 +168,9 @@ record ServerSync(Map<Id, SortedMap<Id, Ipv4>> serving, Set<Id> draining) {
     return "add server " + backend + "/" + server(backend, task);
   }
 
-  /** Without the pool options, HAProxy 2.6 does not reuse the connections of an added server. */
   private String server(BackendName backend, Id task) {
-    return "%s %s:%s pool-max-conn -1 pool-purge-delay 5s%s"
+    return "%s %s:%s %s"
         .formatted(
-            task, tasks(backend).get(task), backend.port(), backend.http2() ? " proto h2" : "");
+            task, tasks(backend).get(task), backend.port(), backend.transport().serverOptions());
   }
 }

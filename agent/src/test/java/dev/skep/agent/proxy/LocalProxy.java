@@ -1,5 +1,7 @@
 package dev.skep.agent.proxy;
 
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.Queue;
 import static org.awaitility.Awaitility.await;
 
 import com.sun.net.httpserver.HttpExchange;
@@ -68,6 +70,9 @@ final class LocalProxy implements ProxyHost, AutoCloseable {
   /** Lets a request for {@code /slow} finish. */
   final Semaphore slowMayFinish = new Semaphore(0);
 
+  /** The method of each request for {@code /crash}, on which the task closes the connection. */
+  final Queue<String> crashes = new ConcurrentLinkedQueue<>();
+
   private final Path temporary;
   private final Path executable;
   private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
@@ -87,6 +92,7 @@ final class LocalProxy implements ProxyHost, AutoCloseable {
       int number = task;
       server.createContext("/", exchange -> respond(number, exchange));
       server.createContext("/events", this::stream);
+      server.createContext("/page", LocalProxy::page);
       server.setExecutor(threads);
       server.start();
       tasks.add(server);
@@ -101,6 +107,11 @@ final class LocalProxy implements ProxyHost, AutoCloseable {
         slowStarted.release();
         slowMayFinish.acquireUninterruptibly();
       }
+      if (exchange.getRequestURI().getPath().endsWith("/crash")) {
+        crashes.add(exchange.getRequestMethod());
+        return;
+      }
+      exchange.getRequestBody().readAllBytes();
       var headers = exchange.getResponseHeaders();
       exchange
           .getRequestHeaders()
@@ -109,6 +120,19 @@ final class LocalProxy implements ProxyHost, AutoCloseable {
       headers.add("uri", exchange.getRequestURI().toString());
       headers.add("peer", exchange.getRemoteAddress().toString());
       exchange.sendResponseHeaders(200, -1);
+    }
+  }
+
+  /** Sends 200 headers, and a text that is larger than the proxy's buffer. */
+  private static void page(HttpExchange exchange) throws IOException {
+    try (exchange) {
+      byte[] text = "text ".repeat(20_000).getBytes(StandardCharsets.US_ASCII);
+      exchange.getResponseHeaders().add("content-type", "text/html; charset=utf-8");
+      for (int i = 0; i < 200; i++) {
+        exchange.getResponseHeaders().add("header-" + i, "value");
+      }
+      exchange.sendResponseHeaders(200, text.length);
+      exchange.getResponseBody().write(text);
     }
   }
 

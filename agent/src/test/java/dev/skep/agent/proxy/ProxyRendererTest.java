@@ -65,9 +65,12 @@ class ProxyRendererTest {
                         entry(ROUTE.withPath("/" + INJECTED)),
                         entry(ROUTE.withPort(0).withRedirect("https://" + INJECTED)),
                         entry(ROUTE.withPath("/allow").withAllow(List.of(INJECTED))),
+                        entry(ROUTE.withPath("/k").withResponseHeaders(Map.of(INJECTED, "a"))),
+                        entry(ROUTE.withPath("/v").withResponseHeaders(Map.of("A", INJECTED))),
                         withUser(ROUTE.withPath("/name"), INJECTED, ProxyFixtures.HASH),
                         withUser(ROUTE.withPath("/hash"), "ann", INJECTED)))
                 .withTrustedProxies(List.of(INJECTED))
+                .withProxyProtocol(List.of(INJECTED))
                 .withAcmeThumbprint(INJECTED));
 
     assertThat(rendered.text())
@@ -78,11 +81,15 @@ class ProxyRendererTest {
   }
 
   @Test
-  void clientTimeoutIsTheLongestRouteTimeout() {
-    Route slow = ROUTE.withPath("/slow").withTimeout(Duration.ofMinutes(5));
+  void longTimeoutAppliesOnlyToTheClientsOfItsRoute() {
+    Route slow = ROUTE.withPath("/slow").withTimeout(Duration.ofHours(1));
 
-    assertThat(render(config(host("", entry(ROUTE), entry(slow)))).text())
-        .contains("timeout client 300000ms", "timeout server 300000ms", "timeout server 60000ms");
+    RenderedConfig rendered = render(config(host("", entry(ROUTE), entry(slow))));
+
+    assertThat(rendered.text())
+        .contains("timeout client 300000ms", "timeout server 3600000ms", "timeout server 60000ms");
+    assertThat(rendered.files().values())
+        .contains(Bytes.utf8(BackendName.of(entry(slow)) + " 3600000\n"));
   }
 
   @Test

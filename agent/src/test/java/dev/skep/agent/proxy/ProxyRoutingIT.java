@@ -73,6 +73,8 @@ class ProxyRoutingIT {
   private static ProxyConfig routes(int port) {
     Route plain = Route.of("a.test", port).withTls(Route.Tls.NONE);
     Route redirect = plain.withPort(0).withRedirect("https://b.test/new");
+    Route secure = Route.of("b.test", port).withTls(Route.Tls.ACME);
+    Route alias = secure.withPort(0).withRedirect("https://a.test");
     return config(
             host(
                 "",
@@ -84,7 +86,11 @@ class ProxyRoutingIT {
                 entry(plain.withPath("/locked").withBasicAuth(Route.secret("invalid"))),
                 entry(plain.withPath("/mesh").withAllow(List.of(ProxyFixtures.SUBNET))),
                 entry(redirect.withPath("/old").withStripPrefix(true))),
-            host(DIGEST, entry(Route.of("b.test", port).withTls(Route.Tls.ACME))),
+            host(
+                DIGEST,
+                entry(secure),
+                entry(alias.withPath("/hsts").withHsts(true)),
+                entry(alias.withPath("/www"))),
             host(
                 "",
                 new ProxyConfig.ProxyRoute(
@@ -136,6 +142,8 @@ class ProxyRoutingIT {
     assertRedirect(
         get(proxy, CLIENT, "b.test:80", "/x?q=1", "X-Forwarded-Proto: https"),
         "https://b.test:4443/x?q=1");
+    assertRedirect(get(proxy, CLIENT, "b.test", "/www/x"), "https://a.test/www/x");
+    assertRedirect(get(proxy, CLIENT, "b.test", "/hsts"), "https://b.test:4443/hsts");
     String challenge = "/.well-known/acme-challenge/to-Ken_9";
     assertThat(get(proxy, CLIENT, "b.test", challenge).body()).isEqualTo("to-Ken_9.THUMB-print_1");
     assertThat(get(proxy, CLIENT, "b.test", challenge + ".html").status()).isEqualTo(308);

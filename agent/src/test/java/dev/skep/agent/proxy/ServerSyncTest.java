@@ -20,7 +20,7 @@ class ServerSyncTest {
   private static final ServerStats ENABLED = new ServerStats(true, 0);
   private static final ServerStats DISABLED = new ServerStats(false, 0);
   private static final String SECOND =
-      task(2) + " 127.200.0.12:80 pool-max-conn -1 pool-purge-delay 5s";
+      task(2) + " 127.200.0.12:80 " + BACKEND.transport().serverOptions();
 
   private static WorkerProcessStats worker(Map<Id, ServerStats> servers) {
     return new WorkerProcessStats(

@@ -1,5 +1,6 @@
 package dev.skep.agent.transfer;
 
+import java.net.UnixDomainSocketAddress;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -205,6 +206,39 @@ class VolumeHandoverIT {
     assertThatThrownBy(() -> handover.rename("data", "diverged", 3))
         .hasMessageContaining("already exists");
     assertThat(data.resolve("file")).hasContent("rows");
+  }
+
+  @Test
+  void volumeThatWasModifiedAfterTheSwitchoverDoesNotBecomeARound(@TempDir Path run)
+      throws Exception {
+    Path data = create("2 outdated");
+    HeldRound round = new HeldRound(new Id(0, 3), Instant.EPOCH);
+    TransferMessage request = new TransferMessage.CreateFromPrevious("data", "c1", 2, round);
+    Shell.run(data, "until [ file -nt ../skep-stamp ]; do echo later > file; done");
+    try (TransferServer _ = listen(run)) {
+      assertThat(call(run, request))
+          .isEqualTo(
+              new TransferMessage.Failure("its volume data was modified after the switchover"));
+      assertThat(store.inspect("data").orElseThrow().incomplete()).isFalse();
+      assertThat(data.resolve("file")).hasContent("later");
+
+      stamp(data, "2 outdated");
+      assertThat(call(run, request)).isEqualTo(new TransferMessage.Succeeded());
+      assertThat(call(run, new TransferMessage.ListRounds("data", "c1", 1)))
+          .isEqualTo(new TransferMessage.Rounds(List.of(round)));
+    }
+  }
+
+  private static TransferMessage call(Path directory, TransferMessage request) throws IOException {
+    try (TransferLink link =
+        TransferLink.connect(UnixDomainSocketAddress.of(directory.resolve("run/sock")))) {
+      link.send(request);
+      TransferMessage response;
+      do {
+        response = link.read().message();
+      } while (response instanceof TransferMessage.Heartbeat);
+      return response;
+    }
   }
 
   @Test

@@ -19,12 +19,14 @@ public record Ingress(Metadata meta, Spec spec) implements Resource, IngressBuil
   /**
    * The proxy's settings.
    *
-   * @param image the HAProxy image, version 2.6 or later
+   * @param image the HAProxy image, version 3.2 or later
    * @param constraints the placement constraints that select the proxy's nodes
    * @param httpPort the published port for HTTP
    * @param httpsPort the published port for HTTPS
    * @param trustedProxies the IP addresses and CIDR ranges of the load balancers whose forwarding
    *     headers are trusted
+   * @param proxyProtocol the IPv4 addresses and CIDR ranges of the load balancers whose connections
+   *     must begin with a PROXY protocol header
    * @param accessLog whether the proxy logs each request to its container log
    */
   @Withers
@@ -34,17 +36,19 @@ public record Ingress(Metadata meta, Spec spec) implements Resource, IngressBuil
       int httpPort,
       int httpsPort,
       List<String> trustedProxies,
+      List<String> proxyProtocol,
       boolean accessLog,
       Acme acme)
       implements IngressSpecBuilder.With {
 
     /** The settings of a cluster that has no Ingress. */
     public static final Spec DEFAULTS =
-        new Spec("haproxy:3.2", List.of(), 80, 443, List.of(), false, Acme.DEFAULTS);
+        new Spec("haproxy:3.2", List.of(), 80, 443, List.of(), List.of(), false, Acme.DEFAULTS);
 
     public Spec {
       constraints = Immutable.list(constraints);
       trustedProxies = Immutable.list(trustedProxies);
+      proxyProtocol = Immutable.list(proxyProtocol);
     }
 
     /** Returns the URL at which clients reach a route. */

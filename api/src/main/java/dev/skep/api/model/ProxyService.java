@@ -35,6 +35,9 @@ public final class ProxyService {
   /** The writable directory that the agent mounts for each task. */
   public static final String RUN_DIRECTORY = "/run/skep-proxy";
 
+  /** The path that every proxy answers with status 200, whatever the request's host is. */
+  public static final String HEALTH_PATH = "/.well-known/skep/health";
+
   /** The name of HAProxy's master socket in {@link #RUN_DIRECTORY}. */
   public static final String MASTER_SOCKET = "master.sock";
 

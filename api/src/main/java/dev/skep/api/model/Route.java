@@ -1,5 +1,6 @@
 package dev.skep.api.model;
 
+import java.util.Map;
 import dev.skep.api.Withers;
 import dev.skep.api.model.ContainerSpec.FileReference;
 import dev.skep.api.value.Immutable;
@@ -32,6 +33,13 @@ import org.jspecify.annotations.Nullable;
  * @param tls the issuer of the host's certificate, unless the route has its own
  * @param tlsCertificate the secret with the user's own PEM certificate chain, or null
  * @param tlsKey the secret with the PEM private key of that certificate, or null
+ * @param idempotent whether the service tolerates a repetition of any request, whatever its method
+ * @param sticky what keeps a client on one task, or null if each request is balanced
+ * @param hsts whether responses tell browsers to use only HTTPS for the host (RFC 6797)
+ * @param responseHeaders the headers that the proxy sets in each response, by name. An empty value
+ *     removes the header.
+ * @param compress whether the proxy compresses text responses
+ * @param rateLimit the limit on the requests of each client address, or null if there is none
  */
 @Withers
 public record Route(
@@ -47,7 +55,13 @@ public record Route(
     @Nullable Duration websocketTimeout,
     Route.Tls tls,
     @Nullable FileReference tlsCertificate,
-    @Nullable FileReference tlsKey)
+    @Nullable FileReference tlsKey,
+    boolean idempotent,
+    Route.@Nullable Sticky sticky,
+    boolean hsts,
+    Map<String, String> responseHeaders,
+    boolean compress,
+    Route.@Nullable RateLimit rateLimit)
     implements RouteBuilder.With {
 
   /** Maximum number of routes in a cluster, which bounds the size of the proxy's configuration. */
@@ -69,6 +83,7 @@ public record Route(
   public Route {
     redirect = Immutable.string(redirect);
     allow = Immutable.list(allow);
+    responseHeaders = Immutable.map(responseHeaders);
   }
 
   /** Returns a route that forwards all requests for a host, with the default settings. */
@@ -86,6 +101,12 @@ public record Route(
         null,
         Tls.AUTO,
         null,
+        null,
+        false,
+        null,
+        false,
+        Map.of(),
+        false,
         null);
   }
 
@@ -149,7 +170,38 @@ public record Route(
     /** HTTP/1.1, including WebSocket upgrades. */
     HTTP,
     /** HTTP/2 without TLS, which gRPC servers use. */
-    GRPC
+    GRPC,
+    /** HTTP/1.1 over TLS. The proxy does not verify the task's certificate. */
+    HTTPS
+  }
+
+  /** What identifies the client of a sticky session. Every node selects the same task for it. */
+  public enum Sticky {
+    /** A cookie that the proxy sets. */
+    COOKIE,
+    /** The client's IP address. */
+    ADDRESS
+  }
+
+  /**
+   * The number of requests that each node accepts from one client address in a sliding period.
+   *
+   * @param requests from 1 to {@link #MAX_REQUESTS}
+   * @param period from one second to {@link #MAX_PERIOD}
+   */
+  public record RateLimit(int requests, Duration period) {
+    /** The {@link #period} of a limit in a Compose file that names none. */
+    public static final Duration DEFAULT_PERIOD = Duration.ofSeconds(1);
+
+    /** The highest limit, which is far from overflowing the proxy's counters. */
+    public static final int MAX_REQUESTS = 1_000_000;
+
+    /** The longest period, which limits how long the proxy remembers an address. */
+    public static final Duration MAX_PERIOD = Duration.ofHours(1);
+
+    public RateLimit {
+      Objects.requireNonNull(period, "period");
+    }
   }
 
   /** The {@code tls} setting of a route. */

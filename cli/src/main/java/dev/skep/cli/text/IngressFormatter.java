@@ -35,6 +35,7 @@ public final class IngressFormatter {
     out.add("HTTP port:\t" + spec.at("httpPort").text());
     out.add("HTTPS port:\t" + spec.at("httpsPort").text());
     out.add("Trusted proxies: " + join(spec.at("trustedProxies"), "none"));
+    out.add("PROXY protocol:\t" + join(spec.at("proxyProtocol"), "none"));
     out.add("Access log:\t" + enabled(spec.at("accessLog")));
     out.add("\nACME:");
     out.add(" Directory:\t" + acme.at("directory").text());

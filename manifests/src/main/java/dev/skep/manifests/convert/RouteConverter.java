@@ -30,7 +30,19 @@ record RouteConverter(Namespace namespace, Fields secrets) {
         route.duration("websocket_timeout").orElse(null),
         choice(route, "tls", Route.Tls.AUTO),
         secret(route, "tls_certificate"),
-        secret(route, "tls_key"));
+        secret(route, "tls_key"),
+        route.isSet("idempotent"),
+        route.text("sticky").isEmpty() ? null : choice(route, "sticky", Route.Sticky.COOKIE),
+        route.isSet("hsts"),
+        route.pairs("response_headers"),
+        route.isSet("compress"),
+        route.inner("rate_limit").map(RouteConverter::rateLimit).orElse(null));
+  }
+
+  private static Route.RateLimit rateLimit(Fields limit) {
+    return new Route.RateLimit(
+        limit.count("requests", Integer.MAX_VALUE, 0),
+        limit.duration("period").orElse(Route.RateLimit.DEFAULT_PERIOD));
   }
 
   private static <E extends Enum<E>> E choice(Fields route, String key, E defaultValue) {

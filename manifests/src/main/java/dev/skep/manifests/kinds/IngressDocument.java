@@ -39,7 +39,8 @@ record IngressDocument(Fields spec) {
         constraints(),
         httpPort,
         httpsPort,
-        trustedProxies(),
+        addressRanges("trustedProxies"),
+        proxyProtocol(),
         spec.flag("accessLog").orElse(DEFAULTS.accessLog()),
         acme(spec.within("acme")));
   }
@@ -69,13 +70,28 @@ record IngressDocument(Fields spec) {
     return placement.texts("constraints");
   }
 
-  private List<String> trustedProxies() {
-    List<Tree> items = spec.items("trustedProxies");
+  /** IPv6 connections arrive through a relay, whose own header takes the place of the first. */
+  private List<String> proxyProtocol() {
+    List<String> ranges = addressRanges("proxyProtocol");
+    for (Tree item : spec.items("proxyProtocol")) {
+      if (RouteRules.isAddressRange(item.text()) && item.text().contains(":")) {
+        spec.problems()
+            .error(
+                item.position(),
+                "'%s' is not an IPv4 address; make the load balancer connect to the nodes over IPv4"
+                    .formatted(item.text()));
+      }
+    }
+    return ranges;
+  }
+
+  private List<String> addressRanges(String key) {
+    List<Tree> items = spec.items(key);
     if (items.size() > RouteRules.MAX_ADDRESS_RANGES) {
       spec.reject(
-          "trustedProxies",
-          "'trustedProxies' has more than %s entries; combine them into CIDR ranges"
-              .formatted(RouteRules.MAX_ADDRESS_RANGES));
+          key,
+          "'%s' has more than %s entries; combine them into CIDR ranges"
+              .formatted(key, RouteRules.MAX_ADDRESS_RANGES));
       return List.of();
     }
     for (Tree item : items) {
@@ -87,7 +103,7 @@ record IngressDocument(Fields spec) {
                     .formatted(item.text()));
       }
     }
-    return spec.texts("trustedProxies");
+    return spec.texts(key);
   }
 
   private static Ingress.Acme acme(Fields acme) {

@@ -218,8 +218,7 @@ final class ServiceSchema {
               .with(text(), "host", "path")
               .with(integer(), "port")
               .with(
-                  new EnumSchema(
-                      List.of("http", "grpc"), "the proxy connects to tasks without TLS"),
+                  new EnumSchema(List.of("http", "https", "grpc"), "http includes WebSockets"),
                   "protocol")
               .with(flag(), "strip_prefix")
               .with(text(), "redirect", "basic_auth")
@@ -227,6 +226,18 @@ final class ServiceSchema {
               .with(text(Format.DURATION), "timeout", "websocket_timeout")
               .with(ROUTE_TLS, "tls")
               .with(text(), "tls_certificate", "tls_key")
+              .with(flag(), "idempotent", "hsts", "compress")
+              .with(
+                  new EnumSchema(
+                      List.of("cookie", "address"), "use address if clients keep no cookies"),
+                  "sticky")
+              .with(mapOf(textOrNumber(Format.ANY)), "response_headers")
+              .with(
+                  objectSchema()
+                      .with(integer(), "requests")
+                      .with(text(Format.DURATION), "period")
+                      .requiring("requests"),
+                  "rate_limit")
               .requiring("host"));
 
   private static final ValueSchema AUTOSCALE =

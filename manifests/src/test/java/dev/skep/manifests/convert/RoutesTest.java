@@ -74,7 +74,9 @@ class RoutesTest {
                 """
                 {host: a.test, path: /api, port: 9, protocol: grpc, strip_prefix: true, \
                 basic_auth: users, allow: [10.0.0.0/8], timeout: 5m, websocket_timeout: 2h, \
-                tls_certificate: chain, tls_key: key}\
+                tls_certificate: chain, tls_key: key, idempotent: true, sticky: cookie, \
+                hsts: true, compress: true, rate_limit: {requests: 5, period: 1m}, \
+                response_headers: {X-Max-Age: 600, Server: '', X-Price: $$5}}\
                 """,
                 "{host: b.test, redirect: 'https://a.test/', tls: none}")
             + """
@@ -99,7 +101,13 @@ class RoutesTest {
                 .withTimeout(Duration.ofMinutes(5))
                 .withWebsocketTimeout(Duration.ofHours(2))
                 .withTlsCertificate(Route.secret("chain"))
-                .withTlsKey(Route.secret("wildcard")),
+                .withTlsKey(Route.secret("wildcard"))
+                .withIdempotent(true)
+                .withSticky(Route.Sticky.COOKIE)
+                .withHsts(true)
+                .withCompress(true)
+                .withRateLimit(new Route.RateLimit(5, Duration.ofMinutes(1)))
+                .withResponseHeaders(Map.of("X-Max-Age", "600", "Server", "", "X-Price", "$5")),
             Route.of("b.test", 0).withRedirect("https://a.test").withTls(Route.Tls.NONE));
     assertThat(stack.secrets())
         .extracting(secret -> secret.name() + " " + secret.external())
@@ -162,6 +170,15 @@ class RoutesTest {
           {host: a.test, allow: 10.0.0.0/8}    | put the value in square brackets
           {host: a.test, timeout: 5}           | use 5s for seconds
           {host: a, websocket_timeout: 25h}    | 7:40 a route's 'websocket_timeout'
+          {host: a.test, sticky: true}         | not 'true'; use address if clients keep no cookies
+          {host: a, hsts: true, tls: none}     | 7:27 'hsts' requires HTTPS
+          {host: a, rate_limit: {requests: 0}} | 7:44 a rate limit's 'requests' must be between 1
+          {host: a, rate_limit: {period: 1s}}  | is missing the required key 'requests'
+          {host: a, rate_limit: {requests: 1, period: 2h}}  | 7:55 a rate limit's 'period'
+          {host: a, response_headers: {A: "x\\n  log x"}}    | the header A must be one line
+          {host: a, response_headers: {"A b": x}}           | invalid header name 'A b'
+          {host: a, response_headers: {Content-Length: 1}}  | cannot set the header Content-Length
+          {host: a, response_headers: {A: x, a: y}}         | the header a is set twice
           {host: a.test, tls: off}             | not 'off'; omit the key for HTTPS, or use 'tls: none'
           {host: a.test, tls: false}           | not 'false'; omit the key for HTTPS
           {host: a.test, tls: true}            | not 'true'; omit the key for HTTPS

@@ -60,11 +60,12 @@ class IngressDocumentTest {
             HEADER
                 + """
                 spec:
-                  image: docker.io/library/haproxy:2.6
+                  image: docker.io/library/haproxy:3.4
                   placement: {constraints: [node.labels.edge == true]}
                   httpPort: 8080
                   httpsPort: 8443
                   trustedProxies: [10.0.0.0/8, "fd00::1"]
+                  proxyProtocol: [10.1.0.0/24]
                   accessLog: true
                   acme:
                     directory: https://ca.example:14000/dir
@@ -75,11 +76,12 @@ class IngressDocumentTest {
     assertThat(spec)
         .isEqualTo(
             new Ingress.Spec(
-                "haproxy:2.6",
+                "haproxy:3.4",
                 List.of("node.labels.edge == true"),
                 8080,
                 8443,
                 List.of("10.0.0.0/8", "fd00::1"),
+                List.of("10.1.0.0/24"),
                 true,
                 new Ingress.Acme(
                     "https://ca.example:14000/dir", "ops+tls@example.com", "", false)));
@@ -102,6 +104,8 @@ class IngressDocumentTest {
           httpsPort: 80                                   | are both 80
           trustedProxies: [lb.example.com]                | is not an IP address
           trustedProxies: [10.0.0.0/33]                   | is not an IP address
+          proxyProtocol: [lb]                             | is not an IP address
+          proxyProtocol: ["fd00::1"]                      | connect to the nodes over IPv4
           acme: {directory: "http://ca.example/dir"}      | must start with https://
           acme: {directory: "https://u:hunter2@ca.example"} | must not contain a user name
           acme: {directory: "https:///dir"}               | invalid host

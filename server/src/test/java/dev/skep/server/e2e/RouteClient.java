@@ -1,5 +1,6 @@
 package dev.skep.server.e2e;
 
+import io.vertx.core.http.HttpMethod;
 import dev.skep.testbed.Host;
 import io.vertx.core.Future;
 import io.vertx.core.MultiMap;
@@ -66,7 +67,13 @@ public final class RouteClient implements AutoCloseable {
 
   /** Sends a GET request. The future fails if there is no complete response. */
   public Future<RouteReply> send(String url, Map<String, String> headers) {
-    RequestOptions options = new RequestOptions().setAbsoluteURI(url).setServer(server(url));
+    return send(HttpMethod.GET, url, headers);
+  }
+
+  /** Sends a request without a body. The future fails if there is no complete response. */
+  Future<RouteReply> send(HttpMethod method, String url, Map<String, String> headers) {
+    RequestOptions options =
+        new RequestOptions().setMethod(method).setAbsoluteURI(url).setServer(server(url));
     headers.forEach(options::putHeader);
     return http.request(options)
         .compose(request ->

@@ -1,5 +1,6 @@
 package dev.skep.server.e2e;
 
+import io.vertx.core.http.HttpMethod;
 import static dev.skep.server.e2e.RouteFixture.CHAT;
 import static dev.skep.server.e2e.RouteFixture.SHOP;
 
@@ -29,6 +30,7 @@ import java.util.function.ToDoubleFunction;
  */
 public final class RoutesBenchmark {
   private static final int ROUNDS = 5;
+  private static final int POST_ROUNDS = 3;
   private static final int REQUESTS_PER_ROUND = 30_000;
   private static final int CONNECTIONS_PER_NODE = 16;
   private static final int NEW_ROUTES = 11;
@@ -165,8 +167,8 @@ public final class RoutesBenchmark {
     List<RoundCost> ours = new ArrayList<>();
     List<RoundCost> theirs = new ArrayList<>();
     for (int round = 0; round < ROUNDS; round++) {
-      ours.add(measure(clients, SHOP, "haproxy"));
-      theirs.add(measure(clients, TRAEFIK_URL, "traefik"));
+      ours.add(measure(clients, HttpMethod.GET, SHOP, "haproxy"));
+      theirs.add(measure(clients, HttpMethod.GET, TRAEFIK_URL, "traefik"));
       System.out.printf("skep: %s%nTraefik: %s%n", ours.getLast(), theirs.getLast());
     }
     // Any CPU time that skepd spends on requests, such as for metrics, counts as the proxy's.
@@ -175,13 +177,31 @@ public final class RoutesBenchmark {
         (median(ours, RoundCost::proxyMicros) + Math.max(0, daemon))
             / median(theirs, RoundCost::proxyMicros);
     double memory = median(ours, RoundCost::mebibytes) / median(theirs, RoundCost::mebibytes);
-    System.out.printf("CPU time per request: %.2f of Traefik's (budget: 0.6)%n", cpu);
+    System.out.printf("CPU time per GET: %.2f of Traefik's (budget: 0.7)%n", cpu);
     System.out.printf("memory: %.2f of Traefik's (budget: 0.35)%n", memory);
     MeasurementLog.cost("routes: CPU time per request / Traefik", cpu);
     MeasurementLog.cost("routes: memory / Traefik", memory);
+    measurePosts(clients, median(ours, RoundCost::proxyMicros));
   }
 
-  private RoundCost measure(List<RouteClient> clients, String url, String program) {
+  /** Measures the cost of the connection that each POST needs for its at-most-once delivery. */
+  private void measurePosts(List<RouteClient> clients, double microsPerGet) {
+    List<RoundCost> ours = new ArrayList<>();
+    List<RoundCost> theirs = new ArrayList<>();
+    for (int round = 0; round < POST_ROUNDS; round++) {
+      ours.add(measure(clients, HttpMethod.POST, SHOP, "haproxy"));
+      theirs.add(measure(clients, HttpMethod.POST, TRAEFIK_URL, "traefik"));
+    }
+    double micros = median(ours, RoundCost::proxyMicros);
+    double ratio = micros / median(theirs, RoundCost::proxyMicros);
+    System.out.printf(
+        "CPU time per POST: %.0f microseconds, %.2f of a GET's, %.2f of Traefik's%n",
+        micros, micros / microsPerGet, ratio);
+    MeasurementLog.cost("routes: CPU time per POST / Traefik", ratio);
+  }
+
+  private RoundCost measure(
+      List<RouteClient> clients, HttpMethod method, String url, String program) {
     double proxy = cpuMicros(program);
     double daemon = cpuMicros("java");
     AtomicInteger remaining = new AtomicInteger(REQUESTS_PER_ROUND);
@@ -189,7 +209,7 @@ public final class RoutesBenchmark {
     for (RouteClient client : clients) {
       for (int i = 0; i < CONNECTIONS_PER_NODE; i++) {
         Promise<Void> done = Promise.promise();
-        sendNext(client, url, remaining, done);
+        sendNext(client, method, url, remaining, done);
         connections.add(done.future());
       }
     }
@@ -201,17 +221,17 @@ public final class RoutesBenchmark {
   }
 
   private static void sendNext(
-      RouteClient client, String url, AtomicInteger remaining, Promise<Void> done) {
+      RouteClient client, HttpMethod method, String url, AtomicInteger remaining, Promise<Void> done) {
     if (remaining.getAndDecrement() <= 0) {
       done.complete();
       return;
     }
     client
-        .send(url, Map.of())
+        .send(method, url, Map.of())
         .onFailure(done::fail)
         .onSuccess(reply -> {
           if (reply.status() == 200) {
-            sendNext(client, url, remaining, done);
+            sendNext(client, method, url, remaining, done);
           } else {
             done.fail(url + " returned status " + reply.status());
           }

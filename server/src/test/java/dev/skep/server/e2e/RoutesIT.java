@@ -84,6 +84,10 @@ public class RoutesIT {
       assertThat(reply.version()).isEqualTo(HttpVersion.HTTP_2);
       assertThat(reply.trailers().get("grpc-status")).isEqualTo("0");
     }
+    try (RouteClient client = routes.newClient(cluster.host(2), HttpVersion.HTTP_1_1)) {
+      // The task supports WebSockets only over HTTP/1.1.
+      client.openWebSocket(CHAT + "/rpc/socket").await().close().await();
+    }
   }
 
   @Test

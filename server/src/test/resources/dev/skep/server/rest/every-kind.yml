@@ -177,6 +177,7 @@ spec:
   httpPort: 8080
   httpsPort: 8443
   trustedProxies: [192.0.2.0/24]
+  proxyProtocol: [10.30.0.0/24]
   accessLog: true
   acme: {directory: "https://127.0.0.1:1/directory", email: ops@example.com, ca: "@CA@", selfCheck: false}
 ---

@@ -101,7 +101,8 @@ public final class ComposePaths {
           "volumeOptions",
           "generic",
           "annotations",
-          "storageOptions");
+          "storageOptions",
+          "responseHeaders");
 
   /** Prefixes of the model paths at which zero and false are the defaults. */
   private static final List<String> OPTIONAL_PATHS =

@@ -1,5 +1,8 @@
 package dev.skep.api.validation.rules;
 
+import java.util.Locale;
+import java.util.HashSet;
+import java.util.Set;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.Route;
 import dev.skep.api.model.ServiceSpec;
@@ -16,7 +19,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Validates the routes of one service. Route values are written to the proxy's configuration, so
- * each pattern lists the permitted characters, none of which has a meaning to HAProxy.
+ * each pattern lists the permitted characters, none of which has a meaning to HAProxy. Only the
+ * values of headers need quoting.
  */
 public final class RouteRules {
 
@@ -28,6 +32,28 @@ public final class RouteRules {
   private static final int MAX_PORT = 65_535;
   private static final Duration MIN_TIMEOUT = Duration.ofSeconds(1);
   private static final Duration MAX_TIMEOUT = Duration.ofHours(24);
+
+  private static final int MAX_HEADERS = 16;
+
+  /** Maximum length of all header names and values. The proxy reserves this room in a response. */
+  private static final int MAX_HEADERS_LENGTH = 3_000;
+
+  private static final Pattern HEADER_NAME = Pattern.compile("[A-Za-z0-9][A-Za-z0-9-]*");
+  private static final Pattern HEADER_VALUE = Pattern.compile("[ -~]*");
+
+  /** The headers that frame a message, control its connection, or carry a session. */
+  private static final Set<String> RESERVED_HEADERS =
+      Set.of(
+          "connection",
+          "content-encoding",
+          "content-length",
+          "keep-alive",
+          "proxy-connection",
+          "set-cookie",
+          "te",
+          "trailer",
+          "transfer-encoding",
+          "upgrade");
 
   private static final String LABEL = "[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?";
 
@@ -147,6 +173,46 @@ public final class RouteRules {
         hasCertificate ? "tlsCertificate" : "tlsKey",
         Rule.CERTIFICATE_WITHOUT_KEY);
     require(!hasCertificate || route.tls() == Route.Tls.AUTO, "tls", Rule.CERTIFICATE_WITH_TLS);
+    require(!route.hsts() || route.tls() != Route.Tls.NONE, "hsts", Rule.HSTS_WITHOUT_TLS);
+    checkResponseHeaders();
+    if (route.rateLimit() != null) {
+      checkRateLimit(route.rateLimit());
+    }
+  }
+
+  /** The errors do not quote a value, because it may contain a token. */
+  private void checkResponseHeaders() {
+    Set<String> seen = new HashSet<>();
+    int length = 0;
+    for (Map.Entry<String, String> header : route.responseHeaders().entrySet()) {
+      String name = printable(header.getKey());
+      String lowercase = name.toLowerCase(Locale.ROOT);
+      String field = "responseHeaders";
+      require(HEADER_NAME.matcher(header.getKey()).matches(), field, Rule.HEADER_NAME, name);
+      require(!RESERVED_HEADERS.contains(lowercase), field, Rule.HEADER_RESERVED, name);
+      require(seen.add(lowercase), field, Rule.HEADER_DUPLICATE, name);
+      require(HEADER_VALUE.matcher(header.getValue()).matches(), field, Rule.HEADER_VALUE, name);
+      length += header.getKey().length() + header.getValue().length();
+    }
+    require(
+        route.responseHeaders().size() <= MAX_HEADERS && length <= MAX_HEADERS_LENGTH,
+        "responseHeaders",
+        Rule.HEADERS_SIZE,
+        MAX_HEADERS,
+        MAX_HEADERS_LENGTH);
+  }
+
+  private void checkRateLimit(Route.RateLimit limit) {
+    require(
+        limit.requests() >= 1 && limit.requests() <= Route.RateLimit.MAX_REQUESTS,
+        "rateLimit.requests",
+        Rule.RATE_LIMIT_REQUESTS,
+        Route.RateLimit.MAX_REQUESTS);
+    require(
+        limit.period().compareTo(MIN_TIMEOUT) >= 0
+            && limit.period().compareTo(Route.RateLimit.MAX_PERIOD) <= 0,
+        "rateLimit.period",
+        Rule.RATE_LIMIT_PERIOD);
   }
 
   private void checkRedirect() {

@@ -92,6 +92,14 @@ public enum Rule {
           + " . _ ~ @ -"),
   ROUTE_PORT("a route needs the 'port' on which the service listens, between 1 and 65535"),
   ROUTE_TIMEOUT("a route's '%s' must be between 1s and 24h"),
+  HSTS_WITHOUT_TLS("'hsts' requires HTTPS; remove it or 'tls: none'"),
+  HEADER_NAME("invalid header name '%s': use letters, digits and hyphens"),
+  HEADER_RESERVED("a route cannot set the header %s, which the service or the proxy controls"),
+  HEADER_DUPLICATE("the header %s is set twice; names are case-insensitive"),
+  HEADER_VALUE("the value of the header %s must be one line of printable ASCII characters"),
+  HEADERS_SIZE("a route can set at most %s headers, with at most %s characters in all"),
+  RATE_LIMIT_REQUESTS("a rate limit's 'requests' must be between 1 and %s"),
+  RATE_LIMIT_PERIOD("a rate limit's 'period' must be between 1s and 1h"),
   NO_PREFIX("'strip_prefix' requires a 'path' other than /"),
   REDIRECT_URL(
       "invalid redirect '%s': use a URL without a query, such as https://shop.example.com or"

@@ -12,6 +12,7 @@ import java.util.List;
  *
  * @param httpsPort the published HTTPS port, to which HTTP requests are redirected
  * @param trustedProxies the IP addresses and CIDR ranges whose forwarding headers are trusted
+ * @param proxyProtocol the IP addresses and CIDR ranges that send a PROXY protocol header
  * @param accessLog whether the proxy logs each request
  * @param acmeThumbprint the thumbprint of the ACME account key, or empty if there is none yet
  * @param hosts the routed hosts, sorted by name
@@ -20,6 +21,7 @@ import java.util.List;
 public record ProxyConfig(
     int httpsPort,
     List<String> trustedProxies,
+    List<String> proxyProtocol,
     boolean accessLog,
     String acmeThumbprint,
     List<VirtualHost> hosts)
@@ -27,6 +29,7 @@ public record ProxyConfig(
 
   public ProxyConfig {
     trustedProxies = List.copyOf(trustedProxies);
+    proxyProtocol = List.copyOf(proxyProtocol);
     hosts = List.copyOf(hosts);
   }
 

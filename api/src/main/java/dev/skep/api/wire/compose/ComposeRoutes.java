@@ -36,6 +36,21 @@ public final class ComposeRoutes {
     keys.put(
         "websocket_timeout", duration(route.websocketTimeout(), Route.DEFAULT_WEBSOCKET_TIMEOUT));
     keys.put("tls", route.tls().name().toLowerCase(Locale.ROOT));
+    keys.put("idempotent", route.idempotent());
+    if (route.sticky() != null) {
+      keys.put("sticky", route.sticky().name().toLowerCase(Locale.ROOT));
+    }
+    keys.put("hsts", route.hsts());
+    if (!route.responseHeaders().isEmpty()) {
+      keys.put("response_headers", route.responseHeaders());
+    }
+    keys.put("compress", route.compress());
+    if (route.rateLimit() != null) {
+      Map<String, Object> limit = new LinkedHashMap<>();
+      limit.put("requests", route.rateLimit().requests());
+      limit.put("period", ComposeValues.of("period", route.rateLimit().period()));
+      keys.put("rate_limit", limit);
+    }
     secrets(route).forEach((key, secret) -> keys.put(key, secret.name()));
     return keys;
   }

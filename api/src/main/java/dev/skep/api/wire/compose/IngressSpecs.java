@@ -22,6 +22,7 @@ public final class IngressSpecs {
         .put("httpPort", Tree.of(spec.httpPort()))
         .put("httpsPort", Tree.of(spec.httpsPort()))
         .putIfNotEmpty("trustedProxies", Tree.ofStrings(spec.trustedProxies()))
+        .putIfNotEmpty("proxyProtocol", Tree.ofStrings(spec.proxyProtocol()))
         .put("accessLog", Tree.of(spec.accessLog()))
         .put(
             "acme",

@@ -246,6 +246,7 @@ class StoreCodecTest {
             8080,
             8443,
             List.of("10.0.0.0/8"),
+            List.of(),
             true,
             new Ingress.Acme("https://acme.test/dir", "a@b.test", "pem", false));
     RouteCertificate certificate =
@@ -444,9 +445,9 @@ class StoreCodecTest {
     for (SessionMessage update :
         List.of(
             new SessionMessage.ProxyUpdate(
-                new ProxyConfig(443, List.of(), false, "", List.of()), List.of()),
+                new ProxyConfig(443, List.of(), List.of(), false, "", List.of()), List.of()),
             new SessionMessage.ProxyUpdate(
-                new ProxyConfig(8443, List.of("::1"), true, "thumbprint", hosts),
+                new ProxyConfig(8443, List.of("::1"), List.of("10.0.0.1"), true, "thumbprint", hosts),
                 List.of(new SessionMessage.Payload("digest", Bytes.utf8("pem")))))) {
       assertThat(SessionCodec.decode(SessionCodec.encode(update))).isEqualTo(update);
     }

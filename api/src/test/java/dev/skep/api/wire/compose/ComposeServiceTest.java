@@ -191,7 +191,8 @@ class ComposeServiceTest {
         .isEqualTo(
             """
             [{"host":"a.test","path":"/","port":81,"protocol":"http","strip_prefix":false,\
-            "timeout":"1m","websocket_timeout":"1h","tls":"auto","basic_auth":"users"}]\
+            "timeout":"1m","websocket_timeout":"1h","tls":"auto","idempotent":false,\
+            "hsts":false,"compress":false,"basic_auth":"users"}]\
             """);
   }
 }

@@ -75,6 +75,7 @@ record ProxySnapshot(long revision, ProxyConfig config, Map<String, Bytes> certi
         new ProxyConfig(
             ingress.httpsPort(),
             ingress.trustedProxies(),
+            ingress.proxyProtocol(),
             ingress.accessLog(),
             state.acmeAccount().map(AcmeAccount::thumbprint).orElse(""),
             hosts),

@@ -1,5 +1,7 @@
 package dev.skep.server.ops.logs;
 
+import dev.skep.api.model.ProxyService;
+import java.util.regex.Pattern;
 import io.vertx.core.buffer.Buffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
@@ -41,6 +43,13 @@ final class LogDecoder {
   static final int STDOUT = 1;
   static final int STDERR = 2;
   static final int ENGINE_ERROR = 3;
+
+  /**
+   * HAProxy prints this line for every route at each reload, which buries the access log. Its only
+   * setting that omits the line also closes its output.
+   */
+  private static final Pattern RELOAD_NOTICE =
+      Pattern.compile("^\\[WARNING] +\\(\\d+\\) : Proxy \\S+ stopped \\(");
 
   private static final byte[] EMPTY = {};
 
@@ -113,7 +122,9 @@ final class LogDecoder {
    */
   Optional<LogLine> next() {
     while (lines.isEmpty() && (framed ? decodeFrame() : decodeRaw(false))) {
-      // Keep decoding until a line is complete.
+      if (ProxyService.isProxy(task.name())) {
+        lines.removeIf(line -> line.error() && RELOAD_NOTICE.matcher(line.text().toString()).find());
+      }
     }
     return Optional.ofNullable(lines.poll());
   }

@@ -59,6 +59,17 @@ class LogDecoderTest {
   }
 
   @Test
+  void omitsTheReloadNoticesOfTheProxyOnly() {
+    String notice = "[WARNING]  (8) : Proxy routes stopped (cumulated conns: FE: 12, BE: 0).\n";
+    String alert = "[ALERT]    (1) : Current worker (8) exited with code 137 (Killed)\n";
+    Buffer stream = frame(2, TIME + notice).appendBuffer(frame(2, TIME + alert));
+    LoggedTask proxy = new LoggedTask(TASK.id(), TASK.service(), TASK.node(), "skep-proxy", "n");
+
+    assertThat(texts(read(new LogDecoder(proxy, true, false), stream, 7))).containsExactly(alert);
+    assertThat(texts(read(framed, stream, 7))).containsExactly(notice, alert);
+  }
+
+  @Test
   void joinsPartsOfLongLineInterleavedWithOtherStream() {
     Buffer stream =
         frame(1, TIME + PART)
