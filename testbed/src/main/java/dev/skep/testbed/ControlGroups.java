@@ -56,7 +56,10 @@ final class ControlGroups {
   static boolean isFrozen(String name) {
     String setting = isUnified() ? "cgroup.freeze" : "freezer.self_freezing";
     try {
-      return Files.readString(group("freezer", name).resolve(setting)).startsWith("1");
+      Path group = group("freezer", name);
+      // A capture freezes an empty cgroup first, which stops no process.
+      return Files.readString(group.resolve(setting)).startsWith("1")
+          && !Files.readString(group.resolve("cgroup.procs")).isBlank();
     } catch (IOException _) {
       return false;
     }

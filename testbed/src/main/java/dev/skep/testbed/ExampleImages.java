@@ -168,13 +168,12 @@ public record ExampleImages(
    * @return the image references for the stack file, keyed by variable name
    */
   public Map<String, String> publish(TestBed bed, Path cacheDirectory) {
-    Images target =
+    Images debian =
         bed.images()
             .with(new PackageLayer(cacheDirectory, name, packages).get())
             .with(Layer.ofFiles(name, files));
-    if (packages.contains("haproxy")) {
-      target = target.with(HaproxyBuild.layer(cacheDirectory));
-    }
+    Images target =
+        packages.contains("haproxy") ? debian.with(HaproxyBuild.layer(cacheDirectory)) : debian;
     target.publish(List.copyOf(images.values()));
     Map<String, String> variables = new TreeMap<>();
     images.forEach((variable, image) -> variables.put(variable, target.reference(image.name())));

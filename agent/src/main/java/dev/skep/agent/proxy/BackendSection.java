@@ -64,8 +64,8 @@ final class BackendSection {
         + basicAuth(route, users.isEmpty() ? " if TRUE" : " unless { http_auth(" + name + ") }")
         + stripPrefix(route)
         + (route.forwards()
-            ? forward(route, name, layout)
-                + (route.idempotent() ? "" : AT_MOST_ONCE)
+            ? (route.idempotent() ? "" : AT_MOST_ONCE)
+                + forward(route, name, layout)
                 + (route.compress() ? COMPRESSION : "")
                 + sticky(route)
             : "  http-request redirect prefix " + route.redirect() + " code 308\n");

@@ -50,6 +50,7 @@ public final class ProxyManager implements AutoCloseable {
   private volatile Runnable onReady = () -> {};
   private volatile Set<Id> ready = Set.of();
   private volatile Optional<String> problem = Optional.empty();
+  private volatile List<String> invalidRoutes = List.of();
 
   // Used only by the thread.
   private DesiredProxy renderedFor = DesiredProxy.UNKNOWN;
@@ -64,7 +65,8 @@ public final class ProxyManager implements AutoCloseable {
   /**
    * Creates an inactive manager.
    *
-   * @param onStatusChanged called when {@link #limitRevision} or {@link #conditions} has changed
+   * @param onStatusChanged called when {@link #limitRevision}, {@link #conditions}, or {@link
+   *     #invalidRoutes} has changed
    */
   public ProxyManager(ProxyHost host, Runnable onStatusChanged) {
     this(host, ProxyLayout.CONTAINER, onStatusChanged);
@@ -163,6 +165,11 @@ public final class ProxyManager implements AutoCloseable {
     return problem.stream().map(text -> new Condition(Condition.Type.PROXY_FAILED, text)).toList();
   }
 
+  /** Returns the sorted names of the routes whose tasks have sent only invalid responses. */
+  public List<String> invalidRoutes() {
+    return invalidRoutes;
+  }
+
   /** Returns the accumulated counters, or empty if the node has no proxy. They lag by up to 5 s. */
   public synchronized Optional<ProxyTraffic> traffic() {
     return thread == null ? Optional.empty() : Optional.of(meter.traffic());
@@ -248,7 +255,10 @@ public final class ProxyManager implements AutoCloseable {
   }
 
   private void publish(Set<Id> readyTasks, Optional<String> newProblem) {
-    boolean changed = !readyTasks.equals(ready) || !newProblem.equals(problem);
+    List<String> invalid = readyTasks.isEmpty() ? List.of() : meter.invalidRoutes();
+    boolean changed =
+        !readyTasks.equals(ready) || !newProblem.equals(problem) || !invalid.equals(invalidRoutes);
+    invalidRoutes = invalid;
     ready = readyTasks;
     problem = newProblem;
     if (changed) {

@@ -1,5 +1,6 @@
 package dev.skep.agent.proxy;
 
+import java.util.stream.Stream;
 import dev.skep.api.Id;
 import dev.skep.api.wire.agent.ProxyConfig;
 import dev.skep.api.wire.agent.ProxyConfig.ProxyRoute;
@@ -70,6 +71,30 @@ final class TrafficMeter {
           byPid.keySet().retainAll(pids);
           return byPid.isEmpty() ? null : byPid;
         });
+  }
+
+  /**
+   * Returns the sorted names of the routes whose current backend has had only errors in a
+   * worker process, and no success in any other.
+   */
+  synchronized List<String> invalidRoutes() {
+    List<WorkerProcessStats> workers =
+        samples.values().stream().flatMap(byPid -> byPid.values().stream()).toList();
+    return workers.stream()
+        .flatMap(worker -> worker.backends().entrySet().stream())
+        .filter(backend -> backend.getValue().hasOnlyErrors())
+        .map(Map.Entry::getKey)
+        .filter(name ->
+            workers.stream()
+                .flatMap(worker -> Stream.ofNullable(worker.backends().get(name)))
+                .allMatch(stats -> stats.counts().status2xx() == 0))
+        .flatMap(name ->
+            Stream.ofNullable(routes.get(name.route()))
+                .filter(entry -> BackendName.of(entry).equals(name)))
+        .map(entry -> entry.route().name())
+        .distinct()
+        .sorted()
+        .toList();
   }
 
   synchronized void recordReload() {

@@ -23,15 +23,29 @@ record WorkerProcessStats(Map<BackendName, BackendStats> backends) {
    * @param servers the servers by task ID
    * @param responseMillis the average response time of the last 1,024 requests
    */
-  record BackendStats(Map<Id, ServerStats> servers, RouteCounts counts, long responseMillis) {}
+  record BackendStats(Map<Id, ServerStats> servers, RouteCounts counts, long responseMillis) {
+    /** Number of errors from which a backend without a valid response counts as misconfigured. */
+    private static final int MIN_ERRORS = 3;
+
+    /** Returns whether the serving tasks have caused errors, and have never sent a response. */
+    boolean hasOnlyErrors() {
+      RouteCounts total =
+          servers.values().stream()
+              .filter(ServerStats::enabled)
+              .map(ServerStats::counts)
+              .reduce(RouteCounts.ZERO, (sum, each) -> sum.plusIncrease(RouteCounts.ZERO, each));
+      return total.errors() >= MIN_ERRORS && total.equals(new RouteCounts(0, 0, 0, 0, total.errors()));
+    }
+  }
 
   /**
    * A server.
    *
    * @param enabled false if the server is in maintenance mode
    * @param requests the number of requests in progress, including WebSocket connections
+   * @param counts the valid responses of the task, and its errors
    */
-  record ServerStats(boolean enabled, long requests) {}
+  record ServerStats(boolean enabled, long requests, RouteCounts counts) {}
 
   /**
    * Parses the response to {@link #COMMAND}. Lines with unknown names are ignored.
@@ -56,7 +70,7 @@ record WorkerProcessStats(Map<BackendName, BackendStats> backends) {
         servers.clear();
       } else {
         ServerStats server =
-            new ServerStats(!row.text("status").startsWith("MAINT"), row.number("scur"));
+            new ServerStats(!row.text("status").startsWith("MAINT"), row.number("scur"), row.counts());
         Id.tryParse(row.text("svname")).ifPresent(task -> servers.put(task, server));
       }
     }

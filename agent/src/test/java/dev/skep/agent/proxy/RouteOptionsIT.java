@@ -58,7 +58,7 @@ class RouteOptionsIT {
 
   private void start(ProxyConfig config) throws IOException {
     proxy.start(new ProxyUpdate(config, List.of()), SERVING, SERVING);
-    assertThat(proxy.log()).doesNotContain("WARNING");
+    assertThat(proxy.log().lines()).noneMatch(line -> line.matches(".WARNING.*config :.*"));
   }
 
   /** curl repeats a request if a reused connection ends, or if the proxy refuses its stream. */
@@ -213,6 +213,21 @@ class RouteOptionsIT {
       connection.write("PROXY TCP4 %s 10.0.0.1 50000 80\r\n".formatted(client));
       return connection.get(HOST, "/lan", "X-Forwarded-For: 10.20.0.2");
     }
+  }
+
+  @Test
+  void routeIsReportedUntilItHasAValidResponse() throws IOException {
+    start(routes(route));
+    waitUntil(() -> get(CLIENT, "/crash").status() == 502 && isReported());
+
+    get(CLIENT, "/");
+    proxy.setTasks(SERVING, SERVING, STARTING);
+
+    waitUntil(() -> !isReported());
+  }
+
+  private boolean isReported() {
+    return proxy.manager().invalidRoutes().equals(List.of(HOST));
   }
 
   @Test

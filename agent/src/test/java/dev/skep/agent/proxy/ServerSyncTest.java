@@ -17,8 +17,8 @@ import org.junit.jupiter.api.Test;
 class ServerSyncTest {
   private static final BackendName BACKEND =
       BackendName.of(ProxyFixtures.entry(Route.of("a.test", 80)));
-  private static final ServerStats ENABLED = new ServerStats(true, 0);
-  private static final ServerStats DISABLED = new ServerStats(false, 0);
+  private static final ServerStats ENABLED = new ServerStats(true, 0, RouteCounts.ZERO);
+  private static final ServerStats DISABLED = new ServerStats(false, 0, RouteCounts.ZERO);
   private static final String SECOND =
       task(2) + " 127.200.0.12:80 " + BACKEND.transport().serverOptions();
 
@@ -48,7 +48,7 @@ class ServerSyncTest {
   @Test
   void deletesOnlyIdleServersOfStoppedTasks() {
     WorkerProcessStats worker =
-        worker(Map.of(task(1), DISABLED, task(2), new ServerStats(false, 1), task(3), DISABLED));
+        worker(Map.of(task(1), DISABLED, task(2), new ServerStats(false, 1, RouteCounts.ZERO), task(3), DISABLED));
 
     assertThat(ServerSync.of(ingress(DRAINING, UNAVAILABLE)).deletions(worker))
         .containsExactly("del server " + BACKEND + "/" + task(3));

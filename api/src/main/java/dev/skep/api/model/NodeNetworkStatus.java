@@ -22,6 +22,8 @@ import java.util.Objects;
  *     #MAX_ATTACHMENTS}
  * @param closedPorts the routed ports on which a running task does not listen; at most {@link
  *     #MAX_CLOSED_PORTS}
+ * @param invalidRoutes the {@linkplain Route#name names} of the routes for which the node's proxy
+ *     has received only invalid responses; at most {@link #MAX_INVALID_ROUTES}
  */
 @Withers
 public record NodeNetworkStatus(
@@ -31,7 +33,8 @@ public record NodeNetworkStatus(
     String publicKey,
     List<Condition> conditions,
     List<Attachment> attachments,
-    List<ClosedPort> closedPorts)
+    List<ClosedPort> closedPorts,
+    List<String> invalidRoutes)
     implements NodeNetworkStatusBuilder.With {
   /** Maximum number of routes that a node reports. The widest ranges are kept. */
   public static final int MAX_ROUTES = 256;
@@ -45,6 +48,12 @@ public record NodeNetworkStatus(
   /** Maximum number of closed ports that a node reports. */
   public static final int MAX_CLOSED_PORTS = 64;
 
+  /** Maximum number of invalid routes that a node reports. */
+  public static final int MAX_INVALID_ROUTES = 64;
+
+  /** The length of the longest valid host and path, rounded up. */
+  private static final int MAX_ROUTE_LENGTH = 512;
+
   public NodeNetworkStatus {
     routes = limit(routes, MAX_ROUTES);
     encryptionError = Immutable.string(encryptionError);
@@ -52,6 +61,10 @@ public record NodeNetworkStatus(
     conditions = limit(conditions, MAX_CONDITIONS);
     attachments = limit(attachments, MAX_ATTACHMENTS);
     closedPorts = limit(closedPorts, MAX_CLOSED_PORTS);
+    invalidRoutes =
+        limit(invalidRoutes, MAX_INVALID_ROUTES).stream()
+            .filter(name -> name.length() <= MAX_ROUTE_LENGTH)
+            .toList();
   }
 
   private static <T> List<T> limit(List<T> items, int max) {
@@ -61,7 +74,7 @@ public record NodeNetworkStatus(
 
   /** Returns the status of a node that has the given MTU, in bytes, and nothing else to report. */
   public static NodeNetworkStatus healthy(int mtu) {
-    return new NodeNetworkStatus(mtu, List.of(), "", "", List.of(), List.of(), List.of());
+    return new NodeNetworkStatus(mtu, List.of(), "", "", List.of(), List.of(), List.of(), List.of());
   }
 
   /**

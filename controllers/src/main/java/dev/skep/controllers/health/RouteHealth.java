@@ -1,5 +1,7 @@
 package dev.skep.controllers.health;
 
+import dev.skep.api.model.NodeNetworkStatus;
+import java.util.Locale;
 import static dev.skep.controllers.health.RouteCondition.degraded;
 import static dev.skep.controllers.health.RouteCondition.failed;
 import static dev.skep.controllers.health.RouteCondition.pending;
@@ -32,7 +34,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Computes the conditions of routes. A route reports its worst problem. Among equally severe
- * problems, the order is proxy, certificate, service, port, authentication.
+ * problems, the order is proxy, certificate, service, port, responses, authentication.
  *
  * <p>Results that routes share are computed on demand and cached, so use one instance for all
  * routes of a response. Not thread-safe.
@@ -46,6 +48,9 @@ public final class RouteHealth {
   private final Map<Id, Optional<RouteCondition>> services = new HashMap<>();
   private final Map<Id, List<Node>> serviceNodes = new HashMap<>();
   private final Map<FileReference, Optional<RouteCondition>> passwordFiles = new HashMap<>();
+
+  /** The first node that reports each invalid route, or null until a route needs it. */
+  private @Nullable Map<String, String> invalidRoutes;
 
   /**
    * Creates the conditions of one cluster state.
@@ -73,6 +78,7 @@ public final class RouteHealth {
             https ? certificates.computeIfAbsent(route.host(), _ -> certificate(route)) : none,
             route.forwards() ? services.computeIfAbsent(service.id(), _ -> tasks(service)) : none,
             route.forwards() ? port(service, route.port()) : none,
+            route.forwards() ? responses(service, route) : none,
             Optional.ofNullable(route.basicAuth())
                 .flatMap(secret -> passwordFiles.computeIfAbsent(secret, this::passwordFile)))
         .flatMap(Optional::stream)
@@ -150,6 +156,30 @@ public final class RouteHealth {
         serviceNodes.computeIfAbsent(
             service.id(), _ -> nodesWithRunningTask(state, service).toList());
     return ClosedPortHealth.evaluate(service, port, nodes);
+  }
+
+  private Optional<RouteCondition> responses(Service service, Route route) {
+    if (invalidRoutes == null) {
+      invalidRoutes = new HashMap<>();
+      for (Node node : state.nodesById()) {
+        @Nullable NodeNetworkStatus network = node.description().network();
+        if (network != null && !node.isDown()) {
+          for (String name : network.invalidRoutes()) {
+            invalidRoutes.putIfAbsent(name, node.meta().name());
+          }
+        }
+      }
+    }
+    return Optional.ofNullable(invalidRoutes.get(route.name()))
+        .map(node ->
+            ("the proxy on %s has received no valid response from port %s of service %s; check that"
+                    + " the route's protocol (%s) is the one that the port uses: http, https, or grpc")
+                .formatted(
+                    node,
+                    route.port(),
+                    service.meta().name(),
+                    route.protocol().name().toLowerCase(Locale.ROOT)))
+        .map(message -> degraded("InvalidResponses", message, service.meta().updatedAt()));
   }
 
   static boolean hasRunningTask(ClusterState state, Service service) {

@@ -281,6 +281,7 @@ final class Reconciler {
         encryption.publicKey(),
         conditions,
         List.of(),
+        List.of(),
         List.of());
   }
 

@@ -270,6 +270,7 @@ final class LocalAgent implements NodeAgent {
     return kernel
         .withAttachments(engine.attachments())
         .withClosedPorts(routedPorts.closedPorts())
+        .withInvalidRoutes(proxy.map(ProxyManager::invalidRoutes).orElse(List.of()))
         .withConditions(
             Stream.of(
                     proxy.map(ProxyManager::conditions).orElse(List.of()),

@@ -386,6 +386,17 @@ class RouteHealthTest {
   }
 
   @Test
+  void invalidResponsesSuggestAnotherProtocol() {
+    serve(HTTP);
+    NodeNetworkStatus status = NodeNetworkStatus.healthy(1500);
+
+    describe("node-2", it -> it.withNetwork(status.withInvalidRoutes(List.of("other.test"))));
+    assertRoute("ready", "", "");
+    describe("node-2", it -> it.withNetwork(status.withInvalidRoutes(List.of(HTTP.name()))));
+    assertRoute("degraded", "InvalidResponses", "check that the route's protocol (http) is");
+  }
+
+  @Test
   void closedPortCountsOnlyOnNodesThatRunTheService() {
     serve(HTTP);
     reportClosed("node-1", 81, List.of(), false);
