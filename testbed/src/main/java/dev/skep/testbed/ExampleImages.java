@@ -139,14 +139,6 @@ public record ExampleImages(
           List.of("bin/patroni"),
           Map.of("PATRONI_IMAGE", Image.of("skep/patroni:1", "patroni")));
 
-  /** An image with Node.js. */
-  public static final ExampleImages NODE =
-      new ExampleImages(
-          "node",
-          List.of("nodejs"),
-          List.of(),
-          Map.of("NODE_IMAGE", Image.of("skep/node:18", "node")));
-
   /** An image with the SQLite shell. */
   public static final ExampleImages SQLITE =
       new ExampleImages(

@@ -132,6 +132,9 @@ public final class FailoverAdmission {
                         + " those are lost too. Power off that host first.")
                     .formatted(cause, Failovers.seconds(capturedAt)),
                 true)));
+    Failovers.findReplacedCompanion(state, group)
+        .map(cause -> "%s. A database may not start with both.".formatted(cause))
+        .ifPresent(message -> tx.warn(new AdmissionWarning(message, true)));
     Failovers.primary(state, group).ifPresent(tx::requireUnchanged);
     for (Volume volume : group) {
       tx.update(

@@ -1,5 +1,9 @@
 package dev.skep.agent.docker;
 
+import org.junit.jupiter.api.Tag;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import java.util.concurrent.TimeUnit;
+import dev.skep.agent.runtime.ContainerRunner;
 import java.util.Map;
 import static dev.skep.agent.Tasks.file;
 import static dev.skep.agent.Tasks.fullAssignment;
@@ -206,6 +210,39 @@ class DockerRuntimeHostIT {
     node.agent.releaseVolumes();
     assertThat(engine.docker("images").orThrow().text()).doesNotContain(PauseImage.NAME);
     engine.docker("volume", "rm", "kept").orThrow();
+  }
+
+  /** A manager ends a backup in this way when the node has lost its power. */
+  @Test
+  @Tag("soak")
+  void closingTheStoreEndsASilentCommand() throws Exception {
+    String image = bed.images().reference("skep/pause:1");
+    engine.docker("pull", image).orThrow();
+    DockerVolumeStore store = new DockerVolumeStore("unix://" + engine.socket());
+    ContainerRunner.Request request =
+        new ContainerRunner.Request(
+            "silent",
+            "silent",
+            image,
+            List.of("sleep", "600"),
+            Map.of(),
+            List.of(),
+            Bytes.EMPTY,
+            Duration.ofMinutes(10));
+    FutureTask<ContainerRunner.Exit> run = new FutureTask<>(() -> store.containers().run(request));
+    Thread.ofVirtual().start(run);
+    try {
+      await()
+          .atMost(Duration.ofMinutes(1))
+          .until(() -> engine.docker("exec", "silent", "ls", "/run/skep/busy").succeeded());
+
+      store.close();
+
+      assertThatThrownBy(() -> run.get(1, TimeUnit.MINUTES))
+          .hasCauseInstanceOf(RuntimeFailure.Unavailable.class);
+    } finally {
+      engine.docker("rm", "--force", "silent");
+    }
   }
 
   @Test

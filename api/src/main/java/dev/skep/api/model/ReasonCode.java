@@ -443,6 +443,10 @@ public enum ReasonCode {
       "Two volumes that must fail over together have no round in common.",
       "volume, other",
       "the standby copies of volumes {volume} and {other} are not from the same round"),
+  VOLUME_COMPANION_REPLACED(
+      "A restore or a release has given a service's other volume data from another time than the standby copy.",
+      "volume, other",
+      "volume {volume} is used together with volume {other}, whose data has been replaced and no longer matches the standby copy"),
   VOLUME_ROUND_MISSING(
       "The standby's node has neither the recorded round nor a newer one of all volumes.",
       "node, time",

@@ -66,7 +66,10 @@ public final class Failovers {
         .orElse(copy);
   }
 
-  /** Returns why a group has no complete copy, or empty if one node has a round of all volumes. */
+  /**
+   * Returns why a group has no complete copy, or empty if one node has a round of all volumes. A
+   * group from which a restore has taken a volume is incomplete, unless it has no snapshot itself.
+   */
   public static Optional<Reason> findMissingCopy(ClusterState state, List<Volume> group) {
     Optional<Volume> without =
         group.stream().filter(volume -> latestRound(state, volume).isEmpty()).findFirst();
@@ -92,7 +95,20 @@ public final class Failovers {
         })
         .findFirst()
         .map(volume ->
-            ReasonCode.VOLUME_STANDBY_COPIES_DIFFER.of(group.getFirst().name(), volume.name()));
+            ReasonCode.VOLUME_STANDBY_COPIES_DIFFER.of(group.getFirst().name(), volume.name()))
+        .or(() ->
+            findReplacedCompanion(state, group)
+                .filter(_ ->
+                    group.stream().allMatch(it -> LastBackup.offNode(state, it.name()).isPresent())));
+  }
+
+  /** Returns the reason if a volume that the services use with a group is bound to another node. */
+  public static Optional<Reason> findReplacedCompanion(ClusterState state, List<Volume> group) {
+    Volume first = group.getFirst();
+    return VolumeMoves.usedWith(state, first.name(), state.volumes()).stream()
+        .filter(other -> other.node() != null && !other.node().equals(first.node()))
+        .findFirst()
+        .map(other -> ReasonCode.VOLUME_COMPANION_REPLACED.of(first.name(), other.name()));
   }
 
   /** Returns the round of a group that has a complete copy. */

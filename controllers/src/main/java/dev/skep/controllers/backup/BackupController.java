@@ -184,13 +184,20 @@ public final class BackupController implements Controller<Id, BackupController.V
     return history.find(State.QUEUED).isPresent();
   }
 
-  /** Records a failure for each expired hold, which then makes it eligible for release. */
+  /**
+   * Records a failure for each hold that has expired or whose volume is unavailable, which then
+   * makes it eligible for release. The hold would otherwise keep the tasks stopped after a failover.
+   */
   private static ScheduledBackup expireHolds(
       ClusterState state, ScheduledBackup backup, Instant now) {
     return backup.addResults(
         BackupPlanner.heldVolumes(state, backup).stream()
-            .filter(volume -> !BackupPlanner.expiryOf(volume).isAfter(now))
-            .map(volume -> Result.failed(volume.name(), BackupPlanner.DOWNTIME_EXCEEDED))
+            .flatMap(volume ->
+                Optional.of(BackupPlanner.DOWNTIME_EXCEEDED)
+                    .filter(_ -> !BackupPlanner.expiryOf(volume).isAfter(now))
+                    .or(() -> BackupTargets.findProblem(state, volume.name()))
+                    .map(error -> Result.failed(volume.name(), error))
+                    .stream())
             .toList());
   }
 

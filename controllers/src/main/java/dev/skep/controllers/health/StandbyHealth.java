@@ -1,5 +1,6 @@
 package dev.skep.controllers.health;
 
+import dev.skep.api.state.VolumeMoves;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
@@ -147,7 +148,7 @@ public record StandbyHealth(
             group.volumes().stream()
                 .filter(volume -> Standbys.isSuspended(state, volume))
                 .findFirst()
-                .map(it -> "rounds wait for the move, failover or restore of volume " + it.name()))
+                .map(this::describeSuspension))
         .or(() -> group.problem().map(Reason::message))
         .or(() ->
             target()
@@ -161,6 +162,19 @@ public record StandbyHealth(
                             + " leader's daemon log, or increase 'x-skep.standby.every'")
                         .formatted(copy.hostname()))
                 .orElse("no node has been chosen for it; check the leader's daemon log"));
+  }
+
+  private String describeSuspension(Volume volume) {
+    return "rounds wait for the move, failover or restore of volume "
+        + volume.name()
+        + VolumeMoves.findRunningJob(state, volume)
+            .filter(_ -> volume.move() != null)
+            .flatMap(task -> state.spec(task.service()))
+            .filter(spec -> spec.job() != null)
+            .map(job ->
+                "; the move waits for job %1$s; to end that run, use 'skep job cancel %1$s'"
+                    .formatted(job.name()))
+            .orElse("");
   }
 
   /** Names no command, because the condition of the service advises on recovering the data. */

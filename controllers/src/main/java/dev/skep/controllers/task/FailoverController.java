@@ -155,6 +155,7 @@ public final class FailoverController implements Controller<Id, FailoverControll
     Optional<Reason> refusal =
         Failovers.findNewerBinding(state, group)
             .or(() -> Failovers.findMissingCopy(state, group))
+            .or(() -> Failovers.findReplacedCompanion(state, group))
             .or(() -> findExcessiveLoss(view, downSince, maxAge.get()))
             .or(() -> Failovers.findUnfencedWriter(state, group))
             .or(() -> FailoverTargets.findObstacle(state, group));

@@ -63,6 +63,18 @@ class BackupControllerTest {
     assertThat(cluster.running("db")).containsExactly("1@a");
   }
 
+  @Test
+  void holdEndsWhenItsNodeGoesDown() {
+    backups.deploy();
+    backups.stopService();
+
+    fixture.node("a", Node.State.DOWN);
+    cluster.settleAfter(Duration.ofSeconds(1));
+
+    assertThat(backups.lastRun().message()).contains("node a is down");
+    assertThat(fixture.state().volumeByName("data").orElseThrow().hold()).isNull();
+  }
+
   @ParameterizedTest
   @CsvSource({
     "DOWNLOADING, DOWN, 0, FAILED",

@@ -1,5 +1,6 @@
 package dev.skep.controllers.volume;
 
+import dev.skep.api.model.SavedSnapshot;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.Id;
@@ -478,6 +479,27 @@ class StandbyPlannerTest {
     }
 
     assertThat(latest().copy().hostname()).isEqualTo("c");
+  }
+
+  @Test
+  void volumeWhoseCompanionWasRestoredElsewhereIsRestoredTooIfPossible() {
+    run();
+    fixture.node("a", Node.State.DOWN);
+    fixture.put(cluster.volume("wal").withStandby(null).withNode(Samples.id("b")));
+    List<Volume> rest = List.of(cluster.volume("data"));
+
+    assertThat(Failovers.findReplacedCompanion(fixture.state(), rest).orElseThrow().message())
+        .contains("together with volume wal");
+    assertThat(Failovers.findMissingCopy(fixture.state(), rest)).isEmpty();
+
+    fixture.put(
+        Samples.backup("nightly", "data")
+            .addLastSnapshot(
+                new SavedSnapshot("data", "0123abcd", Samples.id("a"), fixture.now(), false)));
+
+    assertThat(Failovers.findMissingCopy(fixture.state(), rest)).isPresent();
+    assertThat(VolumeRecovery.options(fixture.state(), "data").message())
+        .startsWith("run 'skep volume restore data'");
   }
 
   /** Leaves the volumes as a switchover from node c does. */

@@ -4,7 +4,6 @@ import static dev.skep.server.e2e.RealCluster.containers;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.testbed.Engines;
-import dev.skep.testbed.ExampleImages;
 import dev.skep.testbed.Host;
 import dev.skep.testbed.process.Command;
 import dev.skep.testbed.process.ExecResult;
@@ -45,9 +44,9 @@ class RouteApplicationsIT {
       """
       services:
         web:
-          image: %s
-          entrypoint: [node, /shared/server.js]
-          volumes: ["%s:/shared"]
+          image: ${ECHO_IMAGE}
+          entrypoint: [/node, /shared/server.js]
+          volumes: ["%s:/node:ro", "/usr:/usr:ro", "%s:/shared"]
           healthcheck: {test: nc 127.0.0.1 8443 -e true, interval: 1m}
           deploy: {replicas: 3, restart_policy: {delay: 1s}}
           x-skep:
@@ -84,8 +83,9 @@ class RouteApplicationsIT {
           -keyout task.key -out task.crt
         """;
     Command.of("sh", "-ec", script, shared.toString()).run(Duration.ofMinutes(5)).orThrow();
-    String image = ExampleImages.NODE.publish(cluster.bed(), packages).get("NODE_IMAGE");
-    routes.apply("app", STACK.formatted(image, shared), "--wait").orThrow();
+    // The tasks use this machine's Node.js and its libraries.
+    Path node = Command.find("node").orElseThrow().toRealPath();
+    routes.apply("app", STACK.formatted(node, shared), "--wait").orThrow();
     for (String host : List.of("app", "cookie", "address")) {
       routes.awaitOnAllNodes("https://" + host + ".internal", _ -> true);
     }

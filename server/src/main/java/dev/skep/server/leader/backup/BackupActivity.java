@@ -1,5 +1,6 @@
 package dev.skep.server.leader.backup;
 
+import dev.skep.api.state.Change;
 import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.admission.volume.BackupAdmission;
 import dev.skep.api.Id;
@@ -54,7 +55,7 @@ final class BackupActivity implements LeaderTask.Activity {
   private static final String NOT_PRUNED = "saved, but old snapshots were not removed: ";
 
   private final TermContext context;
-  private final NodeVolumes.Connector connector;
+  private final NodeConnections connector;
   private final BackupTask.Manager manager;
   private final Id run;
   private final HookCommands commands;
@@ -77,7 +78,7 @@ final class BackupActivity implements LeaderTask.Activity {
 
   BackupActivity(
       TermContext context,
-      NodeVolumes.Connector connector,
+      NodeConnections connector,
       VolumeCaptures nodes,
       CaptureReservations reservations,
       BackupTask.Manager manager,
@@ -89,6 +90,11 @@ final class BackupActivity implements LeaderTask.Activity {
     this.reservations = reservations;
     commands = new HookCommands(context, connector);
     captures = new RunCaptures(nodes, manager.clock(), context.term(), run);
+  }
+
+  @Override
+  public void observe(Change change) {
+    connector.observe(change);
   }
 
   @Override

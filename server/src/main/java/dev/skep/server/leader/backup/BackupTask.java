@@ -56,19 +56,19 @@ public final class BackupTask implements LeaderTask<Id> {
 
   @Override
   public boolean affects(Change change, ClusterState state) {
-    return change.resource() instanceof ScheduledBackup;
+    return change.resource() instanceof ScheduledBackup || NodeConnections.losesNode(change);
   }
 
   @Override
   public Activity start(Id operation, TermContext context) {
     Optional<ScheduledBackup> owner = BackupAdmission.ownerOf(context.state(), operation);
     if (owner.flatMap(ScheduledBackup::verificationId).filter(operation::equals).isPresent()) {
-      return new VerificationActivity(context, connector, operation);
+      return new VerificationActivity(context, new NodeConnections(connector), operation);
     }
     return owner
         .flatMap(backup -> backup.restore(operation))
         .<Activity>map(restore -> new RestoreActivity(context, connector, restore))
         .orElseGet(() ->
-            new BackupActivity(context, connector, captures, reservations, manager, operation));
+            new BackupActivity(context, new NodeConnections(connector), captures, reservations, manager, operation));
   }
 }

@@ -1,5 +1,6 @@
 package dev.skep.server.leader.backup;
 
+import dev.skep.api.state.Change;
 import dev.skep.admission.volume.BackupAdmission;
 import dev.skep.api.Id;
 import dev.skep.api.model.ScheduledBackup;
@@ -19,14 +20,19 @@ import org.jspecify.annotations.Nullable;
 /** Performs the steps that {@link VerificationPlanner} chooses for one verification. */
 final class VerificationActivity implements LeaderTask.Activity {
   private final TermContext context;
-  private final NodeVolumes.Connector connector;
+  private final NodeConnections connector;
   private final Id operation;
   private int retries;
 
-  VerificationActivity(TermContext context, NodeVolumes.Connector connector, Id operation) {
+  VerificationActivity(TermContext context, NodeConnections connector, Id operation) {
     this.context = context;
     this.connector = connector;
     this.operation = operation;
+  }
+
+  @Override
+  public void observe(Change change) {
+    connector.observe(change);
   }
 
   @Override
