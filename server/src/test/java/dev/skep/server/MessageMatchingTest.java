@@ -43,6 +43,7 @@ class MessageMatchingTest {
               "the operating system and the JDK",
               List.of("DockerEngine", "Invocation", "TlsFailure", "UnixSocketConnector")),
           Map.entry("HAProxy", List.of("MasterSocket", "ServerSync")),
+          Map.entry("lego", List.of("LegoOutput")),
           Map.entry("nftables", List.of("HostFirewall", "KernelTable")),
           Map.entry("restic", List.of("ResticOutput")),
           Map.entry("rsync and find", List.of("HostPrograms", "RsyncErrors", "Sandbox")),

@@ -24,7 +24,7 @@ import java.util.Optional;
 import java.util.function.BiFunction;
 
 /**
- * Performs the actions of {@link CertificatePlanner} for one host on one manager during one term.
+ * Performs the actions of {@link CertificatePlanner} for one certificate on one manager during one term.
  * An action continues even if its manager has been deposed or its route has changed, so only the
  * admission and the term protect the state.
  */
@@ -38,7 +38,7 @@ final class SimCertificateTask {
   private final SimManager manager;
   private final SimCertificateAuthority authority;
   private final CertificateInvariant invariant;
-  private final String host;
+  private final String name;
   private final long term;
   private final SimProcess process;
 
@@ -47,12 +47,12 @@ final class SimCertificateTask {
       SimManager manager,
       SimCertificateAuthority authority,
       CertificateInvariant invariant,
-      String host) {
+      String name) {
     this.world = world;
     this.manager = manager;
     this.authority = authority;
     this.invariant = invariant;
-    this.host = host;
+    this.name = name;
     term = manager.store().leadership().view().term();
     process = manager.store().process();
   }
@@ -64,14 +64,14 @@ final class SimCertificateTask {
     }
     ClusterState state = manager.store().state();
     Optional<Action> due =
-        CertificatePlanner.plan(state, host, now())
+        CertificatePlanner.plan(state, name, now())
             .due()
             .filter(_ -> view.isSelf() && state.term() == term);
     due.ifPresentOrElse(action -> perform(action, state), this::stepLater);
   }
 
   private void perform(Action action, ClusterState planned) {
-    CertificateAttempt attempt = CertificateAttempt.of(planned, host).orElseThrow();
+    CertificateAttempt attempt = CertificateAttempt.of(planned, name).orElseThrow();
     switch (action) {
       case CREATE_ACCOUNT ->
           commit((state, request) ->
@@ -80,6 +80,10 @@ final class SimCertificateTask {
       case ORDER -> {
         invariant.onOrderAttempt(planned, attempt, now());
         request(attempt, () -> order(attempt));
+      }
+      case ORDER_WITH_DNS -> {
+        invariant.onOrderAttempt(planned, attempt, now());
+        request(attempt, () -> complete(attempt, authority.createOrder()));
       }
       case CHECK_RENEWAL -> afterLatency(() -> checkRenewal(attempt));
       case SIGN -> offer(attempt, Route.Issuer.CLUSTER_CA, authority.sign(now()));
@@ -103,13 +107,16 @@ final class SimCertificateTask {
     commit(
         (state, request) -> CertificateAdmission.ordered(state, request, attempt, order),
         () ->
-            CertificateAttempt.of(manager.store().state(), host)
+            CertificateAttempt.of(manager.store().state(), name)
                 .filter(next -> next.order().filter(order::equals).isPresent())
                 .ifPresentOrElse(next -> request(next, () -> complete(next)), this::stepLater));
   }
 
   private void complete(CertificateAttempt attempt) {
-    String url = attempt.order().orElseThrow().url();
+    complete(attempt, attempt.order().orElseThrow().url());
+  }
+
+  private void complete(CertificateAttempt attempt, String url) {
     if (authority.complete(url, now()).isPresent()) {
       offer(attempt, Route.Issuer.ACME, url);
     } else {

@@ -131,6 +131,18 @@ public record ExampleImages(
           List.of(),
           Map.of("RESTIC_IMAGE", Image.of("skep/backup:restic", "restic")));
 
+  /** The images for the DNS-01 challenge: lego, and the name server Knot. */
+  public static final ExampleImages DNS =
+      new ExampleImages(
+          "dns",
+          List.of("lego", "knot"),
+          List.of(),
+          Map.of(
+              "LEGO_IMAGE",
+              Image.of("skep/dns:lego", "lego"),
+              "KNOT_IMAGE",
+              Image.of("skep/dns:knot", "/usr/sbin/knotd")));
+
   /** The image for {@code examples/patroni}, with the packages that its Dockerfile installs. */
   public static final ExampleImages PATRONI =
       new ExampleImages(

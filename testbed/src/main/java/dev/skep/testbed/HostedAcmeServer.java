@@ -1,5 +1,7 @@
 package dev.skep.testbed;
 
+import java.util.ArrayList;
+import java.util.List;
 import dev.skep.testbed.process.Prerequisites;
 import dev.skep.testbed.process.ProcessSpec;
 import dev.skep.testbed.process.TestBedException;
@@ -31,8 +33,10 @@ public final class HostedAcmeServer implements AutoCloseable {
    *
    * @param lifetime the lifetime of the certificates that it issues
    * @param settings additional environment variables of Pebble
+   * @param flags additional flags of Pebble, such as {@code -dnsserver=ADDRESS:PORT}
    */
-  public static HostedAcmeServer start(Host host, Duration lifetime, Map<String, String> settings) {
+  public static HostedAcmeServer start(
+      Host host, Duration lifetime, Map<String, String> settings, String... flags) {
     Prerequisites.ensureForAcmeServer();
     String script =
         """
@@ -52,8 +56,10 @@ public final class HostedAcmeServer implements AutoCloseable {
         """
             .formatted(
                 host.address(), PORT, MANAGEMENT_PORT, host.directory(), lifetime.toSeconds()));
+    List<String> command = new ArrayList<>(List.of("pebble", "-config", config.toString()));
+    command.addAll(List.of(flags));
     ProcessSpec spec =
-        ProcessSpec.of("pebble", "pebble", "-config", config.toString())
+        ProcessSpec.of("pebble", command)
             .env("PEBBLE_VA_NOSLEEP", "1")
             // Every order needs a new challenge.
             .env("PEBBLE_AUTHZREUSE", "0");

@@ -196,14 +196,15 @@ public final class ApplySetAdmission {
   }
 
   /**
-   * Removes members of the set. Stacks and backups are removed first, because they use the other
-   * objects.
+   * Removes members of the set. Stacks, backups and the Ingress are removed first, because they use
+   * the other objects.
    */
   private void removeAll(List<Resource> toRemove) {
     List<Resource> ordered = new ArrayList<>(toRemove);
     ordered.sort(
         Comparator.comparing((Resource resource) -> resource.kind() != Kind.STACK)
             .thenComparing(resource -> resource.kind() != Kind.BACKUP)
+            .thenComparing(resource -> resource.kind() != Kind.INGRESS)
             .thenComparing(Resource::kind)
             .thenComparing(resource -> resource.meta().name()));
     for (Resource resource : ordered) {
@@ -238,7 +239,7 @@ public final class ApplySetAdmission {
   private void deleteWhenUnused(Resource resource) {
     ResourceReferences references = ResourceConsumers.after(state, tx);
     references
-        .checkBackups(resource)
+        .checkCredentials(resource)
         .ifPresent(use -> {
           throw Rejection.failedPrecondition(use);
         });

@@ -13,8 +13,7 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * Determines which services, tasks and backups use a network, secret or config after a transaction
- * is committed.
+ * Determines what uses a network, secret or config after a transaction is committed.
  */
 final class ResourceConsumers {
   private ResourceConsumers() {}
@@ -36,7 +35,8 @@ final class ResourceConsumers {
                 .findFirst()
                 .or(() -> state.service(id)),
         state::tasksOfService,
-        () -> tx.backupsAfter(state));
+        () -> tx.backupsAfter(state),
+        () -> tx.ingressAfter(state));
   }
 
   private static <T extends Resource> Stream<T> ofType(Class<T> type, Stream<Resource> resources) {

@@ -1,5 +1,6 @@
 package dev.skep.admission.certificate;
 
+import dev.skep.api.state.CertificateNames;
 import dev.skep.admission.decision.AdmittedRequest;
 import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.decision.Request;
@@ -32,9 +33,8 @@ public final class CertificateAdmission {
    *     applies
    */
   public static AdmittedRequest requestRenewal(ClusterState state, Request request, String host) {
-    requireRenewable(state, host);
     TransactionBuilder tx = new TransactionBuilder(request, "renew");
-    CertificateAttempt attempt = CertificateAttempt.of(state, host).orElseThrow();
+    CertificateAttempt attempt = CertificateAttempt.of(state, renewable(state, host)).orElseThrow();
     Instant now = request.receivedAt();
     attempt.failure().ifPresent(failure -> requireNoRateLimit(host, failure, now));
     RouteCertificate before = attempt.before();
@@ -50,7 +50,11 @@ public final class CertificateAdmission {
     return tx.build();
   }
 
-  private static void requireRenewable(ClusterState state, String host) {
+  /** Returns the name of a host's certificate. A host of the DNS-01 challenge needs no route. */
+  private static String renewable(ClusterState state, String host) {
+    if (state.routes(host).isEmpty() && state.ingress().acme().dnsHosts().contains(host)) {
+      return CertificateNames.forDns(host);
+    }
     Route route =
         CertificateSource.route(state, host)
             .orElseThrow(() ->
@@ -65,7 +69,10 @@ public final class CertificateAdmission {
           ("skep cannot renew the certificate of %s because it comes from a secret; update the"
                   + " secrets in tls_certificate and tls_key, and deploy the stack again")
               .formatted(host));
+    } else if (CertificateSource.lacksDnsProvider(state, route)) {
+      throw Rejection.failedPrecondition(CertificateSource.describeMissingProvider(host));
     }
+    return CertificateNames.neededBy(state, route);
   }
 
   private static void requireNoRateLimit(String host, Failure failure, Instant now) {
@@ -166,9 +173,7 @@ public final class CertificateAdmission {
         request,
         attempt,
         (tx, record) -> {
-          boolean user =
-              CertificateSource.route(state, attempt.host()).orElseThrow().issuer()
-                  == Route.Issuer.USER;
+          boolean user = CertificateSource.issuer(state, attempt.name()) == Route.Issuer.USER;
           String advice =
               attempt
                   .failure()
@@ -212,7 +217,7 @@ public final class CertificateAdmission {
     if (before == null) {
       RouteCertificate empty =
           new RouteCertificate(
-              tx.newMetadata(Kind.CERTIFICATE, attempt.host(), Map.of()), null, null, null);
+              tx.newMetadata(Kind.CERTIFICATE, attempt.name(), Map.of()), null, null, null);
       tx.create(change.apply(tx, empty));
     } else {
       tx.update(before, change.apply(tx, before));

@@ -7,21 +7,22 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state on which the leader based its work for one host.
+ * The state on which the leader based its work for one certificate.
  *
- * @param source the {@linkplain CertificateSource source} that the host needed
- * @param before the host's record, or null if it had none
+ * @param name one of the {@link dev.skep.api.state.CertificateNames}
+ * @param source the {@linkplain CertificateSource source} that the certificate needed
+ * @param before its record, or null if it had none
  */
-public record CertificateAttempt(String host, String source, @Nullable RouteCertificate before) {
-  /** Returns an attempt that begins in the given state, or empty if the host needs none. */
-  public static Optional<CertificateAttempt> of(ClusterState state, String host) {
-    return CertificateSource.of(state, host)
-        .map(source -> new CertificateAttempt(host, source, state.certificate(host).orElse(null)));
+public record CertificateAttempt(String name, String source, @Nullable RouteCertificate before) {
+  /** Returns an attempt that begins in the given state, or empty if none is needed. */
+  public static Optional<CertificateAttempt> of(ClusterState state, String name) {
+    return CertificateSource.of(state, name)
+        .map(source -> new CertificateAttempt(name, source, state.certificate(name).orElse(null)));
   }
 
   /** Returns whether the attempt's result still applies. */
   public boolean isCurrent(ClusterState state) {
-    return of(state, host).filter(this::equals).isPresent();
+    return of(state, name).filter(this::equals).isPresent();
   }
 
   /** Returns the served certificate, which may be from another source. */

@@ -1,5 +1,6 @@
 package dev.skep.admission.decision;
 
+import dev.skep.api.model.Ingress;
 import dev.skep.admission.diff.FieldChange;
 import dev.skep.admission.diff.FieldDiff;
 import dev.skep.api.Id;
@@ -276,6 +277,20 @@ public final class TransactionBuilder {
             written(ScheduledBackup.class),
             state.backups().filter(it -> written(Kind.BACKUP, it.meta().name()).isEmpty()))
         .filter(it -> !deletes(it));
+  }
+
+  /** Returns the proxy's settings after the transaction. */
+  public Ingress.Spec ingressAfter(ClusterState state) {
+    Ingress.Spec spec = state.ingress();
+    for (Mutation mutation : mutations) {
+      switch (mutation) {
+        case Mutation.Put(Ingress ingress) -> spec = ingress.spec();
+        case Mutation.Delete(Kind kind, Id _) when kind == Kind.INGRESS ->
+            spec = Ingress.Spec.DEFAULTS;
+        default -> {}
+      }
+    }
+    return spec;
   }
 
   /** Returns whether the transaction deletes a resource. */

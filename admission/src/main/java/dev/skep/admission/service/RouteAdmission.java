@@ -62,7 +62,7 @@ public final class RouteAdmission {
         .map(ServiceRevision::spec)
         .filter(spec -> ProxyService.isProxy(spec.name()))
         .forEach(this::checkProxyUpdate);
-    Ingress.Spec ingress = ingressAfter();
+    Ingress.Spec ingress = tx.ingressAfter(state);
     List<PublishedPort> ports = ProxyService.spec(ingress).endpoint().ports();
     boolean changesPorts = !ports.equals(ProxyService.spec(state.ingress()).endpoint().ports());
     if (changesPorts) {
@@ -86,19 +86,6 @@ public final class RouteAdmission {
       checkHosts(written, routes);
       after.values().forEach(spec -> checkPorts(spec, ports));
     }
-  }
-
-  private Ingress.Spec ingressAfter() {
-    Ingress.Spec spec = state.ingress();
-    for (Mutation mutation : tx.mutations()) {
-      switch (mutation) {
-        case Mutation.Put(Ingress ingress) -> spec = ingress.spec();
-        case Mutation.Delete(Kind kind, Id _) when kind == Kind.INGRESS ->
-            spec = Ingress.Spec.DEFAULTS;
-        default -> {}
-      }
-    }
-    return spec;
   }
 
   private void checkProxyUpdate(ServiceSpec spec) {

@@ -62,6 +62,16 @@ record FrontendSection(
       if !has_path || special dot_segment || special ambiguous
       """;
 
+  /** A host that has routes never uses those of a wildcard, even for the paths that it lacks. */
+  private static final String WILDCARD_RULES =
+      """
+        acl exact_host var(txn.issuer) -m found
+        http-request set-var(txn.vhost) 'var(txn.host),regsub("^[a-z0-9_-]+[.]","*.")' \
+      if !exact_host
+        http-request set-var(txn.issuer) var(txn.vhost),map_str(%s) if !exact_host
+        http-request unset-var(txn.issuer) if { var(txn.host) -m beg * }
+      """;
+
   String render() {
     return "\nfrontend routes\n"
         + listeners()
@@ -153,15 +163,20 @@ record FrontendSection(
         .orElse(Ingress.Spec.DEFAULTS.httpPort());
   }
 
-  /** The host must match exactly, so that a Host header cannot supply a part of the path. */
+  /**
+   * Sets {@code txn.vhost} to the host whose routes apply. The whole host must match, so that a
+   * Host header cannot supply a part of the path.
+   */
   private String hostRules() {
+    boolean hasWildcard = config.hosts().stream().anyMatch(host -> Route.isWildcard(host.name()));
     return """
       http-request set-var(txn.host) 'req.fhdr(host),lower,regsub("[.]?(:[0-9]+)?$","")'
+      http-request set-var(txn.vhost) var(txn.host)
       http-request set-var(txn.issuer) var(txn.host),map_str(%s)
-      http-request return status 404 content-type text/plain string "404 route not found\\n" \
+    %s  http-request return status 404 content-type text/plain string "404 route not found\\n" \
     unless { var(txn.issuer) -m found }
     """
-        .formatted(hosts);
+        .formatted(hosts, hasWildcard ? WILDCARD_RULES.formatted(hosts) : "");
   }
 
   /** Responds to HTTP-01 challenges without any state (RFC 8555, section 8.3). */
@@ -183,7 +198,7 @@ record FrontendSection(
       http-request redirect location https://%%[var(txn.host)]%s%%[pathq] code 308 \
     if !{ ssl_fc } !{ var(txn.issuer) -m str NONE } \
     !{ req.hdr(x-forwarded-proto) -m str -i https }
-      use_backend %%[var(txn.host),concat(,txn.path,/),map_beg(%s)]
+      use_backend %%[var(txn.vhost),concat(,txn.path,/),map_beg(%s)]
       default_backend not_found
     """
         .formatted(defaultPort ? "" : ":" + config.httpsPort(), routes);

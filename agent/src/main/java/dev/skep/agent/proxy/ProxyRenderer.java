@@ -27,6 +27,9 @@ import java.util.stream.Stream;
 final class ProxyRenderer {
   private static final Pattern DIGEST = Pattern.compile("[0-9a-f]{64}");
 
+  /** HAProxy rejects a certificate list that has a line of more than 64 KiB. */
+  private static final int MAX_FILTERS_LENGTH = 64_000;
+
   /**
    * The built-in HTTP client is never used. Without verification, it does not load the system's CA
    * certificates, which takes most of the time of a reload.
@@ -94,7 +97,7 @@ final class ProxyRenderer {
             ingress,
             layout.bindAddress(),
             clientTimeout,
-            addFile(".list", hosts.stream().flatMap(host -> certificateLine(host, certificates))),
+            addFile(".list", hosts.stream().flatMap(host -> certificateLine(host, hosts, certificates))),
             addFile(".map", hosts.stream().map(host -> host.name() + " " + host.issuer().name())),
             addFile(".map", routes.stream().map(ProxyRenderer::routeLine).sorted(longestFirst())));
     files.put(ServerSync.OVERRIDES_FILE, Bytes.EMPTY);
@@ -122,14 +125,36 @@ final class ProxyRenderer {
     return Comparator.comparingInt(line -> -line.indexOf(' '));
   }
 
-  private Stream<String> certificateLine(VirtualHost host, Map<String, Bytes> certificates) {
+  private Stream<String> certificateLine(
+      VirtualHost host, List<VirtualHost> all, Map<String, Bytes> certificates) {
     Bytes pem = certificates.get(host.certificate());
     if (pem == null || !DIGEST.matcher(host.certificate()).matches()) {
       return Stream.empty();
     }
     String name = host.certificate() + ".pem";
     files.put(name, pem);
-    return Stream.of(layout.path(name) + " " + host.name());
+    return Stream.of(layout.path(name) + " " + host.name() + exclusions(host, all));
+  }
+
+  /**
+   * Returns the filters that keep a wildcard's certificate from the hosts that have another one, or
+   * none. HAProxy would prefer an ECDSA wildcard to an exact RSA certificate. Only users supply RSA
+   * keys, so their hosts come first.
+   */
+  private static String exclusions(VirtualHost wildcard, List<VirtualHost> all) {
+    if (!Route.isWildcard(wildcard.name())) {
+      return "";
+    }
+    String filters =
+        all.stream()
+            .filter(host -> !host.certificate().equals(wildcard.certificate()))
+            .filter(host -> Route.wildcardOf(host.name()).equals(wildcard.name()))
+            .sorted(Comparator.comparing(host -> host.issuer() != Route.Issuer.USER))
+            .map(host -> " !" + host.name())
+            .collect(Collectors.joining());
+    return filters.length() <= MAX_FILTERS_LENGTH
+        ? filters
+        : filters.substring(0, filters.lastIndexOf(' ', MAX_FILTERS_LENGTH));
   }
 
   /** Adds a file that is named after its content, and returns its path. */

@@ -70,12 +70,19 @@ public final class ReservedEndpoints {
    */
   public Optional<String> findHostProblem(ServiceSpec spec) {
     return spec.routes().stream()
+        .filter(this::coversReservedHost)
         .map(Route::host)
-        .filter(hosts::contains)
         .findFirst()
         .map(host ->
             ("service %s cannot route host %s, because the certificates of the cluster's nodes use"
                     + " that name; route a different host")
                 .formatted(spec.name(), host));
+  }
+
+  private boolean coversReservedHost(Route route) {
+    return hosts.contains(route.host())
+        || (Route.isWildcard(route.host())
+            && route.issuer() == Route.Issuer.CLUSTER_CA
+            && hosts.stream().map(Route::wildcardOf).anyMatch(route.host()::equals));
   }
 }

@@ -55,7 +55,8 @@ public record ServiceLimits(ClusterState state, Access access, Map<Id, Resource>
 
   /**
    * A route receives the cookies of its host, so a deployer can add one to the host of another
-   * stack only if the host is one of the deployer's domains.
+   * stack only if the host is one of the deployer's domains. The same applies to a host that it
+   * would take from another stack's wildcard, and to a wildcard, which takes all unused hosts.
    */
   private Optional<String> checkRoute(ServiceSpec spec, Route route) {
     if (!access.domains().isEmpty()) {
@@ -71,13 +72,21 @@ public record ServiceLimits(ClusterState state, Access access, Map<Id, Resource>
             .noneMatch(other ->
                 other.serviceName().equals(spec.name())
                     && other.route().path().equals(route.path()));
+    if (!isNew) {
+      return Optional.empty();
+    } else if (Route.isWildcard(route.host())) {
+      return Optional.of(
+          "host %s is a wildcard; ask an administrator to add it to your domains"
+              .formatted(route.host()));
+    }
+    String served = existing.isEmpty() ? Route.wildcardOf(route.host()) : route.host();
     boolean isShared =
-        existing.stream()
+        state.routes(served).stream()
             .anyMatch(other -> state.service(other.service()).filter(this::manages).isEmpty());
-    return isNew && isShared
+    return isShared
         ? Optional.of(
-            "host %s has routes outside your stacks; ask an administrator to add it to your domains"
-                .formatted(route.host()))
+            "host %s has routes outside your stacks; ask an administrator to add %s to your domains"
+                .formatted(served, existing.isEmpty() ? route.host() : "it"))
         : Optional.empty();
   }
 

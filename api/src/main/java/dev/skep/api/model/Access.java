@@ -162,7 +162,10 @@ public record Access(
             && stacks.stream().anyMatch(pattern -> Strings.matchesWildcard(pattern, stack)));
   }
 
-  /** Returns whether the client's domains permit a route for a lowercase host name. */
+  /**
+   * Returns whether the client's domains permit a route for a lowercase host name. Only a star of a
+   * pattern matches that of a wildcard host, so the pattern then matches all names of the wildcard.
+   */
   public boolean mayRoute(String host) {
     return isAdmin()
         || domains.isEmpty()

@@ -1,5 +1,8 @@
 package dev.skep.api.model;
 
+import org.jspecify.annotations.Nullable;
+import java.util.Map;
+import java.util.Collection;
 import dev.skep.api.Withers;
 import dev.skep.api.value.Immutable;
 import java.util.List;
@@ -65,9 +68,11 @@ public record Ingress(Metadata meta, Spec spec) implements Resource, IngressBuil
    * @param email the account's contact address, or empty
    * @param ca the PEM certificates that verify the server, or empty for the default trust store
    * @param selfCheck whether the leader checks that a host reaches the cluster before it orders
+   * @param dns the settings of the DNS-01 challenge, or null if all hosts use HTTP-01
    */
   @Withers
-  public record Acme(String directory, String email, String ca, boolean selfCheck)
+  public record Acme(
+      String directory, String email, String ca, boolean selfCheck, @Nullable DnsChallenge dns)
       implements IngressAcmeBuilder.With {
 
     /** Let's Encrypt, without a contact address. */
@@ -77,6 +82,51 @@ public record Ingress(Metadata meta, Spec spec) implements Resource, IngressBuil
     public Acme {
       email = Immutable.string(email);
       ca = Immutable.string(ca);
+    }
+
+    /** Creates settings without a DNS provider. */
+    public Acme(String directory, String email, String ca, boolean selfCheck) {
+      this(directory, email, ca, selfCheck, null);
+    }
+
+    /** Returns the hosts whose certificates are ordered with the DNS-01 challenge. */
+    public List<String> dnsHosts() {
+      return dns == null ? List.of() : dns.hosts();
+    }
+
+    /** Returns the names of the secrets with the DNS provider's credentials. */
+    public Collection<String> secrets() {
+      return dns == null ? List.of() : dns.secrets().values();
+    }
+  }
+
+  /**
+   * The certificates that lego orders with the DNS-01 challenge (RFC 8555, section 8.4).
+   *
+   * @param provider lego's code of the DNS provider, such as {@code cloudflare}
+   * @param hosts the exact and wildcard hosts, each of which gets one certificate
+   * @param environment lego's variables that every role may read
+   * @param secrets the name of the secret for each of lego's other variables
+   * @param resolvers the name servers that lego queries, as {@code HOST[:PORT]}, or empty for those
+   *     of the leader's node
+   * @param image an image with lego 4 and a POSIX shell
+   */
+  public record DnsChallenge(
+      String provider,
+      List<String> hosts,
+      Map<String, String> environment,
+      Map<String, String> secrets,
+      List<String> resolvers,
+      String image) {
+
+    /** A release of lego 4, because version 5 has other flags. */
+    public static final String DEFAULT_IMAGE = "goacme/lego:v4.35.2";
+
+    public DnsChallenge {
+      hosts = Immutable.list(hosts);
+      environment = Immutable.map(environment);
+      secrets = Immutable.map(secrets);
+      resolvers = Immutable.list(resolvers);
     }
   }
 }

@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
  * An HTTP route, which makes a service reachable through the cluster's proxy
  * (docs/guides/https.md). A request matches the route of its host that has the longest path.
  *
- * @param host the lowercase DNS name
+ * @param host the lowercase DNS name, or a wildcard such as {@code *.example.com}. A wildcard
+ *     matches the names that have one label in its place and no route of their own.
  * @param path the path prefix, which matches whole segments. It is {@code /} or has no trailing
  *     slash.
  * @param port the port on which the tasks listen, or 0 for a redirect
@@ -92,6 +93,16 @@ public record Route(
   /** Returns an unresolved reference to the secret with the given full name. */
   public static FileReference secret(String name) {
     return new FileReference(name, null, "", "", "", "", 0, "");
+  }
+
+  /** Returns whether a host is a wildcard, such as {@code *.example.com}. */
+  public static boolean isWildcard(String host) {
+    return host.startsWith("*.");
+  }
+
+  /** Returns the wildcard that matches a host, or the host itself if it has only one label. */
+  public static String wildcardOf(String host) {
+    return host.contains(".") ? "*" + host.substring(host.indexOf('.')) : host;
   }
 
   /** Returns the host and path, such as {@code shop.example.com/api}. It is unique in a cluster. */

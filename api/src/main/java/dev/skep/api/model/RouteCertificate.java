@@ -10,7 +10,8 @@ import org.jspecify.annotations.Nullable;
  * The TLS certificate of a routed host, and the progress toward its next one. Each part records its
  * <em>source</em>, a string that changes whenever the host needs a certificate from elsewhere.
  *
- * @param meta the metadata, whose name is the host
+ * @param meta the metadata, whose name is the host. A certificate from the DNS-01 challenge can
+ *     serve several hosts, and its name has the prefix {@code dns:}.
  * @param issued the certificate that the proxies serve, or null if there is none yet
  * @param order the unfinished ACME order, which a new leader continues, or null
  * @param failure the reason why the last attempt failed, or null if it succeeded

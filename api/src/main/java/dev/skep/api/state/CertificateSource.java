@@ -18,14 +18,50 @@ public final class CertificateSource {
 
   private CertificateSource() {}
 
-  /** Returns the source that a host needs, or empty if it has no route or does not use TLS. */
-  public static Optional<String> of(ClusterState state, String host) {
-    return route(state, host).flatMap(route -> of(state, route));
+  /**
+   * Returns the source that a certificate needs, or empty if skep does not have to obtain it.
+   *
+   * @param name one of the {@link CertificateNames}
+   */
+  public static Optional<String> of(ClusterState state, String name) {
+    if (CertificateNames.usesDns(name)) {
+      return Optional.of(acme(state))
+          .filter(_ -> state.ingress().acme().dnsHosts().contains(CertificateNames.hostOf(name)));
+    }
+    return route(state, name)
+        .filter(route -> CertificateNames.neededBy(state, route).equals(name))
+        .filter(route -> !lacksDnsProvider(state, route))
+        .flatMap(route -> of(state, route));
+  }
+
+  /** Returns the issuer of a certificate that has a {@linkplain #of source}. */
+  public static Route.Issuer issuer(ClusterState state, String name) {
+    return CertificateNames.usesDns(name)
+        ? Route.Issuer.ACME
+        : route(state, name).orElseThrow().issuer();
+  }
+
+  /** Returns whether a route needs the DNS-01 challenge, but the Ingress does not list its host. */
+  public static boolean lacksDnsProvider(ClusterState state, Route route) {
+    return route.issuer() == Route.Issuer.ACME
+        && Route.isWildcard(route.host())
+        && !CertificateNames.usesDns(CertificateNames.neededBy(state, route));
+  }
+
+  /** Returns the error message for a wildcard host that {@link #lacksDnsProvider}. */
+  public static String describeMissingProvider(String host) {
+    return ("an ACME server issues wildcard certificates only through a DNS provider; add %s to"
+            + " acme.dns.hosts in the Ingress, or set 'tls: internal' or tls_certificate")
+        .formatted(host);
+  }
+
+  private static String acme(ClusterState state) {
+    return ACME + state.ingress().acme().directory();
   }
 
   private static Optional<String> of(ClusterState state, Route route) {
     return switch (route.issuer()) {
-      case ACME -> Optional.of(ACME + state.ingress().acme().directory());
+      case ACME -> Optional.of(acme(state));
       case CLUSTER_CA ->
           state
               .cluster()

@@ -384,9 +384,9 @@ public final class ClusterState {
         .toList();
   }
 
-  /** Returns the certificate record of a host, which can outlive the host's routes. */
-  public Optional<RouteCertificate> certificate(String host) {
-    return idByName(Kind.CERTIFICATE, host)
+  /** Returns the record with one of the {@link CertificateNames}. It can outlive its routes. */
+  public Optional<RouteCertificate> certificate(String name) {
+    return idByName(Kind.CERTIFICATE, name)
         .flatMap(id -> find(Kind.CERTIFICATE, id, RouteCertificate.class));
   }
 

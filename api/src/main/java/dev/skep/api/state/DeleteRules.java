@@ -1,5 +1,6 @@
 package dev.skep.api.state;
 
+import dev.skep.api.model.Ingress;
 import dev.skep.api.Id;
 import dev.skep.api.model.Blob;
 import dev.skep.api.model.Config;
@@ -80,6 +81,12 @@ record DeleteRules(StateDraft draft) {
         () -> draft.all(Kind.SERVICE_REVISION).map(ServiceRevision.class::cast),
         draft::findService,
         draft::tasksOfService,
-        () -> draft.all(Kind.BACKUP).map(ScheduledBackup.class::cast));
+        () -> draft.all(Kind.BACKUP).map(ScheduledBackup.class::cast),
+        () ->
+            draft
+                .all(Kind.INGRESS)
+                .map(ingress -> ((Ingress) ingress).spec())
+                .findAny()
+                .orElse(Ingress.Spec.DEFAULTS));
   }
 }

@@ -1,5 +1,6 @@
 package dev.skep.api.state;
 
+import dev.skep.api.model.Ingress;
 import dev.skep.api.Id;
 import dev.skep.api.model.Resource;
 import dev.skep.api.model.ScheduledBackup;
@@ -20,8 +21,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the services that refer to a network, secret, or config, and the backups that refer to a
- * secret. The state machine, garbage collection, and admission all use this class to decide whether
+ * Finds the services that refer to a network, secret, or config, and the backups and the Ingress
+ * that refer to a secret. The state machine, garbage collection, and admission all use this class to decide whether
  * such an object can be deleted.
  *
  * <p>It scans all retained service revisions. The query is rare, and an index would slow down every
@@ -31,12 +32,14 @@ import org.jspecify.annotations.Nullable;
  * @param services looks up a service by ID
  * @param tasks returns the tasks of a service
  * @param backups supplies all backups
+ * @param ingress supplies the settings of the Ingress
  */
 public record ResourceReferences(
     Supplier<Stream<ServiceRevision>> revisions,
     Function<Id, Optional<Service>> services,
     Function<Id, Stream<Task>> tasks,
-    Supplier<Stream<ScheduledBackup>> backups) {
+    Supplier<Stream<ScheduledBackup>> backups,
+    Supplier<Ingress.Spec> ingress) {
 
   /**
    * The reason for retaining a service revision that refers to a network, secret, or config.
@@ -68,7 +71,8 @@ public record ResourceReferences(
         () -> state.resources(Kind.SERVICE_REVISION).map(ServiceRevision.class::cast),
         state::service,
         state::tasksOfService,
-        state::backups);
+        state::backups,
+        state::ingress);
   }
 
   /**
@@ -137,7 +141,7 @@ public record ResourceReferences(
    */
   public List<Resource> unreferenced(List<Resource> resources) {
     Set<Resource> unreferenced = new LinkedHashSet<>(resources);
-    unreferenced.removeIf(resource -> checkBackups(resource).isPresent());
+    unreferenced.removeIf(resource -> checkCredentials(resource).isPresent());
     revisions
         .get()
         .forEach(revision ->
@@ -162,7 +166,7 @@ public record ResourceReferences(
    * Returns whether all references that prevent the deletion of an object are about to be removed.
    */
   public boolean isBeingReleased(Resource resource) {
-    return checkBackups(resource).isEmpty()
+    return checkCredentials(resource).isEmpty()
         && blockingDeletion(resource).stream()
             .noneMatch(reference ->
                 reference.active() && reference.retentionReason() != RetentionReason.RUNNING);
@@ -173,22 +177,27 @@ public record ResourceReferences(
    * be.
    */
   public Optional<String> checkDeletion(Resource resource) {
-    return checkBackups(resource).or(() -> checkServices(resource));
+    return checkCredentials(resource).or(() -> checkServices(resource));
   }
 
-  /** Returns a user-facing message if the object is a secret of a backup's repository. */
-  public Optional<String> checkBackups(Resource resource) {
+  /** Returns a user-facing message if the object is a secret of a backup or of the Ingress. */
+  public Optional<String> checkCredentials(Resource resource) {
     String name = resource.meta().name();
-    return resource.kind() != Kind.SECRET
-        ? Optional.empty()
-        : backups
-            .get()
-            .filter(backup -> backup.spec().repository().secrets().containsValue(name))
-            .map(backup -> backup.meta().name())
-            .min(Comparator.naturalOrder())
-            .map(backup ->
-                "secret '%s' is in use by backup %s, which cannot read its snapshots without it; change or delete the backup first"
-                    .formatted(name, backup));
+    if (resource.kind() != Kind.SECRET) {
+      return Optional.empty();
+    } else if (ingress.get().acme().secrets().contains(name)) {
+      return Optional.of(
+          "secret '%s' is in use by the Ingress, which cannot renew certificates without it; remove it from acme.dns.secrets first"
+              .formatted(name));
+    }
+    return backups
+        .get()
+        .filter(backup -> backup.spec().repository().secrets().containsValue(name))
+        .map(backup -> backup.meta().name())
+        .min(Comparator.naturalOrder())
+        .map(backup ->
+            "secret '%s' is in use by backup %s, which cannot read its snapshots without it; change or delete the backup first"
+                .formatted(name, backup));
   }
 
   private Optional<String> checkServices(Resource resource) {

@@ -41,6 +41,9 @@ public final class IngressFormatter {
     out.addIf(acme.at("email").isPresent(), " Email:\t\t" + acme.at("email").text());
     out.addIf(acme.at("ca").isPresent(), " CA:\t\tcustom (set in the manifest)");
     out.add(" Self-check:\t" + enabled(acme.at("selfCheck")));
+    Tree dns = acme.at("dns");
+    out.addIf(dns.isPresent(), " DNS provider:\t" + dns.at("provider").text());
+    out.addIf(dns.isPresent(), " DNS hosts:\t" + join(dns.at("hosts"), ""));
   }
 
   private static String source(IngressView ingress) {

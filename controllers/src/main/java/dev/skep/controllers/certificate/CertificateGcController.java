@@ -1,5 +1,7 @@
 package dev.skep.controllers.certificate;
 
+import dev.skep.api.model.Ingress;
+import dev.skep.api.state.CertificateNames;
 import dev.skep.api.model.RouteCertificate;
 import dev.skep.api.model.Service;
 import dev.skep.api.state.CertificateSource;
@@ -42,7 +44,9 @@ public final class CertificateGcController
   @Override
   public Set<Scope> affectedKeys(Change change, ClusterState state) {
     boolean relevant =
-        change.resource() instanceof Service || change.resource() instanceof RouteCertificate;
+        change.resource() instanceof Service
+            || change.resource() instanceof RouteCertificate
+            || change.resource() instanceof Ingress;
     return relevant && state.count(Kind.CERTIFICATE) > 0 ? Set.of(Scope.CERTIFICATES) : Set.of();
   }
 
@@ -54,9 +58,18 @@ public final class CertificateGcController
             .resources(Kind.CERTIFICATE)
             .map(RouteCertificate.class::cast)
             .filter(record -> CertificateSource.of(state, record.meta().name()).isEmpty())
+            .filter(record -> !awaitsReplacement(state, record))
             .sorted(Comparator.comparing(RouteCertificate::id))
             .toList();
     return unused.isEmpty() ? Optional.empty() : Optional.of(unused);
+  }
+
+  /** Returns whether a host is served its own certificate until the DNS-01 challenge has one. */
+  private static boolean awaitsReplacement(ClusterState state, RouteCertificate record) {
+    return CertificateSource.route(state, record.meta().name())
+        .flatMap(route -> CertificateNames.servedFor(state, route))
+        .filter(record::equals)
+        .isPresent();
   }
 
   @Override

@@ -1,5 +1,7 @@
 package dev.skep.controllers.certificate;
 
+import dev.skep.api.model.Resource;
+import dev.skep.api.state.CertificateNames;
 import dev.skep.api.model.ProxyService;
 import dev.skep.api.model.Route;
 import dev.skep.api.model.RouteCertificate;
@@ -27,6 +29,8 @@ public final class CertificatePlanner {
     CREATE_ACCOUNT,
     /** Creates or continues an ACME order. */
     ORDER,
+    /** Runs lego, which completes a new order with the DNS-01 challenge. */
+    ORDER_WITH_DNS,
     /** Requests the ACME server's renewal information. */
     CHECK_RENEWAL,
     /** Issues a certificate from the cluster's CA. */
@@ -36,12 +40,7 @@ public final class CertificatePlanner {
     /** Reports that the certificate expires soon. */
     WARN,
     /** Removes the order and the failure of a previous source. */
-    DISCARD_OUTDATED;
-
-    /** Returns whether the action sends requests to the ACME server, which can take long. */
-    public boolean isRemote() {
-      return this == ORDER || this == CHECK_RENEWAL;
-    }
+    DISCARD_OUTDATED
   }
 
   /**
@@ -107,9 +106,13 @@ public final class CertificatePlanner {
             .orElse(IMMEDIATELY);
   }
 
-  /** Returns the action that is due for a host, and the time of the next one. */
-  public static Agenda plan(ClusterState state, String host, Instant now) {
-    List<Step> steps = new CertificatePlanner(state).stepsOf(host);
+  /**
+   * Returns the action that is due for a certificate, and the time of the next one.
+   *
+   * @param name one of the {@link CertificateNames}
+   */
+  public static Agenda plan(ClusterState state, String name, Instant now) {
+    List<Step> steps = new CertificatePlanner(state).stepsOf(name);
     return new Agenda(
         steps.stream().filter(step -> !step.dueAt().isAfter(now)).map(Step::action).findFirst(),
         steps.stream().map(Step::dueAt).filter(now::isBefore).min(Instant::compareTo));
@@ -149,17 +152,18 @@ public final class CertificatePlanner {
             lifetime.warnAt());
   }
 
-  /** Returns the current and future steps of a host, in order of precedence. */
-  private List<Step> stepsOf(String host) {
-    String source = CertificateSource.of(state, host).orElse(null);
+  /** Returns the current and future steps of a certificate, in order of precedence. */
+  private List<Step> stepsOf(String name) {
+    String source = CertificateSource.of(state, name).orElse(null);
     if (source == null) {
       return List.of();
     }
-    Route.Issuer issuer = CertificateSource.route(state, host).orElseThrow().issuer();
+    Route.Issuer issuer = CertificateSource.issuer(state, name);
+    boolean usesDns = CertificateNames.usesDns(name);
     if (issuer == Route.Issuer.ACME && state.acmeAccount().isEmpty()) {
       return List.of(new Step(Action.CREATE_ACCOUNT, IMMEDIATELY));
     }
-    Optional<RouteCertificate> record = state.certificate(host);
+    Optional<RouteCertificate> record = state.certificate(name);
     if (record.filter(it -> hasOutdatedProgress(it, source)).isPresent()) {
       return List.of(new Step(Action.DISCARD_OUTDATED, IMMEDIATELY));
     }
@@ -175,9 +179,11 @@ public final class CertificatePlanner {
             .filter(it -> it.source().equals(source))
             .map(Issued::checkAt);
     return Stream.of(
-            obtainAt.flatMap(at -> obtainStep(issuer, at)),
+            usesDns
+                ? obtainAt.map(at -> new Step(Action.ORDER_WITH_DNS, at))
+                : obtainAt.flatMap(at -> obtainStep(issuer, at)),
             issued.map(Issued::warnAt).map(at -> new Step(Action.WARN, at)),
-            checkAt.filter(_ -> proxyRunning).map(at -> new Step(Action.CHECK_RENEWAL, at)))
+            checkAt.filter(_ -> proxyRunning || usesDns).map(at -> new Step(Action.CHECK_RENEWAL, at)))
         .flatMap(Optional::stream)
         .toList();
   }
@@ -206,13 +212,21 @@ public final class CertificatePlanner {
       boolean mayBeFixed =
           issuer == Route.Issuer.ACME
               && !failure.reason().equals(Failure.RATE_LIMITED)
-              && state
-                  .resources(Kind.INGRESS)
-                  .anyMatch(ingress -> ingress.meta().version() > record.meta().version());
+              && settingsOf(record).anyMatch(it -> it.meta().version() > record.meta().version());
       return mayBeFixed ? IMMEDIATELY : failure.retryAt();
     } else if (record.order() != null || issued == null || !issued.source().equals(source)) {
       return IMMEDIATELY;
     }
     return issuer == Route.Issuer.USER ? null : issued.renewAt();
+  }
+
+  /** Returns the objects whose change can correct a failed order. */
+  private Stream<Resource> settingsOf(RouteCertificate record) {
+    Stream<Resource> credentials =
+        state.ingress().acme().secrets().stream()
+            .filter(_ -> CertificateNames.usesDns(record.meta().name()))
+            .flatMap(secret -> state.idByName(Kind.SECRET, secret).stream())
+            .flatMap(id -> state.resource(Kind.SECRET, id).stream());
+    return Stream.concat(state.resources(Kind.INGRESS), credentials);
   }
 }

@@ -58,6 +58,10 @@ public record CertificateProblem(Reason reason, String message, @Nullable Instan
     RATE_LIMITED(Failure.RATE_LIMITED),
     /** The ACME server rejected the account or the order, or could not validate the host. */
     ORDER_FAILED("OrderFailed"),
+    /** The leader cannot start lego, or a secret of the DNS provider is unusable. */
+    LEGO_UNAVAILABLE("LegoUnavailable"),
+    /** lego failed to publish the challenge's record. Each such attempt can cost an order. */
+    DNS_PROVIDER_FAILED("DnsProviderFailed"),
     /** The user's certificate or key cannot be served. */
     INVALID_CERTIFICATE("InvalidCertificate"),
     /** The leader encountered an unexpected exception. */
@@ -84,15 +88,15 @@ public record CertificateProblem(Reason reason, String message, @Nullable Instan
   public Failure toFailure(
       String source, Optional<Failure> previous, Optional<Issued> served, Instant now) {
     int attempts = previous.map(Failure::attempts).orElse(0) + 1;
-    int rejections =
-        previous.map(Failure::rejections).orElse(0) + (reason == Reason.ORDER_FAILED ? 1 : 0);
+    boolean rejected = reason == Reason.ORDER_FAILED || reason == Reason.DNS_PROVIDER_FAILED;
+    int rejections = previous.map(Failure::rejections).orElse(0) + (rejected ? 1 : 0);
     Duration retry = RETRY.delayAfter(attempts - rejections);
     Instant retryAt =
         switch (reason) {
           case INVALID_CERTIFICATE -> notBefore;
-          case ORDER_FAILED -> after(rejectionDelay(rejections, served, now), now);
+          case ORDER_FAILED, DNS_PROVIDER_FAILED -> after(rejectionDelay(rejections, served, now), now);
           case RATE_LIMITED -> after(notBefore == null ? RATE_LIMIT_DELAY : retry, now);
-          case DNS_NOT_FOUND, HOST_UNREACHABLE, WRONG_SERVER, ACME_UNAVAILABLE, INTERNAL_ERROR ->
+          case DNS_NOT_FOUND, HOST_UNREACHABLE, WRONG_SERVER, ACME_UNAVAILABLE, LEGO_UNAVAILABLE, INTERNAL_ERROR ->
               after(retry, now);
         };
     String text = Strings.storedLine(message, MAX_MESSAGE_LENGTH);

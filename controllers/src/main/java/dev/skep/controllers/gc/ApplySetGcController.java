@@ -1,5 +1,6 @@
 package dev.skep.controllers.gc;
 
+import dev.skep.api.model.Ingress;
 import dev.skep.api.Id;
 import dev.skep.api.model.ApplySet;
 import dev.skep.api.model.ApplySet.Member;
@@ -62,6 +63,8 @@ public final class ApplySetGcController implements Controller<Id, ApplySetGcCont
           setsWithPendingDeletions(state);
       case Change.Deleted(Service _),
           Change.Deleted(ScheduledBackup _),
+          Change.Deleted(Ingress _),
+          Change.Updated(Ingress _, Ingress _),
           Change.Updated(Service _, Service _),
           Change.Deleted(ServiceRevision _) ->
           setsWithPendingDeletions(state);

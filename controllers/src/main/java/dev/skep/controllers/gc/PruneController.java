@@ -1,5 +1,7 @@
 package dev.skep.controllers.gc;
 
+import java.util.Collection;
+import dev.skep.api.model.Ingress;
 import dev.skep.api.Id;
 import dev.skep.api.model.Resource;
 import dev.skep.api.model.ScheduledBackup;
@@ -60,6 +62,9 @@ public final class PruneController implements Controller<Id, PruneController.Vie
       case Change.Updated(ScheduledBackup before, ScheduledBackup after)
           when !before.spec().equals(after.spec()) ->
           affectedStacks(before, state);
+      case Change.Deleted(Ingress ingress) -> stacksOf(ingress.spec().acme().secrets(), state);
+      case Change.Updated(Ingress before, Ingress _) ->
+          stacksOf(before.spec().acme().secrets(), state);
       case Change.Deleted(Service service) -> stackOf(service, state).collect(Collectors.toSet());
       case Change.Deleted(ServiceRevision revision) ->
           affectedStacks(revision, state).collect(Collectors.toSet());
@@ -72,7 +77,11 @@ public final class PruneController implements Controller<Id, PruneController.Vie
   }
 
   private static Set<Id> affectedStacks(ScheduledBackup backup, ClusterState state) {
-    return backup.spec().repository().secrets().values().stream()
+    return stacksOf(backup.spec().repository().secrets().values(), state);
+  }
+
+  private static Set<Id> stacksOf(Collection<String> secrets, ClusterState state) {
+    return secrets.stream()
         .flatMap(name -> state.idByName(Kind.SECRET, name).stream())
         .flatMap(id -> state.resource(Kind.SECRET, id).stream())
         .flatMap(secret -> stackOf(secret, state))

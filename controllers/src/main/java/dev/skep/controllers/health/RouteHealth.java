@@ -1,5 +1,6 @@
 package dev.skep.controllers.health;
 
+import dev.skep.api.state.CertificateNames;
 import static dev.skep.controllers.health.RouteCondition.degraded;
 import static dev.skep.controllers.health.RouteCondition.failed;
 import static dev.skep.controllers.health.RouteCondition.pending;
@@ -81,12 +82,22 @@ public final class RouteHealth {
   }
 
   private Optional<RouteCondition> certificate(Route route) {
-    Optional<RouteCertificate> stored = state.certificate(route.host());
-    String source = CertificateSource.of(state, route.host()).orElse("");
+    String name = CertificateNames.neededBy(state, route);
+    Optional<RouteCertificate> stored = state.certificate(name);
+    String source = CertificateSource.of(state, name).orElse("");
     Instant since = stored.map(found -> found.meta().updatedAt()).orElse(state.time());
-    @Nullable Issued issued = stored.map(RouteCertificate::issued).orElse(null);
+    @Nullable Issued issued =
+        CertificateNames.servedFor(state, route).map(RouteCertificate::issued).orElse(null);
     Optional<Failure> failure =
         stored.map(RouteCertificate::failure).filter(last -> last.source().equals(source));
+    if (CertificateSource.lacksDnsProvider(state, route)) {
+      String message = CertificateSource.describeMissingProvider(route.host());
+      Instant created = created(route.host());
+      return Optional.of(
+          issued != null && cluster.now().isBefore(issued.notAfter())
+              ? degraded("DnsProviderMissing", message, created)
+              : failed("DnsProviderMissing", message, created));
+    }
     boolean own = route.issuer() == Route.Issuer.USER;
     String replace = "update the secrets of tls_certificate and tls_key";
     if (issued != null && !cluster.now().isBefore(issued.notAfter())) {
@@ -114,6 +125,10 @@ public final class RouteHealth {
       return Optional.of(degraded("CertificateExpiring", message, issued.renewAt()));
     }
     return Optional.empty();
+  }
+
+  private Instant created(String host) {
+    return state.service(state.routes(host).getFirst().service()).orElseThrow().meta().createdAt();
   }
 
   private static String describe(Failure failure) {

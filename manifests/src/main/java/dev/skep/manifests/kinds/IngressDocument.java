@@ -1,5 +1,7 @@
 package dev.skep.manifests.kinds;
 
+import dev.skep.api.value.Strings;
+import java.util.Map;
 import dev.skep.api.intent.DesiredIngress;
 import dev.skep.api.model.Ingress;
 import dev.skep.api.validation.rules.ConstraintSyntax;
@@ -21,6 +23,10 @@ record IngressDocument(Fields spec) {
   private static final Pattern EMAIL =
       Pattern.compile("[A-Za-z0-9._+'-]+@[A-Za-z0-9-]+(\\.[A-Za-z0-9-]+)+");
 
+  /** Matches the names that lego's providers use for credentials. */
+  private static final Pattern CREDENTIAL =
+      Pattern.compile(".*(TOKEN|SECRET|PASSWORD|PASSPHRASE|CREDENTIALS|KEY)");
+
   static DesiredIngress read(Document document) {
     ObjectDocuments.checkName(document, Optional.empty());
     return new DesiredIngress(document.labels(), new IngressDocument(document.spec()).read());
@@ -35,7 +41,7 @@ record IngressDocument(Fields spec) {
           "'httpPort' and 'httpsPort' are both " + httpPort + "; use two different ports");
     }
     return new Ingress.Spec(
-        image(),
+        image(spec, DEFAULTS.image()),
         constraints(),
         httpPort,
         httpsPort,
@@ -44,15 +50,16 @@ record IngressDocument(Fields spec) {
         acme(spec.within("acme")));
   }
 
-  private String image() {
+  private static String image(Fields parent, String defaultImage) {
     try {
-      return spec.mapping()
+      return parent
+          .mapping()
           .get("image")
           .map(image -> ImageName.parse(image.text()))
-          .orElse(DEFAULTS.image());
+          .orElse(defaultImage);
     } catch (IllegalArgumentException e) {
-      spec.reject("image", String.valueOf(e.getMessage()));
-      return DEFAULTS.image();
+      parent.reject("image", String.valueOf(e.getMessage()));
+      return defaultImage;
     }
   }
 
@@ -101,7 +108,43 @@ record IngressDocument(Fields spec) {
       acme.reject("ca", "'ca' " + problem);
     }
     return new Ingress.Acme(
-        directory(acme), email, ca, acme.flag("selfCheck").orElse(DEFAULTS.acme().selfCheck()));
+        directory(acme),
+        email,
+        ca,
+        acme.flag("selfCheck").orElse(DEFAULTS.acme().selfCheck()),
+        acme.inner("dns").map(IngressDocument::dns).orElse(null));
+  }
+
+  private static Ingress.DnsChallenge dns(Fields dns) {
+    for (Tree host : dns.items("hosts")) {
+      if (!RouteRules.isHost(host.text())) {
+        dns.problems()
+            .error(
+                host.position(),
+                "'%s' is not a lowercase DNS name or a wildcard, such as *.example.com"
+                    .formatted(Strings.oneLine(host.text())));
+      }
+    }
+    Map<String, String> environment = dns.pairs("environment");
+    Map<String, String> secrets = dns.pairs("secrets");
+    Fields variables = dns.within("environment");
+    for (String name : environment.keySet()) {
+      if (secrets.containsKey(name)) {
+        variables.reject(name, "%s is also set in 'secrets'; remove one of them".formatted(name));
+      } else if (CREDENTIAL.matcher(name).matches()) {
+        variables.reject(
+            name,
+            "%s may be a credential, and every role can read 'environment'; store it in a secret, and name that in 'secrets'"
+                .formatted(name));
+      }
+    }
+    return new Ingress.DnsChallenge(
+        dns.text("provider"),
+        dns.texts("hosts"),
+        environment,
+        secrets,
+        dns.texts("resolvers"),
+        image(dns, Ingress.DnsChallenge.DEFAULT_IMAGE));
   }
 
   /** The errors do not quote the URL, because it may contain a password. */

@@ -83,7 +83,7 @@ public record StandardLeaderTasks(
             List.of(
                 autoscaler,
                 new BackupTask(volumes, captures, new BackupTask.Manager(node, clock, export)),
-                new CertificateTask(clock, random),
+                new CertificateTask(node, volumes, clock, random),
                 new DivergedCopyTask(standbyCopies),
                 new FailoverTask(volumes, standbyCopies),
                 new GitSyncTask(gitSync, clock),

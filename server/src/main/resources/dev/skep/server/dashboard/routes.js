@@ -13,7 +13,9 @@ const STATE_CLASSES = { failed: 'error', degraded: 'error', pending: 'pending', 
 /** The change feed has no routes, so they are polled, and polled early when a health condition or `version` changes. */
 const useRoutes = (cluster, query = '', version = 0) => usePolling(() => get(`/routes${query}`), `${cluster.healthChanges} ${version}`);
 
-const RouteUrl = ({ route }) => html`<a href=${route.url} target="_blank" rel="noopener noreferrer">${route.url}</a>`;
+/** A browser cannot open the URL of a wildcard host. */
+const RouteUrl = ({ route }) =>
+  route.name.startsWith('*') ? route.url : html`<a href=${route.url} target="_blank" rel="noopener noreferrer">${route.url}</a>`;
 
 const RouteState = ({ route }) => html`<span class=${`health ${STATE_CLASSES[route.state]}`}>${route.state}</span>`;
 

@@ -53,9 +53,13 @@ public final class RouteRules {
     this.violations = violations;
   }
 
-  /** Returns whether a string is a lowercase DNS name (RFC 1123) and not an IP address. */
+  /**
+   * Returns whether a string is a lowercase DNS name (RFC 1123) that is not an IP address, or a
+   * wildcard. Clients accept a wildcard certificate only if at least two labels follow the star.
+   */
   public static boolean isHost(String host) {
-    return host.length() <= MAX_HOST_LENGTH && HOST.matcher(host).matches();
+    String name = Route.isWildcard(host) && host.lastIndexOf('.') > 1 ? host.substring(2) : host;
+    return host.length() <= MAX_HOST_LENGTH && HOST.matcher(name).matches();
   }
 
   /** Returns whether a string is an IPv4 or IPv6 address, with or without a prefix length. */
@@ -114,11 +118,11 @@ public final class RouteRules {
   }
 
   private void checkAll() {
-    if (route.host().startsWith("*")) {
-      violations.add(prefix + "host", Rule.WILDCARD_ROUTE, printable(route.host()));
-    } else {
-      require(isHost(route.host()), "host", Rule.ROUTE_HOST, printable(route.host()));
-    }
+    require(
+        isHost(route.host()),
+        "host",
+        route.host().contains("*") ? Rule.WILDCARD_ROUTE : Rule.ROUTE_HOST,
+        printable(route.host()));
     require(
         route.path().length() <= MAX_PATH_LENGTH && PATH.matcher(route.path()).matches(),
         "path",

@@ -86,7 +86,9 @@ public enum Rule {
   ROUTE_HOST(
       "invalid route host '%s': use a DNS name without a scheme, such as shop.example.com, and"
           + " write an international name in its xn-- form"),
-  WILDCARD_ROUTE("wildcard hosts such as '%s' are not supported; add a route for each name"),
+  WILDCARD_ROUTE(
+      "invalid wildcard host '%s': use * as the whole first label, followed by at least two labels,"
+          + " as in *.example.com"),
   ROUTE_PATH(
       "invalid route path '%s': use a prefix such as /api/v1, with up to 200 letters, digits and"
           + " . _ ~ @ -"),

@@ -1,5 +1,6 @@
 package dev.skep.api.wire.compose;
 
+import org.jspecify.annotations.Nullable;
 import dev.skep.api.model.Ingress;
 import dev.skep.api.wire.json.JsonObjectBuilder;
 import dev.skep.api.wire.json.Mapping;
@@ -30,7 +31,21 @@ public final class IngressSpecs {
                 .putIfNotEmpty("email", Tree.of(acme.email()))
                 .putIfNotEmpty("ca", Tree.of(acme.ca()))
                 .put("selfCheck", Tree.of(acme.selfCheck()))
+                .putIfNotEmpty("dns", toTree(acme.dns()))
                 .build())
         .build();
+  }
+
+  private static Mapping toTree(Ingress.@Nullable DnsChallenge dns) {
+    return dns == null
+        ? new JsonObjectBuilder().build()
+        : new JsonObjectBuilder()
+            .put("provider", Tree.of(dns.provider()))
+            .put("hosts", Tree.ofStrings(dns.hosts()))
+            .putIfNotEmpty("environment", Tree.ofSortedStringMap(dns.environment()))
+            .putIfNotEmpty("secrets", Tree.ofSortedStringMap(dns.secrets()))
+            .putIfNotEmpty("resolvers", Tree.ofStrings(dns.resolvers()))
+            .put("image", Tree.of(dns.image()))
+            .build();
   }
 }

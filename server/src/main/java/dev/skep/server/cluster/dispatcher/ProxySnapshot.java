@@ -1,5 +1,9 @@
 package dev.skep.server.cluster.dispatcher;
 
+import dev.skep.server.cluster.pki.TemporaryCertificate;
+import java.util.function.Supplier;
+import dev.skep.api.state.CertificateSource;
+import dev.skep.api.state.CertificateNames;
 import dev.skep.api.Bytes;
 import dev.skep.api.model.AcmeAccount;
 import dev.skep.api.model.Ingress;
@@ -44,8 +48,13 @@ record ProxySnapshot(long revision, ProxyConfig config, Map<String, Bytes> certi
    * Derives the configuration from a state.
    *
    * @param known the certificates of an earlier snapshot, which need not be decrypted again
+   * @param temporary supplies the certificate of the hosts that wait for an HTTP-01 challenge
    */
-  static ProxySnapshot of(ClusterState state, Decryptor decryptor, Map<String, Bytes> known) {
+  static ProxySnapshot of(
+      ClusterState state,
+      Decryptor decryptor,
+      Map<String, Bytes> known,
+      Supplier<TemporaryCertificate> temporary) {
     Map<String, Bytes> certificates = new HashMap<>();
     List<VirtualHost> hosts = new ArrayList<>();
     Map<String, List<ServiceRoute>> byHost =
@@ -54,14 +63,13 @@ record ProxySnapshot(long revision, ProxyConfig config, Map<String, Bytes> certi
                 Collectors.groupingBy(
                     entry -> entry.route().host(), TreeMap::new, Collectors.toList()));
     byHost.forEach((host, routes) -> {
-      Route.Issuer issuer = routes.getFirst().route().issuer();
+      Route first = routes.getFirst().route();
+      Route.Issuer issuer = first.issuer();
       String digest =
-          state
-              .certificate(host)
-              .filter(_ -> issuer != Route.Issuer.NONE)
+          CertificateNames.servedFor(state, first)
               .map(RouteCertificate::issued)
               .flatMap(issued -> load(host, issued, decryptor, known, certificates))
-              .orElse("");
+              .orElseGet(() -> usesHttp01(state, host) ? load(temporary.get(), certificates) : "");
       hosts.add(
           new VirtualHost(
               host,
@@ -96,6 +104,16 @@ record ProxySnapshot(long revision, ProxyConfig config, Map<String, Bytes> certi
     };
   }
 
+  private static boolean usesHttp01(ClusterState state, String host) {
+    return CertificateSource.of(state, host).filter(CertificateSource::isAcme).isPresent();
+  }
+
+  private static String load(TemporaryCertificate temporary, Map<String, Bytes> files) {
+    String digest = sha256(temporary.certificate());
+    files.put(digest, Bytes.utf8(temporary.certificate() + temporary.key()));
+    return digest;
+  }
+
   /** Adds a certificate's file to {@code files}, and returns its digest. */
   private static Optional<String> load(
       String host,
@@ -106,7 +124,7 @@ record ProxySnapshot(long revision, ProxyConfig config, Map<String, Bytes> certi
     // The chain identifies the key, so the digest reveals nothing about the key itself.
     String digest = sha256(issued.chain());
     try {
-      @Nullable Bytes file = known.get(digest);
+      @Nullable Bytes file = files.getOrDefault(digest, known.get(digest));
       files.put(
           digest,
           file != null

@@ -1,5 +1,7 @@
 package dev.skep.server.cluster.dispatcher;
 
+import dev.skep.api.Bytes;
+import dev.skep.server.cluster.pki.TemporaryCertificate;
 import dev.skep.api.Id;
 import dev.skep.api.model.ProxyService;
 import dev.skep.api.state.ClusterState;
@@ -22,6 +24,7 @@ final class ProxySnapshotCache {
   private final Decryptor decryptor;
   private final AtomicLong changedRevision = new AtomicLong();
   private @Nullable ProxySnapshot snapshot;
+  private @Nullable TemporaryCertificate temporary;
 
   ProxySnapshotCache(Decryptor decryptor) {
     this.decryptor = decryptor;
@@ -52,9 +55,16 @@ final class ProxySnapshotCache {
       return Optional.empty();
     }
     if (snapshot == null || snapshot.revision() < changedRevision.get()) {
-      snapshot =
-          ProxySnapshot.of(state, decryptor, snapshot == null ? Map.of() : snapshot.certificates());
+      Map<String, Bytes> known = snapshot == null ? Map.of() : snapshot.certificates();
+      snapshot = ProxySnapshot.of(state, decryptor, known, () -> temporary(state));
     }
     return Optional.of(snapshot);
+  }
+
+  private TemporaryCertificate temporary(ClusterState state) {
+    if (temporary == null) {
+      temporary = TemporaryCertificate.create(state.time());
+    }
+    return temporary;
   }
 }

@@ -254,7 +254,7 @@ public record ClusterCa(X509Certificate root, PrivateKey key) {
     return new GeneralNames(names.toArray(GeneralName[]::new));
   }
 
-  private static X509Certificate sign(X509v3CertificateBuilder builder, PrivateKey key) {
+  static X509Certificate sign(X509v3CertificateBuilder builder, PrivateKey key) {
     try {
       return new JcaX509CertificateConverter()
           .getCertificate(

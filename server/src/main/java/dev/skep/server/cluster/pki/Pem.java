@@ -1,5 +1,7 @@
 package dev.skep.server.cluster.pki;
 
+import org.bouncycastle.asn1.sec.SECObjectIdentifiers;
+import java.security.interfaces.ECPrivateKey;
 import dev.skep.api.value.SealedValue;
 import dev.skep.api.wire.codec.ApiCodec;
 import java.io.ByteArrayInputStream;
@@ -48,6 +50,20 @@ public final class Pem {
    */
   public static String of(PrivateKey key) {
     return encodeBlock(KEY, key.getEncoded());
+  }
+
+  /** Encodes a key from {@link EcKeys} in SEC 1 format, for programs that cannot read PKCS #8. */
+  public static String sec1(PrivateKey key) {
+    ECPrivateKey ec = (ECPrivateKey) key;
+    try {
+      return encodeBlock(
+          "EC " + KEY,
+          new org.bouncycastle.asn1.sec.ECPrivateKey(
+                  ec.getParams().getOrder().bitLength(), ec.getS(), SECObjectIdentifiers.secp256r1)
+              .getEncoded());
+    } catch (IOException e) {
+      throw new UncheckedIOException("cannot encode the private key", e);
+    }
   }
 
   /** Encodes an encrypted value as PEM. */

@@ -131,6 +131,11 @@ final class AcmeClient implements AutoCloseable {
     });
   }
 
+  /** Creates the account unless it exists, so that another client can find it by its key. */
+  void register() throws IssuanceException, InterruptedException {
+    call(this::login);
+  }
+
   /** Returns whether the server has yet to validate the host of an order. */
   boolean isPending(String orderUrl) throws IssuanceException, InterruptedException {
     return call(() -> fetchOrder(orderUrl).getStatus() == Status.PENDING);
@@ -180,7 +185,8 @@ final class AcmeClient implements AutoCloseable {
             .orElseThrow(() ->
                 new IssuanceException(
                     Reason.ORDER_FAILED,
-                    "the ACME server does not offer the http-01 challenge, which skep requires"));
+                    "the ACME server does not offer the http-01 challenge; add the host to"
+                        + " acme.dns.hosts in the Ingress"));
     if (challenge.getStatus() == Status.PENDING) {
       advance(challenge, challenge::trigger);
     }

@@ -1,5 +1,9 @@
 package dev.skep.server.leader.certificate;
 
+import java.util.Set;
+import dev.skep.server.leader.volume.NodeVolumes;
+import dev.skep.api.Id;
+import dev.skep.api.state.CertificateNames;
 import dev.skep.admission.certificate.CertificateAdmission;
 import dev.skep.admission.certificate.CertificateAttempt;
 import dev.skep.api.Bytes;
@@ -46,9 +50,12 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Performs one planned action for one host and records its result. It blocks. */
+/** Performs one planned action for one certificate and records its result. It blocks. */
 final class CertificateAction {
   private static final Logger LOG = LoggerFactory.getLogger(CertificateAction.class);
+
+  private static final Set<Action> OBTAINING =
+      Set.of(Action.ORDER, Action.ORDER_WITH_DNS, Action.SIGN, Action.IMPORT);
 
   private static final String CLUSTER_CA = "cluster CA";
   private static final Duration CLUSTER_CA_VALIDITY = Duration.ofDays(90);
@@ -56,8 +63,20 @@ final class CertificateAction {
   /** How long the proxies get to load a new route if no self-check confirms that they have. */
   private static final Duration PROPAGATION_DELAY = Duration.ofSeconds(3);
 
-  /** The objects that all actions share. */
-  record Dependencies(InstantSource clock, RandomGenerator random, HostSelfCheck check) {}
+  /** How long to wait for the start of a validity period that lego's certificate has not reached. */
+  private static final Duration MAX_CLOCK_SKEW = Duration.ofMinutes(5);
+
+  /**
+   * The objects that all actions share.
+   *
+   * @param node this manager
+   */
+  record Dependencies(
+      InstantSource clock,
+      RandomGenerator random,
+      HostSelfCheck check,
+      Id node,
+      NodeVolumes.Connector engines) {}
 
   private final Dependencies dependencies;
   private final TermContext context;
@@ -67,16 +86,17 @@ final class CertificateAction {
   private CertificateAttempt attempt;
 
   /**
-   * @param planned the state on which the plan was based, in which the host needs a certificate
+   * @param planned the state on which the plan was based, in which the certificate is needed
+   * @param name one of the {@link CertificateNames}
    */
   CertificateAction(
-      Dependencies dependencies, TermContext context, ClusterState planned, String host) {
+      Dependencies dependencies, TermContext context, ClusterState planned, String name) {
     this.dependencies = dependencies;
     this.context = context;
     this.cluster = context.cluster();
     this.planned = planned;
-    this.host = host;
-    this.attempt = CertificateAttempt.of(planned, host).orElseThrow();
+    this.host = CertificateNames.hostOf(name);
+    this.attempt = CertificateAttempt.of(planned, name).orElseThrow();
   }
 
   /**
@@ -89,6 +109,7 @@ final class CertificateAction {
       switch (action) {
         case CREATE_ACCOUNT -> createAccount();
         case ORDER -> order();
+        case ORDER_WITH_DNS -> orderWithDns();
         case CHECK_RENEWAL -> checkRenewal();
         case SIGN -> sign();
         case IMPORT -> importSecrets();
@@ -101,8 +122,7 @@ final class CertificateAction {
     } catch (IssuanceException e) {
       fail(e.problem());
     } catch (RuntimeException e) {
-      if (e instanceof StoreException
-          || (action != Action.ORDER && action != Action.SIGN && action != Action.IMPORT)) {
+      if (e instanceof StoreException || !OBTAINING.contains(action)) {
         throw e;
       }
       LOG.error("failed to obtain a certificate for {}", host, e);
@@ -145,22 +165,41 @@ final class CertificateAction {
         return;
       }
       KeyPair key = decrypt(order.publicKey(), order.key());
-      List<X509Certificate> chain = acme.complete(order.url(), key);
-      String subject = "the ACME server returned an unusable certificate";
-      ServerCertificate certificate =
-          checked(
-              Reason.ORDER_FAILED,
-              subject,
-              () -> ServerCertificate.validate(chain, key.getPrivate(), host));
-      offer(certificate, certificate.issuer(), subject, acme.hasRenewalInfo(chain.getFirst()));
+      offerOrdered(acme, acme.complete(order.url(), key), key);
     }
+  }
+
+  /** lego cannot continue an order, so the key is stored only with its certificate. */
+  private void orderWithDns() throws IssuanceException, InterruptedException {
+    LegoClient lego = new LegoClient(cluster, planned, dependencies.engines(), dependencies.node());
+    try (AcmeClient acme = connect()) {
+      acme.register();
+      KeyPair key = EcKeys.generate();
+      List<X509Certificate> chain = lego.order(host, key, accountKey().getPrivate());
+      Duration skew = Duration.between(now(), chain.getFirst().getNotBefore().toInstant());
+      if (skew.isPositive() && skew.compareTo(MAX_CLOCK_SKEW) < 0) {
+        context.sleep(skew.plusSeconds(1));
+      }
+      offerOrdered(acme, chain, key);
+    }
+  }
+
+  private void offerOrdered(AcmeClient acme, List<X509Certificate> chain, KeyPair key)
+      throws IssuanceException, InterruptedException {
+    String subject = "the ACME server returned an unusable certificate";
+    ServerCertificate certificate =
+        checked(
+            Reason.ORDER_FAILED,
+            subject,
+            () -> ServerCertificate.validate(chain, key.getPrivate(), host));
+    offer(certificate, certificate.issuer(), subject, acme.hasRenewalInfo(chain.getFirst()));
   }
 
   private void awaitProxy() throws IssuanceException, InterruptedException {
     Ingress.Spec ingress = planned.ingress();
     if (ingress.acme().selfCheck()) {
       String thumbprint = planned.acmeAccount().orElseThrow().thumbprint();
-      dependencies.check().verify(host, ingress.httpPort(), thumbprint);
+      dependencies.check().verify(host, ingress.httpPort(), ingress.httpsPort(), thumbprint);
     } else {
       context.sleep(PROPAGATION_DELAY);
     }
@@ -276,7 +315,7 @@ final class CertificateAction {
   private void offer(
       ServerCertificate certificate, String issuerName, String subject, boolean hasRenewalInfo)
       throws InterruptedException {
-    Route.Issuer issuer = CertificateSource.route(planned, host).orElseThrow().issuer();
+    Route.Issuer issuer = CertificateSource.issuer(planned, attempt.name());
     Candidate candidate = new Candidate(issuer, subject, certificate.lifetime(), hasRenewalInfo);
     switch (CertificatePlanner.review(candidate, attempt.issued(), now())) {
       case Verdict.Reject reject -> fail(reject.problem());
@@ -291,15 +330,20 @@ final class CertificateAction {
                 serve.renewAt(),
                 serve.checkAt(),
                 serve.warnAt());
-        submit((state, request) -> CertificateAdmission.issued(state, request, attempt, issued));
+        context.commitWithRetry(
+            RouteCertificate.EVENT_SOURCE,
+            (state, request) -> CertificateAdmission.issued(state, request, attempt, issued));
       }
     }
   }
 
   private AcmeClient connect() throws IssuanceException {
+    return new AcmeClient(planned.ingress().acme(), accountKey());
+  }
+
+  private KeyPair accountKey() {
     AcmeAccount account = planned.acmeAccount().orElseThrow();
-    return new AcmeClient(
-        planned.ingress().acme(), decrypt(account.publicKey(), account.privateKey()));
+    return decrypt(account.publicKey(), account.privateKey());
   }
 
   private static X509Certificate leaf(Issued issued) {

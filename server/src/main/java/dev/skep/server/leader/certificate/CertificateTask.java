@@ -1,5 +1,9 @@
 package dev.skep.server.leader.certificate;
 
+import dev.skep.server.leader.volume.NodeVolumes;
+import dev.skep.api.Id;
+import dev.skep.api.model.Secret;
+import dev.skep.api.state.CertificateNames;
 import dev.skep.api.model.AcmeAccount;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.Ingress;
@@ -24,7 +28,7 @@ import java.util.Set;
 import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
 
-/** Performs the actions that {@link CertificatePlanner} chooses for each routed host. */
+/** Performs the actions that {@link CertificatePlanner} chooses for each certificate. */
 public final class CertificateTask implements LeaderTask<CertificateTask.Key> {
   /** Maximum number of hosts for which ACME requests are in progress. */
   static final int MAX_ACME_HOSTS = 4;
@@ -33,15 +37,16 @@ public final class CertificateTask implements LeaderTask<CertificateTask.Key> {
   private static final Duration MAX_IDLE = Duration.ofMinutes(1);
 
   /**
-   * A host that needs a certificate. A new source is a new key, which cancels the requests to the
+   * A certificate that is needed. A new source is a new key, which cancels the requests to the
    * previous one.
    *
-   * @param source the host's {@linkplain CertificateSource source}
+   * @param name one of the {@link CertificateNames}
+   * @param source the certificate's {@linkplain CertificateSource source}
    */
-  public record Key(String host, String source) {
+  public record Key(String name, String source) {
     @Override
     public String toString() {
-      return host;
+      return name;
     }
   }
 
@@ -53,12 +58,17 @@ public final class CertificateTask implements LeaderTask<CertificateTask.Key> {
    */
   private final ConcurrencyLimit local = new ConcurrencyLimit(1);
 
+  /** A domain and its wildcard use the same DNS record, which lego's providers overwrite. */
+  private final ConcurrencyLimit lego = new ConcurrencyLimit(1);
+
   /**
+   * @param node this manager, on whose engine lego runs
    * @param clock the cluster's clock
    * @param random a thread-safe generator for serial numbers and renewal times
    */
-  public CertificateTask(InstantSource clock, RandomGenerator random) {
-    this(new CertificateAction.Dependencies(clock, random, HostSelfCheck.SYSTEM));
+  public CertificateTask(
+      Id node, NodeVolumes.Connector engines, InstantSource clock, RandomGenerator random) {
+    this(new CertificateAction.Dependencies(clock, random, HostSelfCheck.SYSTEM, node, engines));
   }
 
   CertificateTask(CertificateAction.Dependencies dependencies) {
@@ -72,9 +82,8 @@ public final class CertificateTask implements LeaderTask<CertificateTask.Key> {
 
   @Override
   public Set<Key> keys(ClusterState state) {
-    return state
-        .routedHosts()
-        .flatMap(host -> CertificateSource.of(state, host).map(it -> new Key(host, it)).stream())
+    return CertificateNames.all(state)
+        .flatMap(name -> CertificateSource.of(state, name).map(it -> new Key(name, it)).stream())
         .collect(Collectors.toSet());
   }
 
@@ -86,6 +95,7 @@ public final class CertificateTask implements LeaderTask<CertificateTask.Key> {
     }
     return switch (change.resource()) {
       case Service _, RouteCertificate _, AcmeAccount _, Ingress _, Cluster _ -> true;
+      case Secret secret -> state.ingress().acme().secrets().contains(secret.meta().name());
       case Task task ->
           state
               .service(task.service())
@@ -111,21 +121,26 @@ public final class CertificateTask implements LeaderTask<CertificateTask.Key> {
               .orElse(MAX_IDLE));
     }
     Action action = agenda.due().get();
-    context.acquire(action.isRemote() ? remote : local);
+    context.acquire(
+        switch (action) {
+          case ORDER, CHECK_RENEWAL -> remote;
+          case ORDER_WITH_DNS -> lego;
+          case CREATE_ACCOUNT, SIGN, IMPORT, WARN, DISCARD_OUTDATED -> local;
+        });
     // A deposed leader must not repeat an order of its successor.
     ClusterState state = context.confirmedState();
     if (!plan(state, key).due().equals(agenda.due())) {
       return NextStep.NOW;
     }
-    new CertificateAction(dependencies, context, state, key.host()).run(action);
+    new CertificateAction(dependencies, context, state, key.name()).run(action);
     // The commit of the result, or the change that has made it outdated, causes a wake-up.
     return NextStep.after(MAX_IDLE);
   }
 
   /** The state can be ahead of the runner, which then has yet to replace the key. */
   private Agenda plan(ClusterState state, Key key) {
-    return CertificateSource.of(state, key.host()).filter(key.source()::equals).isPresent()
-        ? CertificatePlanner.plan(state, key.host(), dependencies.clock().instant())
+    return CertificateSource.of(state, key.name()).filter(key.source()::equals).isPresent()
+        ? CertificatePlanner.plan(state, key.name(), dependencies.clock().instant())
         : new Agenda(Optional.empty(), Optional.empty());
   }
 }

@@ -1,5 +1,16 @@
 package dev.skep.server.leader.certificate;
 
+import java.security.cert.X509Certificate;
+import java.security.cert.CertificateException;
+import java.security.GeneralSecurityException;
+import javax.net.ssl.X509TrustManager;
+import javax.net.ssl.TrustManager;
+import javax.net.ssl.KeyManager;
+import javax.net.ssl.SSLContext;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.CompletableFuture;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import dev.skep.controllers.certificate.CertificateProblem.Reason;
 import java.io.IOException;
 import java.io.InputStream;
@@ -21,8 +32,8 @@ import java.util.stream.Stream;
  * Checks that a host reaches this cluster's proxy, by sending the request that an ACME server would
  * send. Unlike a failed validation, a failed check does not count toward a rate limit.
  *
- * <p>The user who deploys a route controls its addresses. The check therefore follows no redirects
- * and reports nothing from a response.
+ * <p>The user who deploys a route controls its addresses. The check therefore follows only a
+ * redirect to HTTPS on the same address, as a CDN sends it, and reports nothing from a response.
  *
  * @param timeout how long to repeat the check while the proxies load a new route
  */
@@ -37,7 +48,11 @@ record HostSelfCheck(Resolver resolver, Duration timeout) {
   private static final Duration RETRY_DELAY = Duration.ofMillis(250);
   private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(2);
   private static final int MAX_ADDRESSES = 16;
-  private static final int MAX_RESPONSE_BYTES = 8_192;
+  private static final int MAX_RESPONSE_BYTES = 16_384;
+  private static final int DEFAULT_HTTPS_PORT = 443;
+
+  private static final Pattern REDIRECT = Pattern.compile("HTTP/1\\.[01] 30[12378]");
+  private static final Pattern LOCATION = Pattern.compile("(?i)\r\nlocation: *(\\S+)");
 
   /** Resolves a host to its addresses. */
   interface Resolver {
@@ -47,14 +62,18 @@ record HostSelfCheck(Resolver resolver, Duration timeout) {
   private enum Outcome {
     PASSED,
     UNREACHABLE,
-    WRONG_RESPONSE
+    WRONG_RESPONSE,
+    REDIRECTED_ELSEWHERE,
+    FAILED_OVER_HTTPS
   }
 
   /**
    * Returns if at least one address reaches the proxy and none reaches another server. The leader
    * may be unable to reach some addresses, for example if it has no IPv6 connectivity.
+   *
+   * @param httpsPort the port other than 443 to which a redirect may lead
    */
-  void verify(String host, int port, String thumbprint)
+  void verify(String host, int port, int httpsPort, String thumbprint)
       throws IssuanceException, InterruptedException {
     List<InetAddress> addresses = resolve(host);
     Map<InetAddress, Outcome> outcomes = new LinkedHashMap<>();
@@ -62,7 +81,7 @@ record HostSelfCheck(Resolver resolver, Duration timeout) {
     while (true) {
       for (InetAddress address : addresses) {
         if (outcomes.get(address) != Outcome.PASSED) {
-          outcomes.put(address, probe(new InetSocketAddress(address, port), host, thumbprint));
+          outcomes.put(address, new Probe(address, host, thumbprint).run(port, httpsPort));
         }
       }
       if (outcomes.values().stream().allMatch(Outcome.PASSED::equals)) {
@@ -79,6 +98,21 @@ record HostSelfCheck(Resolver resolver, Duration timeout) {
           ("%s resolves to %s, where port %d is not served by this cluster's proxy; correct the"
                   + " DNS records, or forward /.well-known/acme-challenge/ to the proxy")
               .formatted(host, addresses(outcomes, Outcome.WRONG_RESPONSE), port));
+    } else if (outcomes.containsValue(Outcome.REDIRECTED_ELSEWHERE)) {
+      throw new IssuanceException(
+          Reason.WRONG_SERVER,
+          ("%s resolves to %s, where port %d redirects the challenge to another host, port or path;"
+                  + " correct the DNS records, or exclude /.well-known/acme-challenge/ from the"
+                  + " redirect")
+              .formatted(host, addresses(outcomes, Outcome.REDIRECTED_ELSEWHERE), port));
+    } else if (outcomes.containsValue(Outcome.FAILED_OVER_HTTPS)) {
+      throw new IssuanceException(
+          Reason.WRONG_SERVER,
+          ("%s resolves to %s, where port %d redirects to HTTPS, which does not reach this"
+                  + " cluster's proxy; correct the DNS records or, if that is a CDN that verifies"
+                  + " the origin's certificate, exclude /.well-known/acme-challenge/ from the"
+                  + " redirect, or add the host to acme.dns.hosts in the Ingress")
+              .formatted(host, addresses(outcomes, Outcome.FAILED_OVER_HTTPS), port));
     } else if (!outcomes.containsValue(Outcome.PASSED)) {
       throw new IssuanceException(
           Reason.HOST_UNREACHABLE,
@@ -107,33 +141,99 @@ record HostSelfCheck(Resolver resolver, Duration timeout) {
         .collect(Collectors.joining(", "));
   }
 
-  /** Uses a socket because the JDK's HTTP client cannot set the address and the host separately. */
-  private static Outcome probe(InetSocketAddress address, String host, String thumbprint) {
-    String token = UUID.randomUUID().toString();
-    String request =
-        "GET /.well-known/acme-challenge/%s HTTP/1.1\r\nHost: %s\r\nConnection: close\r\n\r\n"
-            .formatted(token, host);
-    StringBuilder response = new StringBuilder();
-    long start = System.nanoTime();
-    try (Socket socket = new Socket(Proxy.NO_PROXY)) {
-      socket.connect(address, (int) REQUEST_TIMEOUT.toMillis());
-      socket.setSoTimeout((int) REQUEST_TIMEOUT.toMillis());
-      socket.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
-      InputStream in = socket.getInputStream();
-      byte[] buffer = new byte[MAX_RESPONSE_BYTES];
-      for (int length = in.read(buffer); length >= 0; length = in.read(buffer)) {
-        response.append(new String(buffer, 0, length, StandardCharsets.ISO_8859_1));
-        if (response.toString().startsWith(" 200", "HTTP/1.1".length())
-            && response.indexOf(token + "." + thumbprint) >= 0) {
-          return Outcome.PASSED;
-        } else if (response.length() >= MAX_RESPONSE_BYTES
-            || System.nanoTime() - start > REQUEST_TIMEOUT.toNanos()) {
-          break;
+  /** Uses sockets because the JDK's HTTP client cannot set the address and the host separately. */
+  private record Probe(InetAddress address, String host, String thumbprint, String token) {
+    Probe(InetAddress address, String host, String thumbprint) {
+      this(address, host, thumbprint, UUID.randomUUID().toString());
+    }
+
+    Outcome run(int port, int httpsPort) {
+      String response = get(port, false);
+      if (isAnswer(response)) {
+        return Outcome.PASSED;
+      } else if (!REDIRECT.matcher(response).lookingAt()) {
+        return response.isEmpty() ? Outcome.UNREACHABLE : Outcome.WRONG_RESPONSE;
+      }
+      Matcher header = LOCATION.matcher(response);
+      String location = header.find() ? header.group(1) : "";
+      for (int target : List.of(DEFAULT_HTTPS_PORT, httpsPort)) {
+        if (location.equalsIgnoreCase("https://" + host + ":" + target + path())
+            || (target == DEFAULT_HTTPS_PORT
+                && location.equalsIgnoreCase("https://" + host + path()))) {
+          return isAnswer(get(target, true)) ? Outcome.PASSED : Outcome.FAILED_OVER_HTTPS;
         }
       }
-    } catch (IOException _) {
-      // The outcome depends only on whether a server sent anything.
+      return Outcome.REDIRECTED_ELSEWHERE;
     }
-    return response.isEmpty() ? Outcome.UNREACHABLE : Outcome.WRONG_RESPONSE;
+
+    private String path() {
+      return "/.well-known/acme-challenge/" + token;
+    }
+
+    private boolean isAnswer(String response) {
+      return response.startsWith(" 200", "HTTP/1.1".length())
+          && response.contains(token + "." + thumbprint);
+    }
+
+    /** Returns what the server has sent until the timeout, which can be nothing. */
+    private String get(int port, boolean tls) {
+      String request =
+          "GET %s HTTP/1.1\r\nHost: %s\r\nConnection: close\r\n\r\n".formatted(path(), host);
+      StringBuilder response = new StringBuilder();
+      try (Socket plain = new Socket(Proxy.NO_PROXY)) {
+        plain.connect(new InetSocketAddress(address, port), (int) REQUEST_TIMEOUT.toMillis());
+        // A read timeout would not limit a handshake that arrives byte by byte.
+        CompletableFuture.delayedExecutor(REQUEST_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+            .execute(() -> abort(plain));
+        Socket socket = tls ? withTls(plain, port) : plain;
+        socket.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
+        InputStream in = socket.getInputStream();
+        byte[] buffer = new byte[MAX_RESPONSE_BYTES];
+        for (int length = in.read(buffer); length >= 0; length = in.read(buffer)) {
+          response.append(new String(buffer, 0, length, StandardCharsets.ISO_8859_1));
+          if (isAnswer(response.toString()) || response.length() >= MAX_RESPONSE_BYTES) {
+            break;
+          }
+        }
+      } catch (IOException _) {
+        // The outcome depends only on what the server has sent.
+      }
+      return response.toString();
+    }
+
+    private Socket withTls(Socket plain, int port) throws IOException {
+      try {
+        SSLContext context = SSLContext.getInstance("TLS");
+        context.init(new KeyManager[0], new TrustManager[] {new AnyServer()}, null);
+        return context.getSocketFactory().createSocket(plain, host, port, true);
+      } catch (GeneralSecurityException e) {
+        throw new IllegalStateException("TLS is not available in this Java runtime", e);
+      }
+    }
+
+    private static void abort(Socket socket) {
+      try {
+        socket.close();
+      } catch (IOException _) {
+        // The socket is unusable either way.
+      }
+    }
+  }
+
+  /** Accepts every certificate, as an ACME server does. The request contains nothing secret. */
+  private static final class AnyServer implements X509TrustManager {
+    @Override
+    public void checkServerTrusted(X509Certificate[] chain, String authType) {}
+
+    @Override
+    public void checkClientTrusted(X509Certificate[] chain, String authType)
+        throws CertificateException {
+      throw new CertificateException("the self-check accepts no clients");
+    }
+
+    @Override
+    public X509Certificate[] getAcceptedIssuers() {
+      return new X509Certificate[0];
+    }
   }
 }

@@ -1,5 +1,6 @@
 package dev.skep.server.leader.certificate;
 
+import dev.skep.api.model.Route;
 import dev.skep.api.model.RouteCertificate;
 import dev.skep.api.pki.CertificateChains;
 import dev.skep.api.value.Strings;
@@ -219,10 +220,8 @@ record ServerCertificate(List<X509Certificate> chain, PrivateKey key) {
             .filter(name -> name.getFirst().equals(GeneralName.dNSName))
             .map(name -> String.valueOf(name.get(1)).toLowerCase(Locale.ROOT))
             .toList();
-    // A wildcard matches exactly one label.
-    String wildcard = host.contains(".") ? "*" + host.substring(host.indexOf('.')) : host;
     require(
-        names.contains(host) || names.contains(wildcard),
+        names.contains(host) || names.contains(Route.wildcardOf(host)),
         "the certificate is not valid for %s; its subject alternative names are: %s"
             .formatted(host, names.isEmpty() ? "none" : String.join(", ", names)));
     List<String> usages = leaf.getExtendedKeyUsage();

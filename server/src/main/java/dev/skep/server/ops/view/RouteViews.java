@@ -1,5 +1,6 @@
 package dev.skep.server.ops.view;
 
+import dev.skep.api.state.CertificateNames;
 import dev.skep.api.model.Route;
 import dev.skep.api.model.RouteCertificate;
 import dev.skep.api.model.RouteCertificate.Issued;
@@ -40,11 +41,7 @@ public final class RouteViews {
     ClusterState state = health.state();
     Route route = entry.route();
     RouteCondition condition = health.of(entry);
-    Optional<Issued> issued =
-        state
-            .certificate(route.host())
-            .filter(_ -> route.issuer() != Route.Issuer.NONE)
-            .map(RouteCertificate::issued);
+    Optional<Issued> issued = CertificateNames.servedFor(state, route).map(RouteCertificate::issued);
     return new RouteView(
         route.name(),
         state.ingress().url(route),

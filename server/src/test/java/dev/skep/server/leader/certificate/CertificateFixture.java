@@ -1,5 +1,6 @@
 package dev.skep.server.leader.certificate;
 
+import dev.skep.server.leader.volume.FakeVolumeStore;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -68,6 +69,7 @@ final class CertificateFixture implements AutoCloseable {
   private final TestLeader leader = new TestLeader(clock);
   final ClusterAccess access = leader.access();
   final HttpServer proxy;
+  final FakeVolumeStore engine = new FakeVolumeStore(_ -> {});
 
   /** The names that the leader cannot resolve. */
   final Set<String> unknownHosts = ConcurrentHashMap.newKeySet();
@@ -102,7 +104,10 @@ final class CertificateFixture implements AutoCloseable {
             new Mutation.ReportTask(
                 task.id(), Samples.id("n"), Task.Status.of(TaskState.RUNNING, "started"))));
     HostSelfCheck check = new HostSelfCheck(this::resolve, Duration.ofMillis(300));
-    leader.run(new CertificateTask(new CertificateAction.Dependencies(clock, random, check)));
+    leader.run(
+        new CertificateTask(
+            new CertificateAction.Dependencies(
+                clock, random, check, Samples.id("n"), _ -> engine)));
   }
 
   private void respond(HttpExchange exchange) throws IOException {

@@ -160,6 +160,7 @@ class CertificateTaskTest {
         .verify(
             HOST,
             leader.proxy.getAddress().getPort(),
+            443,
             leader.state().acmeAccount().orElseThrow().thumbprint());
     assertThat(requests).hasValue(2);
   }
