@@ -1,5 +1,6 @@
 package dev.skep.simulation;
 
+import dev.skep.api.state.CertificateNames;
 import dev.skep.admission.certificate.CertificateAttempt;
 import dev.skep.api.model.RouteCertificate;
 import dev.skep.api.model.RouteCertificate.Failure;
@@ -52,6 +53,13 @@ final class CertificateInvariant implements Invariant {
     observed.add("deleted");
     Instant now = commit.committed().at();
     require(neededSource(record, commit).isEmpty(), KEPT, record);
+    ClusterState base = commit.planned().orElseThrow().baseState();
+    require(
+        base.routes(record.meta().name()).stream()
+            .flatMap(entry -> CertificateNames.servedFor(base, entry.route()).stream())
+            .noneMatch(served -> served.id().equals(record.id())),
+        KEPT,
+        record);
     // A redeployment must not cost an order, or avoid a backoff.
     @Nullable Issued issued = record.issued();
     require(
@@ -82,6 +90,9 @@ final class CertificateInvariant implements Invariant {
         neededSource(after, commit).equals(Optional.of(next.source())),
         "a new certificate is from the source that its host needs",
         after);
+    if (CertificateNames.usesDns(after.meta().name())) {
+      observed.add("shared");
+    }
     if (old != null) {
       observed.add(old.source().equals(next.source()) ? "renewed" : "new source");
       boolean startsLater = authority.lifetimeOf(next.chain()).notBefore().isAfter(now);

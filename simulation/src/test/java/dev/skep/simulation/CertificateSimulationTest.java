@@ -1,5 +1,6 @@
 package dev.skep.simulation;
 
+import dev.skep.api.state.CertificateNames;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.admission.certificate.CertificateAdmission;
@@ -34,6 +35,11 @@ class CertificateSimulationTest implements FeatureSimulation {
   private static final List<String> HOSTS =
       List.of("shop.example.com", "blog.example.com", "wiki.example.com");
 
+  private static final String WILDCARD = "*.example.com";
+
+  private static final List<String> NAMES =
+      Stream.concat(HOSTS.stream(), Stream.of(CertificateNames.forDns(WILDCARD))).toList();
+
   @Test
   void routedHostsGetAndKeepValidCertificatesDespiteFaults() {
     checkSeeds(
@@ -42,6 +48,7 @@ class CertificateSimulationTest implements FeatureSimulation {
         "renewed",
         "new source",
         "continued",
+        "shared",
         "withheld",
         "deleted",
         "OrderFailed",
@@ -85,7 +92,7 @@ class CertificateSimulationTest implements FeatureSimulation {
       world.stopFaults();
       world.runFor(SETTLE_TIME);
       // The backoff after repeated failures is longer than a seed.
-      HOSTS.stream().filter(this::hasFailure).forEach(this::renew);
+      NAMES.stream().filter(this::hasFailure).map(CertificateNames::hostOf).forEach(this::renew);
       world.runFor(SETTLE_TIME / 3);
       checkCertificates();
       world.runFor(SimCertificateAuthority.LIFETIME.toMillis());
@@ -105,7 +112,7 @@ class CertificateSimulationTest implements FeatureSimulation {
 
     private void checkCertificates() {
       ClusterState state = state();
-      for (String host : HOSTS) {
+      for (String host : NAMES) {
         CertificateSource.of(state, host)
             .ifPresent(source ->
                 assertThat(state.certificate(host).map(RouteCertificate::issued))
@@ -127,7 +134,7 @@ class CertificateSimulationTest implements FeatureSimulation {
     }
 
     private void startTasks(SimManager leader) {
-      HOSTS.forEach(
+      NAMES.forEach(
           host -> new SimCertificateTask(world, leader, authority, invariant, host).step());
     }
 
@@ -143,8 +150,9 @@ class CertificateSimulationTest implements FeatureSimulation {
       // Most races need a change while an order is in progress.
       List<String> ordering = HOSTS.stream().filter(this::isOrdering).toList();
       String host = random.pick(ordering.isEmpty() ? HOSTS : ordering);
-      switch (random.below(8)) {
-        case 0 -> configure("https://ca" + random.below(2) + ".test/directory");
+      switch (random.below(9)) {
+        case 0 -> configure("https://ca" + random.below(2) + ".test/directory", false);
+        case 8 -> configure("https://ca" + random.below(2) + ".test/directory", true);
         case 1, 2, 3 -> renew(host);
         case 4 -> route(host, List.of());
         default -> {
@@ -177,13 +185,17 @@ class CertificateSimulationTest implements FeatureSimulation {
           (state, request) -> CertificateAdmission.requestRenewal(state, request, host));
     }
 
-    private void configure(String directory) {
+    private void configure(String directory, boolean withDns) {
+      Ingress.DnsChallenge dns =
+          new Ingress.DnsChallenge("exec", List.of(WILDCARD), Map.of(), Map.of(), List.of(), "lego");
+      Ingress.Acme acme =
+          Ingress.Acme.DEFAULTS.withDirectory(directory).withDns(withDns ? dns : null);
       Ingress ingress =
           new Ingress(
               Metadata.of(Samples.id("ingress"), Ingress.NAME, Map.of()),
-              Ingress.Spec.DEFAULTS.withAcme(Ingress.Acme.DEFAULTS.withDirectory(directory)));
+              Ingress.Spec.DEFAULTS.withAcme(acme));
       world.submit(
-          "use the ACME server " + directory,
+          "use the ACME server " + directory + (withDns ? " with a wildcard" : ""),
           (_, request) -> {
             TransactionBuilder tx = new TransactionBuilder(request, "apply");
             tx.create(ingress);

@@ -1,5 +1,6 @@
 package dev.skep.admission.service;
 
+import dev.skep.api.model.Node;
 import static dev.skep.admission.AdmissionFixture.inStack;
 import static dev.skep.admission.AdmissionFixture.services;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -161,6 +162,44 @@ class RouteAdmissionTest {
     fixture.request(applyAs(deployer(), api.withMode(new ServiceSpec.Mode.Replicated(2))));
     assertThat(fixture.admits(applyAs(deployer(), routed("shop_web", SHOP.withPath("/login")))))
         .isFalse();
+  }
+
+  @Test
+  void wildcardNeedsADomainThatCoversAllOfItsNames() {
+    ServiceSpec wildcard = routed("shop_web", SHOP.withHost("*.example.com"));
+
+    assertThat(fixture.rejection(applyAs(deployer(), wildcard)).message())
+        .contains("host *.example.com is a wildcard");
+    for (String domain : List.of("a.example.com", "pr-*.example.com", "*.a.example.com")) {
+      assertThat(fixture.rejection(applyAs(deployer(domain), wildcard)).message())
+          .contains("host *.example.com is not one of your domains");
+    }
+    fixture.request(applyAs(deployer("*.example.com"), wildcard));
+    fixture.request(applyAs(deployer(), routed("shop_web", SHOP)));
+  }
+
+  @Test
+  void deployerNeedsTheDomainToTakeAHostFromAnotherStacksWildcard() {
+    fixture.request(createInOtherStack(routed("other_web", SHOP.withHost("*.example.com"))));
+
+    assertThat(fixture.rejection(applyAs(deployer(), routed("shop_web", SHOP))).message())
+        .contains("host *.example.com has routes outside your stacks", "add shop.example.com");
+    fixture.request(applyAs(deployer(), routed("shop_web", SHOP.withHost("a.b.example.com"))));
+    fixture.request(applyAs(deployer(SHOP.host()), routed("shop_web", SHOP)));
+  }
+
+  @Test
+  void clusterCaIssuesNoWildcardThatCoversAManager() {
+    Node.Manager manager = new Node.Manager("m1.example.com:2377", "m1.example.com:2378");
+    fixture.and(List.of(new Mutation.Put(Samples.node("m1").withManager(manager))));
+    Route wildcard = SHOP.withHost("*.example.com");
+
+    assertThat(
+            fixture
+                .applyRejection(services(routed("shop_web", wildcard.withTls(Route.Tls.INTERNAL))))
+                .message())
+        .contains("cannot route host *.example.com");
+    fixture.apply(services(routed("shop_web", wildcard)));
   }
 
   private static Access deployer(String... domains) {

@@ -26,7 +26,7 @@ class RouteRulesTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"a", "localhost", "1.a-b.example.com", "xn--bcher-kva.example"})
+  @ValueSource(strings = {"a", "localhost", "1.a-b.example.com", "xn--bcher-kva.example", "*.a.test"})
   void acceptsDnsNames(String host) {
     assertThat(violated(ROUTE.withHost(host))).isEmpty();
   }
@@ -36,6 +36,13 @@ class RouteRulesTest {
       strings = {"", "A.com", "a..com", "-a.com", "a-.com", "a.com.", "a_b", "10.0.0.1", "bü.de"})
   void rejectsOtherHosts(String host) {
     assertThat(violated(ROUTE.withHost(host))).containsExactly(Rule.ROUTE_HOST);
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {"*", "*.", "*.com", "*a.b.com", "a.*.b.com", "*.*.b.com", "*.0.0.1", "*.a.com b"})
+  void rejectsOtherWildcards(String host) {
+    assertThat(violated(ROUTE.withHost(host))).containsExactly(Rule.WILDCARD_ROUTE);
   }
 
   @ParameterizedTest

@@ -1,5 +1,8 @@
 package dev.skep.controllers.certificate;
 
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.ParameterizedTest;
+import dev.skep.api.state.CertificateNames;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.Bytes;
@@ -202,6 +205,79 @@ class CertificatePlannerTest {
     assertThat(problem.message()).isEqualTo("subject: the certificate expired at " + day(0));
   }
 
+  @Test
+  void routesBelowAListedWildcardShareOneOrderThatNeedsNoProxy() {
+    createAccount();
+    listForDns("*.example.com");
+    assertThat(actions()).containsExactly(Action.ORDER_WITH_DNS);
+
+    List<Route> routes = List.of(ACME, ACME.withHost("*.example.com"));
+    cluster.service("web", 1, spec -> spec.withRoutes(routes));
+    startProxy();
+    assertThat(actions()).containsExactly(Action.ORDER_WITH_DNS);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "a.example.com, AUTO, dns:*.example.com",
+    "*.example.com, AUTO, dns:*.example.com",
+    "listed.example.com, AUTO, dns:listed.example.com",
+    "example.com, AUTO, example.com",
+    "a.b.example.com, AUTO, a.b.example.com",
+    "a.example.com, INTERNAL, a.example.com",
+    "*.example.com, INTERNAL, *.example.com"
+  })
+  void routeNeedsTheMostSpecificCertificateOfItsIssuer(String host, Route.Tls tls, String name) {
+    listForDns("*.example.com", "listed.example.com");
+
+    assertThat(CertificateNames.neededBy(cluster.state(), ACME.withHost(host).withTls(tls)))
+        .isEqualTo(name);
+  }
+
+  @Test
+  void unlistedWildcardCostsNoOrder() {
+    route(ACME.withHost("*.example.com"));
+    createAccount();
+    startProxy();
+
+    assertThat(actions()).isEmpty();
+  }
+
+  @Test
+  void ownWildcardCertificateIsNotServedForOtherHosts() {
+    acmeRoute();
+    cluster.service("other", 1, spec -> spec.withRoutes(List.of(USER.withHost("*.example.com"))));
+    cluster.put(new RouteCertificate(meta("*.example.com"), issued(), null, null));
+
+    assertThat(CertificateNames.servedFor(cluster.state(), ACME)).isEmpty();
+  }
+
+  @Test
+  void hostKeepsACertificateWhileItMovesToAWildcardAndBack() {
+    acmeRoute();
+    Issued shared = issued();
+    store(issued().withSource("cluster CA"), null);
+    listForDns("*.example.com");
+    assertThat(survivesGc()).isTrue();
+    assertThat(served()).isEqualTo(HOST);
+
+    cluster.put(new RouteCertificate(meta("dns:*.example.com"), shared, null, null));
+    assertThat(survivesGc()).isFalse();
+    configure(Ingress.Acme.DEFAULTS);
+    assertThat(served()).isEqualTo("dns:*.example.com");
+    assertThat(actions()).containsExactly(Action.ORDER);
+  }
+
+  private String served() {
+    return CertificateNames.servedFor(cluster.state(), ACME).orElseThrow().meta().name();
+  }
+
+  private void listForDns(String... hosts) {
+    configure(
+        Ingress.Acme.DEFAULTS.withDns(
+            new Ingress.DnsChallenge("exec", List.of(hosts), Map.of(), Map.of(), List.of(), "lego")));
+  }
+
   private Verdict review(Route.Issuer issuer, int from, int until, @Nullable Issued served) {
     CertificateLifetime lifetime = new CertificateLifetime(day(from), day(until));
     return CertificatePlanner.review(
@@ -218,9 +294,7 @@ class CertificatePlannerTest {
   }
 
   private List<Action> actions() {
-    return cluster
-        .state()
-        .routedHosts()
+    return CertificateNames.all(cluster.state())
         .sorted()
         .flatMap(
             host -> CertificatePlanner.plan(cluster.state(), host, cluster.now()).due().stream())

@@ -146,7 +146,7 @@ class RoutesTest {
           a.test:80:8000                       | 7:11 a route must have the form HOST[:PORT][/PATH]
           a.test: 8000                         | remove the space after the colon
           a_b.test                             | 7:11 invalid route host 'a_b.test'
-          '*.a.test'                           | 7:11 wildcard hosts
+          '*.test'                             | 7:11 invalid wildcard host
           a.test:70000                         | 7:11 a route needs the 'port'
           OK.test:81                           | 7:11 the service already has a route for ok.test, on line 6
           {host: 'a.test:8000'}                | 7:18 a route's 'host' must contain only the DNS name; move the port to 'port:'

@@ -108,6 +108,13 @@ class IngressDocumentTest {
           acme: {email: "mailto:ops@example.com"}         | one email address
           acme: {email: "a@example.com,b@example.com"}    | one email address
           acme: {ca: ca.pem}                              | does not contain a certificate
+          acme: {dns: {provider: a}}                      | hosts
+          acme: {dns: {provider: --x, hosts: [a.test]}}   | code of a DNS provider
+          acme: {dns: {provider: a, hosts: ["*.test"]}}   | not a lowercase DNS name or a wildcard
+          acme: {dns: {provider: a, hosts: [a], environment: {API_TOKEN: hunter2}}} | may be a credential
+          acme: {dns: {provider: a, hosts: [a], secrets: {API_TOKEN: hunter2=}}} | not its content
+          acme: {dns: {provider: a, hosts: [a], environment: {A: b}, secrets: {A: b}}} | also set in
+          acme: {dns: {provider: a, hosts: [a], secrets: {a=b: c}}} | name of a variable
           accesslog: true                                 | accessLog
           """)
   void rejectsInvalidFieldAtItsLine(String field, String message) {

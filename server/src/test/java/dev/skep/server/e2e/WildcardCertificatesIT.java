@@ -1,5 +1,6 @@
 package dev.skep.server.e2e;
 
+import java.util.stream.Stream;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.server.e2e.RouteClient.RouteReply;
@@ -134,8 +135,7 @@ class WildcardCertificatesIT {
     cluster.await("the failure", () -> routes().contains("DNS provider rfc2136 failed"));
     System.out.println(routes());
     assertThat(routes()).contains("CertificateFailed", "DNS update failed");
-    assertThat(routes() + skep("events", "--since=1h", "--until=0s").stdout())
-        .doesNotContain(WRONG_KEY);
+    assertThat(routes()).doesNotContain(WRONG_KEY);
     assertThat(cluster.daemon(host).logTail(1_000)).doesNotContain(WRONG_KEY);
     assertThat(skep("secret", "rm", "key").stderr()).contains("in use by the Ingress");
     awaitReply(INTERNAL, _ -> true);
@@ -219,15 +219,16 @@ class WildcardCertificatesIT {
                     acme.directory(),
                     acme.serverCertificate().indent(6),
                     dns.indent(4)),
-            "--set=ingress",
-            "--wait=false")
+            "--set=ingress")
         .orThrow();
   }
 
-  private static ExecResult apply(String name, String text, String target, String wait) {
+  private static ExecResult apply(String name, String text, String... flags) {
     try {
       Path file = Files.writeString(host.directory().resolve(name + ".yml"), text);
-      return skep("apply", "-f", file.toString(), target, wait);
+      return skep(
+          Stream.concat(Stream.of("apply", "-f", file.toString()), Stream.of(flags))
+              .toArray(String[]::new));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

@@ -23,6 +23,11 @@ class CliIngressTest {
         acme: {email: ops@example.com, selfCheck: false}
       """;
 
+  private static final String WITH_DNS =
+      INGRESS.replace(
+          "selfCheck: false",
+          "dns: {provider: cloudflare, hosts: ['*.example.com'], secrets: {TOKEN: token}}");
+
   private final CliFixture cli;
 
   CliIngressTest(@TempDir Path directory) {
@@ -81,5 +86,33 @@ class CliIngressTest {
 
     assertThat(diff.code()).isEqualTo(1);
     assertThat(diff.out()).containsPattern("httpsPort.*8443.* 443");
+  }
+
+  @Test
+  void secretOfTheDnsProviderIsDeletedOnlyWithTheIngress() throws IOException {
+    String secret =
+        "---\napiVersion: skep.dev/v1\nkind: Secret\nmetadata: {name: token}\nspec: {content: x}\n";
+    cli.write("all.yml", WITH_DNS + secret);
+    cli.write("pruned.yml", WITH_DNS);
+    cli.runOk("apply", "--set", "edge", "-f", "all.yml");
+
+    assertThat(cli.runOk("describe", "ingress")).contains("cloudflare", "*.example.com");
+    assertThat(cli.skep("secret", "rm", "token").err()).contains("in use by the Ingress");
+    assertThat(cli.skep("apply", "--set", "edge", "--prune", "-f", "pruned.yml").err())
+        .contains("in use by the Ingress");
+    cli.runOk("delete", "--set", "edge", "-f", "all.yml");
+    assertThat(cli.runOk("secret", "ls", "-q")).isEmpty();
+  }
+
+  @Test
+  void wildcardRouteNeedsItsHostInTheIngress() throws IOException {
+    cli.write("shop.yml", "services: {web: {image: web, x-skep: {routes: ['*.example.com']}}}");
+    cli.runOk("apply", "-f", "shop.yml", "-s", "shop");
+
+    assertThat(cli.runOk("route", "ls")).contains("https://*.example.com", "DnsProviderMissing");
+    assertThat(cli.skep("route", "renew", "*.example.com").err()).contains("acme.dns.hosts");
+    apply(WITH_DNS);
+    assertThat(cli.runOk("route", "ls")).doesNotContain("DnsProviderMissing");
+    cli.runOk("route", "renew", "*.example.com");
   }
 }

@@ -178,7 +178,18 @@ spec:
   httpsPort: 8443
   trustedProxies: [192.0.2.0/24]
   accessLog: true
-  acme: {directory: "https://127.0.0.1:1/directory", email: ops@example.com, ca: "@CA@", selfCheck: false}
+  acme:
+    directory: "https://127.0.0.1:1/directory"
+    email: ops@example.com
+    ca: "@CA@"
+    selfCheck: false
+    dns:
+      provider: rfc2136
+      hosts: ["*.example.com", example.com]
+      environment: {RFC2136_NAMESERVER: 127.0.0.1, RFC2136_TTL: 5}
+      secrets: {RFC2136_TSIG_SECRET: text}
+      resolvers: ["[::1]:53"]
+      image: lego:4
 ---
 apiVersion: skep.dev/v1
 kind: Stack

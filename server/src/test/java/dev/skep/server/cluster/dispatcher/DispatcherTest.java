@@ -1,5 +1,6 @@
 package dev.skep.server.cluster.dispatcher;
 
+import java.util.stream.Stream;
 import static dev.skep.server.cluster.dispatcher.ClusterFixture.M1;
 import static dev.skep.server.cluster.dispatcher.ClusterFixture.M2;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -792,6 +793,28 @@ class DispatcherTest {
     assertThat(added.certificates()).isEmpty();
     assertThat(renewed.certificates()).hasSize(1);
     assertThat(other.sent(ProxyUpdate.class)).isEmpty();
+  }
+
+  @Test
+  void onlyHostsThatWaitForAnHttpChallengeGetTheTemporaryCertificate() {
+    List<Route> routes =
+        Stream.of("*.example.org", "a.example.com", "b.example.com", "c.internal")
+            .map(host -> Route.of(host, 80))
+            .toList();
+    fixture.commit(Samples.create(Samples.spec("shop", 0).withRoutes(routes)));
+    FakeChannel channel = connect(M2);
+    fixture.assignProxy(M2);
+    ProxyUpdate initial = channel.awaitMessage(ProxyUpdate.class, 0);
+    fixture.commit(certificate("a.example.com", "first"));
+    ProxyUpdate issued = channel.awaitMessage(ProxyUpdate.class, 1);
+
+    String temporary = initial.certificates().getFirst().digest();
+    assertThat(initial.config().hosts())
+        .extracting(ProxyConfig.VirtualHost::certificate)
+        .containsExactly("", temporary, temporary, "");
+    assertThat(issued.config().hosts())
+        .extracting(ProxyConfig.VirtualHost::certificate)
+        .containsExactly("", issued.certificates().getFirst().digest(), temporary, "");
   }
 
   private static Mutation certificate(String host, String chain) {

@@ -145,7 +145,10 @@ final class CertificateFixture implements AutoCloseable {
   }
 
   Ingress.Acme configure(String directory, String ca) {
-    Ingress.Acme acme = new Ingress.Acme(directory, "ops@example.com", ca, true);
+    return configure(new Ingress.Acme(directory, "ops@example.com", ca, true));
+  }
+
+  Ingress.Acme configure(Ingress.Acme acme) {
     Ingress.Spec spec =
         Ingress.Spec.DEFAULTS.withHttpPort(proxy.getAddress().getPort()).withAcme(acme);
     put(new Ingress(Metadata.of(Samples.id("ingress"), Ingress.NAME, Map.of()), spec));
