@@ -1,5 +1,8 @@
 package dev.skep.server.e2e;
 
+import dev.skep.testbed.process.Prerequisites;
+import dev.skep.testbed.process.ProcessSpec;
+import dev.skep.testbed.HostProcess;
 import java.util.stream.Stream;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -30,13 +33,13 @@ import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * Orders certificates with lego from Pebble, which queries the name server Knot. No name resolves
- * to the cluster, so only the DNS-01 challenge can succeed.
+ * Orders certificates from Pebble, which queries the name server Knot. No name resolves to the
+ * cluster, so an order needs lego and the DNS-01 challenge, or a CDN.
  */
 @Tag("soak")
 @Tag("scenario")
 @TestMethodOrder(OrderAnnotation.class)
-class WildcardCertificatesIT {
+class AcmeChallengesIT {
   private static final Duration LIFETIME = Duration.ofSeconds(90);
   private static final String RIGHT_KEY = "cmlnaHQga2V5IG9mIHRoZSB6b25lIGV4YW1wbGUuY29t";
   private static final String WRONG_KEY = "d3Jvbmcga2V5IG9mIHRoZSB6b25lIGV4YW1wbGUuY29t";
@@ -67,8 +70,33 @@ class WildcardCertificatesIT {
           file: /tmp/zone
           acl: update
       END
-      printf '@ 1 SOA localhost. ops 1 60 60 60 1\\n@ 1 NS localhost.\\n' >zone
+      cat >zone <<END
+      @ 1 SOA ns ops 1 60 60 60 1
+      @ 1 NS ns
+      ns 1 A 127.0.0.1
+      shop.cdn 1 A $1
+      END
       exec /usr/sbin/knotd -c knot.conf
+      """;
+
+  /** Redirects HTTP to HTTPS, and accepts any certificate of the cluster. */
+  private static final String CDN =
+      """
+      cd "$0"
+      openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=cdn \\
+        -keyout cdn.pem.key -out cdn.pem
+      cat >cdn.cfg <<END
+      listen cdn
+        mode http
+        timeout connect 10s
+        timeout client 10s
+        timeout server 10s
+        bind :80
+        bind :443 ssl crt cdn.pem
+        http-request redirect scheme https code 301 unless { ssl_fc }
+        server origin $1:443 ssl verify none sni ssl_fc_sni
+      END
+      exec haproxy -db -f cdn.cfg
       """;
 
   @RegisterExtension static final RealClusterExtension CLUSTER = RealClusterExtension.of(1);
@@ -76,6 +104,7 @@ class WildcardCertificatesIT {
   private static final Map<String, String> IMAGES = new HashMap<>();
   private static RealCluster cluster;
   private static Host host;
+  private static Host outside;
   private static HostedAcmeServer acme;
   private static Vertx vertx;
   private static String roots;
@@ -90,7 +119,11 @@ class WildcardCertificatesIT {
     IMAGES.putAll(ExampleImages.DNS.publish(cluster.bed(), packages));
     cluster.setMissedHeartbeats(RealCluster.LENIENT_MISSED_HEARTBEATS);
     String knot = IMAGES.get("KNOT_IMAGE");
-    host.docker("run", "-d", "--network=host", knot, "sh", "-ec", KNOT, RIGHT_KEY).orThrow();
+    outside = cluster.bed().registry().orElseThrow().host();
+    String cdn = outside.address();
+    String names = "127.0.0.1 ns.example.com\n" + cdn + " shop.cdn.example.com";
+    host.exec("sh", "-c", "echo \"$0\" >>/etc/hosts", names).orThrow();
+    host.docker("run", "-d", "--network=host", knot, "sh", "-ec", KNOT, RIGHT_KEY, cdn).orThrow();
     acme = HostedAcmeServer.start(host, LIFETIME, Map.of(), "-dnsserver=127.0.0.1:53");
     roots = acme.root() + skep("swarm", "ca").orThrow().stdout();
   }
@@ -133,7 +166,6 @@ class WildcardCertificatesIT {
     applyIngress(dns(HOSTS, "1"));
 
     cluster.await("the failure", () -> routes().contains("DNS provider rfc2136 failed"));
-    System.out.println(routes());
     assertThat(routes()).contains("CertificateFailed", "DNS update failed");
     assertThat(routes()).doesNotContain(WRONG_KEY);
     assertThat(cluster.daemon(host).logTail(1_000)).doesNotContain(WRONG_KEY);
@@ -173,6 +205,24 @@ class WildcardCertificatesIT {
 
   @Test
   @Order(4)
+  void httpChallengeIsAnsweredThroughACdnThatRedirectsToHttps() {
+    Prerequisites.ensureForProxy();
+    String directory = outside.directory().toString();
+    HostProcess cdn =
+        outside.start(ProcessSpec.of("cdn", "sh", "-ec", CDN, directory, host.address()));
+    try {
+      String stack =
+          "services: {web: {image: '${ECHO_IMAGE}', x-skep: {routes: ['shop.cdn.example.com:8000']}}}";
+      apply("cdn", stack, "--stack=cdn").orThrow();
+
+      awaitReply("https://shop.cdn.example.com", _ -> true);
+    } finally {
+      cdn.kill();
+    }
+  }
+
+  @Test
+  @Order(5)
   void containerHidesItsSecretsAndEndsWithItsOrder() {
     applyIngress(dns("[slow.example.com]", "600"));
     cluster.await("lego to run", () -> host.docker("top", "skep-lego").stdout().contains("--dns="));
