@@ -93,7 +93,7 @@ class AcmeChallengesIT {
         timeout server 10s
         bind :80
         bind :443 ssl crt cdn.pem
-        http-request redirect scheme https code 301 unless { ssl_fc }
+        http-request redirect location https://%[hdr(host),field(1,:)]%[path] code 301 unless { ssl_fc }
         server origin $1:443 ssl verify none sni ssl_fc_sni
       END
       exec haproxy -db -f cdn.cfg

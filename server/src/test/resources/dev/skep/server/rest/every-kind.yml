@@ -186,7 +186,7 @@ spec:
     dns:
       provider: rfc2136
       hosts: ["*.example.com", example.com]
-      environment: {RFC2136_NAMESERVER: 127.0.0.1, RFC2136_TTL: 5}
+      environment: {RFC2136_NAMESERVER: 127.0.0.1, RFC2136_TTL: "5"}
       secrets: {RFC2136_TSIG_SECRET: text}
       resolvers: ["[::1]:53"]
       image: lego:4

@@ -1,5 +1,6 @@
 package dev.skep.server.ops.view;
 
+import dev.skep.api.state.CertificateNames;
 import static dev.skep.api.state.Samples.id;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -155,9 +156,12 @@ class RouteHealthTest {
   }
 
   private RouteCondition condition() {
+    return health().of(store.state().routes().getFirst());
+  }
+
+  private RouteHealth health() {
     ClusterHealth cluster = new ClusterHealth(store.state(), now);
-    return new RouteHealth(cluster, version -> Optional.ofNullable(secrets.get(version)))
-        .of(store.state().routes().getFirst());
+    return new RouteHealth(cluster, version -> Optional.ofNullable(secrets.get(version)));
   }
 
   private void assertRoute(String state, String reason, String message) {
@@ -166,6 +170,39 @@ class RouteHealthTest {
         .as("%s", condition)
         .isEqualTo(state + " " + reason);
     assertThat(condition.message()).contains(message);
+  }
+
+  @Test
+  void wildcardRouteReportsTheCertificateOfItsDnsProvider() {
+    serve(HTTPS.withHost("*.example.com"));
+    assertRoute("failed", "DnsProviderMissing", "add *.example.com to acme.dns.hosts");
+
+    Ingress.DnsChallenge dns =
+        new Ingress.DnsChallenge("a", List.of("*.example.com"), Map.of(), Map.of(), List.of(), "b");
+    Ingress ingress =
+        new Ingress(Metadata.of(id("settings"), Ingress.NAME, Map.of()), Ingress.Spec.DEFAULTS);
+    commit(
+        new Mutation.Put(
+            ingress.withSpec(ingress.spec().withAcme(Ingress.Acme.DEFAULTS.withDns(dns)))));
+    assertRoute("pending", "CertificatePending", "waiting for a certificate");
+
+    create(Samples.spec("shop", 0).withRoutes(List.of(HTTPS)));
+    String name = CertificateNames.forDns("*.example.com");
+    Instant expiry = START.plus(Duration.ofDays(90));
+    String source = CertificateSource.of(store.state(), name).orElseThrow();
+    Issued issued = new Issued(source, "PEM", Samples.encrypted("key"), "CA", expiry, expiry, null);
+    commit(
+        new Mutation.Put(
+            new RouteCertificate(Metadata.of(id(name), name, Map.of()), issued, null, null)));
+    assertRoute("ready", "", "");
+    assertThat(RouteViews.all(health(), _ -> true))
+        .hasSize(2)
+        .allSatisfy(view -> assertThat(view.expiresAt()).isEqualTo(expiry));
+
+    commit(new Mutation.Put(ingress));
+    assertRoute("degraded", "DnsProviderMissing", "acme.dns.hosts");
+    now = expiry;
+    assertRoute("failed", "DnsProviderMissing", "acme.dns.hosts");
   }
 
   @Test
