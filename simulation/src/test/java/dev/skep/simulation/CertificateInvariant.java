@@ -1,10 +1,10 @@
 package dev.skep.simulation;
 
-import dev.skep.api.state.CertificateNames;
 import dev.skep.admission.certificate.CertificateAttempt;
 import dev.skep.api.model.RouteCertificate;
 import dev.skep.api.model.RouteCertificate.Failure;
 import dev.skep.api.model.RouteCertificate.Issued;
+import dev.skep.api.state.CertificateNames;
 import dev.skep.api.state.CertificateSource;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;

@@ -1,6 +1,5 @@
 package dev.skep.simulation;
 
-import dev.skep.api.state.CertificateNames;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.admission.certificate.CertificateAdmission;
@@ -12,6 +11,7 @@ import dev.skep.api.model.Route;
 import dev.skep.api.model.RouteCertificate;
 import dev.skep.api.model.RouteCertificate.Failure;
 import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.state.CertificateNames;
 import dev.skep.api.state.CertificateSource;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Samples;
@@ -187,7 +187,8 @@ class CertificateSimulationTest implements FeatureSimulation {
 
     private void configure(String directory, boolean withDns) {
       Ingress.DnsChallenge dns =
-          new Ingress.DnsChallenge("exec", List.of(WILDCARD), Map.of(), Map.of(), List.of(), "lego");
+          new Ingress.DnsChallenge(
+              "exec", List.of(WILDCARD), Map.of(), Map.of(), List.of(), "lego");
       Ingress.Acme acme =
           Ingress.Acme.DEFAULTS.withDirectory(directory).withDns(withDns ? dns : null);
       Ingress ingress =

@@ -24,9 +24,9 @@ import java.util.Optional;
 import java.util.function.BiFunction;
 
 /**
- * Performs the actions of {@link CertificatePlanner} for one certificate on one manager during one term.
- * An action continues even if its manager has been deposed or its route has changed, so only the
- * admission and the term protect the state.
+ * Performs the actions of {@link CertificatePlanner} for one certificate on one manager during one
+ * term. An action continues even if its manager has been deposed or its route has changed, so only
+ * the admission and the term protect the state.
  */
 final class SimCertificateTask {
   private static final long TICK = 1_000;

@@ -1,13 +1,13 @@
 package dev.skep.testbed;
 
-import java.util.ArrayList;
-import java.util.List;
 import dev.skep.testbed.process.Prerequisites;
 import dev.skep.testbed.process.ProcessSpec;
 import dev.skep.testbed.process.TestBedException;
 import dev.skep.testbed.process.Wait;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 
 /**

@@ -12,9 +12,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.stream.Stream;
 
-/**
- * Determines what uses a network, secret or config after a transaction is committed.
- */
+/** Determines what uses a network, secret or config after a transaction is committed. */
 final class ResourceConsumers {
   private ResourceConsumers() {}
 

@@ -1,6 +1,5 @@
 package dev.skep.admission.certificate;
 
-import dev.skep.api.state.CertificateNames;
 import dev.skep.admission.decision.AdmittedRequest;
 import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.decision.Request;
@@ -12,6 +11,7 @@ import dev.skep.api.model.Route;
 import dev.skep.api.model.RouteCertificate;
 import dev.skep.api.model.RouteCertificate.Failure;
 import dev.skep.api.model.RouteCertificate.Issued;
+import dev.skep.api.state.CertificateNames;
 import dev.skep.api.state.CertificateSource;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.Kind;

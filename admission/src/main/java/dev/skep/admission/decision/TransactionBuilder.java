@@ -1,11 +1,11 @@
 package dev.skep.admission.decision;
 
-import dev.skep.api.model.Ingress;
 import dev.skep.admission.diff.FieldChange;
 import dev.skep.admission.diff.FieldDiff;
 import dev.skep.api.Id;
 import dev.skep.api.model.ContainerSpec.FileReference;
 import dev.skep.api.model.Event;
+import dev.skep.api.model.Ingress;
 import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.Resource;

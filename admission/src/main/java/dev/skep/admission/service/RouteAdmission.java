@@ -16,7 +16,6 @@ import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.PublishedPort;
 import dev.skep.api.model.Stack;
 import dev.skep.api.state.ClusterState;
-import dev.skep.api.state.Mutation;
 import dev.skep.api.state.ServiceRoute;
 import dev.skep.api.value.Kind;
 import java.util.List;

@@ -1,6 +1,5 @@
 package dev.skep.admission.service;
 
-import dev.skep.api.model.Node;
 import static dev.skep.admission.AdmissionFixture.inStack;
 import static dev.skep.admission.AdmissionFixture.services;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -14,6 +13,7 @@ import dev.skep.admission.payload.StagedPayloads;
 import dev.skep.admission.stack.StackAdmission;
 import dev.skep.api.model.Access;
 import dev.skep.api.model.Ingress;
+import dev.skep.api.model.Node;
 import dev.skep.api.model.ProxyService;
 import dev.skep.api.model.Route;
 import dev.skep.api.model.ServiceSpec;

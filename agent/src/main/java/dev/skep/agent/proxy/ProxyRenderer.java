@@ -97,7 +97,9 @@ final class ProxyRenderer {
             ingress,
             layout.bindAddress(),
             clientTimeout,
-            addFile(".list", hosts.stream().flatMap(host -> certificateLine(host, hosts, certificates))),
+            addFile(
+                ".list",
+                hosts.stream().flatMap(host -> certificateLine(host, hosts, certificates))),
             addFile(".map", hosts.stream().map(host -> host.name() + " " + host.issuer().name())),
             addFile(".map", routes.stream().map(ProxyRenderer::routeLine).sorted(longestFirst())));
     files.put(ServerSync.OVERRIDES_FILE, Bytes.EMPTY);

@@ -5,9 +5,9 @@ import static dev.skep.agent.proxy.ProxyFixtures.entry;
 import static dev.skep.agent.proxy.ProxyFixtures.host;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.skep.api.Bytes;
 import dev.skep.api.model.ProxyService;
 import dev.skep.api.model.Route;
-import dev.skep.api.Bytes;
 import dev.skep.api.wire.agent.NodeNetworks.Backend;
 import dev.skep.api.wire.agent.ProxyConfig.VirtualHost;
 import dev.skep.api.wire.agent.SessionMessage.Payload;
@@ -78,7 +78,8 @@ class WildcardHostsIT {
   private Payload certificate(String name, String keyType) throws IOException {
     String script = "cd \"$0\"; openssl req -x509 -newkey $2 -nodes -subj /CN=$1 -keyout k -out c";
     Command.of("sh", "-ec", script, directory.toString(), name, keyType).run(TIMEOUT).orThrow();
-    String pem = Files.readString(directory.resolve("c")) + Files.readString(directory.resolve("k"));
+    String pem =
+        Files.readString(directory.resolve("c")) + Files.readString(directory.resolve("k"));
     return new Payload(RenderedConfig.hash(pem), Bytes.utf8(pem));
   }
 

@@ -55,8 +55,8 @@ public record ServiceLimits(ClusterState state, Access access, Map<Id, Resource>
 
   /**
    * A route receives the cookies of its host, so a deployer can add one to the host of another
-   * stack only if the host is one of the deployer's domains. The same applies to a host that it
-   * would take from another stack's wildcard, and to a wildcard, which takes all unused hosts.
+   * stack only if the host is one of the deployer's domains. It also needs a domain to take a host
+   * from another stack's wildcard, and to add a wildcard, which takes all unused hosts.
    */
   private Optional<String> checkRoute(ServiceSpec spec, Route route) {
     if (!access.domains().isEmpty()) {

@@ -1,11 +1,11 @@
 package dev.skep.api.model;
 
-import org.jspecify.annotations.Nullable;
-import java.util.Map;
-import java.util.Collection;
 import dev.skep.api.Withers;
 import dev.skep.api.value.Immutable;
+import java.util.Collection;
 import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The settings of the proxy that serves all {@link Route routes}. A cluster has at most one, and

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * (docs/guides/https.md). A request matches the route of its host that has the longest path.
  *
  * @param host the lowercase DNS name, or a wildcard such as {@code *.example.com}. A wildcard
- *     matches the names that have one label in its place and no route of their own.
+ *     matches one label, and applies only to names without an exact route.
  * @param path the path prefix, which matches whole segments. It is {@code /} or has no trailing
  *     slash.
  * @param port the port on which the tasks listen, or 0 for a redirect

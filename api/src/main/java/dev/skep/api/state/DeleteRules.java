@@ -1,9 +1,9 @@
 package dev.skep.api.state;
 
-import dev.skep.api.model.Ingress;
 import dev.skep.api.Id;
 import dev.skep.api.model.Blob;
 import dev.skep.api.model.Config;
+import dev.skep.api.model.Ingress;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Resource;

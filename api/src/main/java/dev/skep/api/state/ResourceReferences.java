@@ -1,7 +1,7 @@
 package dev.skep.api.state;
 
-import dev.skep.api.model.Ingress;
 import dev.skep.api.Id;
+import dev.skep.api.model.Ingress;
 import dev.skep.api.model.Resource;
 import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.Service;
@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Finds the services that refer to a network, secret, or config, and the backups and the Ingress
- * that refer to a secret. The state machine, garbage collection, and admission all use this class to decide whether
- * such an object can be deleted.
+ * that refer to a secret. The state machine, garbage collection, and admission all use this class
+ * to decide whether such an object can be deleted.
  *
  * <p>It scans all retained service revisions. The query is rare, and an index would slow down every
  * commit.

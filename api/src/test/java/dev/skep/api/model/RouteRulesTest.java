@@ -26,7 +26,8 @@ class RouteRulesTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"a", "localhost", "1.a-b.example.com", "xn--bcher-kva.example", "*.a.test"})
+  @ValueSource(
+      strings = {"a", "localhost", "1.a-b.example.com", "xn--bcher-kva.example", "*.a.test"})
   void acceptsDnsNames(String host) {
     assertThat(violated(ROUTE.withHost(host))).isEmpty();
   }

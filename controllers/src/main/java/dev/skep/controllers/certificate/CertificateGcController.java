@@ -1,9 +1,9 @@
 package dev.skep.controllers.certificate;
 
 import dev.skep.api.model.Ingress;
-import dev.skep.api.state.CertificateNames;
 import dev.skep.api.model.RouteCertificate;
 import dev.skep.api.model.Service;
+import dev.skep.api.state.CertificateNames;
 import dev.skep.api.state.CertificateSource;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;

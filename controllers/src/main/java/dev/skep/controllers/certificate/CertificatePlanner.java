@@ -1,14 +1,14 @@
 package dev.skep.controllers.certificate;
 
-import dev.skep.api.model.Resource;
-import dev.skep.api.state.CertificateNames;
 import dev.skep.api.model.ProxyService;
+import dev.skep.api.model.Resource;
 import dev.skep.api.model.Route;
 import dev.skep.api.model.RouteCertificate;
 import dev.skep.api.model.RouteCertificate.Failure;
 import dev.skep.api.model.RouteCertificate.Issued;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.Task;
+import dev.skep.api.state.CertificateNames;
 import dev.skep.api.state.CertificateSource;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.Kind;
@@ -152,6 +152,19 @@ public final class CertificatePlanner {
             lifetime.warnAt());
   }
 
+  /**
+   * Returns whether an order has failed with settings that have changed since it began. Such a
+   * failure must not be stored, because its backoff would delay the corrected order.
+   *
+   * @param planned the state in which the order began
+   */
+  public static boolean isOutdated(
+      Failure failure, String name, ClusterState planned, ClusterState state) {
+    return CertificateSource.isAcme(failure.source())
+        && !failure.reason().equals(Failure.RATE_LIMITED)
+        && !settingsOf(planned, name).toList().equals(settingsOf(state, name).toList());
+  }
+
   /** Returns the current and future steps of a certificate, in order of precedence. */
   private List<Step> stepsOf(String name) {
     String source = CertificateSource.of(state, name).orElse(null);
@@ -183,7 +196,9 @@ public final class CertificatePlanner {
                 ? obtainAt.map(at -> new Step(Action.ORDER_WITH_DNS, at))
                 : obtainAt.flatMap(at -> obtainStep(issuer, at)),
             issued.map(Issued::warnAt).map(at -> new Step(Action.WARN, at)),
-            checkAt.filter(_ -> proxyRunning || usesDns).map(at -> new Step(Action.CHECK_RENEWAL, at)))
+            checkAt
+                .filter(_ -> proxyRunning || usesDns)
+                .map(at -> new Step(Action.CHECK_RENEWAL, at)))
         .flatMap(Optional::stream)
         .toList();
   }
@@ -212,7 +227,8 @@ public final class CertificatePlanner {
       boolean mayBeFixed =
           issuer == Route.Issuer.ACME
               && !failure.reason().equals(Failure.RATE_LIMITED)
-              && settingsOf(record).anyMatch(it -> it.meta().version() > record.meta().version());
+              && settingsOf(state, record.meta().name())
+                  .anyMatch(it -> it.meta().version() > record.meta().version());
       return mayBeFixed ? IMMEDIATELY : failure.retryAt();
     } else if (record.order() != null || issued == null || !issued.source().equals(source)) {
       return IMMEDIATELY;
@@ -221,10 +237,10 @@ public final class CertificatePlanner {
   }
 
   /** Returns the objects whose change can correct a failed order. */
-  private Stream<Resource> settingsOf(RouteCertificate record) {
+  private static Stream<Resource> settingsOf(ClusterState state, String name) {
     Stream<Resource> credentials =
         state.ingress().acme().secrets().stream()
-            .filter(_ -> CertificateNames.usesDns(record.meta().name()))
+            .filter(_ -> CertificateNames.usesDns(name))
             .flatMap(secret -> state.idByName(Kind.SECRET, secret).stream())
             .flatMap(id -> state.resource(Kind.SECRET, id).stream());
     return Stream.concat(state.resources(Kind.INGRESS), credentials);

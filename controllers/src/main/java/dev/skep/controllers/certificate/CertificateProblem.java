@@ -94,9 +94,15 @@ public record CertificateProblem(Reason reason, String message, @Nullable Instan
     Instant retryAt =
         switch (reason) {
           case INVALID_CERTIFICATE -> notBefore;
-          case ORDER_FAILED, DNS_PROVIDER_FAILED -> after(rejectionDelay(rejections, served, now), now);
+          case ORDER_FAILED, DNS_PROVIDER_FAILED ->
+              after(rejectionDelay(rejections, served, now), now);
           case RATE_LIMITED -> after(notBefore == null ? RATE_LIMIT_DELAY : retry, now);
-          case DNS_NOT_FOUND, HOST_UNREACHABLE, WRONG_SERVER, ACME_UNAVAILABLE, LEGO_UNAVAILABLE, INTERNAL_ERROR ->
+          case DNS_NOT_FOUND,
+              HOST_UNREACHABLE,
+              WRONG_SERVER,
+              ACME_UNAVAILABLE,
+              LEGO_UNAVAILABLE,
+              INTERNAL_ERROR ->
               after(retry, now);
         };
     String text = Strings.storedLine(message, MAX_MESSAGE_LENGTH);

@@ -1,9 +1,9 @@
 package dev.skep.controllers.gc;
 
-import dev.skep.api.model.Ingress;
 import dev.skep.api.Id;
 import dev.skep.api.model.ApplySet;
 import dev.skep.api.model.ApplySet.Member;
+import dev.skep.api.model.Ingress;
 import dev.skep.api.model.Resource;
 import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.Service;

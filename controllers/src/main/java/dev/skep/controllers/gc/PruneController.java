@@ -1,8 +1,7 @@
 package dev.skep.controllers.gc;
 
-import java.util.Collection;
-import dev.skep.api.model.Ingress;
 import dev.skep.api.Id;
+import dev.skep.api.model.Ingress;
 import dev.skep.api.model.Resource;
 import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.Service;
@@ -20,6 +19,7 @@ import dev.skep.controllers.Observations;
 import dev.skep.controllers.Plan;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;

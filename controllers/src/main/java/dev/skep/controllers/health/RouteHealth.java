@@ -1,6 +1,5 @@
 package dev.skep.controllers.health;
 
-import dev.skep.api.state.CertificateNames;
 import static dev.skep.controllers.health.RouteCondition.degraded;
 import static dev.skep.controllers.health.RouteCondition.failed;
 import static dev.skep.controllers.health.RouteCondition.pending;
@@ -15,6 +14,7 @@ import dev.skep.api.model.RouteCertificate.Failure;
 import dev.skep.api.model.RouteCertificate.Issued;
 import dev.skep.api.model.Secret;
 import dev.skep.api.model.Service;
+import dev.skep.api.state.CertificateNames;
 import dev.skep.api.state.CertificateSource;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.ServiceRoute;

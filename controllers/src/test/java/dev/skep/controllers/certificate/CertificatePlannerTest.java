@@ -1,8 +1,5 @@
 package dev.skep.controllers.certificate;
 
-import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.ParameterizedTest;
-import dev.skep.api.state.CertificateNames;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.Bytes;
@@ -14,6 +11,7 @@ import dev.skep.api.model.Route;
 import dev.skep.api.model.RouteCertificate;
 import dev.skep.api.model.RouteCertificate.Failure;
 import dev.skep.api.model.RouteCertificate.Issued;
+import dev.skep.api.state.CertificateNames;
 import dev.skep.api.state.CertificateSource;
 import dev.skep.api.state.Samples;
 import dev.skep.api.value.TaskState;
@@ -30,6 +28,8 @@ import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests when certificates are obtained, renewed and deleted. */
 class CertificatePlannerTest {
@@ -275,7 +275,8 @@ class CertificatePlannerTest {
   private void listForDns(String... hosts) {
     configure(
         Ingress.Acme.DEFAULTS.withDns(
-            new Ingress.DnsChallenge("exec", List.of(hosts), Map.of(), Map.of(), List.of(), "lego")));
+            new Ingress.DnsChallenge(
+                "exec", List.of(hosts), Map.of(), Map.of(), List.of(), "lego")));
   }
 
   private Verdict review(Route.Issuer issuer, int from, int until, @Nullable Issued served) {

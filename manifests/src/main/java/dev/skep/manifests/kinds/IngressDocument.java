@@ -1,16 +1,16 @@
 package dev.skep.manifests.kinds;
 
-import dev.skep.api.value.Strings;
-import java.util.Map;
 import dev.skep.api.intent.DesiredIngress;
 import dev.skep.api.model.Ingress;
 import dev.skep.api.validation.rules.ConstraintSyntax;
 import dev.skep.api.validation.rules.RouteRules;
 import dev.skep.api.value.ImageName;
+import dev.skep.api.value.Strings;
 import dev.skep.api.value.WebhookUrl;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.manifests.tree.Fields;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Pattern;
 

@@ -1,16 +1,15 @@
 package dev.skep.server.e2e;
 
-import dev.skep.testbed.process.Prerequisites;
-import dev.skep.testbed.process.ProcessSpec;
-import dev.skep.testbed.HostProcess;
-import java.util.stream.Stream;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.server.e2e.RouteClient.RouteReply;
 import dev.skep.testbed.ExampleImages;
 import dev.skep.testbed.Host;
+import dev.skep.testbed.HostProcess;
 import dev.skep.testbed.HostedAcmeServer;
 import dev.skep.testbed.process.ExecResult;
+import dev.skep.testbed.process.Prerequisites;
+import dev.skep.testbed.process.ProcessSpec;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpVersion;
 import java.io.IOException;
@@ -23,6 +22,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer.OrderAnnotation;
@@ -178,7 +178,8 @@ class AcmeChallengesIT {
   void wildcardIsIssuedSharedAndRenewed() throws Exception {
     setSecret("update", "key", RIGHT_KEY);
     RouteReply first = awaitReply(ANY, _ -> true);
-    assertThat(first.certificate().getSubjectAlternativeNames()).hasToString("[[2, *.example.com]]");
+    assertThat(first.certificate().getSubjectAlternativeNames())
+        .hasToString("[[2, *.example.com]]");
 
     apply(
             "api",
@@ -230,7 +231,8 @@ class AcmeChallengesIT {
         .doesNotContain(RIGHT_KEY, "PRIVATE KEY");
 
     cluster.daemon(host).terminate();
-    cluster.await("the container's removal", () -> !host.docker("inspect", "skep-lego").succeeded());
+    cluster.await(
+        "the container's removal", () -> !host.docker("inspect", "skep-lego").succeeded());
   }
 
   /** lego waits for one polling interval before it looks for the record. */

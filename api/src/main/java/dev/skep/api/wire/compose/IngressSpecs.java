@@ -1,10 +1,10 @@
 package dev.skep.api.wire.compose;
 
-import org.jspecify.annotations.Nullable;
 import dev.skep.api.model.Ingress;
 import dev.skep.api.wire.json.JsonObjectBuilder;
 import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.Tree;
+import org.jspecify.annotations.Nullable;
 
 /** Converts the proxy's settings to the {@code spec} of an Ingress manifest. */
 public final class IngressSpecs {

@@ -1,13 +1,13 @@
 package dev.skep.server.cluster.dispatcher;
 
 import dev.skep.api.Bytes;
-import dev.skep.server.cluster.pki.TemporaryCertificate;
 import dev.skep.api.Id;
 import dev.skep.api.model.ProxyService;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Revision;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.SlotKey;
+import dev.skep.server.cluster.pki.TemporaryCertificate;
 import dev.skep.server.cluster.store.Decryptor;
 import java.util.Map;
 import java.util.Optional;

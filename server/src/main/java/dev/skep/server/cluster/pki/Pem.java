@@ -1,7 +1,5 @@
 package dev.skep.server.cluster.pki;
 
-import org.bouncycastle.asn1.sec.SECObjectIdentifiers;
-import java.security.interfaces.ECPrivateKey;
 import dev.skep.api.value.SealedValue;
 import dev.skep.api.wire.codec.ApiCodec;
 import java.io.ByteArrayInputStream;
@@ -14,10 +12,12 @@ import java.security.GeneralSecurityException;
 import java.security.PrivateKey;
 import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
+import java.security.interfaces.ECPrivateKey;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
+import org.bouncycastle.asn1.sec.SECObjectIdentifiers;
 import org.bouncycastle.util.io.pem.PemObject;
 import org.bouncycastle.util.io.pem.PemReader;
 import org.bouncycastle.util.io.pem.PemWriter;

@@ -12,8 +12,8 @@ import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
 
 /**
  * A self-signed certificate for no host, which no client trusts. It lets the proxy complete the TLS
- * handshake of a CDN that forwards an HTTP-01 challenge over HTTPS. It is never stored, so it cannot
- * affect the condition of a route.
+ * handshake of a CDN that forwards an HTTP-01 challenge over HTTPS. It is never stored, so it
+ * cannot affect the condition of a route.
  *
  * @param certificate the PEM certificate
  * @param key its PEM private key

@@ -1,12 +1,10 @@
 package dev.skep.server.leader.certificate;
 
-import java.util.Set;
-import dev.skep.server.leader.volume.NodeVolumes;
-import dev.skep.api.Id;
-import dev.skep.api.state.CertificateNames;
 import dev.skep.admission.certificate.CertificateAdmission;
 import dev.skep.admission.certificate.CertificateAttempt;
+import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.api.Bytes;
+import dev.skep.api.Id;
 import dev.skep.api.model.AcmeAccount;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.ContainerSpec.FileReference;
@@ -15,6 +13,7 @@ import dev.skep.api.model.Route;
 import dev.skep.api.model.RouteCertificate;
 import dev.skep.api.model.RouteCertificate.Failure;
 import dev.skep.api.model.RouteCertificate.Issued;
+import dev.skep.api.state.CertificateNames;
 import dev.skep.api.state.CertificateSource;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.store.StoreException;
@@ -33,6 +32,7 @@ import dev.skep.server.cluster.pki.Pem;
 import dev.skep.server.cluster.store.AdmissionFunction;
 import dev.skep.server.cluster.store.ClusterAccess;
 import dev.skep.server.leader.runtime.TermContext;
+import dev.skep.server.leader.volume.NodeVolumes;
 import java.nio.charset.StandardCharsets;
 import java.security.KeyPair;
 import java.security.PrivateKey;
@@ -44,6 +44,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -63,7 +64,9 @@ final class CertificateAction {
   /** How long the proxies get to load a new route if no self-check confirms that they have. */
   private static final Duration PROPAGATION_DELAY = Duration.ofSeconds(3);
 
-  /** How long to wait for the start of a validity period that lego's certificate has not reached. */
+  /**
+   * How long to wait for the start of a validity period that lego's certificate has not reached.
+   */
   private static final Duration MAX_CLOCK_SKEW = Duration.ofMinutes(5);
 
   /**
@@ -138,7 +141,9 @@ final class CertificateAction {
     Failure failure =
         problem.toFailure(attempt.source(), attempt.failure(), attempt.issued(), now());
     submit((state, request) ->
-        CertificateAdmission.failed(state, request, attempt, failure, problem.keepsOrder()));
+        CertificatePlanner.isOutdated(failure, attempt.name(), planned, state)
+            ? new TransactionBuilder(request, RouteCertificate.EVENT_SOURCE).build()
+            : CertificateAdmission.failed(state, request, attempt, failure, problem.keepsOrder()));
   }
 
   private void createAccount() throws InterruptedException {

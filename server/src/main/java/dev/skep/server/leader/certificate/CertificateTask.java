@@ -1,16 +1,15 @@
 package dev.skep.server.leader.certificate;
 
-import dev.skep.server.leader.volume.NodeVolumes;
 import dev.skep.api.Id;
-import dev.skep.api.model.Secret;
-import dev.skep.api.state.CertificateNames;
 import dev.skep.api.model.AcmeAccount;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.Ingress;
 import dev.skep.api.model.ProxyService;
 import dev.skep.api.model.RouteCertificate;
+import dev.skep.api.model.Secret;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.Task;
+import dev.skep.api.state.CertificateNames;
 import dev.skep.api.state.CertificateSource;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
@@ -21,6 +20,7 @@ import dev.skep.server.leader.runtime.ConcurrencyLimit;
 import dev.skep.server.leader.runtime.LeaderTask;
 import dev.skep.server.leader.runtime.NextStep;
 import dev.skep.server.leader.runtime.TermContext;
+import dev.skep.server.leader.volume.NodeVolumes;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Optional;

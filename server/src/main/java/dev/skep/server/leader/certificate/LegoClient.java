@@ -2,17 +2,17 @@ package dev.skep.server.leader.certificate;
 
 import dev.skep.agent.runtime.ContainerRunner;
 import dev.skep.agent.runtime.RegistryCredentials;
-import dev.skep.api.value.RegistryLogin;
-import dev.skep.server.cluster.store.ClusterAccess;
-import dev.skep.server.cluster.store.SecretText;
-import dev.skep.api.state.ClusterState;
 import dev.skep.api.Bytes;
 import dev.skep.api.Id;
-import dev.skep.server.leader.volume.NodeVolumes;
-import dev.skep.server.leader.volume.VolumeException;
 import dev.skep.api.model.Ingress;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.value.RegistryLogin;
 import dev.skep.controllers.certificate.CertificateProblem.Reason;
 import dev.skep.server.cluster.pki.Pem;
+import dev.skep.server.cluster.store.ClusterAccess;
+import dev.skep.server.cluster.store.SecretText;
+import dev.skep.server.leader.volume.NodeVolumes;
+import dev.skep.server.leader.volume.VolumeException;
 import java.io.IOException;
 import java.io.StringWriter;
 import java.io.UncheckedIOException;
@@ -101,8 +101,8 @@ final class LegoClient {
     Bytes content =
         cluster
             .readSecret(name)
-            .orElseThrow(
-                () -> unavailable(subject + " does not exist; create it with 'skep secret create'"));
+            .orElseThrow(() ->
+                unavailable(subject + " does not exist; create it with 'skep secret create'"));
     return SecretText.of(content)
         .orElseThrow(() -> unavailable(subject + " must contain text in UTF-8"));
   }

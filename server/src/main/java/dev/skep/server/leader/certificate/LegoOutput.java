@@ -35,7 +35,8 @@ final class LegoOutput {
    * word that is not the name of a variable.
    */
   private static final Pattern OPAQUE =
-      Pattern.compile("(?<=\\?)[^\\s\"]+|(?<=://)[^\\s/]+(?=@)|(?![A-Z0-9]+_[A-Z0-9_]+\\b)(?<![\\w+=-])[\\w+=-]{24,}");
+      Pattern.compile(
+          "(?<=\\?)[^\\s\"]+|(?<=://)[^\\s/]+(?=@)|(?![A-Z0-9]+_[A-Z0-9_]+\\b)(?<![\\w+=-])[\\w+=-]{24,}");
 
   private LegoOutput() {}
 
@@ -78,7 +79,9 @@ final class LegoOutput {
             .formatted(dns.provider(), excerpt));
   }
 
-  /** Returns the start of a text without credentials. A provider's errors can quote its requests. */
+  /**
+   * Returns the start of an error without credentials. A provider's errors can quote its requests.
+   */
   static String redact(String output, Collection<String> secrets) {
     String text = output.substring(0, Math.min(output.length(), MAX_EXCERPT_LENGTH));
     BitSet hidden = new BitSet();

@@ -1,10 +1,10 @@
 package dev.skep.server.ops.view;
 
-import dev.skep.api.state.CertificateNames;
 import dev.skep.api.model.Route;
 import dev.skep.api.model.RouteCertificate;
 import dev.skep.api.model.RouteCertificate.Issued;
 import dev.skep.api.model.Service;
+import dev.skep.api.state.CertificateNames;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.ServiceRoute;
 import dev.skep.api.wire.rest.RouteView;
@@ -41,7 +41,8 @@ public final class RouteViews {
     ClusterState state = health.state();
     Route route = entry.route();
     RouteCondition condition = health.of(entry);
-    Optional<Issued> issued = CertificateNames.servedFor(state, route).map(RouteCertificate::issued);
+    Optional<Issued> issued =
+        CertificateNames.servedFor(state, route).map(RouteCertificate::issued);
     return new RouteView(
         route.name(),
         state.ingress().url(route),

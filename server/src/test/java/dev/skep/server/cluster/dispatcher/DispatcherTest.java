@@ -1,6 +1,5 @@
 package dev.skep.server.cluster.dispatcher;
 
-import java.util.stream.Stream;
 import static dev.skep.server.cluster.dispatcher.ClusterFixture.M1;
 import static dev.skep.server.cluster.dispatcher.ClusterFixture.M2;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -77,6 +76,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 

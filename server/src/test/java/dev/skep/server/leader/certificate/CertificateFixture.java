@@ -1,6 +1,5 @@
 package dev.skep.server.leader.certificate;
 
-import dev.skep.server.leader.volume.FakeVolumeStore;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -32,6 +31,7 @@ import dev.skep.server.cluster.pki.Pem;
 import dev.skep.server.cluster.store.AdmissionFunction;
 import dev.skep.server.cluster.store.ClusterAccess;
 import dev.skep.server.leader.runtime.TestLeader;
+import dev.skep.server.leader.volume.FakeVolumeStore;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;

@@ -55,6 +55,7 @@ class DnsChallengeTest implements ContainerRunner {
   private final ClusterCa ca = ClusterCa.create(Instant.now(), new SecureRandom());
   private final BlockingQueue<Request> runs = new LinkedBlockingQueue<>();
   private final Semaphore canceled = new Semaphore(0);
+  private final Semaphore mayFinish = new Semaphore(0);
   private volatile boolean hangs;
 
   DnsChallengeTest() throws IOException, GeneralSecurityException {}
@@ -102,6 +103,20 @@ class DnsChallengeTest implements ContainerRunner {
     assertThat(canceled.tryAcquire(30, TimeUnit.SECONDS)).isTrue();
     hangs = false;
     leader.elect();
+    awaitSuccessorOf("");
+    assertThat(leader.events()).containsExactly("CertificateIssued");
+  }
+
+  @Test
+  void secretThatIsCorrectedDuringARunCausesNoBackoff() throws InterruptedException {
+    hangs = true;
+    leader.secret("token", "hunter2");
+    configure();
+    assertThat(runs.poll(30, TimeUnit.SECONDS)).isNotNull();
+
+    hangs = false;
+    leader.secret("token", TOKEN);
+    mayFinish.release();
     awaitSuccessorOf("");
     assertThat(leader.events()).containsExactly("CertificateIssued");
   }
@@ -172,7 +187,7 @@ class DnsChallengeTest implements ContainerRunner {
     runs.add(request);
     if (waits) {
       try {
-        new Semaphore(0).acquire();
+        mayFinish.acquire();
       } catch (InterruptedException e) {
         canceled.release();
         throw new RuntimeFailure.Unavailable("interrupted", e);
@@ -181,7 +196,8 @@ class DnsChallengeTest implements ContainerRunner {
     String token = request.environment().getOrDefault("TOKEN", "");
     return token.equals(TOKEN)
         ? new Exit(0, sign(request.environment().getOrDefault("SKEP_REQUEST", "")), "")
-        : new Exit(1, "", "2026/01/01 00:00:00 [INFO] solving\n2026/01/01 00:00:01 bad token " + token);
+        : new Exit(
+            1, "", "2026/01/01 00:00:00 [INFO] solving\n2026/01/01 00:00:01 bad token " + token);
   }
 
   private String sign(String pem) {

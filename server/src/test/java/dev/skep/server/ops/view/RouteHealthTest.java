@@ -1,6 +1,5 @@
 package dev.skep.server.ops.view;
 
-import dev.skep.api.state.CertificateNames;
 import static dev.skep.api.state.Samples.id;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -24,6 +23,7 @@ import dev.skep.api.model.Secret;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.PublishedPort;
 import dev.skep.api.model.Task;
+import dev.skep.api.state.CertificateNames;
 import dev.skep.api.state.CertificateSource;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
