@@ -66,6 +66,16 @@ record FrontendSection(
       if !has_path || special dot_segment || special ambiguous
       """;
 
+  /** A host that has routes never uses those of a wildcard, even for the paths that it lacks. */
+  private static final String WILDCARD_RULES =
+      """
+        acl exact_host var(txn.issuer) -m found
+        http-request set-var(txn.vhost) 'var(txn.host),regsub("^[a-z0-9_-]+[.]","*.")' \
+      if !exact_host
+        http-request set-var(txn.issuer) var(txn.vhost),map_str(%s) if !exact_host
+        http-request unset-var(txn.issuer) if { var(txn.host) -m beg * }
+      """;
+
   String render() {
     return "\nfrontend routes\n"
         + listeners()
@@ -174,15 +184,20 @@ record FrontendSection(
         .orElse(Ingress.Spec.DEFAULTS.httpPort());
   }
 
-  /** The host must match exactly, so that a Host header cannot supply a part of the path. */
+  /**
+   * Sets {@code txn.vhost} to the host whose routes apply. The whole host must match, so that a
+   * Host header cannot supply a part of the path.
+   */
   private String hostRules() {
+    boolean hasWildcard = config.hosts().stream().anyMatch(host -> Route.isWildcard(host.name()));
     return """
       http-request set-var(txn.host) 'req.fhdr(host),lower,regsub("[.]?(:[0-9]+)?$","")'
+      http-request set-var(txn.vhost) var(txn.host)
       http-request set-var(txn.issuer) var(txn.host),map_str(%s)
-      http-request return status 404 content-type text/plain string "404 route not found\\n" \
+    %s  http-request return status 404 content-type text/plain string "404 route not found\\n" \
     unless { var(txn.issuer) -m found }
     """
-        .formatted(hosts);
+        .formatted(hosts, hasWildcard ? WILDCARD_RULES.formatted(hosts) : "");
   }
 
   /** Responds to HTTP-01 challenges without any state (RFC 8555, section 8.3). */
@@ -200,7 +215,7 @@ record FrontendSection(
 
   private String redirectAndRoute() {
     boolean defaultPort = config.httpsPort() == Ingress.Spec.DEFAULTS.httpsPort();
-    String backend = "var(txn.host),concat(,txn.path,/),map_beg(%s)".formatted(routes);
+    String backend = "var(txn.vhost),concat(,txn.path,/),map_beg(%s)".formatted(routes);
     String timeout = "%s,map_str_int(%s)".formatted(backend, clientTimeouts);
     return """
       http-request redirect location https://%%[var(txn.host)]%1$s%%[pathq] code 308 \

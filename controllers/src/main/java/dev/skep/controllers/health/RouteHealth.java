@@ -16,6 +16,7 @@ import dev.skep.api.model.RouteCertificate.Failure;
 import dev.skep.api.model.RouteCertificate.Issued;
 import dev.skep.api.model.Secret;
 import dev.skep.api.model.Service;
+import dev.skep.api.state.CertificateNames;
 import dev.skep.api.state.CertificateSource;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.ServiceRoute;
@@ -87,12 +88,22 @@ public final class RouteHealth {
   }
 
   private Optional<RouteCondition> certificate(Route route) {
-    Optional<RouteCertificate> stored = state.certificate(route.host());
-    String source = CertificateSource.of(state, route.host()).orElse("");
+    String name = CertificateNames.neededBy(state, route);
+    Optional<RouteCertificate> stored = state.certificate(name);
+    String source = CertificateSource.of(state, name).orElse("");
     Instant since = stored.map(found -> found.meta().updatedAt()).orElse(state.time());
-    @Nullable Issued issued = stored.map(RouteCertificate::issued).orElse(null);
+    @Nullable Issued issued =
+        CertificateNames.servedFor(state, route).map(RouteCertificate::issued).orElse(null);
     Optional<Failure> failure =
         stored.map(RouteCertificate::failure).filter(last -> last.source().equals(source));
+    if (CertificateSource.lacksDnsProvider(state, route)) {
+      String message = CertificateSource.describeMissingProvider(route.host());
+      Instant created = created(route.host());
+      return Optional.of(
+          issued != null && cluster.now().isBefore(issued.notAfter())
+              ? degraded("DnsProviderMissing", message, created)
+              : failed("DnsProviderMissing", message, created));
+    }
     boolean own = route.issuer() == Route.Issuer.USER;
     String replace = "update the secrets of tls_certificate and tls_key";
     if (issued != null && !cluster.now().isBefore(issued.notAfter())) {
@@ -120,6 +131,10 @@ public final class RouteHealth {
       return Optional.of(degraded("CertificateExpiring", message, issued.renewAt()));
     }
     return Optional.empty();
+  }
+
+  private Instant created(String host) {
+    return state.service(state.routes(host).getFirst().service()).orElseThrow().meta().createdAt();
   }
 
   private static String describe(Failure failure) {

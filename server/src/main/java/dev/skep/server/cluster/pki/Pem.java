@@ -12,10 +12,12 @@ import java.security.GeneralSecurityException;
 import java.security.PrivateKey;
 import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
+import java.security.interfaces.ECPrivateKey;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
+import org.bouncycastle.asn1.sec.SECObjectIdentifiers;
 import org.bouncycastle.util.io.pem.PemObject;
 import org.bouncycastle.util.io.pem.PemReader;
 import org.bouncycastle.util.io.pem.PemWriter;
@@ -48,6 +50,20 @@ public final class Pem {
    */
   public static String of(PrivateKey key) {
     return encodeBlock(KEY, key.getEncoded());
+  }
+
+  /** Encodes a key from {@link EcKeys} in SEC 1 format, for programs that cannot read PKCS #8. */
+  public static String sec1(PrivateKey key) {
+    ECPrivateKey ec = (ECPrivateKey) key;
+    try {
+      return encodeBlock(
+          "EC " + KEY,
+          new org.bouncycastle.asn1.sec.ECPrivateKey(
+                  ec.getParams().getOrder().bitLength(), ec.getS(), SECObjectIdentifiers.secp256r1)
+              .getEncoded());
+    } catch (IOException e) {
+      throw new UncheckedIOException("cannot encode the private key", e);
+    }
   }
 
   /** Encodes an encrypted value as PEM. */

@@ -4,6 +4,7 @@ import dev.skep.api.model.Route;
 import dev.skep.api.model.RouteCertificate;
 import dev.skep.api.model.RouteCertificate.Issued;
 import dev.skep.api.model.Service;
+import dev.skep.api.state.CertificateNames;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.ServiceRoute;
 import dev.skep.api.wire.rest.RouteView;
@@ -41,10 +42,7 @@ public final class RouteViews {
     Route route = entry.route();
     RouteCondition condition = health.of(entry);
     Optional<Issued> issued =
-        state
-            .certificate(route.host())
-            .filter(_ -> route.issuer() != Route.Issuer.NONE)
-            .map(RouteCertificate::issued);
+        CertificateNames.servedFor(state, route).map(RouteCertificate::issued);
     return new RouteView(
         route.name(),
         state.ingress().url(route),

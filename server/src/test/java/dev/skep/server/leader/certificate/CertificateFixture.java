@@ -31,6 +31,7 @@ import dev.skep.server.cluster.pki.Pem;
 import dev.skep.server.cluster.store.AdmissionFunction;
 import dev.skep.server.cluster.store.ClusterAccess;
 import dev.skep.server.leader.runtime.TestLeader;
+import dev.skep.server.leader.volume.FakeVolumeStore;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
@@ -68,6 +69,7 @@ final class CertificateFixture implements AutoCloseable {
   private final TestLeader leader = new TestLeader(clock);
   final ClusterAccess access = leader.access();
   final HttpServer proxy;
+  final FakeVolumeStore engine = new FakeVolumeStore(_ -> {});
 
   /** The names that the leader cannot resolve. */
   final Set<String> unknownHosts = ConcurrentHashMap.newKeySet();
@@ -102,7 +104,10 @@ final class CertificateFixture implements AutoCloseable {
             new Mutation.ReportTask(
                 task.id(), Samples.id("n"), Task.Status.of(TaskState.RUNNING, "started"))));
     HostSelfCheck check = new HostSelfCheck(this::resolve, Duration.ofMillis(300));
-    leader.run(new CertificateTask(new CertificateAction.Dependencies(clock, random, check)));
+    leader.run(
+        new CertificateTask(
+            new CertificateAction.Dependencies(
+                clock, random, check, Samples.id("n"), _ -> engine)));
   }
 
   private void respond(HttpExchange exchange) throws IOException {
@@ -140,7 +145,10 @@ final class CertificateFixture implements AutoCloseable {
   }
 
   Ingress.Acme configure(String directory, String ca) {
-    Ingress.Acme acme = new Ingress.Acme(directory, "ops@example.com", ca, true);
+    return configure(new Ingress.Acme(directory, "ops@example.com", ca, true));
+  }
+
+  Ingress.Acme configure(Ingress.Acme acme) {
     Ingress.Spec spec =
         Ingress.Spec.DEFAULTS.withHttpPort(proxy.getAddress().getPort()).withAcme(acme);
     put(new Ingress(Metadata.of(Samples.id("ingress"), Ingress.NAME, Map.of()), spec));
