@@ -304,7 +304,10 @@ final class DependencyInvariant implements Invariant {
                     .allMatch(constraint -> PlacementInvariant.matches(constraint, node)))
             .map(node -> SlotKey.forNode(node.id()));
     Stream<SlotKey> used =
-        state.tasksOfService(service.id()).filter(Task::shouldRun).map(Task::slotKey);
+        state
+            .tasksOfService(service.id())
+            .filter(task -> task.shouldRun() && !state.awaitsNode(task))
+            .map(Task::slotKey);
     return Stream.concat(eligible, used).collect(Collectors.toSet());
   }
 

@@ -47,6 +47,7 @@ final class Invariants {
             new PlacementInvariant(),
             new VolumeInvariant(),
             new LostNodeInvariant(eventQueue),
+            new GlobalTaskInvariant(),
             new ConstraintEnforcementInvariant(eventQueue),
             new StartDeadlineInvariant(eventQueue),
             new FailureDetectionInvariant(),

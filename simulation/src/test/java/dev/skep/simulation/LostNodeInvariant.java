@@ -118,6 +118,7 @@ final class LostNodeInvariant implements Invariant {
     return state
         .tasksOnNode(node)
         .filter(task -> task.shouldRun() && !task.state().isTerminal())
+        .filter(task -> !GlobalTaskInvariant.mustBeKept(state, task))
         .filter(task -> !PlacedTask.of(task, state).outlastsDrain())
         .filter(task -> !PlacedTask.of(task, state).awaitsSwitchover())
         .filter(task ->

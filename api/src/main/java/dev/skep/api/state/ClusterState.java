@@ -350,6 +350,14 @@ public final class ClusterState {
     return resources(Kind.BACKUP).map(ScheduledBackup.class::cast);
   }
 
+  /**
+   * Returns whether a task is in the slot of a node that is down. A global service keeps such a
+   * task in case it is still running, but does not count it or wait for it.
+   */
+  public boolean awaitsNode(Task task) {
+    return task.slotNode() != null && node(task.slotNode()).filter(Node::isDown).isPresent();
+  }
+
   /** Returns the proxy's settings, or the defaults if the cluster has no Ingress. */
   public Ingress.Spec ingress() {
     return findAll(Kind.INGRESS, Ingress.class)

@@ -33,11 +33,11 @@ final class ServiceConvergence {
     Set<SlotKey> desiredSlots = new HashSet<>();
     Set<SlotKey> convergedSlots = new HashSet<>();
     for (Task task : state.tasksOfService(service.id()).toList()) {
-      if (task.shouldRun()) {
+      if (task.shouldRun() && !state.awaitsNode(task)) {
         desiredSlots.add(task.slotKey());
       }
       if (matchingRevisions.contains(task.revision())
-          && (task.state() == TaskState.COMPLETE || isStable(task, spec, now))) {
+          && (task.state() == TaskState.COMPLETE || (isStable(task, spec, now) && !state.awaitsNode(task)))) {
         convergedSlots.add(task.slotKey());
       }
     }

@@ -96,7 +96,7 @@ public final class CertificatePlanner {
     List<TaskState> proxies =
         proxy.stream()
             .flatMap(service -> state.tasksOfService(service.id()))
-            .filter(Task::shouldRun)
+            .filter(task -> task.shouldRun() && !state.awaitsNode(task))
             .map(Task::state)
             .toList();
     this.proxyRunning = proxies.contains(TaskState.RUNNING);

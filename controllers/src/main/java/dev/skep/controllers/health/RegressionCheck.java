@@ -237,6 +237,7 @@ public final class RegressionCheck {
                   isUnavailable(node)
                       || node.status().downTimes().stream().anyMatch(appliedAt::isBefore))
               .flatMap(node -> state.tasksOnNode(node.id()))
+              .filter(task -> !state.awaitsNode(task))
               .filter(task -> task.shouldRun() || !task.meta().updatedAt().isBefore(appliedAt))
               .map(Task::service)
               .distinct()
@@ -257,7 +258,7 @@ public final class RegressionCheck {
     return (!condition.is(HealthView.HEALTHY) && !condition.reason().equals(CRASH_LOOP))
         || state
             .tasksOfService(service.id())
-            .filter(Task::shouldRun)
+            .filter(task -> task.shouldRun() && !state.awaitsNode(task))
             .map(Task::node)
             .filter(Objects::nonNull)
             .flatMap(node -> state.node(node).stream())

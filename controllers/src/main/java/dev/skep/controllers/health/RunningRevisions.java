@@ -58,6 +58,7 @@ public record RunningRevisions(long whole, Map<Long, Integer> services) {
         state
             .tasksOfService(service.id())
             .filter(task -> !live.isJob() && task.shouldRun() && task.state() == TaskState.RUNNING)
+            .filter(task -> !state.awaitsNode(task))
             .map(Task::revision)
             .distinct()
             .flatMap(id -> state.serviceRevision(id).stream())

@@ -91,7 +91,7 @@ final class ServiceHealth {
           if (current || !spec.isJob()) {
             bySlot.computeIfAbsent(task.slotKey(), _ -> new ArrayList<>()).add(task);
           }
-          if (!current && !spec.isJob() && task.shouldRun()) {
+          if (!current && !spec.isJob() && task.shouldRun() && !state.awaitsNode(task)) {
             outdated.add(task);
           }
         });

@@ -134,11 +134,13 @@ public final class ServiceProgress {
   }
 
   /**
-   * Returns whether a global service's task was shut down because its node is no longer eligible.
-   * Such a slot does not count as missing.
+   * Returns whether a global service's task was shut down because its node is no longer eligible,
+   * or is on a node that is down. Such a slot does not count as missing.
    */
-  private static boolean isRemovedFromNode(List<Task> tasks) {
-    return tasks.stream().noneMatch(Task::shouldRun) && !SlotProgress.hasExited(tasks.getFirst());
+  private boolean isRemovedFromNode(List<Task> tasks) {
+    return tasks.stream().anyMatch(Task::shouldRun)
+        ? state.awaitsNode(tasks.getFirst())
+        : !SlotProgress.hasExited(tasks.getFirst());
   }
 
   private ProgressView view(Function<Task, TaskView> taskViews) {

@@ -39,7 +39,7 @@ public final class ServiceWaitReason {
     Map<Reason, Integer> reasons = new HashMap<>();
     state
         .tasksOfService(service.id())
-        .filter(Task::shouldRun)
+        .filter(task -> task.shouldRun() && !state.awaitsNode(task))
         .flatMap(task -> state.waitReason(task.id()).stream())
         .forEach(reason -> reasons.merge(reason, 1, Integer::sum));
     return reasons.entrySet().stream()

@@ -27,7 +27,12 @@ public record NodeEligibility(List<Constraint> constraints) {
    * and be neither down nor drained.
    */
   public boolean canKeepTask(Node node) {
-    return !node.evictsTasks() && constraints.stream().allMatch(c -> c.matches(node));
+    return !node.isDown() && canKeepTaskWhenUp(node);
+  }
+
+  /** Returns whether the node satisfies the constraints and is not drained. It may be down. */
+  public boolean canKeepTaskWhenUp(Node node) {
+    return !node.isDrained() && constraints.stream().allMatch(c -> c.matches(node));
   }
 
   /** Returns whether the node can receive a new or updated task. A paused node cannot. */
@@ -38,7 +43,7 @@ public record NodeEligibility(List<Constraint> constraints) {
   /** Returns whether a change to a node can affect its eligibility for any service. */
   public static boolean isAffectedBy(Node before, Node after) {
     return before.availability() != after.availability()
-        || before.evictsTasks() != after.evictsTasks()
+        || before.isDrained() != after.isDrained()
         || before.isDown() != after.isDown()
         || before.role() != after.role()
         || !before.meta().name().equals(after.meta().name())

@@ -34,7 +34,7 @@ import java.util.stream.Stream;
  *     use
  * @param status the stored status of the update
  * @param policy the update or rollback policy that applies
- * @param slots the slots in use
+ * @param slots the slots in use, except those of nodes that are down
  * @param unavailable the slots of a global service whose nodes currently accept no new tasks
  */
 record Rollout(
@@ -45,7 +45,7 @@ record Rollout(
     Set<SlotKey> unavailable) {
 
   static Rollout of(ServiceSlots service, UpdateStatus status) {
-    List<Slot> slots = service.inUse();
+    List<Slot> slots = service.inUse().stream().filter(slot -> !slot.awaitsNode()).toList();
     Set<SlotKey> unavailable =
         slots.stream().map(Slot::key).filter(SlotKey::isNode).collect(Collectors.toSet());
     if (!unavailable.isEmpty()) {

@@ -120,7 +120,7 @@ public final class GlobalServiceController implements Controller<Id, ServiceSlot
       @Nullable Node node = id == null ? null : nodesById.get(id);
       if (node == null) {
         orphaned.add(slot);
-      } else if (!eligibility.canKeepTask(node)) {
+      } else if (!eligibility.canKeepTask(node) && !outlastsOutage(view, slot, node)) {
         // The restart controller stops one-time work, after it has had time to finish.
         if (slot.newestDesired().filter(PlacedTask::finishesFirst).isEmpty()) {
           ineligible.computeIfAbsent(shutdownMessage(node), reason -> new ArrayList<>()).add(slot);
@@ -132,6 +132,16 @@ public final class GlobalServiceController implements Controller<Id, ServiceSlot
     changes.remove(orphaned, "NodesRemoved", "removing tasks because the node left the cluster");
     ineligible.forEach((reason, slots) -> changes.shutDown(slots, "NodesIneligible", reason));
     return kept;
+  }
+
+  /**
+   * Returns whether a slot keeps its tasks while its node is down. A node that has only lost the
+   * managers keeps serving, and a replacement could not run anywhere else.
+   */
+  private static boolean outlastsOutage(ServiceSlots view, Slot slot, Node node) {
+    return !view.spec().isJob()
+        && slot.hasRunningTask()
+        && NodeEligibility.of(view.spec()).canKeepTaskWhenUp(node);
   }
 
   private static String shutdownMessage(Node node) {

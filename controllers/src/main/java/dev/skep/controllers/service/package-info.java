@@ -21,8 +21,10 @@
  *
  * <ul>
  *   <li>The slot of a global task is its node, so the task is never moved.
- *   <li>If a node is drained, goes down or no longer satisfies the constraints, its tasks are shut
- *       down. It gets a new task when it becomes eligible again.
+ *   <li>If a node is drained or no longer satisfies the constraints, its tasks are shut down. It
+ *       gets a new task when it becomes eligible again.
+ *   <li>A node that is down keeps its tasks if one of them was running, until they are orphaned.
+ *       They are neither counted nor updated until the node returns.
  *   <li>A paused node keeps its running tasks but gets no new ones.
  *   <li>The tasks of a node that left the cluster are removed.
  * </ul>

@@ -151,6 +151,12 @@ public record Slot(SlotKey key, String label, List<PlacedTask> tasks) {
         .isPresent();
   }
 
+  /** Returns whether the slot has a task that {@linkplain ClusterState#awaitsNode awaits its node}. */
+  public boolean awaitsNode() {
+    return key.isNode()
+        && tasks.stream().anyMatch(placed -> placed.node().filter(Node::isDown).isPresent());
+  }
+
   /** Returns whether any desired task is running. */
   public boolean hasRunningTask() {
     return desiredTasks().stream().anyMatch(placed -> placed.task().state() == TaskState.RUNNING);

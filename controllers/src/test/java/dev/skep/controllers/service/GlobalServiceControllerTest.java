@@ -1,5 +1,8 @@
 package dev.skep.controllers.service;
 
+import dev.skep.controllers.health.TaskCounts;
+import dev.skep.api.model.UpdateStatus;
+import dev.skep.api.model.Service;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.Id;
@@ -100,11 +103,12 @@ class GlobalServiceControllerTest {
     "READY,   PAUSE, true",
     "UNKNOWN, PAUSE, true",
     "UNKNOWN, ACTIVE, true",
-    "DOWN,    ACTIVE, false",
-    "DOWN,    PAUSE, false",
+    "DOWN,    ACTIVE, true",
+    "DOWN,    PAUSE, true",
+    "DOWN,    DRAIN, false",
     "READY,   DRAIN, false"
   })
-  void keepsTaskUnlessNodeIsDownOrDrained(
+  void keepsRunningTaskUnlessNodeIsDrained(
       Node.State state, Availability availability, boolean keepsTask) {
     ClusterFixture fixture =
         runningService().node("b", state).node("b", availability).reconcile(GLOBAL, WEB);
@@ -115,9 +119,52 @@ class GlobalServiceControllerTest {
   }
 
   @Test
-  void newTaskOnRecoveredNodeWaitsForOldTaskToStop() {
+  void nodeThatReturnsKeepsItsRunningTask() {
     ClusterFixture fixture = runningService().node("b", Node.State.DOWN).reconcile(GLOBAL, WEB);
-    fixture.node("b", Node.State.READY).reconcile(GLOBAL, WEB);
+    fixture.node("b", Node.State.READY).assertSettled(GLOBAL, WEB);
+    fixture.assertSettled(RESTART, slotOn("b"));
+    assertThat(fixture.tasks("web")).containsExactly("a running@a", "b running@b");
+  }
+
+  @Test
+  void downNodeLosesTaskThatHasNotStarted() {
+    ClusterFixture fixture =
+        nodes("a").service("web", 0, GLOBAL_MODE).tasks("web", "a starting@a");
+    fixture.node("a", Node.State.DOWN).reconcile(GLOBAL, WEB);
+    assertThat(fixture.tasks("web")).containsExactly("a starting@a -> shutdown");
+  }
+
+  @Test
+  void downNodeLosesTaskThatViolatesNewConstraints() {
+    ClusterFixture fixture = runningService().node("b", Node.State.DOWN);
+    fixture.updateService("web", SpecModifier.constraints("node.hostname == a"));
+    assertThat(fixture.reconcile(GLOBAL, WEB).tasks("web"))
+        .containsExactly("a running@a", "b running@b -> shutdown");
+  }
+
+  @Test
+  void updateCompletesWithoutDownNodeAndContinuesWhenItReturns() {
+    ClusterFixture fixture = runningService().node("b", Node.State.DOWN).reconcile(GLOBAL, WEB);
+    fixture.updateService("web", SpecModifier.image("web:2")).reconcile(UPDATE, WEB);
+    fixture
+        .reportTask(fixture.oldestTask("web", "a"), TaskState.SHUTDOWN)
+        .reconcile(RESTART, slotOn("a"));
+    fixture.placeTask(fixture.newestTask("web", "a"), "a", TaskState.RUNNING);
+    fixture.advanceTime(Duration.ofMinutes(1)).reconcile(UPDATE, WEB).assertSettled(UPDATE, WEB);
+
+    Service service = fixture.state().service(WEB).orElseThrow();
+    assertThat(service.update()).matches(UpdateStatus::isCompleted);
+    assertThat(TaskCounts.of(fixture.state(), service)).isEqualTo(new TaskCounts(1, 1, 0));
+    assertThat(fixture.tasks("web")).endsWith("b running@b");
+
+    fixture.node("b", Node.State.READY).reconcile(UPDATE, WEB);
+    assertThat(fixture.tasks("web")).endsWith("b running@b -> shutdown", "b pending -> ready");
+  }
+
+  @Test
+  void newTaskOnReactivatedNodeWaitsForOldTaskToStop() {
+    ClusterFixture fixture = runningService().node("b", Availability.DRAIN).reconcile(GLOBAL, WEB);
+    fixture.node("b", Availability.ACTIVE).reconcile(GLOBAL, WEB);
     assertThat(fixture.tasks("web"))
         .containsExactly("a running@a", "b running@b -> shutdown", "b pending -> ready");
     fixture.assertSettled(GLOBAL, WEB);
