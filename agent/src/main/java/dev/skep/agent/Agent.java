@@ -247,7 +247,7 @@ public final class Agent implements AutoCloseable {
       volumes.preload(cachedState.volumes());
       scheduler.schedule(settings.restoreDelay(), this::continueOffline);
     }
-    proxy.ifPresent(manager -> manager.start(reconcilers::wakeAll));
+    proxy.ifPresent(manager -> manager.start(reconcilers::wakeAll, reconcilers));
     images.ifPresent(collector -> collector.start(cachedState.images()));
     disks.ifPresent(components -> components.start(cachedState));
     watches =
@@ -518,7 +518,7 @@ public final class Agent implements AutoCloseable {
     return disks.flatMap(DiskComponents::evictor);
   }
 
-  private TaskReconcilers reconcilers() {
+  TaskReconcilers reconcilers() {
     return reconcilers;
   }
 

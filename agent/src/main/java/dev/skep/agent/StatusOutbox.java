@@ -104,6 +104,11 @@ public final class StatusOutbox {
     onAvailable.run();
   }
 
+  /** Returns whether a task has no status that is queued or in flight. */
+  synchronized boolean isCommitted(Id task) {
+    return !pending.containsKey(task) && !inFlight.containsKey(task);
+  }
+
   synchronized void drop(Id task) {
     inFlight.remove(task);
     pending.remove(task);

@@ -220,6 +220,17 @@ final class TaskReconciler {
     flushStatus();
   }
 
+  /** Like {@link #reportWait}, for a running task whose process does not respond. */
+  void reportUnresponsive(boolean unresponsive) {
+    // The lock keeps this report from replacing a later status.
+    synchronized (reportLock) {
+      Task.Status last = record.lastStatus();
+      if (last.state() == TaskState.RUNNING && !scheduler.isStopped()) {
+        updateStatus(unresponsive ? last.withMessage("not responding") : last);
+      }
+    }
+  }
+
   /**
    * Reports running and terminal states immediately, and intermediate states only if they persist.
    * Every report is a Raft commit that all managers write to disk.

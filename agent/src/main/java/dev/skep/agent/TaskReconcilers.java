@@ -1,5 +1,7 @@
 package dev.skep.agent;
 
+import java.util.OptionalInt;
+import dev.skep.agent.proxy.ProxyTasks;
 import dev.skep.agent.AssignmentCache.CachedState;
 import dev.skep.agent.fencing.LeaseManager;
 import dev.skep.agent.runtime.ContainerHandle;
@@ -32,7 +34,7 @@ import org.slf4j.LoggerFactory;
  * cleanup. A reconciler is woken whenever its task may have changed. No reconciler acts until the
  * desired state is known.
  */
-final class TaskReconcilers {
+final class TaskReconcilers implements ProxyTasks {
   private static final Logger LOG = LoggerFactory.getLogger(TaskReconcilers.class);
 
   private final TaskExecutor taskExecutor;
@@ -336,6 +338,29 @@ final class TaskReconcilers {
   /** Wakes a task's reconciler because an input other than its container has changed. */
   void wake(Id task) {
     notifyReconciler(task, TaskReconciler::wake);
+  }
+
+  @Override
+  public OptionalInt pid(Id task) {
+    return record(task).map(TaskRecord::runningPid).orElse(OptionalInt.empty());
+  }
+
+  @Override
+  public void setUnresponsive(Id task, boolean unresponsive) {
+    notifyReconciler(task, reconciler -> reconciler.reportUnresponsive(unresponsive));
+  }
+
+  @Override
+  public void kill(Id task, String reason) {
+    notifyReconciler(
+        task,
+        reconciler -> {
+          // Managers that have committed the task's latest status can also replace the task.
+          if (!reconciler.record().shouldRun() || outbox.isCommitted(task)) {
+            reconciler.record().markHung(reason);
+            reconciler.wake();
+          }
+        });
   }
 
   private void notifyReconciler(Id task, Consumer<TaskReconciler> notification) {

@@ -1,5 +1,6 @@
 package dev.skep.agent;
 
+import java.util.OptionalInt;
 import dev.skep.agent.fencing.LeaseStatus;
 import dev.skep.agent.runtime.ContainerHandle;
 import dev.skep.agent.runtime.ContainerSummary;
@@ -65,6 +66,9 @@ final class TaskRecord {
 
   /** The external cause of the container's exit, or an empty string. */
   private String interruption = "";
+
+  /** The error of a task whose container hangs and must be killed, or an empty string. */
+  private String hangReason = "";
 
   private @Nullable Instant externalSignalAt;
   private @Nullable Instant pausedSince;
@@ -134,6 +138,19 @@ final class TaskRecord {
 
   synchronized boolean hasProcess() {
     return observed instanceof ObservedContainer.Running;
+  }
+
+  /** Returns the host's ID of the main process, or empty unless the task is running. */
+  synchronized OptionalInt runningPid() {
+    return lastStatus.state() == TaskState.RUNNING
+            && observed instanceof ObservedContainer.Running running
+        ? OptionalInt.of(running.pid())
+        : OptionalInt.empty();
+  }
+
+  /** Records that the container hangs, so that it is killed and the task fails with the reason. */
+  synchronized void markHung(String reason) {
+    hangReason = reason;
   }
 
   /**
@@ -407,6 +424,7 @@ final class TaskRecord {
    */
   synchronized TaskContext toContext(String waitingFor, String nodeHold) {
     String hold = nodeHold.isEmpty() ? leaseStatus.holdReason() : nodeHold;
+    String fence = hangReason.isEmpty() ? leaseStatus.fenceReason() : hangReason;
     return new TaskContext(
         assigned == null ? TaskGoal.DISCARD : TaskGoal.of(assigned.desired()),
         effectiveStatus(),
@@ -426,8 +444,8 @@ final class TaskRecord {
         healthCheckMessage,
         released,
         unconfirmed ? "waiting for a manager to confirm the assignment" : hold,
-        observed instanceof ObservedContainer.Present ? leaseStatus.fenceReason() : "",
-        leaseStatus.killImmediately(),
+        observed instanceof ObservedContainer.Present ? fence : "",
+        leaseStatus.killImmediately() || !hangReason.isEmpty(),
         rebooted ? REBOOT : interruption,
         assigned != null && assigned.oneTime(),
         pausedSince,

@@ -1,5 +1,8 @@
 package dev.skep.agent.proxy;
 
+import java.net.SocketTimeoutException;
+import java.net.ConnectException;
+import java.net.SocketException;
 import java.io.IOException;
 import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;
@@ -55,7 +58,12 @@ record MasterSocket(Path socket, Path link) {
 
   /** Returns the worker processes, starting with the current one. */
   List<WorkerProcess> workers() throws IOException {
-    String response = send("show proc", TIMEOUT);
+    return workers(TIMEOUT);
+  }
+
+  /** Like {@link #workers()}, with another timeout. */
+  List<WorkerProcess> workers(Duration timeout) throws IOException {
+    String response = send("show proc", timeout);
     if (!response.startsWith("#<PID>")) {
       throw new IOException("unexpected response to 'show proc'");
     }
@@ -73,10 +81,19 @@ record MasterSocket(Path socket, Path link) {
 
   /** Sends a command to a worker process and returns the response. */
   String send(WorkerProcess worker, String command) throws IOException {
-    return send("@!" + worker.pid() + " " + command, TIMEOUT);
+    return send(worker, command, TIMEOUT);
   }
 
-  /** Sends a command to the master and returns the response. */
+  /** Like {@link #send(WorkerProcess, String)}, with another timeout. */
+  String send(WorkerProcess worker, String command, Duration timeout) throws IOException {
+    return send("@!" + worker.pid() + " " + command, timeout);
+  }
+
+  /**
+   * Sends a command to the master and returns the response.
+   *
+   * @throws SocketTimeoutException if the master listens, but does not accept or answer in time
+   */
   String send(String command, Duration timeout) throws IOException {
     CompletableFuture<Boolean> finished = new CompletableFuture<>();
     try (SocketChannel channel = SocketChannel.open(StandardProtocolFamily.UNIX)) {
@@ -93,7 +110,7 @@ record MasterSocket(Path socket, Path link) {
       }
       return new String(response, StandardCharsets.ISO_8859_1);
     } catch (ClosedChannelException e) {
-      throw new IOException("no response within " + timeout.toSeconds() + " s", e);
+      throw timeout("no response within " + timeout.toSeconds() + " s", e);
     } finally {
       finished.complete(true);
     }
@@ -109,9 +126,18 @@ record MasterSocket(Path socket, Path link) {
         throw new IOException(socket + " is not a socket");
       }
       channel.connect(UnixDomainSocketAddress.of(link));
+    } catch (SocketException e) {
+      // A connection to a Unix socket fails immediately if its backlog is full.
+      throw e instanceof ConnectException ? e : timeout("the connection was not accepted", e);
     } finally {
       Files.deleteIfExists(link);
     }
+  }
+
+  private static IOException timeout(String message, IOException cause) {
+    IOException timeout = new SocketTimeoutException(message);
+    timeout.initCause(cause);
+    return timeout;
   }
 
   private static boolean abort(SocketChannel channel) {

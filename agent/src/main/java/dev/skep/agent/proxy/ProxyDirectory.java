@@ -53,6 +53,11 @@ final class ProxyDirectory {
         runDirectory(task).resolve(ProxyService.MASTER_SOCKET), root.resolve("s"));
   }
 
+  /** Returns a client that one other thread can use concurrently with {@link #socket}. */
+  MasterSocket probeSocket(Id task) {
+    return new MasterSocket(socket(task).socket(), root.resolve("p"));
+  }
+
   /** Creates the directories that a task mounts, unless they exist. */
   void prepare(Id task) throws IOException {
     host.prepareTmpfs();

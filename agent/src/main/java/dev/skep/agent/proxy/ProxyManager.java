@@ -47,7 +47,9 @@ public final class ProxyManager implements AutoCloseable {
   private final ProxyReconciler reconciler;
   private final Runnable onStatusChanged;
   private final Semaphore wakeups = new Semaphore(0);
+  private final HangDetector.Timeouts hangTimeouts;
   private volatile Runnable onReady = () -> {};
+  private volatile Runnable detectHangs = () -> {};
   private volatile Set<Id> ready = Set.of();
   private volatile Optional<String> problem = Optional.empty();
 
@@ -67,10 +69,11 @@ public final class ProxyManager implements AutoCloseable {
    * @param onStatusChanged called when {@link #limitRevision} or {@link #conditions} has changed
    */
   public ProxyManager(ProxyHost host, Runnable onStatusChanged) {
-    this(host, ProxyLayout.CONTAINER, onStatusChanged);
+    this(host, ProxyLayout.CONTAINER, HangDetector.Timeouts.DEFAULTS, onStatusChanged);
   }
 
-  ProxyManager(ProxyHost host, ProxyLayout layout, Runnable onStatusChanged) {
+  ProxyManager(ProxyHost host, ProxyLayout layout, HangDetector.Timeouts hangTimeouts, Runnable onStatusChanged) {
+    this.hangTimeouts = hangTimeouts;
     this.layout = layout;
     this.directory = new ProxyDirectory(host);
     this.reconciler = new ProxyReconciler(host, layout, directory, meter);
@@ -81,9 +84,11 @@ public final class ProxyManager implements AutoCloseable {
    * Adopts the proxy of a previous agent process, if there is one.
    *
    * @param listener called when {@link #describeMissing} may have changed
+   * @param tasks the agent's tasks, of which a proxy is killed if it hangs
    */
-  public synchronized void start(Runnable listener) {
+  public synchronized void start(Runnable listener, ProxyTasks tasks) {
     onReady = listener;
+    detectHangs = new HangDetector(directory, tasks, hangTimeouts)::run;
     if (directory.exists()) {
       startThread();
     }
@@ -186,6 +191,7 @@ public final class ProxyManager implements AutoCloseable {
   }
 
   private void run() {
+    Thread detector = Thread.ofVirtual().name("skep-proxy-probe").start(detectHangs);
     try {
       do {
         wakeups.drainPermits();
@@ -198,6 +204,8 @@ public final class ProxyManager implements AutoCloseable {
     } catch (InterruptedException e) {
       // Only close() interrupts this thread.
       Thread.currentThread().interrupt();
+    } finally {
+      detector.interrupt();
     }
   }
 

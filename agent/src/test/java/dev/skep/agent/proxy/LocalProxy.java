@@ -1,5 +1,8 @@
 package dev.skep.agent.proxy;
 
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.Queue;
+import java.util.OptionalInt;
 import static org.awaitility.Awaitility.await;
 
 import com.sun.net.httpserver.HttpExchange;
@@ -38,7 +41,7 @@ import java.util.concurrent.Semaphore;
 import org.jspecify.annotations.Nullable;
 
 /** A real HAProxy on a loopback address, with a {@link ProxyManager} and two backend tasks. */
-final class LocalProxy implements ProxyHost, AutoCloseable {
+final class LocalProxy implements ProxyHost, ProxyTasks, AutoCloseable {
   static final AssignedTask TASK =
       new AssignedTask(
           new Id(0, 300),
@@ -55,6 +58,16 @@ final class LocalProxy implements ProxyHost, AutoCloseable {
           false,
           false,
           false);
+
+  static final HangDetector.Timeouts HANG_TIMEOUTS =
+      new HangDetector.Timeouts(
+          Duration.ofMillis(200), Duration.ofSeconds(1), Duration.ofSeconds(1), Duration.ofSeconds(6));
+
+  /** The reasons for which the manager has asked to kill the proxy. */
+  final Queue<String> killReasons = new ConcurrentLinkedQueue<>();
+
+  /** Whether the manager reports that the proxy does not respond. */
+  volatile boolean unresponsive;
 
   /** An address of its own, because the ports are fixed and test processes run in parallel. */
   final String address =
@@ -124,8 +137,8 @@ final class LocalProxy implements ProxyHost, AutoCloseable {
 
   private ProxyManager newManager() {
     ProxyLayout layout = new ProxyLayout(configDirectory().toString(), address);
-    ProxyManager created = new ProxyManager(this, layout, () -> {});
-    created.start(() -> {});
+    ProxyManager created = new ProxyManager(this, layout, HANG_TIMEOUTS, () -> {});
+    created.start(() -> {}, this);
     return created;
   }
 
@@ -161,6 +174,11 @@ final class LocalProxy implements ProxyHost, AutoCloseable {
     if (!started.isAlive()) {
       throw new AssertionError(log());
     }
+  }
+
+  /** Makes another process the task's main process, after HAProxy has been stopped. */
+  void replaceProcess(Process other) {
+    process = other;
   }
 
   String log() throws IOException {
@@ -221,6 +239,22 @@ final class LocalProxy implements ProxyHost, AutoCloseable {
     ExecResult result =
         Command.of(List.of(executable.toString()), arguments).run(Duration.ofSeconds(30));
     return result.succeeded() ? Optional.empty() : Optional.of(result.stderr());
+  }
+
+  @Override
+  public OptionalInt pid(Id task) {
+    Process running = process;
+    return running == null ? OptionalInt.empty() : OptionalInt.of((int) running.pid());
+  }
+
+  @Override
+  public void setUnresponsive(Id task, boolean value) {
+    unresponsive = value;
+  }
+
+  @Override
+  public void kill(Id task, String reason) {
+    killReasons.add(reason);
   }
 
   /** Stops HAProxy and its worker processes. */
