@@ -1,5 +1,6 @@
 package dev.skep.admission.applyset;
 
+import dev.skep.api.model.Cluster;
 import dev.skep.admission.decision.ObjectLookup;
 import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.decision.TransactionBuilder;
@@ -109,6 +110,9 @@ record ApplySetObjects(ClusterState state, TransactionBuilder tx, ApplySetMember
 
   /** Creates or replaces the proxy's settings. */
   void apply(DesiredIngress desired) {
+    if (desired.spec().persistConfig() && state.cluster().map(Cluster::unlockKey).isPresent()) {
+      throw Rejection.failedPrecondition(Ingress.AUTOLOCK_CONFLICT);
+    }
     if (ObjectLookup.findByName(state, Kind.INGRESS, Ingress.NAME).orElse(null)
         instanceof Ingress before) {
       Ingress after = new Ingress(before.meta().withLabels(desired.labels()), desired.spec());

@@ -1,5 +1,7 @@
 package dev.skep.admission.node;
 
+import dev.skep.admission.decision.Rejection;
+import dev.skep.api.model.Ingress;
 import dev.skep.admission.decision.AdmittedRequest;
 import dev.skep.admission.decision.Request;
 import dev.skep.admission.decision.TransactionBuilder;
@@ -15,8 +17,12 @@ public final class AutolockAdmission {
    * Turns autolock on, or replaces the unlock key if it is already on.
    *
    * @param key the encrypted unlock key
+   * @throws dev.skep.admission.decision.RejectedException if the nodes store the proxy's keys
    */
   public static AdmittedRequest setKey(ClusterState state, Request request, SealedValue key) {
+    if (state.ingress().persistConfig()) {
+      throw Rejection.failedPrecondition(Ingress.AUTOLOCK_CONFLICT);
+    }
     Cluster cluster = state.cluster().orElseThrow();
     TransactionBuilder tx = new TransactionBuilder(request, "autolock");
     tx.update(cluster, cluster.withUnlockKey(key));

@@ -1,5 +1,10 @@
 package dev.skep.admission.applyset;
 
+import dev.skep.api.state.TransactionOutcome;
+import dev.skep.api.state.Transaction;
+import dev.skep.api.state.Mutation;
+import dev.skep.api.state.Samples;
+import dev.skep.admission.node.AutolockAdmission;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.admission.AdmissionFixture;
@@ -57,6 +62,27 @@ class ApplySetIngressTest {
       fixture.request(removal);
       assertThat(fixture.state().ingress()).isEqualTo(Ingress.Spec.DEFAULTS);
     }
+  }
+
+  @Test
+  void persistentConfigurationAndAutolockExcludeEachOther() {
+    Operation persist = apply("edge", MOVED.withPersistConfig(true));
+    Operation lock =
+        (state, request) -> AutolockAdmission.setKey(state, request, Samples.encrypted("key"));
+    fixture.and(List.of(new Mutation.Put(Samples.cluster())));
+    Transaction concurrentPersist = fixture.evaluate(persist).transaction();
+
+    fixture.request(lock);
+    assertThat(fixture.rejection(persist).message()).isEqualTo(Ingress.AUTOLOCK_CONFLICT);
+    assertThat(fixture.commit(concurrentPersist))
+        .isEqualTo(new TransactionOutcome.Rejected(Ingress.AUTOLOCK_CONFLICT));
+
+    fixture.request(AutolockAdmission::disable);
+    Transaction concurrentLock = fixture.evaluate(lock).transaction();
+    fixture.request(persist);
+    assertThat(fixture.rejection(lock).message()).isEqualTo(Ingress.AUTOLOCK_CONFLICT);
+    assertThat(fixture.commit(concurrentLock))
+        .isEqualTo(new TransactionOutcome.Rejected(Ingress.AUTOLOCK_CONFLICT));
   }
 
   @Test

@@ -43,6 +43,7 @@ public final class ProxyManager implements AutoCloseable {
 
   private final ProxyLayout layout;
   private final ProxyDirectory directory;
+  private final ProxyConfigCache cache;
   private final TrafficMeter meter = new TrafficMeter();
   private final ProxyReconciler reconciler;
   private final Runnable onStatusChanged;
@@ -66,22 +67,24 @@ public final class ProxyManager implements AutoCloseable {
   /**
    * Creates an inactive manager.
    *
+   * @param cacheFile where a persistent configuration is stored
    * @param onStatusChanged called when {@link #limitRevision} or {@link #conditions} has changed
    */
-  public ProxyManager(ProxyHost host, Runnable onStatusChanged) {
-    this(host, ProxyLayout.CONTAINER, HangDetector.Timeouts.DEFAULTS, onStatusChanged);
+  public ProxyManager(ProxyHost host, Path cacheFile, Runnable onStatusChanged) {
+    this(host, cacheFile, ProxyLayout.CONTAINER, HangDetector.Timeouts.DEFAULTS, onStatusChanged);
   }
 
-  ProxyManager(ProxyHost host, ProxyLayout layout, HangDetector.Timeouts hangTimeouts, Runnable onStatusChanged) {
+  ProxyManager(ProxyHost host, Path cacheFile, ProxyLayout layout, HangDetector.Timeouts hangTimeouts, Runnable onStatusChanged) {
     this.hangTimeouts = hangTimeouts;
     this.layout = layout;
     this.directory = new ProxyDirectory(host);
+    this.cache = new ProxyConfigCache(cacheFile);
     this.reconciler = new ProxyReconciler(host, layout, directory, meter);
     this.onStatusChanged = onStatusChanged;
   }
 
   /**
-   * Adopts the proxy of a previous agent process, if there is one.
+   * Adopts the proxy and the persistent configuration of a previous agent process, if any.
    *
    * @param listener called when {@link #describeMissing} may have changed
    * @param tasks the agent's tasks, of which a proxy is killed if it hangs
@@ -89,7 +92,8 @@ public final class ProxyManager implements AutoCloseable {
   public synchronized void start(Runnable listener, ProxyTasks tasks) {
     onReady = listener;
     detectHangs = new HangDetector(directory, tasks, hangTimeouts)::run;
-    if (directory.exists()) {
+    cache.load().ifPresent(this::update);
+    if (directory.exists() || cache.exists()) {
       startThread();
     }
   }
@@ -216,6 +220,8 @@ public final class ProxyManager implements AutoCloseable {
   /** Returns the delay before the next pass. */
   private Duration runPass(DesiredProxy target) throws InterruptedException {
     try {
+      // The file is updated first, so that it is never older than what the proxy serves.
+      Optional<String> cacheProblem = cache.update(target);
       Set<Id> active = target.tasks().orElse(Set.of());
       PassResult result = new PassResult(Set.of(), true, !active.isEmpty(), Optional.empty());
       if (target.ingress().isPresent()) {
@@ -225,7 +231,7 @@ public final class ProxyManager implements AutoCloseable {
       if (result.drained()) {
         confirm(target.revision());
       }
-      publish(result.ready(), result.problem());
+      publish(result.ready(), result.problem().or(() -> cacheProblem));
       if (limitRevision(target.revision()) < target.revision()) {
         return DRAIN_INTERVAL;
       }
@@ -276,7 +282,7 @@ public final class ProxyManager implements AutoCloseable {
   }
 
   private synchronized boolean stopIfUnused() {
-    if (!desired.tasks().equals(Optional.of(Set.<Id>of())) || directory.exists()) {
+    if (!desired.tasks().equals(Optional.of(Set.<Id>of())) || directory.exists() || cache.exists()) {
       return false;
     }
     thread = null;

@@ -137,7 +137,7 @@ final class LocalProxy implements ProxyHost, ProxyTasks, AutoCloseable {
 
   private ProxyManager newManager() {
     ProxyLayout layout = new ProxyLayout(configDirectory().toString(), address);
-    ProxyManager created = new ProxyManager(this, layout, HANG_TIMEOUTS, () -> {});
+    ProxyManager created = new ProxyManager(this, cacheFile(), layout, HANG_TIMEOUTS, () -> {});
     created.start(() -> {}, this);
     return created;
   }
@@ -149,6 +149,10 @@ final class LocalProxy implements ProxyHost, ProxyTasks, AutoCloseable {
   /** Returns the port of the tasks. */
   int port() {
     return tasks.getFirst().getAddress().getPort();
+  }
+
+  Path cacheFile() {
+    return temporary.resolve("cache");
   }
 
   Path configDirectory() {

@@ -75,6 +75,6 @@ final class ProxyFixtures {
   }
 
   static ProxyConfig config(VirtualHost... hosts) {
-    return new ProxyConfig(443, List.of(), false, "", List.of(hosts));
+    return new ProxyConfig(443, List.of(), false, "", List.of(hosts), false);
   }
 }

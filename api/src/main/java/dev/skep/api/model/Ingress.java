@@ -16,6 +16,11 @@ public record Ingress(Metadata meta, Spec spec) implements Resource, IngressBuil
   /** The only valid name. */
   public static final String NAME = "default";
 
+  /** The error for a change after which both {@link Spec#persistConfig} and autolock are on. */
+  public static final String AUTOLOCK_CONFLICT =
+      "autolock cannot be combined with 'persistConfig' in the Ingress, which stores TLS keys"
+          + " unencrypted on the nodes; turn one of them off first";
+
   /**
    * The proxy's settings.
    *
@@ -26,6 +31,8 @@ public record Ingress(Metadata meta, Spec spec) implements Resource, IngressBuil
    * @param trustedProxies the IP addresses and CIDR ranges of the load balancers whose forwarding
    *     headers are trusted
    * @param accessLog whether the proxy logs each request to its container log
+   * @param persistConfig whether the proxy's nodes store the routes and their keys on disk, so that
+   *     they serve them after a boot without a leader
    */
   @Withers
   public record Spec(
@@ -35,12 +42,13 @@ public record Ingress(Metadata meta, Spec spec) implements Resource, IngressBuil
       int httpsPort,
       List<String> trustedProxies,
       boolean accessLog,
-      Acme acme)
+      Acme acme,
+      boolean persistConfig)
       implements IngressSpecBuilder.With {
 
     /** The settings of a cluster that has no Ingress. */
     public static final Spec DEFAULTS =
-        new Spec("haproxy:3.2", List.of(), 80, 443, List.of(), false, Acme.DEFAULTS);
+        new Spec("haproxy:3.2", List.of(), 80, 443, List.of(), false, Acme.DEFAULTS, false);
 
     public Spec {
       constraints = Immutable.list(constraints);

@@ -1,5 +1,6 @@
 package dev.skep.api.state;
 
+import dev.skep.api.model.Ingress;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.ContainerSpec.FileReference;
@@ -29,7 +30,11 @@ final class PutRules {
       case Node node when existing.isEmpty() ->
           FeatureLevel.checkNode(node.description(), state.featureLevel()).orElse(null);
       case Service service -> checkService(state, service);
+      case Cluster cluster when isLocked(cluster) && state.all(Kind.INGRESS).anyMatch(PutRules::persistsKeys) ->
+          Ingress.AUTOLOCK_CONFLICT;
       case Cluster cluster -> checkContents(state, cluster);
+      case Ingress ingress when persistsKeys(ingress) && state.all(Kind.CLUSTER).anyMatch(PutRules::isLocked) ->
+          Ingress.AUTOLOCK_CONFLICT;
       case ServiceRevision revision when existing.isPresent() ->
           "service revision " + revision.id() + " already exists and is immutable";
       case ServiceRevision revision -> checkFileReferences(state, revision.spec());
@@ -38,6 +43,14 @@ final class PutRules {
       case Volume volume -> new VolumeRules(state).checkPut(volume, existing);
       default -> null;
     };
+  }
+
+  private static boolean isLocked(Resource resource) {
+    return resource instanceof Cluster cluster && cluster.unlockKey() != null;
+  }
+
+  private static boolean persistsKeys(Resource resource) {
+    return resource instanceof Ingress ingress && ingress.spec().persistConfig();
   }
 
   private static @Nullable String checkTask(StateDraft state, Task task, boolean exists) {

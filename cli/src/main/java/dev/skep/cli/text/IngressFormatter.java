@@ -36,6 +36,7 @@ public final class IngressFormatter {
     out.add("HTTPS port:\t" + spec.at("httpsPort").text());
     out.add("Trusted proxies: " + join(spec.at("trustedProxies"), "none"));
     out.add("Access log:\t" + enabled(spec.at("accessLog")));
+    out.add("Persist config:\t" + enabled(spec.at("persistConfig")));
     out.add("\nACME:");
     out.add(" Directory:\t" + acme.at("directory").text());
     out.addIf(acme.at("email").isPresent(), " Email:\t\t" + acme.at("email").text());

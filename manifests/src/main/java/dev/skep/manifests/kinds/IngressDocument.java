@@ -41,7 +41,8 @@ record IngressDocument(Fields spec) {
         httpsPort,
         trustedProxies(),
         spec.flag("accessLog").orElse(DEFAULTS.accessLog()),
-        acme(spec.within("acme")));
+        acme(spec.within("acme")),
+        spec.flag("persistConfig").orElse(DEFAULTS.persistConfig()));
   }
 
   private String image() {

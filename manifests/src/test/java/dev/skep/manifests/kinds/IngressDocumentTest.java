@@ -66,6 +66,7 @@ class IngressDocumentTest {
                   httpsPort: 8443
                   trustedProxies: [10.0.0.0/8, "fd00::1"]
                   accessLog: true
+                  persistConfig: true
                   acme:
                     directory: https://ca.example:14000/dir
                     email: ops+tls@example.com
@@ -82,7 +83,7 @@ class IngressDocumentTest {
                 List.of("10.0.0.0/8", "fd00::1"),
                 true,
                 new Ingress.Acme(
-                    "https://ca.example:14000/dir", "ops+tls@example.com", "", false)));
+                    "https://ca.example:14000/dir", "ops+tls@example.com", "", false), true));
     assertThat(spec(HEADER + "spec: " + JsonWriter.compact(IngressSpecs.toTree(spec))))
         .isEqualTo(spec);
   }

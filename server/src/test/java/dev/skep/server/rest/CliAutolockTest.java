@@ -1,5 +1,7 @@
 package dev.skep.server.rest;
 
+import java.io.IOException;
+import dev.skep.api.model.Ingress;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.admission.node.ManagerAdmission;
@@ -48,6 +50,20 @@ class CliAutolockTest {
     assertThat(cli.runOk("info")).contains("Autolock Managers: false");
     assertThat(cli.manager().store().state().events().map(Event::reason))
         .containsSubsequence("AutolockEnabled", "UnlockKeyRotated", "AutolockDisabled");
+  }
+
+  @Test
+  void autolockAndPersistentProxyConfigurationExcludeEachOther() throws IOException {
+    cli.write(
+        "ingress.yml",
+        "{apiVersion: skep.dev/v1, kind: Ingress, metadata: {name: default}, spec: {persistConfig: true}}");
+    cli.runOk("apply", "-f", "ingress.yml");
+    assertThat(cli.skep("swarm", "update", "--autolock").err())
+        .startsWith("Error: " + Ingress.AUTOLOCK_CONFLICT);
+
+    cli.runOk("delete", "-f", "ingress.yml");
+    cli.runOk("swarm", "update", "--autolock");
+    assertThat(cli.skep("apply", "-f", "ingress.yml").err()).contains(Ingress.AUTOLOCK_CONFLICT);
   }
 
   @Test

@@ -178,6 +178,7 @@ spec:
   httpsPort: 8443
   trustedProxies: [192.0.2.0/24]
   accessLog: true
+  persistConfig: true
   acme: {directory: "https://127.0.0.1:1/directory", email: ops@example.com, ca: "@CA@", selfCheck: false}
 ---
 apiVersion: skep.dev/v1

@@ -15,6 +15,7 @@ import java.util.List;
  * @param accessLog whether the proxy logs each request
  * @param acmeThumbprint the thumbprint of the ACME account key, or empty if there is none yet
  * @param hosts the routed hosts, sorted by name
+ * @param persistent whether the node stores the configuration and its keys on disk
  */
 @Withers
 public record ProxyConfig(
@@ -22,7 +23,8 @@ public record ProxyConfig(
     List<String> trustedProxies,
     boolean accessLog,
     String acmeThumbprint,
-    List<VirtualHost> hosts)
+    List<VirtualHost> hosts,
+    boolean persistent)
     implements ProxyConfigBuilder.With {
 
   public ProxyConfig {

@@ -23,6 +23,7 @@ public final class IngressSpecs {
         .put("httpsPort", Tree.of(spec.httpsPort()))
         .putIfNotEmpty("trustedProxies", Tree.ofStrings(spec.trustedProxies()))
         .put("accessLog", Tree.of(spec.accessLog()))
+        .put("persistConfig", Tree.of(spec.persistConfig()))
         .put(
             "acme",
             new JsonObjectBuilder()

@@ -247,7 +247,7 @@ class StoreCodecTest {
             8443,
             List.of("10.0.0.0/8"),
             true,
-            new Ingress.Acme("https://acme.test/dir", "a@b.test", "pem", false));
+            new Ingress.Acme("https://acme.test/dir", "a@b.test", "pem", false), false);
     RouteCertificate certificate =
         new RouteCertificate(
             meta,
@@ -444,9 +444,9 @@ class StoreCodecTest {
     for (SessionMessage update :
         List.of(
             new SessionMessage.ProxyUpdate(
-                new ProxyConfig(443, List.of(), false, "", List.of()), List.of()),
+                new ProxyConfig(443, List.of(), false, "", List.of(), false), List.of()),
             new SessionMessage.ProxyUpdate(
-                new ProxyConfig(8443, List.of("::1"), true, "thumbprint", hosts),
+                new ProxyConfig(8443, List.of("::1"), true, "thumbprint", hosts, true),
                 List.of(new SessionMessage.Payload("digest", Bytes.utf8("pem")))))) {
       assertThat(SessionCodec.decode(SessionCodec.encode(update))).isEqualTo(update);
     }

@@ -77,7 +77,8 @@ record ProxySnapshot(long revision, ProxyConfig config, Map<String, Bytes> certi
             ingress.trustedProxies(),
             ingress.accessLog(),
             state.acmeAccount().map(AcmeAccount::thumbprint).orElse(""),
-            hosts),
+            hosts,
+            ingress.persistConfig()),
         Map.copyOf(certificates));
   }
 
