@@ -65,6 +65,11 @@ final class RouteFixture implements AutoCloseable {
 
   /** Applies the Ingress with one of the images of {@link ExampleImages#ROUTES}. */
   void applyIngress(String imageVariable) {
+    applyIngress(imageVariable, false);
+  }
+
+  /** Like {@link #applyIngress(String)}, with a value for {@code persistConfig}. */
+  void applyIngress(String imageVariable, boolean persistConfig) {
     Path file =
         write(
             "ingress.yml",
@@ -74,6 +79,7 @@ final class RouteFixture implements AutoCloseable {
             metadata: {name: default}
             spec:
               image: %s
+              persistConfig: %s
               acme:
                 directory: %s
                 ca: |
@@ -81,6 +87,7 @@ final class RouteFixture implements AutoCloseable {
             """
                 .formatted(
                     images.get(imageVariable),
+                    persistConfig,
                     acme.directory(),
                     acme.serverCertificate().indent(6)));
     skep("apply", "-f", file.toString()).orThrow();
@@ -203,6 +210,13 @@ final class RouteFixture implements AutoCloseable {
   /** Returns the IDs of the proxy's running containers on all nodes. */
   List<String> proxies() {
     return nodes().stream().flatMap(node -> containers(node, ProxyService.NAME).stream()).toList();
+  }
+
+  /** Returns the number of nodes that store the proxy's configuration on disk. */
+  long persistentCopies() {
+    return nodes().stream()
+        .filter(node -> Files.exists(node.directory().resolve("skep/member/proxy")))
+        .count();
   }
 
   /** Returns a client that trusts the ACME server's CA and the cluster's CA. */

@@ -1,5 +1,11 @@
 package dev.skep.server.e2e;
 
+import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.ParameterizedTest;
+import java.util.Set;
+import dev.skep.api.model.ProxyService;
+import static dev.skep.server.e2e.RealCluster.countNodes;
+import static dev.skep.server.e2e.RealCluster.containers;
 import static dev.skep.server.e2e.RouteFixture.CHAT;
 import static dev.skep.server.e2e.RouteFixture.SHOP;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -28,6 +34,9 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @TestMethodOrder(OrderAnnotation.class)
 class RouteScenariosIT {
   private static final Duration CERTIFICATE_LIFETIME = Duration.ofSeconds(150);
+
+  /** The route of a global service. */
+  private static final String EDGE = "https://edge.internal";
 
   @RegisterExtension
   static final RealClusterExtension CLUSTER = RealClusterExtension.of(3, Engines.MIXED);
@@ -106,5 +115,126 @@ class RouteScenariosIT {
           });
       load.assertNoFailures("an update of the proxy");
     }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  @Order(4)
+  void frozenProxyIsReplacedWithin30Seconds(boolean withMaster) {
+    Host host = cluster.host(2);
+    List<String> old = containers(host, ProxyService.NAME);
+    try (FrozenProxy frozen = FrozenProxy.on(host, withMaster)) {
+      assertThat(frozen.processes()).isNotEmpty();
+
+      cluster.await(
+          "a new proxy that serves",
+          Duration.ofSeconds(30),
+          () -> {
+            List<String> current = containers(host, ProxyService.NAME);
+            return !current.isEmpty()
+                && Collections.disjoint(current, old)
+                && routes.tryGet(host, CHAT).isPresent();
+          });
+    }
+    assertThat(routes.skep("service", "ps", "--no-trunc", ProxyService.NAME).stdout())
+        .contains("the proxy was killed because it did not respond");
+    assertThat(routes.skep("events").stdout()).containsPattern("TaskReplaced.*did not respond");
+    awaitHealthy();
+  }
+
+  @Test
+  @Order(5)
+  void frozenAgentDoesNotReplaceItsProxy() {
+    Host host = cluster.otherThan(cluster.leader(cluster.host(1)), cluster.host(1));
+    List<String> proxies = routes.proxies();
+    // Both stop for longer than all timeouts, as on a suspended virtual machine.
+    try (FrozenProxy _ = FrozenProxy.on(host, true)) {
+      cluster.await(
+          "a probe to expire",
+          () ->
+              routes
+                  .skep("service", "ps", "-o", "json", ProxyService.NAME)
+                  .stdout()
+                  .contains("not responding"));
+      cluster.daemon(host).pause();
+      cluster.await("the node to be down", () -> countNodes(cluster.host(1), "Down") == 1);
+    }
+    cluster.daemon(host).resume();
+
+    awaitHealthy();
+    assertThat(routes.proxies()).isEqualTo(proxies);
+  }
+
+  @Test
+  @Order(6)
+  void proxyKeepsServingWhenItsNodeReturns() {
+    deployOnEveryNode();
+    Host host = cluster.otherThan(cluster.leader(cluster.host(1)), cluster.host(1));
+    List<String> proxies = routes.proxies();
+    List<String> tasks = containers(host, "edge_web");
+    cluster.bed().partition(Set.of(host), Set.of(cluster.host(1), cluster.otherThan(host, cluster.host(1))));
+    try {
+      cluster.await("the node to be down", () -> countNodes(cluster.host(1), "Down") == 1);
+      assertThat(routes.skep("service", "ls").stdout()).containsPattern("skep-proxy .* 2/2 ");
+      cluster.await("the local task to serve", () -> routes.tryGet(host, EDGE).isPresent());
+    } finally {
+      cluster.bed().healPartitions();
+    }
+
+    cluster.await(
+        "the cluster to be healthy",
+        () -> {
+          assertThat(routes.tryGet(host, EDGE)).isPresent();
+          return routes.skep("status").succeeded();
+        });
+    assertThat(routes.proxies()).isEqualTo(proxies);
+    assertThat(containers(host, "edge_web")).isEqualTo(tasks);
+  }
+
+  @Test
+  @Order(7)
+  void nodeThatBootsWithoutQuorumServesItsPersistentRoutes() {
+    deployOnEveryNode();
+    routes.applyIngress("NEXT_PROXY_IMAGE", true);
+    cluster.await("the copies on disk", () -> routes.persistentCopies() == 3);
+    awaitHealthy();
+    Host host = cluster.host(3);
+
+    routes.nodes().forEach(Host::killHard);
+    host.boot();
+    RealCluster.launchDaemon(host);
+    cluster.await("the route", () -> routes.tryGet(host, EDGE).isPresent());
+    List<String> proxy = containers(host, ProxyService.NAME);
+
+    for (Host other : List.of(cluster.host(1), cluster.host(2))) {
+      other.boot();
+      RealCluster.launchDaemon(other);
+    }
+    awaitHealthy();
+    assertThat(containers(host, ProxyService.NAME)).isEqualTo(proxy);
+
+    routes.applyIngress("NEXT_PROXY_IMAGE", false);
+    cluster.await("the removal of the copies", () -> routes.persistentCopies() == 0);
+  }
+
+  private static void deployOnEveryNode() {
+    routes
+        .apply(
+            "edge",
+            """
+            services:
+              web:
+                image: ${ECHO_IMAGE}
+                deploy: {mode: global}
+                x-skep:
+                  routes: ["edge.internal:8000"]
+            """,
+            "--wait")
+        .orThrow();
+    routes.awaitOnAllNodes(EDGE, _ -> true);
+  }
+
+  private static void awaitHealthy() {
+    cluster.await("the cluster to be healthy", () -> routes.skep("status").succeeded());
   }
 }

@@ -297,8 +297,13 @@ public class RoutesIT {
             .toList();
     assertThat(mounts).isNotEmpty().allMatch(path -> host.exec("test", "-e", path).succeeded());
 
+    assertThat(routes.persistentCopies()).isZero();
+    routes.applyIngress("PROXY_IMAGE", true);
+    cluster.await("the copies on disk", () -> routes.persistentCopies() == routes.nodes().size());
+
     routes.skep("stack", "rm", "shop", "chat", "bad").orThrow();
 
+    cluster.await("the removal of the copies", () -> routes.persistentCopies() == 0);
     cluster.await("the proxies to stop", () -> routes.proxies().isEmpty());
     assertThat(routes.skep("service", "ls").orThrow().stdout()).doesNotContain(ProxyService.NAME);
     cluster.await(
