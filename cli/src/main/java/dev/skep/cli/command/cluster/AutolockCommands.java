@@ -1,5 +1,6 @@
 package dev.skep.cli.command.cluster;
 
+import dev.skep.api.wire.rest.ErrorResponse;
 import dev.skep.api.value.UnlockKey;
 import dev.skep.api.wire.json.RecordMapper;
 import dev.skep.api.wire.rest.DaemonInfo;
@@ -69,12 +70,24 @@ final class AutolockCommands {
       warn(invocation, result, consequence);
       return result.key();
     } catch (DaemonException e) {
+      if (e.hasCode(ErrorResponse.REJECTED) && isUnused(daemon, key)) {
+        throw e;
+      }
       invocation.printNotice(
           "warning: the request failed, but the managers may already use this unlock key:\n\n    "
               + key
               + "\n\nKeep it, and any previous key, until 'skep swarm unlock-key' shows which one"
               + " is current.");
       throw e;
+    }
+  }
+
+  /** Returns whether the managers confirm that they do not use a key. */
+  private static boolean isUnused(DaemonClient daemon, String key) {
+    try {
+      return !currentKey(daemon).equals(key);
+    } catch (DaemonException _) {
+      return false;
     }
   }
 
