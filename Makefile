@@ -64,7 +64,7 @@ e2e: require-root ## Run the integration tests with real hosts, Docker Engines, 
 	@$(INTEGRATION_TESTS) $(TEST_TIMEOUT) -T 2
 	@$(JDK) && server/src/dist/assemble && $(CHAOS) target/dist/skep $(E2E_SEED) 0 target
 
-chaos: require-root $(if $(DIST),build,dist) ## Run all features together under random faults (MINUTES=10; SEED=N repeats a schedule; FAVOR=a,b favors faults, transfer, or standby; DIST=DIR tests another build)
+chaos: require-root $(if $(DIST),build,dist) ## Run all features together under random faults (MINUTES=10; SEED=N repeats a schedule; FAVOR=a,b favors faults, transfer, standby, or routes; DIST=DIR tests another build)
 	@$(JDK) && $(CHAOS) '$(or $(DIST),target/dist/skep)' "$(SEED)" '$(MINUTES)' target '$(FAVOR)'
 
 test-one: ## Run one test class or method (TEST=RestartControllerTest, TEST=NetworksIT)

@@ -1,5 +1,8 @@
 package dev.skep.server.e2e;
 
+import java.util.function.Function;
+import io.vertx.core.http.HttpMethod;
+import io.vertx.core.http.HttpClientRequest;
 import dev.skep.testbed.Host;
 import io.vertx.core.Future;
 import io.vertx.core.MultiMap;
@@ -68,10 +71,21 @@ public final class RouteClient implements AutoCloseable {
   public Future<RouteReply> send(String url, Map<String, String> headers) {
     RequestOptions options = new RequestOptions().setAbsoluteURI(url).setServer(server(url));
     headers.forEach(options::putHeader);
+    return send(options, HttpClientRequest::send);
+  }
+
+  /** Sends a POST request. The future fails if there is no complete response. */
+  public Future<RouteReply> post(String url, String body) {
+    RequestOptions options = new RequestOptions().setAbsoluteURI(url).setServer(server(url));
+    return send(options.setMethod(HttpMethod.POST), request -> request.send(body));
+  }
+
+  private Future<RouteReply> send(
+      RequestOptions options, Function<HttpClientRequest, Future<HttpClientResponse>> sender) {
     return http.request(options)
         .compose(request ->
-            request
-                .send()
+            sender
+                .apply(request)
                 .compose(response -> {
                   X509Certificate certificate = certificate(response);
                   return response

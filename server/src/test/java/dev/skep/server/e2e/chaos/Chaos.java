@@ -1,5 +1,6 @@
 package dev.skep.server.e2e.chaos;
 
+import dev.skep.server.e2e.chaos.Event.Delivery;
 import static dev.skep.server.e2e.chaos.ChaosCluster.await;
 import static dev.skep.server.e2e.chaos.ChaosCluster.sleep;
 import static dev.skep.server.e2e.chaos.ChaosCluster.write;
@@ -116,7 +117,7 @@ public final class Chaos {
     }
     System.out.printf(
         "%nSeed %d %s: %d faults, actions and remedies, %d requests, %d acknowledged rows, %d tested snapshots,"
-            + " %d interrupted transfers.%n"
+            + " %d interrupted transfers, %d delivered POST requests.%n"
             + "The timeline and the logs are in %s.%nTo repeat the schedule, run: make chaos SEED=%1$d MINUTES=%d%s%n",
         seed,
         violations.isEmpty() ? "passed" : "FAILED",
@@ -125,6 +126,7 @@ public final class Chaos {
         history.all(Write.class).size(),
         history.all(Snapshot.class).size(),
         history.all(Interrupted.class).size(),
+        history.all(Delivery.class).size(),
         report,
         minutes,
         favored.isEmpty() ? "" : " FAVOR=" + favored);
@@ -138,9 +140,10 @@ public final class Chaos {
     images.join();
     recorder.note("deploying the workload");
     workload.deploy();
-    try (Clients _ = new Clients(cluster, recorder)) {
+    try (Clients _ = new Clients(cluster, recorder, workload.orders())) {
       await("the first row", () -> !recorder.history().all(Write.class).isEmpty());
       recorder.disturb("the first backup", workload::startBackups);
+      await("the first POST request", workload.orders()::hasResponses);
       Instant end = Instant.now().plus(duration);
       boolean recovered = new Recovery(workload).await(Duration.ZERO);
       for (int round = 1; recovered && (round == 1 || Instant.now().isBefore(end)); round++) {
@@ -162,6 +165,7 @@ public final class Chaos {
 
   private void printNewViolations() {
     workload.collectRuns();
+    workload.orders().collect();
     Check.runAll(recorder.history()).stream()
         .filter(printed::add)
         .forEach(

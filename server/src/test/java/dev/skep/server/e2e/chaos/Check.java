@@ -10,6 +10,7 @@ interface Check {
   List<Check> ALL =
       List.of(
           new LedgerCheck(),
+          new AtMostOnceCheck(),
           new JournalCheck(),
           new SingleWriterCheck(),
           new HealthyMeansServingCheck(),

@@ -1,5 +1,7 @@
 package dev.skep.server.e2e.chaos;
 
+import dev.skep.server.e2e.chaos.Event.AcceptedPost;
+import dev.skep.server.e2e.chaos.Event.Delivery;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.server.e2e.chaos.Check.Violation;
@@ -423,6 +425,23 @@ class ChecksTest {
     events.add(new PortProbe(at(5), "node-2", "node-1", true));
     events.add(new PortProbe(at(9), "node-2", "node-1", true));
     assertViolation("LoopbackPortCheck", "node-1 answered a client from node-2");
+  }
+
+  @Test
+  void postMayBeDeliveredWithoutResponseButOnlyOnce() {
+    events.add(new AcceptedPost(at(1), "1"));
+    events.add(new Delivery(at(1), "1", "a"));
+    events.add(new Delivery(at(2), "2", "a"));
+    assertThat(violations()).isEmpty();
+
+    events.add(new Delivery(at(3), "2", "b"));
+    assertViolation("AtMostOnceCheck", "POST 2 reached container b, although it had reached a");
+  }
+
+  @Test
+  void acceptedPostMustBeLogged() {
+    events.add(new AcceptedPost(at(1), "1"));
+    assertViolation("AtMostOnceCheck", "POST 1 was accepted, but not logged");
   }
 
   @Test

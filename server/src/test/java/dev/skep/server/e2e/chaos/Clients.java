@@ -38,6 +38,7 @@ import tools.jackson.databind.JsonNode;
  */
 final class Clients implements AutoCloseable {
   private static final Duration LEDGER_INTERVAL = Duration.ofSeconds(2);
+  private static final Duration POST_INTERVAL = Duration.ofSeconds(3);
   private static final Duration PAGE_INTERVAL = Duration.ofSeconds(4);
   private static final Duration STATUS_INTERVAL = Duration.ofSeconds(3);
   private static final Duration PROBE_INTERVAL = Duration.ofMillis(500);
@@ -57,9 +58,10 @@ final class Clients implements AutoCloseable {
   private final AtomicInteger lastRow = new AtomicInteger();
   private final ScheduledExecutorService threads = Executors.newScheduledThreadPool(THREADS);
   private final List<ScheduledFuture<?>> loops = new ArrayList<>();
+  private final List<RouteClient> postClients = new ArrayList<>();
 
   /** Starts the clients. */
-  Clients(ChaosCluster cluster, Recorder recorder) {
+  Clients(ChaosCluster cluster, Recorder recorder, Orders orders) {
     this.cluster = cluster;
     this.recorder = recorder;
     this.rootCertificate = cluster.skep("swarm", "ca").orThrow().stdout();
@@ -75,6 +77,11 @@ final class Clients implements AutoCloseable {
       repeat(host, PAGE_INTERVAL, () -> requestLoopbackPort(host));
       repeat(host, PAGE_INTERVAL, () -> probeFromPeer(host));
       repeat(host, PROBE_INTERVAL, () -> probeFromOutside(host));
+      for (HttpVersion version : List.of(HttpVersion.HTTP_1_1, HttpVersion.HTTP_2)) {
+        RouteClient client = new RouteClient(cluster.vertx(), host, version, rootCertificate);
+        postClients.add(client);
+        repeat(host, POST_INTERVAL, () -> orders.post(client, host + "/" + version));
+      }
     }
   }
 
@@ -136,7 +143,7 @@ final class Clients implements AutoCloseable {
   private void append(Host host) {
     Instant start = Instant.now();
     int row = lastRow.incrementAndGet();
-    request(host, "ledger.internal", "/cgi-bin/append?" + row)
+    request(host, Workload.LEDGER_ROUTE, "/cgi-bin/append?" + row)
         .flatMap(Rows::parse)
         .ifPresent(rows -> {
           Instant end = Instant.now();
@@ -235,6 +242,7 @@ final class Clients implements AutoCloseable {
   @Override
   public void close() {
     threads.close();
+    postClients.forEach(RouteClient::close);
     for (ScheduledFuture<?> loop : loops) {
       if (loop.state() == ScheduledFuture.State.FAILED) {
         throw new IllegalStateException("a client failed", loop.exceptionNow());

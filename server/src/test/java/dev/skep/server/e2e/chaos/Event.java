@@ -45,6 +45,12 @@ sealed interface Event {
    */
   record Write(Instant start, Instant end, int row) implements Event {}
 
+  /** A POST request that a service has answered. Its ID is unique. */
+  record AcceptedPost(Instant start, String id) implements Event {}
+
+  /** The arrival of a POST request in a container, which has logged it outside the cluster. */
+  record Delivery(Instant start, String id, String container) implements Event {}
+
   /** A successful read of the whole ledger. */
   record Read(Instant start, Instant end, Rows rows) implements Event {}
 

@@ -20,18 +20,20 @@ final class Schedule {
   static final Duration ROUND = Duration.ofSeconds(50);
 
   /** The number of steps of each kind in a round. */
-  private record Mix(int faults, int actions, int transfers, int standbys) {}
+  private record Mix(int faults, int actions, int transfers, int standbys, int routeFaults) {}
 
-  /** The first round has no transfer, because a single round must stay short. */
-  private static final Mix FIRST_ROUND = new Mix(6, 4, 0, 0);
+  /** The first round has only faults and actions, because a single round must stay short. */
+  private static final Mix FIRST_ROUND = new Mix(6, 4, 0, 0, 0);
 
-  private static final Mix LATER_ROUND = new Mix(6, 4, 2, 1);
+  private static final Mix LATER_ROUND = new Mix(6, 4, 2, 1, 1);
 
   /** Has fewer other steps, which would often keep a transfer from starting. */
-  private static final Mix TRANSFER_ROUND = new Mix(2, 2, 7, 0);
+  private static final Mix TRANSFER_ROUND = new Mix(2, 2, 7, 0, 0);
 
   /** The operations on the standby run one after another, and a failover takes a minute. */
-  private static final Mix STANDBY_ROUND = new Mix(2, 2, 0, 5);
+  private static final Mix STANDBY_ROUND = new Mix(2, 2, 0, 5, 0);
+
+  private static final Mix ROUTE_ROUND = new Mix(2, 2, 0, 0, 10);
 
   /** The host that a step affects. It is looked up when the step starts. */
   enum Target {
@@ -63,6 +65,7 @@ final class Schedule {
   private final Deque<Operation> actions = new ArrayDeque<>();
   private final Deque<Operation> transfers = new ArrayDeque<>();
   private final Deque<Operation> standbys = new ArrayDeque<>();
+  private final Deque<Operation> routeFaults = new ArrayDeque<>();
   private final List<Mix> favoredMixes;
   private int rounds;
 
@@ -70,7 +73,7 @@ final class Schedule {
    * Creates a schedule.
    *
    * @param names the {@linkplain Faults#favoring faults to favor}, which may include {@link
-   *     Transfers#FAVOR} and {@link Standbys#FAVOR}
+   *     Transfers#FAVOR}, {@link Standbys#FAVOR} and {@link RouteFaults#FAVOR}
    * @throws IllegalArgumentException if a name is unknown
    */
   static Schedule favoring(long seed, String names) {
@@ -81,6 +84,9 @@ final class Schedule {
     }
     if (faults.removeIf(Standbys.FAVOR::equals)) {
       mixes.add(STANDBY_ROUND);
+    }
+    if (faults.removeIf(RouteFaults.FAVOR::equals)) {
+      mixes.add(ROUTE_ROUND);
     }
     return new Schedule(seed, Faults.favoring(String.join(",", faults)), mixes);
   }
@@ -108,6 +114,9 @@ final class Schedule {
     }
     for (int i = 0; i < mix.standbys(); i++) {
       steps.add(step(draw(standbys, Standbys.ALL)));
+    }
+    for (int i = 0; i < mix.routeFaults(); i++) {
+      steps.add(step(draw(routeFaults, RouteFaults.ALL)));
     }
     steps.sort(Comparator.comparing(Step::offset));
     return steps;

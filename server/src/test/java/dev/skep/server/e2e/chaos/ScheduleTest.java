@@ -63,6 +63,12 @@ class ScheduleTest {
   }
 
   @Test
+  void roundThatFavorsRoutesHasEveryRouteFault() {
+    assertThat(rounds(7, 1, "routes")).extracting(Step::operation).containsAll(RouteFaults.ALL);
+    assertThat(rounds(7, 6)).extracting(Step::operation).containsAll(RouteFaults.ALL);
+  }
+
+  @Test
   void seedOfTheIntegrationTestsHasTheStepsThatTheMakefileNames() {
     assertThat(rounds(102615, 1))
         .extracting(step -> step.operation().name())

@@ -33,12 +33,15 @@ import tools.jackson.databind.JsonNode;
 final class Workload implements AutoCloseable {
   static final String STACK = "shop";
   static final String DATABASE = "shop_db";
+  static final String LEDGER = "shop_ledger";
+  static final String WEB = "shop_web";
   static final String VOLUME = "shop_data";
 
   static final String JOB = "shop_report";
   static final String BACKUP = "ledger";
   static final String SOURCE = "site";
 
+  static final String LEDGER_ROUTE = "ledger.internal";
   static final String WEB_ROUTE = "web.internal";
   static final String SITE_ROUTE = "site.internal";
 
@@ -62,6 +65,7 @@ final class Workload implements AutoCloseable {
   private final Set<Event> collected = new HashSet<>();
   private final Pushes pushes;
   private final Journal journal;
+  private final Orders orders;
   private final GitServer git;
   private final GitServer.Repository repository;
 
@@ -72,6 +76,7 @@ final class Workload implements AutoCloseable {
     this.shared = files.resolve("shared");
     this.pushes = new Pushes(cluster, recorder, files);
     this.journal = new Journal(cluster, recorder, shared);
+    this.orders = new Orders(recorder, shared);
     this.git = new GitServer(files.resolve("git"), InetAddress.ofLiteral(cluster.bed().gateway()));
     this.repository = git.create(SOURCE);
   }
@@ -90,6 +95,10 @@ final class Workload implements AutoCloseable {
 
   Journal journal() {
     return journal;
+  }
+
+  Orders orders() {
+    return orders;
   }
 
   Backups backups() {
@@ -124,6 +133,8 @@ final class Workload implements AutoCloseable {
     host.docker("build", "--tag=shop:1", dockerfile.resolveSibling("").toString()).orThrow();
     values.put("PUSHED_IMAGE", cluster.skep(host, "image", "push", "shop:1").orThrow().text());
     render("append.sh");
+    write(shared.resolve("order"), template("order.sh"));
+    orders.prepare();
     write(shared.resolve("report.sh"), template("report.sh"));
     cluster.skep(host, "apply", "-f", writeStack(false).toString()).orThrow();
     write(shared.resolve("journal.sh"), template("journal.sh"));

@@ -11,18 +11,19 @@ services:
       backup: {stop: true}
   ledger:
     image: "@POSTGRES_IMAGE@"
-    entrypoint: [sh, -c, "cp /append /www/cgi-bin/ && chmod +x /www/cgi-bin/append && exec skep-serve /www"]
+    entrypoint: [sh, -c, "cp /append /shared/order /www/cgi-bin/ && chmod +x /www/cgi-bin/* && exec skep-serve /www"]
     configs: [{source: ledger, target: /append}]
+    volumes: ["@SHARED@:/shared"]
     healthcheck: {test: [CMD, nc, 127.0.0.1, "80", -e, "true"], interval: 30s, timeout: 20s, start_period: 3m}
     deploy: {replicas: 2}
     x-skep:
       routes: ["ledger.internal:80"]
   web:
     image: "@PUSHED_IMAGE@"
-    entrypoint: [sh, -c, "cp /page /www/cgi-bin/ && chmod +x /www/cgi-bin/page && exec @ENTRYPOINT@"]
+    entrypoint: [sh, -c, "cp /page /shared/order /www/cgi-bin/ && chmod +x /www/cgi-bin/* && exec @ENTRYPOINT@"]
     environment: {VERSION: "@VERSION@"}
     configs: [{source: page, target: /page}]
-    volumes: ["./version.txt:/project/version.txt:ro", "./content:/project/content:ro"]
+    volumes: ["./version.txt:/project/version.txt:ro", "./content:/project/content:ro", "@SHARED@:/shared"]
     ports: ["127.0.0.1:@LOOPBACK_PORT@:80"]
     deploy:
       replicas: 2
