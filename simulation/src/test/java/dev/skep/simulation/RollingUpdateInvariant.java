@@ -198,7 +198,9 @@ final class RollingUpdateInvariant implements Invariant {
     steps.bySlot.put(task.slotKey(), new Step(task, false));
     Instant now = commit.committed().at();
     long inProgress =
-        steps.bySlot.values().stream().filter(step -> !step.isFinished(policy, now)).count();
+        steps.bySlot.values().stream()
+            .filter(step -> !step.isFinished(policy, now) && !plan.baseState().awaitsNode(step.task()))
+            .count();
     if (policy.parallelism() > 0 && inProgress > policy.parallelism()) {
       throw new InvariantViolation(
           "updates respect their parallelism",

@@ -1,5 +1,9 @@
 package dev.skep.server.e2e;
 
+import java.util.stream.Stream;
+import java.nio.file.Path;
+import java.nio.file.Files;
+import java.io.IOException;
 import dev.skep.testbed.Host;
 import dev.skep.testbed.process.Command;
 import java.util.List;
@@ -11,16 +15,21 @@ public record FrozenProxy(List<ProcessHandle> processes) implements AutoCloseabl
     FrozenProxy frozen =
         new FrozenProxy(
             host.runningProcesses().stream()
+                // The engine's shims are the parents of the containers' main processes.
+                .flatMap(ProcessHandle::children)
                 .filter(FrozenProxy::isHaproxy)
-                .filter(process ->
-                    withMaster || process.parent().filter(FrozenProxy::isHaproxy).isPresent())
+                .flatMap(master -> Stream.concat(Stream.of(master).filter(_ -> withMaster), master.children()))
                 .toList());
     frozen.signal("-STOP");
     return frozen;
   }
 
   private static boolean isHaproxy(ProcessHandle process) {
-    return process.info().command().filter(path -> path.endsWith("/haproxy")).isPresent();
+    try {
+      return Files.readString(Path.of("/proc/" + process.pid() + "/comm")).equals("haproxy\n");
+    } catch (IOException _) {
+      return false; // The process has exited.
+    }
   }
 
   private void signal(String option) {

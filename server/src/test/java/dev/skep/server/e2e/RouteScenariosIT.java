@@ -1,5 +1,6 @@
 package dev.skep.server.e2e;
 
+import dev.skep.testbed.process.Wait;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.junit.jupiter.params.ParameterizedTest;
 import java.util.Set;
@@ -34,6 +35,9 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @TestMethodOrder(OrderAnnotation.class)
 class RouteScenariosIT {
   private static final Duration CERTIFICATE_LIFETIME = Duration.ofSeconds(150);
+
+  /** For the tests that wait until a node is down. It outlasts the timeouts for a hung proxy. */
+  private static final int MISSED_HEARTBEATS = 15;
 
   /** The route of a global service. */
   private static final String EDGE = "https://edge.internal";
@@ -144,20 +148,16 @@ class RouteScenariosIT {
 
   @Test
   @Order(5)
-  void frozenAgentDoesNotReplaceItsProxy() {
+  void frozenAgentDoesNotReplaceItsProxy() throws IOException {
+    cluster.setMissedHeartbeats(MISSED_HEARTBEATS);
     Host host = cluster.otherThan(cluster.leader(cluster.host(1)), cluster.host(1));
     List<String> proxies = routes.proxies();
     // Both stop for longer than all timeouts, as on a suspended virtual machine.
     try (FrozenProxy _ = FrozenProxy.on(host, true)) {
-      cluster.await(
-          "a probe to expire",
-          () ->
-              routes
-                  .skep("service", "ps", "-o", "json", ProxyService.NAME)
-                  .stdout()
-                  .contains("not responding"));
+      // A probe starts every three seconds, so one is waiting when the daemon stops.
+      assertThat(Wait.until(Duration.ofSeconds(4), () -> !cluster.daemon(host).isAlive())).isFalse();
       cluster.daemon(host).pause();
-      cluster.await("the node to be down", () -> countNodes(cluster.host(1), "Down") == 1);
+      awaitDownNode();
     }
     cluster.daemon(host).resume();
 
@@ -167,14 +167,15 @@ class RouteScenariosIT {
 
   @Test
   @Order(6)
-  void proxyKeepsServingWhenItsNodeReturns() {
+  void proxyKeepsServingWhenItsNodeReturns() throws IOException {
     deployOnEveryNode();
+    cluster.setMissedHeartbeats(MISSED_HEARTBEATS);
     Host host = cluster.otherThan(cluster.leader(cluster.host(1)), cluster.host(1));
     List<String> proxies = routes.proxies();
     List<String> tasks = containers(host, "edge_web");
     cluster.bed().partition(Set.of(host), Set.of(cluster.host(1), cluster.otherThan(host, cluster.host(1))));
     try {
-      cluster.await("the node to be down", () -> countNodes(cluster.host(1), "Down") == 1);
+      awaitDownNode();
       assertThat(routes.skep("service", "ls").stdout()).containsPattern("skep-proxy .* 2/2 ");
       cluster.await("the local task to serve", () -> routes.tryGet(host, EDGE).isPresent());
     } finally {
@@ -232,6 +233,10 @@ class RouteScenariosIT {
             "--wait")
         .orThrow();
     routes.awaitOnAllNodes(EDGE, _ -> true);
+  }
+
+  private static void awaitDownNode() {
+    cluster.await("the node to be down", () -> countNodes(cluster.host(1), "Down") == 1);
   }
 
   private static void awaitHealthy() {
