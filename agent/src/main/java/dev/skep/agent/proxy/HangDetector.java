@@ -119,7 +119,7 @@ record HangDetector(ProxyDirectory directory, ProxyTasks tasks, Timeouts timeout
     return true;
   }
 
-  /** If the master cannot connect to the worker process, it responds with an error of its own. */
+  /** The master responds with an error if it cannot connect to the worker process. */
   private static boolean responds(MasterSocket socket, WorkerProcess worker, long deadline)
       throws IOException {
     Duration left = Duration.ofNanos(deadline - System.nanoTime());

@@ -59,6 +59,11 @@ public final class ClusterNetworks {
     return revision;
   }
 
+  /** Returns whether these networks treat a node as down, so that its tasks are unavailable. */
+  public boolean isDown(Id node) {
+    return members.isDown(node);
+  }
+
   /** Returns the network configuration of one node. */
   public NodeNetworks forNode(Id node) {
     List<Overlay> needed =

@@ -70,6 +70,11 @@ record MemberList(List<Member> members) {
         node.isDown() ? Member.State.DOWN : Member.State.UP);
   }
 
+  boolean isDown(Id node) {
+    return members.stream()
+        .anyMatch(member -> member.id().equals(node) && member.state() == Member.State.DOWN);
+  }
+
   /** Returns the members from the perspective of one node. */
   List<Member> forNode(Id node) {
     return members.stream()

@@ -142,7 +142,7 @@ class RouteScenariosIT {
     }
     assertThat(routes.skep("service", "ps", "--no-trunc", ProxyService.NAME).stdout())
         .contains("the proxy was killed because it did not respond");
-    assertThat(routes.skep("events").stdout()).containsPattern("TaskReplaced.*did not respond");
+    assertThat(routes.skep("describe", "service", ProxyService.NAME).stdout()).containsPattern("TaskReplaced.*did not respond");
     awaitHealthy();
   }
 
@@ -177,6 +177,8 @@ class RouteScenariosIT {
     try {
       awaitDownNode();
       assertThat(routes.skep("service", "ls").stdout()).containsPattern("skep-proxy .* 2/2 ");
+      assertThat(routes.skep("service", "ps", "--no-trunc", ProxyService.NAME).stdout())
+          .contains("node " + host.name() + " is down");
       cluster.await("the local task to serve", () -> routes.tryGet(host, EDGE).isPresent());
     } finally {
       cluster.bed().healPartitions();

@@ -83,6 +83,8 @@ final class RunningTaskResolver {
         .filter(task -> task.state().equals(RUNNING))
         .sorted(
             Comparator.comparing((TaskView task) -> !task.desired().equals(RUNNING))
+                // A running task with a wait reason may be on a node that is down.
+                .thenComparing(task -> task.waitReason() != null)
                 .thenComparingInt(TaskView::slot)
                 .thenComparing(TaskView::node))
         .toList();

@@ -1,5 +1,6 @@
 package dev.skep.server.cluster.dispatcher;
 
+import java.time.Duration;
 import dev.skep.api.wire.agent.NetworkEdit;
 import dev.skep.api.wire.agent.NetworkStateLine;
 import dev.skep.api.wire.agent.NodeNetworks;
@@ -24,7 +25,14 @@ final class NetworkFeed {
    */
   static final int CHECKS_UNTIL_LAGGING = 3;
 
+  /**
+   * How long the first update waits for a node that is down to be marked ready. A node whose engine
+   * is unavailable stays down.
+   */
+  private static final Duration READY_TIMEOUT = Duration.ofSeconds(10);
+
   private final SessionChannel channel;
+  private final long openedAtNanos = System.nanoTime();
   private Set<String> knownSegments;
   private List<NetworkStateLine> sentLines = List.of();
   private long sequenceNumber;
@@ -77,6 +85,12 @@ final class NetworkFeed {
     }
     if (channel.isFull()) {
       return true; // Skip the diff, because a slow node is retried ten times per second.
+    }
+    if (sequenceNumber == 0
+        && System.nanoTime() - openedAtNanos < READY_TIMEOUT.toNanos()
+        && networks.get().isDown(channel.peer().node())) {
+      // The update would make a node that returns from a partition stop using its own tasks.
+      return true;
     }
     NodeNetworks current = networks.get().forNode(channel.peer().node());
     List<NetworkStateLine> lines = NetworkStateLine.of(current);

@@ -1,5 +1,7 @@
 package dev.skep.server.ops.view;
 
+import dev.skep.api.model.ReasonCode;
+import java.util.Objects;
 import dev.skep.api.Id;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.Service;
@@ -85,6 +87,10 @@ public final class TaskViews {
   }
 
   private Optional<Reason> waitReason(Task task) {
+    if (task.shouldRun() && state.awaitsNode(task)) {
+      Id node = Objects.requireNonNull(task.slotNode());
+      return Optional.of(ReasonCode.NODE_DOWN.of("node " + ObjectViews.name(state, Kind.NODE, node)));
+    }
     return state.waitReason(task.id()).or(task.status()::waitReason);
   }
 

@@ -1,5 +1,6 @@
 package dev.skep.server.cluster.dispatcher;
 
+import dev.skep.api.model.Node;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.Id;
@@ -48,6 +49,24 @@ class NetworkFeedTest {
 
     assertThat(pending).isFalse();
     assertThat(feed.mayHaveNetworks()).isFalse();
+  }
+
+  @Test
+  void nodeThatReturnsIsNotToldThatItsTasksAreUnavailable() {
+    ClusterFixture fixture = new ClusterFixture();
+    fixture.assignOnNetwork("front", ClusterFixture.M2);
+    FakeChannel channel = new FakeChannel(ClusterFixture.M2, Role.WORKER);
+    NetworkFeed feed = new NetworkFeed(channel, List.of());
+
+    for (Node.State state : List.of(Node.State.DOWN, Node.State.READY)) {
+      assertThat(channel.sent(Networks.class)).isEmpty();
+      fixture.commit(
+          new Mutation.ReportNode(ClusterFixture.M2, new Node.Status(state, "", "10.0.0.2")));
+      boolean pending =
+          feed.send(0, () -> ClusterNetworks.of(fixture.store.state()), NetworkSegments::new);
+      assertThat(pending).isEqualTo(state == Node.State.DOWN);
+    }
+    assertThat(channel.sent(Networks.class)).hasSize(1);
   }
 
   @Test
