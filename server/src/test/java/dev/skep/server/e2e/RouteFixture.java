@@ -41,6 +41,7 @@ final class RouteFixture implements AutoCloseable {
   private final HostedAcmeServer acme;
   private final String roots;
   private final Vertx vertx = Vertx.vertx(new VertxOptions().setEventLoopPoolSize(1));
+  private String proxyImage = "";
 
   /**
    * Starts the ACME server and applies the Ingress.
@@ -65,11 +66,12 @@ final class RouteFixture implements AutoCloseable {
 
   /** Applies the Ingress with one of the images of {@link ExampleImages#ROUTES}. */
   void applyIngress(String imageVariable) {
-    applyIngress(imageVariable, false);
+    proxyImage = imageVariable;
+    setPersistConfig(false);
   }
 
-  /** Like {@link #applyIngress(String)}, with a value for {@code persistConfig}. */
-  void applyIngress(String imageVariable, boolean persistConfig) {
+  /** Applies the Ingress with its current image and a value for {@code persistConfig}. */
+  void setPersistConfig(boolean persistConfig) {
     Path file =
         write(
             "ingress.yml",
@@ -86,7 +88,7 @@ final class RouteFixture implements AutoCloseable {
             %s
             """
                 .formatted(
-                    images.get(imageVariable),
+                    images.get(proxyImage),
                     persistConfig,
                     acme.directory(),
                     acme.serverCertificate().indent(6)));

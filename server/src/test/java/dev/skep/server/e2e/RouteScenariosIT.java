@@ -185,11 +185,12 @@ class RouteScenariosIT {
     }
 
     cluster.await(
-        "the cluster to be healthy",
+        "the node to return",
         () -> {
           assertThat(routes.tryGet(host, EDGE)).isPresent();
-          return routes.skep("status").succeeded();
+          return countNodes(cluster.host(1), "Ready") == 3;
         });
+    assertThat(Wait.until(Duration.ofSeconds(5), () -> routes.tryGet(host, EDGE).isEmpty())).isFalse();
     assertThat(routes.proxies()).isEqualTo(proxies);
     assertThat(containers(host, "edge_web")).isEqualTo(tasks);
   }
@@ -198,7 +199,9 @@ class RouteScenariosIT {
   @Order(7)
   void nodeThatBootsWithoutQuorumServesItsPersistentRoutes() {
     deployOnEveryNode();
-    routes.applyIngress("NEXT_PROXY_IMAGE", true);
+    // A boot resets /etc/hosts, so the shop's certificate could not be renewed.
+    routes.skep("stack", "rm", "shop").orThrow();
+    routes.setPersistConfig(true);
     cluster.await("the copies on disk", () -> routes.persistentCopies() == 3);
     awaitHealthy();
     Host host = cluster.host(3);
@@ -216,7 +219,7 @@ class RouteScenariosIT {
     awaitHealthy();
     assertThat(containers(host, ProxyService.NAME)).isEqualTo(proxy);
 
-    routes.applyIngress("NEXT_PROXY_IMAGE", false);
+    routes.setPersistConfig(false);
     cluster.await("the removal of the copies", () -> routes.persistentCopies() == 0);
   }
 

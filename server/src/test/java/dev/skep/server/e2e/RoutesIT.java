@@ -298,7 +298,7 @@ public class RoutesIT {
     assertThat(mounts).isNotEmpty().allMatch(path -> host.exec("test", "-e", path).succeeded());
 
     assertThat(routes.persistentCopies()).isZero();
-    routes.applyIngress("PROXY_IMAGE", true);
+    routes.setPersistConfig(true);
     cluster.await("the copies on disk", () -> routes.persistentCopies() == routes.nodes().size());
 
     routes.skep("stack", "rm", "shop", "chat", "bad").orThrow();
