@@ -1,9 +1,8 @@
 package dev.skep.agent;
 
-import java.util.OptionalInt;
-import dev.skep.agent.proxy.ProxyTasks;
 import dev.skep.agent.AssignmentCache.CachedState;
 import dev.skep.agent.fencing.LeaseManager;
+import dev.skep.agent.proxy.ProxyTasks;
 import dev.skep.agent.runtime.ContainerHandle;
 import dev.skep.agent.runtime.ContainerSummary;
 import dev.skep.agent.runtime.RuntimeFailure;
@@ -21,6 +20,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;

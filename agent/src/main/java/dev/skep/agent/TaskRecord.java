@@ -1,6 +1,5 @@
 package dev.skep.agent;
 
-import java.util.OptionalInt;
 import dev.skep.agent.fencing.LeaseStatus;
 import dev.skep.agent.runtime.ContainerHandle;
 import dev.skep.agent.runtime.ContainerSummary;
@@ -16,6 +15,7 @@ import dev.skep.api.wire.agent.AssignedTask;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Objects;
+import java.util.OptionalInt;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -1,11 +1,11 @@
 package dev.skep.simulation;
 
-import dev.skep.api.value.TaskState;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.value.TaskState;
 import java.util.Optional;
 
 /**

@@ -199,7 +199,8 @@ final class RollingUpdateInvariant implements Invariant {
     Instant now = commit.committed().at();
     long inProgress =
         steps.bySlot.values().stream()
-            .filter(step -> !step.isFinished(policy, now) && !plan.baseState().awaitsNode(step.task()))
+            .filter(
+                step -> !step.isFinished(policy, now) && !plan.baseState().awaitsNode(step.task()))
             .count();
     if (policy.parallelism() > 0 && inProgress > policy.parallelism()) {
       throw new InvariantViolation(

@@ -1,6 +1,5 @@
 package dev.skep.admission.applyset;
 
-import dev.skep.api.model.Cluster;
 import dev.skep.admission.decision.ObjectLookup;
 import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.decision.TransactionBuilder;
@@ -15,6 +14,7 @@ import dev.skep.api.intent.DesiredNotification;
 import dev.skep.api.intent.DesiredPayload;
 import dev.skep.api.intent.DesiredPolicy;
 import dev.skep.api.intent.StandalonePayload;
+import dev.skep.api.model.Cluster;
 import dev.skep.api.model.Event;
 import dev.skep.api.model.GitSource;
 import dev.skep.api.model.Ingress;

@@ -1,11 +1,11 @@
 package dev.skep.admission.node;
 
-import dev.skep.admission.decision.Rejection;
-import dev.skep.api.model.Ingress;
 import dev.skep.admission.decision.AdmittedRequest;
+import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.decision.Request;
 import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.api.model.Cluster;
+import dev.skep.api.model.Ingress;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.SealedValue;
 

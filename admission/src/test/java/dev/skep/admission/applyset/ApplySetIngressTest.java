@@ -1,15 +1,11 @@
 package dev.skep.admission.applyset;
 
-import dev.skep.api.state.TransactionOutcome;
-import dev.skep.api.state.Transaction;
-import dev.skep.api.state.Mutation;
-import dev.skep.api.state.Samples;
-import dev.skep.admission.node.AutolockAdmission;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.admission.AdmissionFixture;
 import dev.skep.admission.AdmissionFixture.Operation;
 import dev.skep.admission.decision.ObjectChange;
+import dev.skep.admission.node.AutolockAdmission;
 import dev.skep.admission.payload.StagedPayloads;
 import dev.skep.api.intent.DesiredIngress;
 import dev.skep.api.intent.DesiredObjects;
@@ -17,6 +13,10 @@ import dev.skep.api.intent.ObjectName;
 import dev.skep.api.model.Ingress;
 import dev.skep.api.model.Route;
 import dev.skep.api.model.ServiceSpec.PublishedPort;
+import dev.skep.api.state.Mutation;
+import dev.skep.api.state.Samples;
+import dev.skep.api.state.Transaction;
+import dev.skep.api.state.TransactionOutcome;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.Protocol;
 import java.util.List;

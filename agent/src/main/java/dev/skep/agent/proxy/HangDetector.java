@@ -114,7 +114,8 @@ record HangDetector(ProxyDirectory directory, ProxyTasks tasks, Timeouts timeout
         LOG.debug("cannot probe the proxy", e);
         return false;
       }
-      Thread.sleep(Math.clamp((deadline - System.nanoTime()) / 1_000_000, 0, RETRY_DELAY.toMillis()));
+      Thread.sleep(
+          Math.clamp((deadline - System.nanoTime()) / 1_000_000, 0, RETRY_DELAY.toMillis()));
     }
     return true;
   }

@@ -1,9 +1,9 @@
 package dev.skep.agent.proxy;
 
-import java.net.SocketTimeoutException;
+import java.io.IOException;
 import java.net.ConnectException;
 import java.net.SocketException;
-import java.io.IOException;
+import java.net.SocketTimeoutException;
 import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;
 import java.nio.channels.Channels;

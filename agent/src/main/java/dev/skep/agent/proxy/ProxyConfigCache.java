@@ -68,7 +68,8 @@ final class ProxyConfigCache {
       }
       return Optional.empty();
     } catch (IOException e) {
-      return Optional.of("cannot update %s for 'persistConfig'; check the disk: %s".formatted(file, e));
+      return Optional.of(
+          "cannot update %s for 'persistConfig'; check the disk: %s".formatted(file, e));
     }
   }
 

@@ -74,7 +74,12 @@ public final class ProxyManager implements AutoCloseable {
     this(host, cacheFile, ProxyLayout.CONTAINER, HangDetector.Timeouts.DEFAULTS, onStatusChanged);
   }
 
-  ProxyManager(ProxyHost host, Path cacheFile, ProxyLayout layout, HangDetector.Timeouts hangTimeouts, Runnable onStatusChanged) {
+  ProxyManager(
+      ProxyHost host,
+      Path cacheFile,
+      ProxyLayout layout,
+      HangDetector.Timeouts hangTimeouts,
+      Runnable onStatusChanged) {
     this.hangTimeouts = hangTimeouts;
     this.layout = layout;
     this.directory = new ProxyDirectory(host);
@@ -282,7 +287,9 @@ public final class ProxyManager implements AutoCloseable {
   }
 
   private synchronized boolean stopIfUnused() {
-    if (!desired.tasks().equals(Optional.of(Set.<Id>of())) || directory.exists() || cache.exists()) {
+    if (!desired.tasks().equals(Optional.of(Set.<Id>of()))
+        || directory.exists()
+        || cache.exists()) {
       return false;
     }
     thread = null;

@@ -1,8 +1,5 @@
 package dev.skep.agent.proxy;
 
-import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.Queue;
-import java.util.OptionalInt;
 import static org.awaitility.Awaitility.await;
 
 import com.sun.net.httpserver.HttpExchange;
@@ -34,7 +31,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.Queue;
 import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Semaphore;
@@ -61,7 +61,10 @@ final class LocalProxy implements ProxyHost, ProxyTasks, AutoCloseable {
 
   static final HangDetector.Timeouts HANG_TIMEOUTS =
       new HangDetector.Timeouts(
-          Duration.ofMillis(200), Duration.ofSeconds(1), Duration.ofSeconds(1), Duration.ofSeconds(6));
+          Duration.ofMillis(200),
+          Duration.ofSeconds(1),
+          Duration.ofSeconds(1),
+          Duration.ofSeconds(6));
 
   /** The reasons for which the manager has asked to kill the proxy. */
   final Queue<String> killReasons = new ConcurrentLinkedQueue<>();

@@ -26,7 +26,9 @@ class ProxyConfigCacheTest {
   private static final ProxyConfig CONFIG =
       config(host(DIGEST, entry(Route.of("a.test", 80)))).withPersistent(true);
   private static final DesiredProxy DESIRED =
-      DesiredProxy.UNKNOWN.withTasks(Set.of(new Id(0, 1))).withUpdate(new ProxyUpdate(CONFIG, KEYS));
+      DesiredProxy.UNKNOWN
+          .withTasks(Set.of(new Id(0, 1)))
+          .withUpdate(new ProxyUpdate(CONFIG, KEYS));
 
   private final Path directory;
   private final Path file;

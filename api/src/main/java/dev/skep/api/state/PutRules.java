@@ -1,9 +1,9 @@
 package dev.skep.api.state;
 
-import dev.skep.api.model.Ingress;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.ContainerSpec.FileReference;
+import dev.skep.api.model.Ingress;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Payload;
 import dev.skep.api.model.RemovedStack;
@@ -30,10 +30,12 @@ final class PutRules {
       case Node node when existing.isEmpty() ->
           FeatureLevel.checkNode(node.description(), state.featureLevel()).orElse(null);
       case Service service -> checkService(state, service);
-      case Cluster cluster when isLocked(cluster) && state.all(Kind.INGRESS).anyMatch(PutRules::persistsKeys) ->
+      case Cluster cluster
+          when isLocked(cluster) && state.all(Kind.INGRESS).anyMatch(PutRules::persistsKeys) ->
           Ingress.AUTOLOCK_CONFLICT;
       case Cluster cluster -> checkContents(state, cluster);
-      case Ingress ingress when persistsKeys(ingress) && state.all(Kind.CLUSTER).anyMatch(PutRules::isLocked) ->
+      case Ingress ingress
+          when persistsKeys(ingress) && state.all(Kind.CLUSTER).anyMatch(PutRules::isLocked) ->
           Ingress.AUTOLOCK_CONFLICT;
       case ServiceRevision revision when existing.isPresent() ->
           "service revision " + revision.id() + " already exists and is immutable";

@@ -37,7 +37,8 @@ final class ServiceConvergence {
         desiredSlots.add(task.slotKey());
       }
       if (matchingRevisions.contains(task.revision())
-          && (task.state() == TaskState.COMPLETE || (isStable(task, spec, now) && !state.awaitsNode(task)))) {
+          && (task.state() == TaskState.COMPLETE
+              || (isStable(task, spec, now) && !state.awaitsNode(task)))) {
         convergedSlots.add(task.slotKey());
       }
     }

@@ -6,7 +6,6 @@ import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.PublishedPort.PublishMode;
-import dev.skep.api.model.Task;
 import dev.skep.api.state.ClusterState;
 import java.util.Comparator;
 import java.util.HashMap;

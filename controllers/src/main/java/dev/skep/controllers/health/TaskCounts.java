@@ -74,7 +74,10 @@ public record TaskCounts(long running, long desired, long completed) {
     Stream<SlotKey> eligible =
         state.nodes().filter(eligibility::canAcceptTask).map(node -> SlotKey.forNode(node.id()));
     Stream<SlotKey> used =
-        state.tasksOfService(service.id()).filter(task -> task.shouldRun() && !state.awaitsNode(task)).map(Task::slotKey);
+        state
+            .tasksOfService(service.id())
+            .filter(task -> task.shouldRun() && !state.awaitsNode(task))
+            .map(Task::slotKey);
     return Stream.concat(eligible, used).collect(Collectors.toCollection(HashSet::new));
   }
 

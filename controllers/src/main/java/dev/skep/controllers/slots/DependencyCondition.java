@@ -81,7 +81,9 @@ record DependencyCondition(
     Stream<SlotKey> free =
         state.nodes().filter(eligibility::canAcceptTask).map(node -> SlotKey.forNode(node.id()));
     Stream<SlotKey> used =
-        slots.stream().filter(slot -> !slot.desiredTasks().isEmpty() && !slot.awaitsNode()).map(Slot::key);
+        slots.stream()
+            .filter(slot -> !slot.desiredTasks().isEmpty() && !slot.awaitsNode())
+            .map(Slot::key);
     return Stream.concat(free, used).collect(Collectors.toSet());
   }
 

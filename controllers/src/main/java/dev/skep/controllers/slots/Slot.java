@@ -151,7 +151,9 @@ public record Slot(SlotKey key, String label, List<PlacedTask> tasks) {
         .isPresent();
   }
 
-  /** Returns whether the slot has a task that {@linkplain ClusterState#awaitsNode awaits its node}. */
+  /**
+   * Returns whether the slot has a task that {@linkplain ClusterState#awaitsNode awaits its node}.
+   */
   public boolean awaitsNode() {
     return key.isNode()
         && tasks.stream().anyMatch(placed -> placed.node().filter(Node::isDown).isPresent());

@@ -1,17 +1,16 @@
 package dev.skep.controllers.service;
 
-import dev.skep.controllers.health.TaskCounts;
-import dev.skep.api.model.UpdateStatus;
-import dev.skep.api.model.Service;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Node.Availability;
+import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec.Mode;
 import dev.skep.api.model.ServiceSpec.UpdatePolicy.FailureAction;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.TaskSpec.RestartPolicy.Condition;
+import dev.skep.api.model.UpdateStatus;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
@@ -22,6 +21,7 @@ import dev.skep.api.value.SlotKey;
 import dev.skep.api.value.TaskState;
 import dev.skep.controllers.ClusterFixture;
 import dev.skep.controllers.Plan;
+import dev.skep.controllers.health.TaskCounts;
 import dev.skep.controllers.rollback.RollbackController;
 import dev.skep.controllers.rollingupdate.RollingUpdateController;
 import dev.skep.controllers.slots.SlotChanges;
@@ -128,8 +128,7 @@ class GlobalServiceControllerTest {
 
   @Test
   void downNodeLosesTaskThatHasNotStarted() {
-    ClusterFixture fixture =
-        nodes("a").service("web", 0, GLOBAL_MODE).tasks("web", "a starting@a");
+    ClusterFixture fixture = nodes("a").service("web", 0, GLOBAL_MODE).tasks("web", "a starting@a");
     fixture.node("a", Node.State.DOWN).reconcile(GLOBAL, WEB);
     assertThat(fixture.tasks("web")).containsExactly("a starting@a -> shutdown");
   }

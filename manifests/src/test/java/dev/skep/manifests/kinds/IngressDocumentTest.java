@@ -82,8 +82,8 @@ class IngressDocumentTest {
                 8443,
                 List.of("10.0.0.0/8", "fd00::1"),
                 true,
-                new Ingress.Acme(
-                    "https://ca.example:14000/dir", "ops+tls@example.com", "", false), true));
+                new Ingress.Acme("https://ca.example:14000/dir", "ops+tls@example.com", "", false),
+                true));
     assertThat(spec(HEADER + "spec: " + JsonWriter.compact(IngressSpecs.toTree(spec))))
         .isEqualTo(spec);
   }

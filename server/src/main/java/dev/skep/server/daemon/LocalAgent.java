@@ -115,7 +115,11 @@ final class LocalAgent implements NodeAgent {
       Runnable reportsAvailable) {
     this.metrics = metrics;
     this.network = network;
-    this.proxy = runtime.proxyHost().map(host -> new ProxyManager(host, assignments.resolveSibling("proxy"), reportsAvailable));
+    this.proxy =
+        runtime
+            .proxyHost()
+            .map(host ->
+                new ProxyManager(host, assignments.resolveSibling("proxy"), reportsAvailable));
     InstantSource clock = InstantSource.system();
     Agent.ExecutionContext context =
         new Agent.ExecutionContext(clock, Timers.backedBy(timers, clock), executor);

@@ -1,12 +1,12 @@
 package dev.skep.server.e2e;
 
-import java.util.stream.Stream;
-import java.nio.file.Path;
-import java.nio.file.Files;
-import java.io.IOException;
 import dev.skep.testbed.Host;
 import dev.skep.testbed.process.Command;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
+import java.util.stream.Stream;
 
 /** The HAProxy processes of a host, which are stopped with SIGSTOP until this object is closed. */
 public record FrozenProxy(List<ProcessHandle> processes) implements AutoCloseable {
@@ -18,7 +18,8 @@ public record FrozenProxy(List<ProcessHandle> processes) implements AutoCloseabl
                 // The engine's shims are the parents of the containers' main processes.
                 .flatMap(ProcessHandle::children)
                 .filter(FrozenProxy::isHaproxy)
-                .flatMap(master -> Stream.concat(Stream.of(master).filter(_ -> withMaster), master.children()))
+                .flatMap(master ->
+                    Stream.concat(Stream.of(master).filter(_ -> withMaster), master.children()))
                 .toList());
     frozen.signal("-STOP");
     return frozen;

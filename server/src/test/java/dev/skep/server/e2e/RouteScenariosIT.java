@@ -1,25 +1,23 @@
 package dev.skep.server.e2e;
 
-import dev.skep.testbed.process.Wait;
-import org.junit.jupiter.params.provider.ValueSource;
-import org.junit.jupiter.params.ParameterizedTest;
-import java.util.Set;
-import dev.skep.api.model.ProxyService;
-import static dev.skep.server.e2e.RealCluster.countNodes;
 import static dev.skep.server.e2e.RealCluster.containers;
+import static dev.skep.server.e2e.RealCluster.countNodes;
 import static dev.skep.server.e2e.RouteFixture.CHAT;
 import static dev.skep.server.e2e.RouteFixture.SHOP;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.skep.api.model.ProxyService;
 import dev.skep.testbed.Engines;
 import dev.skep.testbed.Host;
 import dev.skep.testbed.HostedAcmeServer;
+import dev.skep.testbed.process.Wait;
 import java.io.IOException;
 import java.math.BigInteger;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
+import java.util.Set;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer.OrderAnnotation;
@@ -28,6 +26,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The long forms of {@link RoutesIT}. Certificates expire quickly, so renewals never stop. */
 @Tag("soak")
@@ -142,7 +142,8 @@ class RouteScenariosIT {
     }
     assertThat(routes.skep("service", "ps", "--no-trunc", ProxyService.NAME).stdout())
         .contains("the proxy was killed because it did not respond");
-    assertThat(routes.skep("describe", "service", ProxyService.NAME).stdout()).containsPattern("TaskReplaced.*did not respond");
+    assertThat(routes.skep("describe", "service", ProxyService.NAME).stdout())
+        .containsPattern("TaskReplaced.*did not respond");
     awaitHealthy();
   }
 
@@ -155,7 +156,8 @@ class RouteScenariosIT {
     // Both stop for longer than all timeouts, as on a suspended virtual machine.
     try (FrozenProxy _ = FrozenProxy.on(host, true)) {
       // A probe starts every three seconds, so one is waiting when the daemon stops.
-      assertThat(Wait.until(Duration.ofSeconds(4), () -> !cluster.daemon(host).isAlive())).isFalse();
+      assertThat(Wait.until(Duration.ofSeconds(4), () -> !cluster.daemon(host).isAlive()))
+          .isFalse();
       cluster.daemon(host).pause();
       awaitDownNode();
     }
@@ -173,7 +175,9 @@ class RouteScenariosIT {
     Host host = cluster.otherThan(cluster.leader(cluster.host(1)), cluster.host(1));
     List<String> proxies = routes.proxies();
     List<String> tasks = containers(host, "edge_web");
-    cluster.bed().partition(Set.of(host), Set.of(cluster.host(1), cluster.otherThan(host, cluster.host(1))));
+    cluster
+        .bed()
+        .partition(Set.of(host), Set.of(cluster.host(1), cluster.otherThan(host, cluster.host(1))));
     try {
       awaitDownNode();
       assertThat(routes.skep("service", "ls").stdout()).containsPattern("skep-proxy .* 2/2 ");
@@ -190,7 +194,8 @@ class RouteScenariosIT {
           assertThat(routes.tryGet(host, EDGE)).isPresent();
           return countNodes(cluster.host(1), "Ready") == 3;
         });
-    assertThat(Wait.until(Duration.ofSeconds(5), () -> routes.tryGet(host, EDGE).isEmpty())).isFalse();
+    assertThat(Wait.until(Duration.ofSeconds(5), () -> routes.tryGet(host, EDGE).isEmpty()))
+        .isFalse();
     assertThat(routes.proxies()).isEqualTo(proxies);
     assertThat(containers(host, "edge_web")).isEqualTo(tasks);
   }

@@ -1,14 +1,14 @@
 package dev.skep.server.rest;
 
-import java.io.IOException;
-import dev.skep.api.model.Ingress;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.admission.node.ManagerAdmission;
 import dev.skep.api.Id;
 import dev.skep.api.model.Event;
+import dev.skep.api.model.Ingress;
 import dev.skep.cli.command.base.ExitCode;
 import dev.skep.server.cluster.membership.LifecycleException;
+import java.io.IOException;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;

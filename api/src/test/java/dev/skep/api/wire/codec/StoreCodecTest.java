@@ -247,7 +247,8 @@ class StoreCodecTest {
             8443,
             List.of("10.0.0.0/8"),
             true,
-            new Ingress.Acme("https://acme.test/dir", "a@b.test", "pem", false), false);
+            new Ingress.Acme("https://acme.test/dir", "a@b.test", "pem", false),
+            false);
     RouteCertificate certificate =
         new RouteCertificate(
             meta,

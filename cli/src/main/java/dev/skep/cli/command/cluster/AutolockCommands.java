@@ -1,9 +1,9 @@
 package dev.skep.cli.command.cluster;
 
-import dev.skep.api.wire.rest.ErrorResponse;
 import dev.skep.api.value.UnlockKey;
 import dev.skep.api.wire.json.RecordMapper;
 import dev.skep.api.wire.rest.DaemonInfo;
+import dev.skep.api.wire.rest.ErrorResponse;
 import dev.skep.api.wire.rest.UnlockKeyView;
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.client.DaemonException;

@@ -1,6 +1,5 @@
 package dev.skep.server.cluster.dispatcher;
 
-import java.time.Duration;
 import dev.skep.api.wire.agent.NetworkEdit;
 import dev.skep.api.wire.agent.NetworkStateLine;
 import dev.skep.api.wire.agent.NodeNetworks;
@@ -8,6 +7,7 @@ import dev.skep.api.wire.agent.SessionMessage;
 import dev.skep.api.wire.agent.SessionMessage.Networks;
 import dev.skep.api.wire.codec.NetworkSegments;
 import dev.skep.controllers.network.ClusterNetworks;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;

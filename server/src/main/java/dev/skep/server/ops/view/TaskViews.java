@@ -1,9 +1,8 @@
 package dev.skep.server.ops.view;
 
-import dev.skep.api.model.ReasonCode;
-import java.util.Objects;
 import dev.skep.api.Id;
 import dev.skep.api.model.Reason;
+import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
@@ -21,6 +20,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -89,7 +89,8 @@ public final class TaskViews {
   private Optional<Reason> waitReason(Task task) {
     if (task.shouldRun() && state.awaitsNode(task)) {
       Id node = Objects.requireNonNull(task.slotNode());
-      return Optional.of(ReasonCode.NODE_DOWN.of("node " + ObjectViews.name(state, Kind.NODE, node)));
+      return Optional.of(
+          ReasonCode.NODE_DOWN.of("node " + ObjectViews.name(state, Kind.NODE, node)));
     }
     return state.waitReason(task.id()).or(task.status()::waitReason);
   }

@@ -1,9 +1,9 @@
 package dev.skep.server.cluster.dispatcher;
 
-import dev.skep.api.model.Node;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.Node;
 import dev.skep.api.model.Node.Role;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.Mutation;

@@ -1,12 +1,12 @@
 package dev.skep.server.e2e.chaos;
 
-import dev.skep.server.e2e.chaos.Event.Delivery;
 import static dev.skep.server.e2e.chaos.ChaosCluster.await;
 import static dev.skep.server.e2e.chaos.ChaosCluster.sleep;
 import static dev.skep.server.e2e.chaos.ChaosCluster.write;
 
 import com.google.common.base.Throwables;
 import dev.skep.server.e2e.chaos.Check.Violation;
+import dev.skep.server.e2e.chaos.Event.Delivery;
 import dev.skep.server.e2e.chaos.Event.Disturbance;
 import dev.skep.server.e2e.chaos.Event.Interrupted;
 import dev.skep.server.e2e.chaos.Event.Request;

@@ -1,10 +1,10 @@
 package dev.skep.server.e2e.chaos;
 
-import dev.skep.server.e2e.chaos.Event.AcceptedPost;
-import dev.skep.server.e2e.chaos.Event.Delivery;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.server.e2e.chaos.Check.Violation;
+import dev.skep.server.e2e.chaos.Event.AcceptedPost;
+import dev.skep.server.e2e.chaos.Event.Delivery;
 import dev.skep.server.e2e.chaos.Event.Deployment;
 import dev.skep.server.e2e.chaos.Event.Disturbance;
 import dev.skep.server.e2e.chaos.Event.ExpiringStacks;

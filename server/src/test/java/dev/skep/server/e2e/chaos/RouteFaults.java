@@ -17,11 +17,17 @@ final class RouteFaults {
 
   static final List<Operation> ALL =
       List.of(
-          Operation.of("freeze the proxy", (workload, host, step) -> freeze(workload, host, step, true)),
-          Operation.of("freeze the proxy's workers", (workload, host, step) -> freeze(workload, host, step, false)),
-          Operation.of("kill a proxy", (workload, host, _) -> kill(workload, host, ProxyService.NAME)),
-          Operation.of("kill a web task", (workload, host, _) -> kill(workload, host, Workload.WEB)),
-          Operation.of("kill a ledger task", (workload, host, _) -> kill(workload, host, Workload.LEDGER)));
+          Operation.of(
+              "freeze the proxy", (workload, host, step) -> freeze(workload, host, step, true)),
+          Operation.of(
+              "freeze the proxy's workers",
+              (workload, host, step) -> freeze(workload, host, step, false)),
+          Operation.of(
+              "kill a proxy", (workload, host, _) -> kill(workload, host, ProxyService.NAME)),
+          Operation.of(
+              "kill a web task", (workload, host, _) -> kill(workload, host, Workload.WEB)),
+          Operation.of(
+              "kill a ledger task", (workload, host, _) -> kill(workload, host, Workload.LEDGER)));
 
   private RouteFaults() {}
 
