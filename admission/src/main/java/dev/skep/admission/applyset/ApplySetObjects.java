@@ -14,6 +14,7 @@ import dev.skep.api.intent.DesiredNotification;
 import dev.skep.api.intent.DesiredPayload;
 import dev.skep.api.intent.DesiredPolicy;
 import dev.skep.api.intent.StandalonePayload;
+import dev.skep.api.model.Cluster;
 import dev.skep.api.model.Event;
 import dev.skep.api.model.GitSource;
 import dev.skep.api.model.Ingress;
@@ -109,6 +110,9 @@ record ApplySetObjects(ClusterState state, TransactionBuilder tx, ApplySetMember
 
   /** Creates or replaces the proxy's settings. */
   void apply(DesiredIngress desired) {
+    if (desired.spec().persistConfig() && state.cluster().map(Cluster::unlockKey).isPresent()) {
+      throw Rejection.failedPrecondition(Ingress.AUTOLOCK_CONFLICT);
+    }
     if (ObjectLookup.findByName(state, Kind.INGRESS, Ingress.NAME).orElse(null)
         instanceof Ingress before) {
       Ingress after = new Ingress(before.meta().withLabels(desired.labels()), desired.spec());

@@ -33,14 +33,17 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.Queue;
 import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Semaphore;
 import org.jspecify.annotations.Nullable;
 
 /** A real HAProxy on a loopback address, with a {@link ProxyManager} and two backend tasks. */
-final class LocalProxy implements ProxyHost, AutoCloseable {
+final class LocalProxy implements ProxyHost, ProxyTasks, AutoCloseable {
   static final AssignedTask TASK =
       new AssignedTask(
           new Id(0, 300),
@@ -57,6 +60,19 @@ final class LocalProxy implements ProxyHost, AutoCloseable {
           false,
           false,
           false);
+
+  static final HangDetector.Timeouts HANG_TIMEOUTS =
+      new HangDetector.Timeouts(
+          Duration.ofMillis(200),
+          Duration.ofSeconds(1),
+          Duration.ofSeconds(1),
+          Duration.ofSeconds(6));
+
+  /** The reasons for which the manager has asked to kill the proxy. */
+  final Queue<String> killReasons = new ConcurrentLinkedQueue<>();
+
+  /** Whether the manager reports that the proxy does not respond. */
+  volatile boolean unresponsive;
 
   /** An address of its own, because the ports are fixed and test processes run in parallel. */
   final String address =
@@ -148,8 +164,8 @@ final class LocalProxy implements ProxyHost, AutoCloseable {
 
   private ProxyManager newManager() {
     ProxyLayout layout = new ProxyLayout(configDirectory().toString(), address);
-    ProxyManager created = new ProxyManager(this, layout, () -> {});
-    created.start(() -> {});
+    ProxyManager created = new ProxyManager(this, cacheFile(), layout, HANG_TIMEOUTS, () -> {});
+    created.start(() -> {}, this);
     return created;
   }
 
@@ -160,6 +176,10 @@ final class LocalProxy implements ProxyHost, AutoCloseable {
   /** Returns the port of the tasks. */
   int port() {
     return tasks.getFirst().getAddress().getPort();
+  }
+
+  Path cacheFile() {
+    return temporary.resolve("cache");
   }
 
   Path configDirectory() {
@@ -185,6 +205,11 @@ final class LocalProxy implements ProxyHost, AutoCloseable {
     if (!started.isAlive()) {
       throw new AssertionError(log());
     }
+  }
+
+  /** Makes another process the task's main process, after HAProxy has been stopped. */
+  void replaceProcess(Process other) {
+    process = other;
   }
 
   String log() throws IOException {
@@ -245,6 +270,22 @@ final class LocalProxy implements ProxyHost, AutoCloseable {
     ExecResult result =
         Command.of(List.of(executable.toString()), arguments).run(Duration.ofSeconds(30));
     return result.succeeded() ? Optional.empty() : Optional.of(result.stderr());
+  }
+
+  @Override
+  public OptionalInt pid(Id task) {
+    Process running = process;
+    return running == null ? OptionalInt.empty() : OptionalInt.of((int) running.pid());
+  }
+
+  @Override
+  public void setUnresponsive(Id task, boolean value) {
+    unresponsive = value;
+  }
+
+  @Override
+  public void kill(Id task, String reason) {
+    killReasons.add(reason);
   }
 
   /** Stops HAProxy and its worker processes. */

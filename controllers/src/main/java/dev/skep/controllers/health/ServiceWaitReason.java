@@ -6,7 +6,6 @@ import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.PublishedPort.PublishMode;
-import dev.skep.api.model.Task;
 import dev.skep.api.state.ClusterState;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -39,7 +38,7 @@ public final class ServiceWaitReason {
     Map<Reason, Integer> reasons = new HashMap<>();
     state
         .tasksOfService(service.id())
-        .filter(Task::shouldRun)
+        .filter(task -> task.shouldRun() && !state.awaitsNode(task))
         .flatMap(task -> state.waitReason(task.id()).stream())
         .forEach(reason -> reasons.merge(reason, 1, Integer::sum));
     return reasons.entrySet().stream()

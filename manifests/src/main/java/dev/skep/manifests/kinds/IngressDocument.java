@@ -48,7 +48,8 @@ record IngressDocument(Fields spec) {
         addressRanges("trustedProxies"),
         proxyProtocol(),
         spec.flag("accessLog").orElse(DEFAULTS.accessLog()),
-        acme(spec.within("acme")));
+        acme(spec.within("acme")),
+        spec.flag("persistConfig").orElse(DEFAULTS.persistConfig()));
   }
 
   private static String image(Fields parent, String defaultImage) {

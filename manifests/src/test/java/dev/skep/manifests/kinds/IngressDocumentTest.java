@@ -67,6 +67,7 @@ class IngressDocumentTest {
                   trustedProxies: [10.0.0.0/8, "fd00::1"]
                   proxyProtocol: [10.1.0.0/24]
                   accessLog: true
+                  persistConfig: true
                   acme:
                     directory: https://ca.example:14000/dir
                     email: ops+tls@example.com
@@ -83,8 +84,8 @@ class IngressDocumentTest {
                 List.of("10.0.0.0/8", "fd00::1"),
                 List.of("10.1.0.0/24"),
                 true,
-                new Ingress.Acme(
-                    "https://ca.example:14000/dir", "ops+tls@example.com", "", false)));
+                new Ingress.Acme("https://ca.example:14000/dir", "ops+tls@example.com", "", false),
+                true));
     assertThat(spec(HEADER + "spec: " + JsonWriter.compact(IngressSpecs.toTree(spec))))
         .isEqualTo(spec);
   }

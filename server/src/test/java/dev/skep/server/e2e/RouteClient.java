@@ -8,8 +8,10 @@ import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpClientAgent;
 import io.vertx.core.http.HttpClientOptions;
+import io.vertx.core.http.HttpClientRequest;
 import io.vertx.core.http.HttpClientResponse;
 import io.vertx.core.http.HttpConnection;
+import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpVersion;
 import io.vertx.core.http.PoolOptions;
 import io.vertx.core.http.RequestOptions;
@@ -24,6 +26,7 @@ import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import javax.net.ssl.SSLPeerUnverifiedException;
 
 /**
@@ -75,10 +78,21 @@ public final class RouteClient implements AutoCloseable {
     RequestOptions options =
         new RequestOptions().setMethod(method).setAbsoluteURI(url).setServer(server(url));
     headers.forEach(options::putHeader);
+    return send(options, HttpClientRequest::send);
+  }
+
+  /** Sends a POST request. The future fails if there is no complete response. */
+  public Future<RouteReply> post(String url, String body) {
+    RequestOptions options = new RequestOptions().setAbsoluteURI(url).setServer(server(url));
+    return send(options.setMethod(HttpMethod.POST), request -> request.send(body));
+  }
+
+  private Future<RouteReply> send(
+      RequestOptions options, Function<HttpClientRequest, Future<HttpClientResponse>> sender) {
     return http.request(options)
         .compose(request ->
-            request
-                .send()
+            sender
+                .apply(request)
                 .compose(response -> {
                   X509Certificate certificate = certificate(response);
                   return response

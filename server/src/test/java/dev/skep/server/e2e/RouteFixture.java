@@ -41,6 +41,7 @@ final class RouteFixture implements AutoCloseable {
   private final HostedAcmeServer acme;
   private final String roots;
   private final Vertx vertx = Vertx.vertx(new VertxOptions().setEventLoopPoolSize(1));
+  private String proxyImage = "";
 
   /**
    * Starts the ACME server and applies the Ingress.
@@ -65,6 +66,12 @@ final class RouteFixture implements AutoCloseable {
 
   /** Applies the Ingress with one of the images of {@link ExampleImages#ROUTES}. */
   void applyIngress(String imageVariable) {
+    proxyImage = imageVariable;
+    setPersistConfig(false);
+  }
+
+  /** Applies the Ingress with its current image and a value for {@code persistConfig}. */
+  void setPersistConfig(boolean persistConfig) {
     Path file =
         write(
             "ingress.yml",
@@ -74,13 +81,15 @@ final class RouteFixture implements AutoCloseable {
             metadata: {name: default}
             spec:
               image: %s
+              persistConfig: %s
               acme:
                 directory: %s
                 ca: |
             %s
             """
                 .formatted(
-                    images.get(imageVariable),
+                    images.get(proxyImage),
+                    persistConfig,
                     acme.directory(),
                     acme.serverCertificate().indent(6)));
     skep("apply", "-f", file.toString()).orThrow();
@@ -203,6 +212,13 @@ final class RouteFixture implements AutoCloseable {
   /** Returns the IDs of the proxy's running containers on all nodes. */
   List<String> proxies() {
     return nodes().stream().flatMap(node -> containers(node, ProxyService.NAME).stream()).toList();
+  }
+
+  /** Returns the number of nodes that store the proxy's configuration on disk. */
+  long persistentCopies() {
+    return nodes().stream()
+        .filter(node -> Files.exists(node.directory().resolve("skep/member/proxy")))
+        .count();
   }
 
   /** Returns a client that trusts the ACME server's CA and the cluster's CA. */

@@ -5,8 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.skep.admission.node.ManagerAdmission;
 import dev.skep.api.Id;
 import dev.skep.api.model.Event;
+import dev.skep.api.model.Ingress;
 import dev.skep.cli.command.base.ExitCode;
 import dev.skep.server.cluster.membership.LifecycleException;
+import java.io.IOException;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -48,6 +50,20 @@ class CliAutolockTest {
     assertThat(cli.runOk("info")).contains("Autolock Managers: false");
     assertThat(cli.manager().store().state().events().map(Event::reason))
         .containsSubsequence("AutolockEnabled", "UnlockKeyRotated", "AutolockDisabled");
+  }
+
+  @Test
+  void autolockAndPersistentProxyConfigurationExcludeEachOther() throws IOException {
+    cli.write(
+        "ingress.yml",
+        "{apiVersion: skep.dev/v1, kind: Ingress, metadata: {name: default}, spec: {persistConfig: true}}");
+    cli.runOk("apply", "-f", "ingress.yml");
+    assertThat(cli.skep("swarm", "update", "--autolock").err())
+        .startsWith("Error: " + Ingress.AUTOLOCK_CONFLICT);
+
+    cli.runOk("delete", "-f", "ingress.yml");
+    cli.runOk("swarm", "update", "--autolock");
+    assertThat(cli.skep("apply", "-f", "ingress.yml").err()).contains(Ingress.AUTOLOCK_CONFLICT);
   }
 
   @Test

@@ -179,6 +179,7 @@ spec:
   trustedProxies: [192.0.2.0/24]
   proxyProtocol: [10.30.0.0/24]
   accessLog: true
+  persistConfig: true
   acme:
     directory: "https://127.0.0.1:1/directory"
     email: ops@example.com

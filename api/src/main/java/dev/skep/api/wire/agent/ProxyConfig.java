@@ -16,6 +16,7 @@ import java.util.List;
  * @param accessLog whether the proxy logs each request
  * @param acmeThumbprint the thumbprint of the ACME account key, or empty if there is none yet
  * @param hosts the routed hosts, sorted by name
+ * @param persistent whether the node stores the configuration and its keys on disk
  */
 @Withers
 public record ProxyConfig(
@@ -24,7 +25,8 @@ public record ProxyConfig(
     List<String> proxyProtocol,
     boolean accessLog,
     String acmeThumbprint,
-    List<VirtualHost> hosts)
+    List<VirtualHost> hosts,
+    boolean persistent)
     implements ProxyConfigBuilder.With {
 
   public ProxyConfig {

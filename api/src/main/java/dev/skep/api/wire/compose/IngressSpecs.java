@@ -25,6 +25,7 @@ public final class IngressSpecs {
         .putIfNotEmpty("trustedProxies", Tree.ofStrings(spec.trustedProxies()))
         .putIfNotEmpty("proxyProtocol", Tree.ofStrings(spec.proxyProtocol()))
         .put("accessLog", Tree.of(spec.accessLog()))
+        .put("persistConfig", Tree.of(spec.persistConfig()))
         .put(
             "acme",
             new JsonObjectBuilder()
