@@ -803,6 +803,21 @@ paths:
             application/json:
               schema: { $ref: "#/components/schemas/RebalanceViewStartResponse" }
         default: { $ref: "#/components/responses/Error" }
+  /services/{ref}/promote:
+    post:
+      tags: [services]
+      operationId: promoteService
+      summary: Promote the canary of a service
+      description: The update continues after a last comparison of the error rates. Fails if there is no canary, or if it has failed.
+      parameters:
+        - $ref: "#/components/parameters/ServiceRef"
+      responses:
+        "200":
+          description: The promotion was committed.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/ChangeReport" }
+        default: { $ref: "#/components/responses/Error" }
   /services/{ref}/rollback:
     post:
       tags: [services]
@@ -3023,6 +3038,19 @@ paths:
             application/json:
               schema: { $ref: "#/components/schemas/RequestCountsView" }
         default: { $ref: "#/components/responses/Error" }
+  /node/updates:
+    get:
+      tags: [usage]
+      operationId: getLocalUpdateCounts
+      summary: Get the responses that this node's proxy has counted for updates
+      description: Also available on workers.
+      responses:
+        "200":
+          description: The counts, which are empty if the node has no proxy.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/UpdateCountsView" }
+        default: { $ref: "#/components/responses/Error" }
   /node/usage:
     get:
       tags: [usage]
@@ -4559,6 +4587,7 @@ components:
         - rollback
         - waitingOn
         - warning
+        - errorRates
         - slots
         - failures
       properties:
@@ -4578,6 +4607,7 @@ components:
 
             - `done`: all slots are in the desired state, or they were before a later change.
             - `starting`: tasks are being created, started, or restarted.
+            - `monitoring`: a canary is running, or the new tasks run and their error rate is being checked.
             - `waiting-for-dependency`: a `depends_on` condition is not met.
             - `unschedulable`: no node is suitable for a task, for an update that keeps the old tasks, or for a global service.
             - `rejected`: the Docker Engine rejected the configuration of the remaining tasks, which are retried.
@@ -4620,6 +4650,9 @@ components:
         warning:
           type: string
           description: A problem that does not prevent convergence, or empty if there is none.
+        errorRates:
+          type: string
+          description: The latest comparison of the error rates of new and old tasks. Otherwise empty.
         slots:
           type: array
           items:
@@ -5846,6 +5879,7 @@ components:
         - upToDate
         - createdAt
         - misconfigured
+        - canary
       properties:
         id:
           type: string
@@ -5911,6 +5945,9 @@ components:
           type: integer
           format: int32
           description: The exit code of the container's last run.
+        canary:
+          type: boolean
+          description: Whether the task is a canary, which runs in addition to the replicas.
         upToDate:
           type: boolean
           description: Whether the task matches the service's current spec.
@@ -7440,6 +7477,53 @@ components:
           description: The number of requests over all routes, by service name.
           type: object
           additionalProperties: { type: integer, format: int64 }
+    UpdateCountsView:
+      type: object
+      description: The responses that a node's proxy has counted for the updates that are in progress.
+      required: [updates]
+      properties:
+        updates:
+          description: One entry for each service whose update compares error rates.
+          type: array
+          items: { $ref: "#/components/schemas/UpdateCountsViewUpdate" }
+    UpdateCountsViewUpdate:
+      type: object
+      description: The responses of one service.
+      required: [service, rollout, updated, concurrent, earlier, refused]
+      properties:
+        service:
+          description: The service ID.
+          type: string
+        rollout:
+          description: Identifies the service's rollout.
+          type: integer
+          format: int64
+        updated:
+          description: The responses of the new tasks.
+          $ref: "#/components/schemas/UpdateCountsViewResponses"
+        concurrent:
+          description: The responses of the old tasks since the first new task began to serve.
+          $ref: "#/components/schemas/UpdateCountsViewResponses"
+        earlier:
+          description: The most recent responses before that.
+          $ref: "#/components/schemas/UpdateCountsViewResponses"
+        refused:
+          description: The failed attempts to reach a new task, after which the proxy tried again.
+          type: integer
+          format: int64
+    UpdateCountsViewResponses:
+      type: object
+      description: A number of requests, and how many of them failed.
+      required: [requests, errors]
+      properties:
+        requests:
+          description: The number of requests.
+          type: integer
+          format: int64
+        errors:
+          description: The requests that got status 5xx, or no valid response.
+          type: integer
+          format: int64
     TaskUsageView:
       type: object
       description: A task's resource usage over the last hour.

@@ -110,7 +110,7 @@ final class SlotInvariant implements Invariant {
   private static long desiredSlotCount(Id service, ClusterState state) {
     return state
         .tasksOfService(service)
-        .filter(Task::shouldRun)
+        .filter(task -> task.shouldRun() && !task.canary())
         .map(Task::slotKey)
         .distinct()
         .count();

@@ -1,5 +1,6 @@
 package dev.skep.admission.network;
 
+import dev.skep.api.model.RolloutSpec;
 import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.api.model.Network;
@@ -169,11 +170,12 @@ public final class IpCapacityCheck {
   }
 
   private long surgeTasks(ServiceSpec spec) {
+    long canaries = spec.canary().map(RolloutSpec.Canary::replicas).orElse(0);
     if (spec.isJob() || spec.update().order() != UpdatePolicy.Order.START_FIRST) {
-      return 0;
+      return canaries;
     }
     int parallelism = spec.update().parallelism();
-    return parallelism == 0 ? tasks(spec) : Math.min(parallelism, tasks(spec));
+    return Math.max(canaries, parallelism == 0 ? tasks(spec) : Math.min(parallelism, tasks(spec)));
   }
 
   private Optional<Network> find(String name) {

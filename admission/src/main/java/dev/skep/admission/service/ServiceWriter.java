@@ -1,5 +1,7 @@
 package dev.skep.admission.service;
 
+import dev.skep.controllers.slots.Canaries;
+import java.util.Objects;
 import dev.skep.admission.decision.AdmissionWarning;
 import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.admission.diff.FieldChange;
@@ -91,13 +93,15 @@ public final class ServiceWriter {
   }
 
   /**
-   * Returns whether the change resumes a paused rollout. Changing the update or rollback policy
+   * Returns whether the change resumes a paused rollout. Changing an update, rollback or rollout setting
    * resumes it. Unlike in Swarm, scaling does not, because resuming would stop another healthy
    * task.
    */
   private static boolean resumesRollout(Service service, ServiceSpec current, ServiceSpec spec) {
     return service.hasPausedUpdate()
-        && !(spec.update().equals(current.update()) && spec.rollback().equals(current.rollback()));
+        && !(spec.update().equals(current.update())
+            && spec.rollback().equals(current.rollback())
+            && Objects.equals(spec.rollout(), current.rollout()));
   }
 
   /**
@@ -105,13 +109,14 @@ public final class ServiceWriter {
    * change only forces an update, or if it leaves the task template unchanged while a rollout is
    * incomplete. Otherwise a rollback could return to the spec that caused the rollout to stall.
    * Scaling an autoscaled service also keeps the target, and so does a change that would otherwise
-   * roll back automatically to a spec whose update has failed.
+   * roll back automatically to a spec whose update has failed, or whose canary was never promoted.
    */
   private static boolean keepsRollbackTarget(
       ClusterState state, Service service, ServiceSpec current, ServiceSpec spec) {
     ServiceSpec unforced = spec.withForceUpdateOf(current);
     return unforced.equals(current)
         || isAutoscaledCountChange(current, spec)
+        || Canaries.stableRevision(state, service).isPresent()
         || (spec.update().onFailure() == FailureAction.ROLLBACK && hasFailedUpdate(service))
         || (unforced.hasSameTaskConfig(current) && isRolloutIncomplete(state, service));
   }

@@ -1,5 +1,6 @@
 package dev.skep.admission.stack;
 
+import dev.skep.api.model.ServiceRevision;
 import dev.skep.admission.decision.AdmissionWarning;
 import dev.skep.admission.decision.AdmittedRequest;
 import dev.skep.admission.decision.ObjectChange;
@@ -42,7 +43,7 @@ public final class StackAdmission {
    */
   public static AdmittedRequest rollback(
       ClusterState state, Request request, String name, OptionalLong targetRevision) {
-    TransactionBuilder tx = new TransactionBuilder(request, "stack rollback");
+    TransactionBuilder tx = new TransactionBuilder(request, ServiceRevision.Cause.STACK_ROLLBACK);
     Optional<RemovedStack> removed = StackRetention.findRestorable(state, name);
     if (removed.isEmpty()) {
       if (!exists(state, name)) {

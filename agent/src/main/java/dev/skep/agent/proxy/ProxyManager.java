@@ -35,7 +35,7 @@ public final class ProxyManager implements AutoCloseable {
   /** The interval at which counters are read and drift is repaired. */
   private static final Duration IDLE_INTERVAL = Duration.ofSeconds(5);
 
-  /** The interval while a container starts or stops, or after a failure. */
+  /** The interval while a container starts or stops, during a watched update, or after a failure. */
   private static final Duration UNSETTLED_INTERVAL = Duration.ofMillis(500);
 
   /** The interval while a revision waits for requests to finish. */
@@ -210,7 +210,9 @@ public final class ProxyManager implements AutoCloseable {
     try {
       Set<Id> active = target.tasks().orElse(Set.of());
       PassResult result = new PassResult(Set.of(), true, !active.isEmpty(), Optional.empty());
+      boolean watched = false;
       if (target.ingress().isPresent()) {
+        watched = meter.setServices(target.ingress().get().services());
         ServerSync servers = ServerSync.of(target.ingress().get());
         result = reconciler.reconcile(active, render(target), servers);
       }
@@ -224,7 +226,7 @@ public final class ProxyManager implements AutoCloseable {
       if (target.tasks().isPresent()) {
         reconciler.deleteUnused(active);
       }
-      return result.settled() ? IDLE_INTERVAL : UNSETTLED_INTERVAL;
+      return result.settled() && !watched ? IDLE_INTERVAL : UNSETTLED_INTERVAL;
     } catch (IOException e) {
       publish(ready, Optional.of("cannot write the proxy's files: " + e));
     } catch (RuntimeFailure e) {

@@ -1,5 +1,6 @@
 package dev.skep.agent.proxy;
 
+import dev.skep.api.wire.rest.UpdateCountsView;
 import java.time.Duration;
 import java.util.List;
 
@@ -7,9 +8,11 @@ import java.util.List;
  * The traffic of a node's proxy, accumulated across reloads.
  *
  * @param reloads the number of reloads that this agent process has performed
+ * @param updates the responses of the services whose update compares error rates
  */
-public record ProxyTraffic(List<RouteTraffic> routes, long reloads) {
+public record ProxyTraffic(List<RouteTraffic> routes, long reloads, List<UpdateCountsView.Update> updates) {
   public ProxyTraffic {
+    updates = List.copyOf(updates);
     routes = List.copyOf(routes);
   }
 

@@ -1,5 +1,6 @@
 package dev.skep.agent.proxy;
 
+import java.util.Comparator;
 import dev.skep.agent.proxy.WorkerProcessStats.ServerStats;
 import dev.skep.api.Id;
 import dev.skep.api.value.Ipv4;
@@ -25,8 +26,10 @@ import java.util.TreeMap;
  *
  * @param serving the addresses of the tasks that accept requests, by service and task ID
  * @param draining the tasks that only finish their requests
+ * @param canaries the serving tasks that are canaries
+ * @param weights the weights of the tasks of services that have a canary
  */
-record ServerSync(Map<Id, SortedMap<Id, Ipv4>> serving, Set<Id> draining) {
+record ServerSync(Map<Id, SortedMap<Id, Ipv4>> serving, Set<Id> draining, Set<Id> canaries, Map<Id, Integer> weights) {
   /** The map from backend to server. The file is empty, and only the runtime API adds entries. */
   static final String OVERRIDES_FILE = "overrides.map";
 
@@ -36,9 +39,13 @@ record ServerSync(Map<Id, SortedMap<Id, Ipv4>> serving, Set<Id> draining) {
   static ServerSync of(Overlay ingress) {
     Map<Id, SortedMap<Id, Ipv4>> serving = new HashMap<>();
     Set<Id> draining = new HashSet<>();
+    Set<Id> canaries = new HashSet<>();
+    Map<Id, Integer> weights = new HashMap<>();
     for (NodeNetworks.Service service : ingress.services()) {
+      canaries.addAll(CanaryWeights.tasks(service, Backend.State.CANARY));
+      weights.putAll(CanaryWeights.of(service));
       for (Backend task : service.tasks()) {
-        if (task.state() == Backend.State.SERVING) {
+        if (task.state() == Backend.State.SERVING || task.state() == Backend.State.CANARY) {
           serving
               .computeIfAbsent(service.id(), _ -> new TreeMap<>())
               .put(task.id(), task.address());
@@ -47,7 +54,7 @@ record ServerSync(Map<Id, SortedMap<Id, Ipv4>> serving, Set<Id> draining) {
         }
       }
     }
-    return new ServerSync(serving, draining);
+    return new ServerSync(serving, draining, canaries, weights);
   }
 
   /** Returns a main configuration file in which the servers are replaced by the serving tasks. */
@@ -60,7 +67,7 @@ record ServerSync(Map<Id, SortedMap<Id, Ipv4>> serving, Set<Id> draining) {
             .ifPresent(backend ->
                 tasks(backend)
                     .keySet()
-                    .forEach(task -> result.append(SERVER_LINE + server(backend, task) + "\n")));
+                    .forEach(task -> result.append(SERVER_LINE + weightedServer(backend, task) + "\n")));
       }
     }
     return result.toString();
@@ -75,6 +82,7 @@ record ServerSync(Map<Id, SortedMap<Id, Ipv4>> serving, Set<Id> draining) {
     worker
         .backends()
         .forEach((backend, stats) -> {
+          commands.addAll(weightCommands(backend, stats.servers()));
           for (Id task : tasks(backend).keySet()) {
             ServerStats server = stats.servers().get(task);
             if (server == null) {
@@ -92,6 +100,17 @@ record ServerSync(Map<Id, SortedMap<Id, Ipv4>> serving, Set<Id> draining) {
               });
         });
     return commands;
+  }
+
+  private List<String> weightCommands(BackendName backend, Map<Id, ServerStats> servers) {
+    return tasks(backend).keySet().stream()
+        .filter(task -> servers.containsKey(task) && servers.get(task).weight() != weight(task))
+        .map(task -> "set server %s/%s weight %s".formatted(backend, task, weight(task)))
+        .toList();
+  }
+
+  private int weight(Id task) {
+    return weights.getOrDefault(task, 1);
   }
 
   /** Returns the commands that delete unused servers. They fail while a connection remains. */
@@ -135,7 +154,7 @@ record ServerSync(Map<Id, SortedMap<Id, Ipv4>> serving, Set<Id> draining) {
           if (tasks.isEmpty() || (!inUse.isEmpty() && tasks.keySet().containsAll(inUse))) {
             return;
           }
-          Id target = tasks.firstKey();
+          Id target = Collections.min(tasks.keySet(), Comparator.comparing(canaries::contains));
           if (!stats.servers().containsKey(target)) {
             commands.add(addServer(backend, target));
           }
@@ -165,7 +184,11 @@ record ServerSync(Map<Id, SortedMap<Id, Ipv4>> serving, Set<Id> draining) {
   }
 
   private String addServer(BackendName backend, Id task) {
-    return "add server " + backend + "/" + server(backend, task);
+    return "add server " + backend + "/" + weightedServer(backend, task);
+  }
+
+  private String weightedServer(BackendName backend, Id task) {
+    return server(backend, task) + (weight(task) == 1 ? "" : " weight " + weight(task));
   }
 
   /** Without the pool options, HAProxy 2.6 does not reuse the connections of an added server. */

@@ -1,5 +1,6 @@
 package dev.skep.agent.proxy;
 
+import dev.skep.api.wire.agent.NodeNetworks;
 import dev.skep.api.Id;
 import dev.skep.api.wire.agent.ProxyConfig;
 import dev.skep.api.wire.agent.ProxyConfig.ProxyRoute;
@@ -19,6 +20,7 @@ final class TrafficMeter {
 
   private final Map<String, RouteCounts> totals = new HashMap<>();
   private final Map<String, Duration> responseTimes = new HashMap<>();
+  private final UpdateMeter updates = new UpdateMeter();
   private Map<String, ProxyRoute> routes = Map.of();
   private long reloads;
 
@@ -32,6 +34,11 @@ final class TrafficMeter {
                     entry -> BackendName.routeKey(entry.route()), entry -> entry, (a, _) -> a));
     totals.keySet().retainAll(routes.keySet());
     responseTimes.keySet().retainAll(routes.keySet());
+  }
+
+  /** Sets the services of the ingress network, and returns whether one has a watched update. */
+  synchronized boolean setServices(List<NodeNetworks.Service> services) {
+    return updates.setServices(services);
   }
 
   /** Records a worker process's counters. Samples are ignored until the routes are known. */
@@ -49,6 +56,10 @@ final class TrafficMeter {
           }
           WorkerProcessStats.BackendStats before =
               previous == null ? null : previous.backends().get(name);
+          // A first sample can include requests from long before this agent started.
+          if (before != null) {
+            updates.record(name.service(), before.servers(), stats.servers());
+          }
           RouteCounts total = totals.getOrDefault(name.route(), RouteCounts.ZERO);
           totals.put(
               name.route(),
@@ -86,6 +97,6 @@ final class TrafficMeter {
                 totals.getOrDefault(key, RouteCounts.ZERO),
                 responseTimes.getOrDefault(key, Duration.ZERO))));
     all.sort(Comparator.comparing(ProxyTraffic.RouteTraffic::route));
-    return new ProxyTraffic(all, reloads);
+    return new ProxyTraffic(all, reloads, updates.counts());
   }
 }

@@ -1,5 +1,6 @@
 package dev.skep.agent.proxy;
 
+import dev.skep.api.wire.rest.UpdateCountsView.Responses;
 import dev.skep.api.Id;
 import java.io.IOException;
 import java.util.HashMap;
@@ -30,8 +31,17 @@ record WorkerProcessStats(Map<BackendName, BackendStats> backends) {
    *
    * @param enabled false if the server is in maintenance mode
    * @param requests the number of requests in progress, including WebSocket connections
+   * @param weight the load-balancing weight
+   * @param responses the finished requests. The errors include those for which the proxy answered
+   *     with status 502, 503 or 504 itself.
+   * @param retries the number of failed attempts after which the proxy tried again
    */
-  record ServerStats(boolean enabled, long requests) {}
+  record ServerStats(boolean enabled, long requests, long weight, Responses responses, long retries) {
+    /** Creates a server that has the default weight and has finished no request. */
+    ServerStats(boolean enabled, long requests) {
+      this(enabled, requests, 1, Responses.NONE, 0);
+    }
+  }
 
   /**
    * Parses the response to {@link #COMMAND}. Lines with unknown names are ignored.
@@ -56,7 +66,7 @@ record WorkerProcessStats(Map<BackendName, BackendStats> backends) {
         servers.clear();
       } else {
         ServerStats server =
-            new ServerStats(!row.text("status").startsWith("MAINT"), row.number("scur"));
+            new ServerStats(!row.text("status").startsWith("MAINT"), row.number("scur"), row.number("uweight"), row.responses(), row.number("wretr") + row.number("wredis"));
         Id.tryParse(row.text("svname")).ifPresent(task -> servers.put(task, server));
       }
     }
@@ -82,6 +92,13 @@ record WorkerProcessStats(Map<BackendName, BackendStats> backends) {
       } catch (NumberFormatException e) {
         throw new IOException("invalid " + column + " in the response to 'show stat'", e);
       }
+    }
+
+    /** The status classes of a server include only the responses that it has sent itself. */
+    Responses responses() throws IOException {
+      RouteCounts counts = counts();
+      long errors = counts.status5xx() + counts.errors();
+      return new Responses(counts.status2xx() + counts.status3xx() + counts.status4xx() + errors, errors);
     }
 
     RouteCounts counts() throws IOException {

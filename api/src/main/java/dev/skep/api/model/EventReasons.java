@@ -16,6 +16,7 @@ public final class EventReasons {
           "BackupFailed",
           "BackupSkipped",
           "BackupWarning",
+          "CanarySkipped",
           "CertificateExpiring",
           "CertificateFailed",
           "ClockSkew",

@@ -707,6 +707,27 @@ public enum ReasonCode {
       "outdated, total, slots, delay",
       "{outdated} of {total} slots still run an earlier revision; waiting for {slots} to "
           + "start[ and for the update delay to elapse{delay||}]"),
+  CANARY_STARTING(
+      "The update starts its canary tasks. The replicas keep their earlier spec.",
+      "running, total",
+      "waiting for the canary to start ({running} of {total} tasks running)"),
+  CANARY_SERVING(
+      "The canary receives a share of the requests, and is promoted automatically.",
+      "service, percent, until",
+      "the canary receives {percent}% of the requests until {until}",
+      safe("skep service promote {service}", "Continue the update now"),
+      safe("skep service rollback {service}", "Abort the update")),
+  CANARY_AWAITS_PROMOTION(
+      "The canary receives a share of the requests until a user promotes it.",
+      "service, percent",
+      "the canary receives {percent}% of the requests; continue with 'skep service promote "
+          + "{service}'",
+      safe("skep service promote {service}", "Continue the update"),
+      safe("skep service rollback {service}", "Abort the update")),
+  ERROR_RATE_PENDING(
+      "The update continues when the proxies have reported their counts.",
+      "",
+      "comparing the error rates of the new and old tasks"),
   REPLACEMENTS_UNSCHEDULABLE(
       "No node can run the replacements of the remaining tasks, so they keep running.",
       "outdated, total",
@@ -730,8 +751,8 @@ public enum ReasonCode {
 
   // ---- update states, in Swarm's wording
 
-  UPDATE_IN_PROGRESS("The update is running.", "", "update in progress"),
-  UPDATE_COMPLETED("The update has completed.", "", "update completed"),
+  UPDATE_IN_PROGRESS("The update is running.", "", "update in progress[: {causes}]"),
+  UPDATE_COMPLETED("The update has completed.", "", "update completed[; {causes}]"),
   UPDATE_PAUSED(
       "The update has exceeded its failure limit and is paused.",
       "",
@@ -765,6 +786,23 @@ public enum ReasonCode {
       "A node could not pull the new image.",
       "node, error",
       "failure to pull the image on node {node}: {error}"),
+  ERROR_RATE_EXCEEDED(
+      "The new tasks fail clearly more requests than the old tasks, and than `max_error_rate`.",
+      "newErrors, newRequests, oldErrors, oldRequests",
+      "a high error rate: "
+          + "new tasks failed {newErrors} of {newRequests} requests, old tasks {oldErrors} of "
+          + "{oldRequests}"),
+  ERROR_RATE_ACCEPTED(
+      "The new tasks have answered enough requests to rule out a clearly higher error rate.",
+      "newErrors, newRequests, oldErrors, oldRequests",
+      "new tasks failed {newErrors} of {newRequests} requests, old tasks {oldErrors} of "
+          + "{oldRequests}"),
+  ERROR_RATE_UNKNOWN(
+      "There were too few requests for a result, or a proxy did not report. The update continues.",
+      "newErrors, newRequests, oldErrors, oldRequests",
+      "not enough data to compare error rates: "
+          + "new tasks failed {newErrors} of {newRequests} requests, old tasks {oldErrors} of "
+          + "{oldRequests}"),
   FAILURE_TOLERATED(
       "The update policy allows the update to continue after a failure.",
       "",

@@ -38,6 +38,7 @@ import org.jspecify.annotations.Nullable;
  * @param jobHistory the runs of a triggered job; null for other services
  * @param rebalance the status of the latest rebalance, or null if there has been none; updating it
  *     does not change the version
+ * @param review the promotion and the error rates of the current rollout, or null if it has neither
  */
 @Withers
 public record Service(
@@ -52,7 +53,8 @@ public record Service(
     List<SpecChange> changes,
     List<RegistryLogin> logins,
     @Nullable JobHistory jobHistory,
-    @Nullable RebalanceStatus rebalance)
+    @Nullable RebalanceStatus rebalance,
+    @Nullable RolloutReview review)
     implements Resource, ServiceBuilder.With {
   public Service {
     changes = Immutable.list(changes);
@@ -62,7 +64,7 @@ public record Service(
   /** Creates a service at its first revision. */
   public static Service create(Metadata meta, Id revision) {
     return new Service(
-        meta, revision, null, 1, 0, null, null, null, List.of(), List.of(), null, null);
+        meta, revision, null, 1, 0, null, null, null, List.of(), List.of(), null, null, null);
   }
 
   /**
@@ -82,7 +84,7 @@ public record Service(
 
   /** Returns a copy that uses the given revision and starts a new rollout. */
   public Service startRollout(ServiceRevision next) {
-    return switchToRevision(next, 0, null);
+    return switchToRevision(next, 0, null).withReview(null);
   }
 
   /**
@@ -114,6 +116,16 @@ public record Service(
   /** Returns the runs of a triggered job, or an empty history for other services. */
   public JobHistory jobHistoryOrEmpty() {
     return jobHistory == null ? JobHistory.EMPTY : jobHistory;
+  }
+
+  /** Returns the review of the current rollout, which is empty at first. */
+  public RolloutReview reviewOrEmpty() {
+    return review == null ? RolloutReview.NONE : review;
+  }
+
+  /** Returns whether an update is in progress that compares the error rates of its tasks. */
+  public boolean hasWatchedUpdate() {
+    return update != null && update.isWatched();
   }
 
   /** Returns whether an update or a rollback is paused because of failures. */

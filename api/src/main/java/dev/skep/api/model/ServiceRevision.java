@@ -35,6 +35,9 @@ public record ServiceRevision(
    * @param rollback the reason for an automatic rollback after a failed update; otherwise null
    */
   public record Cause(String actor, String operation, @Nullable Reason rollback) {
+    /** The operation of a stack rollback. */
+    public static final String STACK_ROLLBACK = "stack rollback";
+
     /** The cause of a change whose reason is unknown. */
     public static final Cause UNKNOWN = new Cause("", "", null);
 
@@ -50,6 +53,11 @@ public record ServiceRevision(
     /** Returns whether a cause is the autoscaler, which changes only the number of replicas. */
     public static boolean isAutoscaler(Cause cause) {
       return cause.equals(request(Autoscale.ACTOR, Autoscale.OPERATION));
+    }
+
+    /** Returns whether a cause is the rollback of a stack, which is otherwise an ordinary apply. */
+    public static boolean isStackRollback(Cause cause) {
+      return cause.operation.equals(STACK_ROLLBACK);
     }
 
     /** Returns the cause for an automatic rollback after a failed update. */

@@ -48,6 +48,8 @@ import org.jspecify.annotations.Nullable;
  *     tasks.
  * @param standby the request for a standby copy of its pinned volumes, or null. Changing it does
  *     not restart tasks.
+ * @param rollout the checks of updates against real traffic, or null. Changing them does not
+ *     restart tasks.
  */
 @Withers
 public record ServiceSpec(
@@ -64,7 +66,8 @@ public record ServiceSpec(
     List<SwarmSyntax> swarmSyntax,
     @Nullable Autoscale autoscale,
     @Nullable BackupHook backup,
-    @Nullable StandbySpec standby)
+    @Nullable StandbySpec standby,
+    @Nullable RolloutSpec rollout)
     implements ServiceSpecBuilder.With {
   public ServiceSpec {
     labels = Immutable.map(labels);
@@ -97,7 +100,13 @@ public record ServiceSpec(
         List.of(),
         null,
         null,
+        null,
         null);
+  }
+
+  /** Returns the canary that precedes the service's updates, or empty if there is none. */
+  public Optional<RolloutSpec.Canary> canary() {
+    return Optional.ofNullable(rollout).map(RolloutSpec::canary);
   }
 
   /**

@@ -52,6 +52,8 @@ import org.jspecify.annotations.Nullable;
  * @param displacement whether the predecessor stopped with its host or engine, lost its node, or
  *     was stopped to move, back up or restore its volume. Such a task does not count as a restart
  *     attempt, and keeps its capacity during a hold.
+ * @param canary whether the task is a {@linkplain RolloutSpec.Canary canary}. Its slot is not one
+ *     of the service's replicas, and only the proxy sends requests to it.
  */
 @Withers
 public record Task(
@@ -70,7 +72,8 @@ public record Task(
     @Nullable EvictionCause eviction,
     @JsonInclude(JsonInclude.Include.NON_DEFAULT) int precedingFailures,
     @Nullable Id moveTarget,
-    @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean displacement)
+    @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean displacement,
+    @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean canary)
     implements Resource, TaskBuilder.With {
   /** The reasons for which a controller takes a task off its node. */
   public enum EvictionCause {
@@ -120,6 +123,7 @@ public record Task(
         null,
         0,
         null,
+        false,
         false);
   }
 

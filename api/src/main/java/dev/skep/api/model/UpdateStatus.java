@@ -25,6 +25,10 @@ import org.jspecify.annotations.Nullable;
  *     monitoring period; at most {@link #MAX_FAILED_TASKS}
  * @param pull the request to pull the new image, or null if the update is not in progress or does
  *     not need one
+ * @param phase the phase of an update that is checked against real traffic, or null for any other
+ *     update and after completion
+ * @param checkRequestedAt since when the phase has only been waiting for a {@linkplain
+ *     RolloutReview#answerTo comparison of error rates}, or null if it is not waiting for one
  */
 @Withers
 public record UpdateStatus(
@@ -35,7 +39,9 @@ public record UpdateStatus(
     Reason reason,
     int slots,
     List<Id> failed,
-    @Nullable ImagePull pull)
+    @Nullable ImagePull pull,
+    @Nullable Phase phase,
+    @Nullable Instant checkRequestedAt)
     implements UpdateStatusBuilder.With {
   /**
    * Maximum number of failed tasks that are tracked. An update with more failures is considered
@@ -69,6 +75,16 @@ public record UpdateStatus(
     }
   }
 
+  /** The phase of an update of a service that has a {@link RolloutSpec}. */
+  public enum Phase {
+    /** The canary starts when the nodes have the image. */
+    CANARY_PENDING,
+    /** Canary tasks run beside the replicas, which keep their earlier spec. */
+    CANARY,
+    /** The replicas are being replaced. */
+    ROLLING
+  }
+
   /** The state of an update or rollback. */
   public enum State {
     UPDATING,
@@ -99,6 +115,8 @@ public record UpdateStatus(
         ReasonCode.UPDATE_IN_PROGRESS.of(),
         slots,
         List.of(),
+        null,
+        null,
         null);
   }
 
@@ -109,7 +127,7 @@ public record UpdateStatus(
    */
   public static UpdateStatus rollingBack(Id revision, Instant now, Reason reason) {
     return new UpdateStatus(
-        State.ROLLBACK_STARTED, revision, now, null, reason, 0, List.of(), null);
+        State.ROLLBACK_STARTED, revision, now, null, reason, 0, List.of(), null, null, null);
   }
 
   /** Returns the status message in Swarm's wording, for example {@code update completed}. */
@@ -128,6 +146,16 @@ public record UpdateStatus(
    */
   public boolean isPaused() {
     return state == State.PAUSED || state == State.ROLLBACK_PAUSED;
+  }
+
+  /** Returns whether the update is running, and compares the error rates of new and old tasks. */
+  public boolean isWatched() {
+    return state == State.UPDATING && phase != null;
+  }
+
+  /** Returns whether the update has a canary that has not been promoted. It might have failed. */
+  public boolean hasCanary() {
+    return phase == Phase.CANARY_PENDING || phase == Phase.CANARY;
   }
 
   /** Returns whether the update or rollback has completed. */
@@ -202,7 +230,7 @@ public record UpdateStatus(
    */
   public UpdateStatus continuedBy(Id next) {
     return awaitsRollback()
-        ? updating(next, startedAt, slots).withFailed(failed)
+        ? updating(next, startedAt, slots).withFailed(failed).withPhase(phase)
         : withRevision(next);
   }
 
@@ -213,6 +241,8 @@ public record UpdateStatus(
         .withCompletedAt(now)
         .withReason((rollback ? ReasonCode.ROLLBACK_COMPLETED : ReasonCode.UPDATE_COMPLETED).of())
         .withFailed(List.of())
+        .withPhase(null)
+        .withCheckRequestedAt(null)
         .withPull(null);
   }
 }

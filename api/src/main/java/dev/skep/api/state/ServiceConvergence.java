@@ -23,6 +23,9 @@ final class ServiceConvergence {
   private ServiceConvergence() {}
 
   static boolean hasConverged(ClusterState state, Service service, Instant now) {
+    if (service.hasWatchedUpdate()) {
+      return false;
+    }
     ServiceSpec spec = state.spec(service.id()).orElseThrow();
     Set<Id> matchingRevisions =
         state
@@ -32,7 +35,7 @@ final class ServiceConvergence {
             .collect(Collectors.toSet());
     Set<SlotKey> desiredSlots = new HashSet<>();
     Set<SlotKey> convergedSlots = new HashSet<>();
-    for (Task task : state.tasksOfService(service.id()).toList()) {
+    for (Task task : state.tasksOfService(service.id()).filter(it -> !it.canary()).toList()) {
       if (task.shouldRun()) {
         desiredSlots.add(task.slotKey());
       }

@@ -31,6 +31,9 @@ final class ProgressFormatter {
     } else {
       lines.add(indent + service.waitingOn());
     }
+    if (!service.errorRates().isEmpty()) {
+      lines.add(title + "traffic: " + service.errorRates());
+    }
     return lines;
   }
 

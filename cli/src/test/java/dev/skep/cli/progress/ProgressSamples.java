@@ -31,6 +31,7 @@ final class ProgressSamples {
         "",
         "",
         "",
+        "",
         List.of(new ProgressView.Slot("1/1", taskState, detail)),
         List.of());
   }

@@ -119,6 +119,7 @@ class TablesTest {
         0,
         true,
         NOW.minusSeconds(secondsAgo + 1),
+        false,
         false);
   }
 
@@ -323,6 +324,7 @@ class TablesTest {
         0,
         true,
         NOW,
+        false,
         false);
   }
 

@@ -41,7 +41,7 @@ public final class AutoscalePlanner {
 
   /**
    * Returns the running tasks of a service that are not being stopped. A slot contributes only its
-   * oldest such task, so the additional tasks of a start-first update never count.
+   * oldest such task, so the additional tasks of a start-first update never count. Neither do canaries.
    */
   public static List<Task> servingTasks(ClusterState state, Id service) {
     Map<Integer, Task> bySlot = new TreeMap<>();
@@ -51,6 +51,7 @@ public final class AutoscalePlanner {
     state
         .tasksOfService(service)
         .filter(task -> task.state() == TaskState.RUNNING && task.desired() == TaskState.RUNNING)
+        .filter(task -> !task.canary())
         .forEach(task -> bySlot.merge(task.slot(), task, oldest));
     return List.copyOf(bySlot.values());
   }

@@ -266,7 +266,8 @@ final class ServiceHealth {
     }
     String message =
         waitReason.map(Reason::message).orElse("updating to service revision " + service.number());
-    return Optional.of(progressing("Updating", message + describeHealthCheck(), changedAt()));
+    String reason = update != null && update.hasCanary() ? "Canary" : "Updating";
+    return Optional.of(progressing(reason, message + describeHealthCheck(), changedAt()));
   }
 
   /** Returns whether an update that waits for the given reason needs an operator. */

@@ -57,13 +57,16 @@ public final class ServiceProgress {
   private final Optional<Reason> portConflict;
   private final boolean global;
 
+  /** Whether the change is complete only when an update has passed its check of error rates. */
+  private final boolean awaitsUpdate;
+
   /** The slots that have an up-to-date task, in order. */
   private final List<SlotProgress> slots;
 
   private final long done;
   private final long total;
 
-  private ServiceProgress(ClusterState state, Service service, ChangeOutcome outcome) {
+  private ServiceProgress(ClusterState state, Service service, ChangeOutcome outcome, boolean scaling) {
     this.state = state;
     this.service = service;
     this.spec = state.spec(service.id()).orElseThrow();
@@ -71,6 +74,7 @@ public final class ServiceProgress {
     this.waitReason = ServiceWaitReason.of(state, service, spec);
     this.portConflict = ServiceWaitReason.portConflict(state, service, spec);
     this.global = spec.mode() instanceof Mode.Global || spec.mode() instanceof Mode.GlobalJob;
+    this.awaitsUpdate = !scaling && isWatched(service.update());
     // The runs of a triggered job are not part of a deployment.
     this.slots = spec.isTriggeredJob() ? List.of() : findSlots();
     TaskCounts counts = TaskCounts.of(state, service, spec);
@@ -92,23 +96,30 @@ public final class ServiceProgress {
    *
    * @param change the outcome of the change whose progress is requested, or empty for the service's
    *     current spec. A change that has ended determines the state, whatever the tasks do now
+   * @param scaling whether the change is a request to scale, which does not wait for a canary
    * @param taskViews renders the few tasks that the result includes
    */
   public static ProgressView of(
       ClusterState state,
       Service service,
       Optional<ChangeOutcome> change,
+      boolean scaling,
       Function<Task, TaskView> taskViews) {
     return service.isRemoving()
         ? ProgressView.removed(service.id().toString(), service.meta().name())
-        : new ServiceProgress(state, service, change.orElse(CURRENT_SPEC)).view(taskViews);
+        : new ServiceProgress(state, service, change.orElse(CURRENT_SPEC), scaling).view(taskViews);
+  }
+
+  /** Includes an update that has failed and is about to be rolled back. */
+  private static boolean isWatched(@Nullable UpdateStatus update) {
+    return update != null && update.phase() != null && update.isInProgress();
   }
 
   private List<SlotProgress> findSlots() {
     Map<SlotKey, List<Task>> bySlot = new TreeMap<>();
     state
         .tasksOfService(service.id())
-        .filter(task -> task.desired() != TaskState.REMOVE)
+        .filter(task -> task.desired() != TaskState.REMOVE && !task.canary())
         .forEach(task -> bySlot.computeIfAbsent(task.slotKey(), _ -> new ArrayList<>()).add(task));
     Predicate<Task> upToDate = upToDateTasks();
     List<SlotProgress> found = new ArrayList<>();
@@ -124,11 +135,13 @@ public final class ServiceProgress {
 
   /**
    * Returns a predicate that matches up-to-date tasks. If an update is paused and the change does
-   * not replace tasks, it matches tasks with either the old or the new spec.
+   * not replace tasks, or if the change only scales during a canary, it matches tasks with either the old or the new spec.
    */
   private Predicate<Task> upToDateTasks() {
     @Nullable UpdateStatus update = service.update();
-    return !outcome.replacesTasks() && update != null && update.isPaused()
+    return !outcome.replacesTasks()
+            && update != null
+            && (update.isPaused() || (update.hasCanary() && !awaitsUpdate))
         ? _ -> true
         : RolloutAttempts.of(state, service, spec)::includes;
   }
@@ -161,6 +174,7 @@ public final class ServiceProgress {
             : "",
         slots.isEmpty() ? waitMessage() : "",
         portConflict(ReasonCode.PORT_UNAVAILABLE_ON_NODE).orElse(""),
+        errorRates(),
         listedSlots(),
         failedTasks()
             .limit(ProgressView.MAX_SLOTS)
@@ -170,6 +184,15 @@ public final class ServiceProgress {
                     TaskMessages.signature(task.status()),
                     taskViews.apply(task)))
             .toList());
+  }
+
+  /** Returns the comparison of error rates with which the update's last phase ended. */
+  private String errorRates() {
+    @Nullable UpdateStatus update = service.update();
+    @Nullable Reason result = service.reviewOrEmpty().errorRate();
+    return update == null || result == null || !outcome.replacesTasks() || update.isRollback()
+        ? ""
+        : result.message();
   }
 
   private String progressState() {
@@ -190,6 +213,10 @@ public final class ServiceProgress {
       return ProgressView.UNSCHEDULABLE;
     } else if (finished >= total && portConflict(ReasonCode.PORT_UNAVAILABLE).isPresent()) {
       return ProgressView.PORT_UNAVAILABLE;
+    } else if (awaitsUpdate && unplacedCanary().isPresent()) {
+      return ProgressView.UNSCHEDULABLE;
+    } else if (awaitsUpdate && (done == total || hasCanary())) {
+      return ProgressView.MONITORING;
     } else if (finished >= total) {
       return done == total ? ProgressView.DONE : ProgressView.STUCK;
     } else if (finished + count(slot -> slot.isRejected() && !slot.hasFailed()) >= total) {
@@ -200,6 +227,19 @@ public final class ServiceProgress {
     return waitsFor(ReasonCode.DEPENDENCIES_UNMET)
         ? ProgressView.WAITING_FOR_DEPENDENCY
         : ProgressView.STARTING;
+  }
+
+  private boolean hasCanary() {
+    return service.update() != null && service.update().phase() == UpdateStatus.Phase.CANARY;
+  }
+
+  /** Returns why a canary task has no node. */
+  private Optional<Reason> unplacedCanary() {
+    return state
+        .unassignedTasks(service.id())
+        .filter(task -> task.canary() && task.shouldRun())
+        .flatMap(task -> state.waitReason(task.id()).stream())
+        .findFirst();
   }
 
   /** A global service or job that runs nowhere has not converged, although it lacks no task. */
@@ -239,6 +279,11 @@ public final class ServiceProgress {
   }
 
   private String describeTasks() {
+    if (awaitsUpdate && unplacedCanary().isPresent()) {
+      return "the canary cannot start: " + unplacedCanary().get().message();
+    } else if (stateOfTasks().equals(ProgressView.MONITORING)) {
+      return waitReason.orElseGet(ReasonCode.ERROR_RATE_PENDING::of).message();
+    }
     String summary = "%d out of %d tasks are in the desired state".formatted(done, total);
     if (isUpdateWaitingForNode() || (slots.isEmpty() && waitReason.isPresent())) {
       return summary + "; " + waitMessage();
@@ -301,12 +346,15 @@ public final class ServiceProgress {
         slots.stream().map(SlotProgress::latest).filter(task -> task.status().awaitsHealthCheck()));
   }
 
-  /** Services without tasks, jobs, and changes that have ended need no monitoring. */
+  /**
+   * Services without tasks, jobs, and changes that have ended need no monitoring. An update that
+   * compares error rates is done only after its monitoring period.
+   */
   private Duration monitor() {
     if (total == 0 || spec.isJob() || outcome.state() != ChangeOutcome.State.CURRENT) {
       return Duration.ZERO;
     }
-    Duration monitor = spec.update().monitor();
+    Duration monitor = errorRates().isEmpty() ? spec.update().monitor() : Duration.ZERO;
     boolean publishes =
         spec.endpoint().ports().stream().anyMatch(port -> port.mode() == PublishMode.INGRESS);
     return publishes && monitor.compareTo(MIN_PORT_MONITOR) < 0 ? MIN_PORT_MONITOR : monitor;

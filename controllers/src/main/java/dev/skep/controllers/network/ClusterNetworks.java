@@ -103,6 +103,7 @@ public final class ClusterNetworks {
   private static boolean isAffectedBy(Service before, Service after) {
     return !before.revision().equals(after.revision())
         || before.isRemoving() != after.isRemoving()
+        || before.hasWatchedUpdate() != after.hasWatchedUpdate()
         || !before.allocatedEndpoint().equals(after.allocatedEndpoint());
   }
 }

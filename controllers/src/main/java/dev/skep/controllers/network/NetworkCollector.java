@@ -126,6 +126,8 @@ final class NetworkCollector {
     String taskName = task.name(currentSpec.name());
     String hostname = hostname(task, taskName, node, service, currentSpec);
     List<String> checkedNames = interner.checkedNames(task.revision(), spec(task.revision()));
+    boolean updated =
+        service.hasWatchedUpdate() && spec(task.revision()).hasSameTaskConfig(currentSpec);
     for (int i = 0; i < names.size(); i++) {
       OverlayPlan overlay = Objects.requireNonNull(byName.get(names.get(i)));
       Backend backend =
@@ -134,9 +136,10 @@ final class NetworkCollector {
               taskName,
               hostname,
               task.addresses().get(i),
-              stateOf(task, node),
+              stateOf(task, node, updated),
               containerId(task),
-              checkedNames);
+              checkedNames,
+              updated && names.get(i).equals(Network.INGRESS));
       overlay.add(overlay.service(service, currentSpec), task, node, interner.intern(backend));
     }
   }
@@ -168,12 +171,16 @@ final class NetworkCollector {
         .orElse("");
   }
 
-  private Backend.State stateOf(Task task, Id node) {
+  private Backend.State stateOf(Task task, Id node, boolean updated) {
     if (downNodes.contains(node)) {
       return Backend.State.UNAVAILABLE;
     }
     if (!isRunning(task)) {
       return task.shouldRun() ? Backend.State.STARTING : Backend.State.UNAVAILABLE;
+    }
+    if (task.canary()) {
+      // The canary of an update that has failed or was replaced gets no more requests.
+      return task.shouldRun() && updated ? Backend.State.CANARY : Backend.State.DRAINING;
     }
     return task.shouldRun() ? Backend.State.SERVING : Backend.State.DRAINING;
   }

@@ -1,5 +1,7 @@
 package dev.skep.controllers.network;
 
+import org.jspecify.annotations.Nullable;
+import dev.skep.api.model.RolloutSpec;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.Route;
 import dev.skep.api.model.Service;
@@ -67,7 +69,15 @@ final class ServicePlan {
                     ? List.of()
                     : ingressPorts(),
                 tasks(),
-                network.equals(Network.INGRESS) ? routedPorts() : List.of()));
+                network.equals(Network.INGRESS) ? routedPorts() : List.of(),
+                network.equals(Network.INGRESS) ? watchedUpdate() : null));
+  }
+
+  private NodeNetworks.@Nullable WatchedUpdate watchedUpdate() {
+    int percent = spec.canary().map(RolloutSpec.Canary::trafficPercent).orElse(0);
+    return service.hasWatchedUpdate()
+        ? new NodeNetworks.WatchedUpdate(service.rollout(), percent)
+        : null;
   }
 
   private List<String> aliases(String network) {

@@ -141,7 +141,8 @@ public final class RollingUpdateController implements Controller<Id, RollingUpda
     Optional<UpdateStatus> stored =
         Optional.ofNullable(slots.service().update())
             .filter(update -> update.revision().equals(slots.service().revision()));
-    UpdateStatus initial = UpdateStatus.updating(slots.service().revision(), now, 0);
+    UpdateStatus initial =
+        UpdateStatus.updating(slots.service().revision(), now, 0).withPhase(firstPhase(slots));
     UpdateStatus current = stored.orElse(initial);
     if (current.isPaused()) {
       return steps.stayPaused(Rollout.of(slots, current));
@@ -157,6 +158,15 @@ public final class RollingUpdateController implements Controller<Id, RollingUpda
     }
     Rollout counted = status.slots() == 0 ? Rollout.of(slots, status.withSlots(outdated)) : rollout;
     return steps.advance(counted, PullPhase.of(counted, view, placement, now));
+  }
+
+  private static UpdateStatus.@Nullable Phase firstPhase(ServiceSlots slots) {
+    if (slots.spec().rollout() == null) {
+      return null;
+    }
+    return slots.stableRevision().isPresent()
+        ? UpdateStatus.Phase.CANARY_PENDING
+        : UpdateStatus.Phase.ROLLING;
   }
 
   /**

@@ -1,5 +1,7 @@
 package dev.skep.controllers.rollingupdate;
 
+import dev.skep.controllers.slots.Canaries;
+import dev.skep.api.model.UpdateStatus.Phase;
 import dev.skep.api.Id;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
@@ -41,6 +43,10 @@ final class UpdateSteps {
    */
   static final Duration PLACEMENT_RECHECK_INTERVAL = Duration.ofSeconds(2);
 
+  private static final String CANARY_SKIPPED =
+      "updating without a canary, because this is a stack rollback, a replica already has the new"
+          + " spec, or the old tasks cannot serve the routes beside a canary";
+
   private final ServiceSlots view;
   private final PlacementCheck placement;
   private final Service service;
@@ -72,6 +78,16 @@ final class UpdateSteps {
    */
   Plan advance(Rollout rollout, Optional<PullPhase> pull) {
     UpdateStatus status = rollout.status();
+    if (view.spec().rollout() == null && status.isWatched()) {
+      status = withoutCanary(status).withPhase(null);
+    }
+    Optional<Reason> rejection = findRejection(rollout, status);
+    if (rejection.isPresent()) {
+      return handleFailure(rollout, status, rejection.get());
+    }
+    if (service.update() == null && view.spec().canary().isPresent() && !status.hasCanary()) {
+      changes.event("CanarySkipped", CANARY_SKIPPED);
+    }
     if (rollout.policy().onFailure() != FailureAction.CONTINUE) {
       List<Id> failed =
           Stream.concat(status.failed().stream(), rollout.newFailures().stream().map(Task::id))
@@ -95,14 +111,75 @@ final class UpdateSteps {
     if (pull.isPresent()) {
       return awaitPull(rollout, status, pull.get());
     }
+    if (status.hasCanary()) {
+      return runCanary(status);
+    }
     Optional<Reason> waitReason =
         rollout.hasSurplus() ? Optional.empty() : updateNextBatch(rollout);
     if (rollout.outdated().isEmpty() && changes.isEmpty()) {
       status = completeIfMonitored(rollout, status);
       waitReason = rollout.stalledSlotsReason();
+    } else {
+      status = status.withCheckRequestedAt(null);
     }
     report(status);
     return waitFor(waitReason);
+  }
+
+  /** Returns the failure of a canary task or of the error rate. Neither has a tolerated ratio. */
+  private Optional<Reason> findRejection(Rollout rollout, UpdateStatus status) {
+    return service
+        .reviewOrEmpty()
+        .failure()
+        .filter(_ -> status.isWatched())
+        .or(() ->
+            Canaries.findFailure(view)
+                .filter(_ -> status.phase() == Phase.CANARY)
+                .map(task -> taskFailure(rollout, task.id())));
+  }
+
+  /**
+   * Waits until the canary is due and its error rate has been checked. The replicated service
+   * controller creates and removes its tasks according to the phase.
+   */
+  private Plan runCanary(UpdateStatus status) {
+    if (view.stableRevision().isEmpty()) {
+      changes.event("CanarySkipped", "the service no longer has a canary or any replicas");
+      return endCanary(status);
+    }
+    CanaryWait wait = CanaryWait.of(view, now);
+    Optional<Reason> result = service.reviewOrEmpty().answerTo(status);
+    if (wait.isOver() && result.isPresent()) {
+      changes.event("CanaryPromoted", result.get());
+      return endCanary(status);
+    }
+    wait.until().ifPresent(this::requeueNoLaterThan);
+    UpdateStatus waiting =
+        (wait.isOver() ? requestCheck(status) : status.withCheckRequestedAt(null))
+            .withPhase(Phase.CANARY)
+            .withReason(ReasonCode.UPDATE_IN_PROGRESS.of().causedBy(wait.reason()));
+    if (wait.isServing() && !waiting.reason().equals(status.reason())) {
+      changes.event("CanaryServing", wait.reason());
+    }
+    report(waiting);
+    return waitFor(Optional.of(wait.reason()));
+  }
+
+  /** The new status triggers the first batch, which replaces the wait reason. */
+  private Plan endCanary(UpdateStatus status) {
+    report(withoutCanary(status));
+    return toPlan(view.waitReason());
+  }
+
+  private static UpdateStatus withoutCanary(UpdateStatus status) {
+    return status
+        .withPhase(Phase.ROLLING)
+        .withCheckRequestedAt(null)
+        .withReason(ReasonCode.UPDATE_IN_PROGRESS.of());
+  }
+
+  private UpdateStatus requestCheck(UpdateStatus status) {
+    return status.checkRequestedAt() == null ? status.withCheckRequestedAt(now) : status;
   }
 
   /** Requests the image on the nodes that need it, and records when they have it or have failed. */
@@ -280,13 +357,20 @@ final class UpdateSteps {
   private UpdateStatus completeIfMonitored(Rollout rollout, UpdateStatus status) {
     Optional<Instant> end = rollout.monitorDeadline();
     if (end.isEmpty() || rollout.hasOverlappingTasks() || rollout.awaitsRestart()) {
-      return status;
+      return status.withCheckRequestedAt(null);
     }
     if (now.isBefore(end.get())) {
       requeueNoLaterThan(end.get());
-      return status;
+      return status.withCheckRequestedAt(null);
     }
     UpdateStatus done = status.completed(now);
+    if (status.isWatched()) {
+      Optional<Reason> result = service.reviewOrEmpty().answerTo(status);
+      if (result.isEmpty()) {
+        return requestCheck(status);
+      }
+      done = done.withReason(done.reason().causedBy(result.get()));
+    }
     changes.event(done.isRollback() ? "RollbackCompleted" : "UpdateCompleted", done.message());
     return done;
   }

@@ -17,6 +17,9 @@
  *       policy.
  *   <li>A failed rollback is paused, so rollbacks cannot loop.
  *   <li>The task of a global service is not updated while its node is paused.
+ *   <li>No replica gets the new spec until the canary has been promoted.
+ *   <li>An update that compares error rates neither promotes its canary nor completes without a
+ *       comparison that it requested afterward.
  *   <li>Jobs have no rolling updates; a changed job starts a new run.
  * </ul>
  *

@@ -1,5 +1,7 @@
 package dev.skep.controllers.runtime;
 
+import dev.skep.api.model.ReasonCode;
+import dev.skep.api.model.RolloutReview;
 import dev.skep.api.Bytes;
 import dev.skep.api.Id;
 import dev.skep.api.model.Blob;
@@ -40,7 +42,7 @@ import java.util.stream.Stream;
 
 /**
  * Runs the controllers on a private copy of the cluster state, with a virtual clock and ideal
- * nodes: no node fails, and every container starts and stops immediately. Only the work that
+ * nodes: no node fails, every canary is promoted, and every container starts and stops immediately. Only the work that
  * follows from the given changes is performed, so the cost does not depend on the rest of the
  * cluster. Instances are not thread-safe.
  */
@@ -155,7 +157,7 @@ public final class Speculation {
         commit(batch);
       } else if (!queue.isIdle()) {
         reconcile(Objects.requireNonNull(queue.next()));
-      } else {
+      } else if (!passReviews()) {
         Instant horizon = state.time().plus(MAX_IDLE_TIME);
         Optional<Instant> next = queue.nextTimer().filter(horizon::isAfter);
         if (next.isEmpty()) {
@@ -166,6 +168,24 @@ public final class Speculation {
       }
     }
     return false;
+  }
+
+  /** Promotes canaries and answers the checks of error rates. Returns whether one was waiting. */
+  private boolean passReviews() {
+    List<Mutation> answers = new ArrayList<>();
+    for (Service service : services.stream().flatMap(id -> state.service(id).stream()).toList()) {
+      if (service.hasWatchedUpdate() && service.reviewOrEmpty().failure().isEmpty()) {
+        RolloutReview passed =
+            new RolloutReview(
+                true,
+                ReasonCode.ERROR_RATE_UNKNOWN.of(0, 0, 0, 0),
+                Objects.requireNonNull(service.update()).checkRequestedAt());
+        if (!passed.equals(service.review())) {
+          answers.add(new Mutation.Put(service.withReview(passed)));
+        }
+      }
+    }
+    return !answers.isEmpty() && commit(answers);
   }
 
   private void reconcile(WorkItem<?, ?> work) {

@@ -1,5 +1,6 @@
 package dev.skep.controllers.service;
 
+import dev.skep.controllers.slots.Canaries;
 import dev.skep.api.Id;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec.Mode;
@@ -23,7 +24,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** Ensures that each replicated service has as many filled slots as it has desired replicas. */
+/** Ensures that each replicated service has as many filled slots as it has desired replicas, plus those of its canary. */
 public final class ReplicatedServiceController implements Controller<Id, ServiceSlots> {
   @Override
   public Stream<Id> allKeys(ClusterState state, Observations observations) {
@@ -52,8 +53,11 @@ public final class ReplicatedServiceController implements Controller<Id, Service
     }
     List<Slot> inUse = new ArrayList<>();
     TreeMap<Integer, Slot> unused = new TreeMap<>();
+    List<Slot> canaries = new ArrayList<>();
     for (Slot slot : view.slots()) {
-      if (view.isInUse(slot)) {
+      if (slot.isCanary()) {
+        canaries.add(slot);
+      } else if (view.isInUse(slot)) {
         inUse.add(slot);
       } else {
         unused.put(slot.key().number(), slot);
@@ -65,10 +69,29 @@ public final class ReplicatedServiceController implements Controller<Id, Service
       String reason = "removing tasks to scale down from " + inUse.size() + " to " + desired;
       changes.remove(ranked.subList((int) desired, ranked.size()), "ScaledDown", reason);
     } else if (inUse.size() < desired) {
-      fillSlots(changes, freeSlots(inUse, desired - inUse.size()), unused, desired);
+      List<Slot> taken = Stream.concat(inUse.stream(), canaries.stream()).toList();
+      fillSlots(changes, freeSlots(taken, desired - inUse.size()), unused, desired);
     }
     changes.remove(unused.values(), "SlotsRemoved", "removing the task history of unused slots");
+    reconcileCanaries(view, canaries, changes);
     return changes.toPlan();
+  }
+
+  /** Creates canary slots only in a plan that changes no other slot, so their numbers are free. */
+  private static void reconcileCanaries(ServiceSlots view, List<Slot> existing, SlotChanges changes) {
+    int desired = Canaries.desiredSlots(view);
+    if (desired == 0 && existing.isEmpty()) {
+      return;
+    }
+    List<Slot> kept = Canaries.currentSlots(view).stream().limit(desired).toList();
+    changes.remove(
+        existing.stream().filter(slot -> !kept.contains(slot)).toList(),
+        "CanaryRemoved",
+        "removing the canary");
+    if (changes.isEmpty()) {
+      changes.fillWithCanaries(
+          freeSlots(view.slots(), desired - kept.size()).stream().map(Slot::unused).toList());
+    }
   }
 
   /** Creates tasks in free slots. An unused slot that is filled again keeps its task history. */

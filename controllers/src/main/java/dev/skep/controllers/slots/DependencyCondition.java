@@ -57,7 +57,7 @@ record DependencyCondition(
       ClusterState state, Dependency dependency, Service service, ServiceSpec spec) {
     List<Slot> slots =
         Slot.all(state, service.id()).stream()
-            .filter(slot -> !slot.retainedTasks().isEmpty())
+            .filter(slot -> !slot.retainedTasks().isEmpty() && !slot.isCanary())
             .toList();
     long requiredCount = requiredCount(spec.mode(), dependency.condition());
     if (spec.mode() instanceof Mode.Global || spec.mode() instanceof Mode.GlobalJob) {

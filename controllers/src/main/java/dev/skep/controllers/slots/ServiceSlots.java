@@ -32,6 +32,8 @@ import java.util.Optional;
  *     otherwise empty
  * @param heldRevision the revision that the service ran before an update that is now held back, for
  *     slots whose tasks were deleted with their node; otherwise empty
+ * @param stableRevision the revision that the replicas keep until the canary is promoted; empty if
+ *     there is no such canary
  * @param waitReason the stored wait reason of the service; empty if there is none
  * @param revision the revision of the observed state
  * @param taskIds derives the IDs of new tasks
@@ -47,6 +49,7 @@ public record ServiceSlots(
     boolean oneTime,
     Optional<Id> workingRevision,
     Optional<ServiceRevision> heldRevision,
+    Optional<Id> stableRevision,
     Optional<Reason> waitReason,
     long revision,
     TaskIds taskIds) {
@@ -89,6 +92,7 @@ public record ServiceSlots(
         OneTimeWork.isPerformedBy(state, service.id()),
         workingRevision(state, service, slots, attempts),
         isHeldBack(service, gate) ? heldRevision(state, service, spec) : Optional.empty(),
+        Canaries.stableRevision(state, service).map(ServiceRevision::id),
         state.waitReason(service.id()),
         state.revision().value(),
         TaskIds.of(state));
@@ -151,8 +155,8 @@ public record ServiceSlots(
    * own, an earlier restart policy gave up on it, so that revision must not be tried again.
    */
   Id revisionToFill(Slot slot) {
-    return workingRevision
-        .filter(_ -> !gaveUp(slot))
+    return stableRevision
+        .or(() -> workingRevision.filter(_ -> !gaveUp(slot)))
         .or(() -> revisionToRecover(slot))
         .orElse(service.revision());
   }
@@ -175,9 +179,9 @@ public record ServiceSlots(
     return state.spec(service).map(ServiceSpec::mode).filter(mode::isInstance).isPresent();
   }
 
-  /** Returns the slots that are in use. */
+  /** Returns the slots that are in use, except those of a canary. */
   public List<Slot> inUse() {
-    return slots.stream().filter(this::isInUse).toList();
+    return slots.stream().filter(slot -> !slot.isCanary() && isInUse(slot)).toList();
   }
 
   /**
@@ -195,6 +199,10 @@ public record ServiceSlots(
       return false;
     }
     Task newest = retained.getLast();
+    if (stableRevision.isPresent() && RestartRule.terminatedOnItsOwn(newest)) {
+      // The earlier restart policy gave up, and the new spec must wait for the canary.
+      return true;
+    }
     if (slot.key().isNode() && !RestartRule.endsAttemptOnNode(newest)) {
       return false;
     }
@@ -221,6 +229,7 @@ public record ServiceSlots(
         oneTime,
         workingRevision,
         heldRevision,
+        stableRevision,
         waitReason,
         revision,
         taskIds);

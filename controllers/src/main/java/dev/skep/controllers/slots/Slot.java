@@ -91,7 +91,13 @@ public record Slot(SlotKey key, String label, List<PlacedTask> tasks) {
    * @param desired {@code ready} if the task must wait, otherwise {@code running}
    */
   public static Task replacement(TaskIds ids, Task newest, Id revision, TaskState desired) {
-    return Task.pending(ids.after(newest), newest.service(), revision, newest.slotKey(), desired);
+    return Task.pending(ids.after(newest), newest.service(), revision, newest.slotKey(), desired)
+        .withCanary(newest.canary());
+  }
+
+  /** Returns whether the slot runs a canary instead of one of the service's replicas. */
+  public boolean isCanary() {
+    return !tasks.isEmpty() && tasks.getLast().task().canary() && !retainedTasks().isEmpty();
   }
 
   /** Returns the tasks that are not marked for removal, except those of abandoned moves. */

@@ -134,6 +134,18 @@ public final class SlotChanges {
     emitSlotEvent(slots, reason, message);
   }
 
+  /** Creates a canary task with the current revision in each slot. The slots must be empty. */
+  public void fillWithCanaries(List<Slot> slots) {
+    Service service = view.service();
+    for (Slot slot : slots) {
+      Id id = view.taskIds().forFreeSlot(service.id(), slot.key(), view.revision());
+      Task task = Task.pending(id, service.id(), service.revision(), slot.key(), TaskState.RUNNING);
+      add(new Mutation.Put(task.withCanary(true)));
+    }
+    remainingCapacity -= slots.size();
+    emitSlotEvent(slots, "CanaryCreated", "starting a canary of service revision " + service.number());
+  }
+
   private void emitSlotEvent(List<Slot> slots, String reason, String message) {
     if (!slots.isEmpty()) {
       event(reason, Slot.describe(slots) + ": " + message);

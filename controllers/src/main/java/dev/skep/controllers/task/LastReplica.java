@@ -24,6 +24,7 @@ final class LastReplica {
     Task task = placed.task();
     if (!placed.isStoppedByShutdown()
         || !isServing(placed)
+        || task.canary()
         || state.spec(task.service()).filter(spec -> spec.replicas().isPresent()).isEmpty()) {
       return Optional.empty();
     }
@@ -48,7 +49,7 @@ final class LastReplica {
   private static Stream<Task> otherSlots(ClusterState state, Task task) {
     return state
         .tasksOfService(task.service())
-        .filter(other -> other.shouldRun() && !other.slotKey().equals(task.slotKey()));
+        .filter(other -> other.shouldRun() && !other.canary() && !other.slotKey().equals(task.slotKey()));
   }
 
   private static boolean isServing(PlacedTask placed) {

@@ -1,5 +1,6 @@
 package dev.skep.controllers.task;
 
+import dev.skep.controllers.slots.Canaries;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
@@ -19,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * @param revision normally the service's current revision. While its dependency gate is closed, its
  *     image has not been pulled or no node can satisfy it, this is the revision that the slot last
  *     ran, so that a blocked update does not reduce availability. For an eviction, it is the
- *     revision of the evicted task
+ *     revision of the evicted task. Until a canary is promoted, the replicas keep their revision
  * @param gate the dependency gate of that revision
  */
 public record ReplacementSpec(ServiceRevision revision, DependencyGate gate) {
@@ -27,6 +28,10 @@ public record ReplacementSpec(ServiceRevision revision, DependencyGate gate) {
   /** Selects the revision for the replacement of a task that terminated or lost its node. */
   static ReplacementSpec forRestart(ClusterState state, Service service, Slot slot) {
     ServiceRevision current = state.serviceRevision(service.revision()).orElseThrow();
+    Optional<ServiceRevision> stable = Canaries.stableRevision(state, service);
+    if (stable.isPresent() && !slot.isCanary()) {
+      return new ReplacementSpec(stable.get(), DependencyGate.OPEN);
+    }
     DependencyGate gate = DependencyGate.of(state, service, current);
     // A run of a triggered job keeps the spec with which it started.
     if (slot.retainedTasks().isEmpty()

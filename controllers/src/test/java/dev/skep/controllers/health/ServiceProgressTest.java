@@ -62,6 +62,7 @@ class ServiceProgressTest {
         cluster.state(),
         cluster.service("web"),
         change,
+        false,
         task ->
             RecordMapper.read(
                 RecordMapper.toTree(Map.of("id", task.id().toString())), TaskView.class));

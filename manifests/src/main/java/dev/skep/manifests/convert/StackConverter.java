@@ -126,6 +126,7 @@ public final class StackConverter {
             .withRoutes(extension.mappings("routes").stream().map(routes::convert).toList())
             .withAutoscale(
                 extension.inner("autoscale").map(AutoscaleConverter::convert).orElse(null))
+            .withRollout(extension.inner("rollout").map(RolloutConverter::convert).orElse(null))
             .withBackup(extension.inner("backup").map(StackConverter::backupHook).orElse(null))
             .withStandby(extension.inner("standby").map(StackConverter::standby).orElse(null))
         : spec;

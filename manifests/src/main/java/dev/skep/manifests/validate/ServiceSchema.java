@@ -236,6 +236,16 @@ final class ServiceSchema {
           .with(text(Format.DURATION), "scale_up_window", "scale_down_window")
           .requiring("max");
 
+  private static final ValueSchema ROLLOUT =
+      objectSchema()
+          .with(textOrNumber(Format.ANY), "max_error_rate")
+          .with(
+              objectSchema()
+                  .with(integer(), "replicas")
+                  .with(textOrNumber(Format.ANY), "traffic")
+                  .with(text(Format.DURATION), "duration"),
+              "canary");
+
   private static final ValueSchema BACKUP =
       objectSchema()
           .with(oneOf(text(), listOf(text())), "command")
@@ -252,6 +262,7 @@ final class ServiceSchema {
       objectSchema()
           .with(listOf(ROUTE), "routes")
           .with(AUTOSCALE, "autoscale")
+          .with(ROLLOUT, "rollout")
           .with(BACKUP, "backup")
           .with(STANDBY, "standby")
           .with(text(), "disconnect")

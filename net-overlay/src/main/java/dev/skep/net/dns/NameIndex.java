@@ -130,7 +130,7 @@ final class NameIndex {
     Precedence precedence =
         switch (task.state()) {
           case SERVING -> Precedence.SERVING;
-          case STARTING -> Precedence.STARTING;
+          case STARTING, CANARY -> Precedence.STARTING;
           case DRAINING -> Precedence.DRAINING;
           case UNAVAILABLE -> Precedence.UNAVAILABLE;
         };

@@ -1,5 +1,6 @@
 package dev.skep.server.leader;
 
+import dev.skep.server.leader.rollout.ErrorRateTask;
 import dev.skep.api.Id;
 import dev.skep.api.state.Backup;
 import dev.skep.api.state.ClusterState;
@@ -52,7 +53,7 @@ import java.util.random.RandomGenerator;
  * @param standbyCopies operates on the standby copies of any node
  * @param images connects a manager to the images of any node
  * @param gitSync applies the commits of Git sources
- * @param load measures the load of autoscaled services
+ * @param load measures the load of autoscaled services, and the error rates of updates
  * @param metrics the registry for the metrics of the tasks
  * @param random a thread-safe, cryptographically strong generator
  */
@@ -85,6 +86,7 @@ public record StandardLeaderTasks(
                 new BackupTask(volumes, captures, new BackupTask.Manager(node, clock, export)),
                 new CertificateTask(clock, random),
                 new DivergedCopyTask(standbyCopies),
+                new ErrorRateTask(load::updates),
                 new FailoverTask(volumes, standbyCopies),
                 new GitSyncTask(gitSync, clock),
                 replication,

@@ -1,5 +1,8 @@
 package dev.skep.server.ops;
 
+import dev.skep.agent.proxy.ProxyTraffic;
+import dev.skep.admission.service.RolloutAdmission;
+import dev.skep.api.wire.rest.UpdateCountsView;
 import dev.skep.admission.decision.AdmittedRequest;
 import dev.skep.admission.decision.ObjectLookup;
 import dev.skep.admission.decision.RejectedException;
@@ -180,6 +183,20 @@ public final class ServiceOperations {
             change.cluster().store(),
             (state, request) -> ServiceAdmission.rollback(state, request, ref))
         .thenCompose(rollback -> change.commit(change.forManaged(Kind.SERVICE, ref, rollback)));
+  }
+
+  /** Promotes a service's canary, so that its update continues. */
+  public CompletionStage<ChangeReport> promote(String ref) {
+    ChangeRequest change = authorizer.changeStacks();
+    return change.commit(
+        change.forManaged(
+            Kind.SERVICE, ref, (state, request) -> RolloutAdmission.promote(state, request, ref)));
+  }
+
+  /** Returns the responses that this node's proxy has counted for the updates in progress. */
+  public UpdateCountsView localUpdateCounts() {
+    Optional<ProxyTraffic> traffic = authorizer.node(Permission.NODE_READ).traffic();
+    return new UpdateCountsView(traffic.map(ProxyTraffic::updates).orElse(List.of()));
   }
 
   /** Removes a service. Its tasks stop afterward. */

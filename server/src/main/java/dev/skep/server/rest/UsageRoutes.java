@@ -27,6 +27,10 @@ final class UsageRoutes {
             context -> CompletableFuture.completedStage(context.ops().autoscale().localRequests())),
         new Command(
             GET,
+            "/node/updates",
+            context -> CompletableFuture.completedStage(context.ops().services().localUpdateCounts())),
+        new Command(
+            GET,
             "/node/usage",
             context -> CompletableFuture.completedStage(context.ops().usage().ofLocalNode())),
         new Command(

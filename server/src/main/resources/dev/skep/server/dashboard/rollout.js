@@ -54,7 +54,7 @@ export function Rollout({ service, tasks }) {
     <ol>
       ${(showAll ? lanes : lanes.slice(0, MAX_VISIBLE_SLOTS)).map(
         ({ name, bars, last }) => html`<li key=${name}>
-          <span class="slot">${shortName(name, service.stack)}</span>
+          <span class="slot">${shortName(name, service.stack)}${last.canary ? ' (canary)' : ''}</span>
           <span class="lane">
             ${bars.map(
               ({ task, start, end }) => html`<a

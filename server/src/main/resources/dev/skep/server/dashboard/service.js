@@ -39,6 +39,7 @@ export function ServiceView({ feed, cluster, name }) {
         ${service.mode === 'replicated' && html`<${ScaleButton} service=${service} />`}
         <${UpdateImageButton} service=${service} />
         <${triggered ? RunButton : RestartButton} service=${service} />
+        ${service.health.reason === 'Canary' && html`<${PromoteButton} service=${service} />`}
         <${RollbackButton} service=${service} />
       </p>`}
     </div>
@@ -95,6 +96,14 @@ const RestartButton = ({ service }) => html`<${DialogButton} label="Restart" tit
     <p>${service.mode.endsWith('-job') ? 'The job will run again.' : "All tasks will be replaced in a rolling update that follows the service's update policy."}</p>
     <${ActionButtons} label="Restart" cli=${command('service', 'update', '--force', service.name)} close=${close}
       action=${(query) => patch(path`/services/${service.id}` + query, { flags: { force: ['true'] } })} />
+  `}
+<//>`;
+
+const PromoteButton = ({ service }) => html`<${DialogButton} label="Promote" title=${`Promote the canary of ${service.name}`}>
+  ${(close) => html`
+    <p>All tasks will be replaced with the release that the canary runs, unless its error rate is too high.</p>
+    <${ActionButtons} label="Promote" cli=${command('service', 'promote', service.name)} close=${close}
+      action=${() => post(path`/services/${service.id}/promote`)} />
   `}
 <//>`;
 

@@ -17,7 +17,7 @@ class RouteMetricsTest {
         new ProxyTraffic.RouteTraffic(
             "a.test/x", "web", new RouteCounts(2, 3, 4, 5, 1), Duration.ofMillis(20));
 
-    List<MetricSnapshot> metrics = RouteMetrics.of(new ProxyTraffic(List.of(route), 7));
+    List<MetricSnapshot> metrics = RouteMetrics.of(new ProxyTraffic(List.of(route), 7, List.of()));
 
     assertThat(metrics)
         .extracting(metric -> metric.getMetadata().getName())

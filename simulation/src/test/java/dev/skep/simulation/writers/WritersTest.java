@@ -117,6 +117,7 @@ class WritersTest {
           "ServiceRevision.service",
           "ServiceRevision.number",
           "ServiceRevision.spec",
+          "Service.review",
           "ServiceRevision.cause",
           "ServiceRevision.deployer",
           "Network.spec",

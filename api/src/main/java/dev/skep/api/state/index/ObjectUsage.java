@@ -1,5 +1,6 @@
 package dev.skep.api.state.index;
 
+import dev.skep.api.model.RolloutSpec;
 import dev.skep.api.Id;
 import dev.skep.api.model.Blob;
 import dev.skep.api.model.Network;
@@ -91,7 +92,7 @@ public final class ObjectUsage {
 
   private static Usage ofTasks(ServiceSpec spec) {
     boolean global = spec.mode() instanceof Mode.Global || spec.mode() instanceof Mode.GlobalJob;
-    long tasks = maxTasks(spec);
+    long tasks = maxTasks(spec) + canaryTasks(spec);
     TaskSpec.Amount reserved = spec.task().resources().reservations();
     Usage usage =
         Usage.NONE
@@ -124,6 +125,10 @@ public final class ObjectUsage {
       case Mode.ReplicatedJob job -> Math.min(job.maxConcurrent(), job.totalCompletions());
       case Mode.Global _, Mode.GlobalJob _ -> 1;
     };
+  }
+
+  private static long canaryTasks(ServiceSpec spec) {
+    return spec.replicas().orElse(0) == 0 ? 0 : spec.canary().map(RolloutSpec.Canary::replicas).orElse(0);
   }
 
   /** Returns the number of additional slots in which a job keeps its finished tasks. */

@@ -68,6 +68,8 @@ public final class ComposePaths {
           Map.entry("job.history", "x-skep.history"),
           Map.entry("backup", "x-skep.backup"),
           Map.entry("standby", "x-skep.standby"),
+          Map.entry("rollout", "x-skep.rollout"),
+          Map.entry("rollout.canary.trafficPercent", "x-skep.rollout.canary.traffic"),
           Map.entry("autoscale", "x-skep.autoscale"),
           Map.entry("autoscale.cpuPercent", "x-skep.autoscale.cpu"),
           Map.entry("autoscale.memoryPercent", "x-skep.autoscale.memory"),

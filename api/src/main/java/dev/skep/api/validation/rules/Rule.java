@@ -111,6 +111,22 @@ public enum Rule {
   ROUTE_ON_JOB("'routes' apply only to long-running services, not to jobs"),
   ROUTE_WITHOUT_NETWORK(
       "the proxy cannot reach a service on network %s; remove the routes or use an overlay network"),
+  ROLLOUT_ROUTE("'rollout' counts the requests of routes; add one to x-skep.routes"),
+  ROLLOUT_ERROR_RATE("'max_error_rate' must be above 0%% and at most 100%%, such as 1%% or 0.01"),
+  ROLLOUT_CONTINUE(
+      "failure_action 'continue' ignores the failures that x-skep.rollout detects; use 'rollback'"
+          + " or 'pause'"),
+  CANARY_MODE("'canary' applies only to replicated services; remove it to keep 'max_error_rate'"),
+  CANARY_SINGLETON("a canary would be a second task of a singleton; remove 'canary' or 'singleton'"),
+  CANARY_PINNED(
+      "a canary cannot run beside a task with a pinned volume, because both would write to the same"
+          + " files; remove 'canary'"),
+  CANARY_HOST_PORT(
+      "a canary would receive all connections to a host-mode port on its node; remove 'canary', or"
+          + " publish the port in ingress mode"),
+  CANARY_REPLICAS("'replicas' of a canary must be between 1 and %s"),
+  CANARY_TRAFFIC("'traffic' must be a whole percentage from 1%% to 99%%, such as 10%%"),
+  CANARY_DURATION("'duration' must be above 0s; omit it to wait for 'skep service promote'"),
   AUTOSCALE_MODE("'autoscale' applies only to replicated services, not to global services or jobs"),
   AUTOSCALE_SINGLETON("a singleton has at most one replica; remove 'autoscale' or 'singleton'"),
   AUTOSCALE_PINNED(

@@ -93,6 +93,7 @@ public final class ServiceRules {
     PredefinedNetworkRules.check(spec, violations);
     RouteRules.check(spec, violations);
     AutoscaleRules.check(spec, violations);
+    RolloutRules.check(spec, violations);
     checkTaskCount();
   }
 

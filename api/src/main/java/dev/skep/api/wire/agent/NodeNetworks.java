@@ -176,6 +176,8 @@ public record NodeNetworks(
    * @param tasks the tasks that have an address, in slot order
    * @param routedPorts the task ports to which the proxy may connect, in ascending order; non-empty
    *     only on the ingress network
+   * @param update the update whose responses the proxy counts, or null if there is none; set only
+   *     on the ingress network
    */
   @Withers
   public record Service(
@@ -185,7 +187,8 @@ public record NodeNetworks(
       @Nullable Ipv4 address,
       List<IngressPort> ports,
       List<Backend> tasks,
-      List<Integer> routedPorts)
+      List<Integer> routedPorts,
+      @Nullable WatchedUpdate update)
       implements NetworkStateLine, NodeNetworksServiceBuilder.With {
     public Service {
       aliases = List.copyOf(aliases);
@@ -202,7 +205,7 @@ public record NodeNetworks(
         @Nullable Ipv4 address,
         List<IngressPort> ports,
         List<Backend> tasks) {
-      this(id, name, aliases, address, ports, tasks, List.of());
+      this(id, name, aliases, address, ports, tasks, List.of(), null);
     }
 
     /** Returns whether this is the proxy, even if it is being removed and has released its name. */
@@ -212,6 +215,14 @@ public record NodeNetworks(
           : ProxyService.isProxy(name);
     }
   }
+
+  /**
+   * An update that compares the error rates of new and old tasks.
+   *
+   * @param rollout identifies the service's rollout
+   * @param canaryPercent the share of the requests for the tasks in state {@code CANARY}
+   */
+  public record WatchedUpdate(long rollout, int canaryPercent) {}
 
   /**
    * A routing mesh port, which every node listens on, and the task port that it forwards to.
@@ -252,6 +263,7 @@ public record NodeNetworks(
    * @param container the container's short ID, or empty if the node has not reported one yet
    * @param checkedNames the names of the task's service that its health check connects to, in
    *     lowercase. For this task, they resolve to its own address.
+   * @param updated whether the task has the new spec of a {@link WatchedUpdate}
    */
   @Withers
   public record Backend(
@@ -261,7 +273,8 @@ public record NodeNetworks(
       Ipv4 address,
       Backend.State state,
       String container,
-      List<String> checkedNames)
+      List<String> checkedNames,
+      boolean updated)
       implements NetworkStateLine, NodeNetworksBackendBuilder.With {
     public Backend {
       checkedNames = List.copyOf(checkedNames);
@@ -270,7 +283,7 @@ public record NodeNetworks(
     /** Creates a task whose health check does not connect to its own service. */
     public Backend(
         Id id, String name, String hostname, Ipv4 address, Backend.State state, String container) {
-      this(id, name, hostname, address, state, container, List.of());
+      this(id, name, hostname, address, state, container, List.of(), false);
     }
 
     /** Returns whether the load balancers keep the connections to this task. */
@@ -282,6 +295,8 @@ public record NodeNetworks(
     public enum State {
       /** The task is running and healthy. */
       SERVING,
+      /** The task is a healthy canary. It receives requests only from the proxy. */
+      CANARY,
       /** The task is about to stop. It finishes existing connections but receives no new ones. */
       DRAINING,
       /** The task is not healthy yet. Its own names resolve, but it is not load-balanced. */

@@ -82,7 +82,8 @@ public final class ServiceCodec {
                 .withJob(current.job())
                 .withAutoscale(current.autoscale())
                 .withBackup(current.backup())
-                .withStandby(current.standby()));
+                .withStandby(current.standby())
+.withRollout(current.rollout()));
     // Clients that edit the spec that they have read, such as 'docker service scale', send back its
     // runtime. 'docker stack deploy' builds the spec from a file, and must not reset the count.
     if (tree.at("TaskTemplate").at("Runtime").text().isEmpty() && read.replicas().isPresent()) {
@@ -132,7 +133,8 @@ public final class ServiceCodec {
         List.of(),
         value.autoscale(),
         value.backup(),
-        value.standby());
+        value.standby(),
+        value.rollout());
   }
 
   private static Mode mode(FieldCodec codec, Mode value) {

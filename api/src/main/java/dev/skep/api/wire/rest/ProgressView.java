@@ -24,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  * @param rollback the reason for a rollback in progress; otherwise empty
  * @param waitingOn the reason why no task of the desired spec exists yet; otherwise empty
  * @param warning a problem that does not prevent convergence, or empty if there is none
+ * @param errorRates the latest comparison of the error rates of new and old tasks; otherwise empty
  * @param slots the status of each slot; empty if there are more than {@link #MAX_SLOTS}
  * @param failures at most {@link #MAX_SLOTS} tasks that explain the state: the task that made the
  *     change fail, or else the last failed task of each slot that is not in the desired state,
@@ -44,6 +45,7 @@ public record ProgressView(
     String rollback,
     String waitingOn,
     String warning,
+    String errorRates,
     List<Slot> slots,
     List<Failure> failures) {
   /** Maximum number of slots that are listed individually, as in Docker Swarm. */
@@ -54,6 +56,9 @@ public record ProgressView(
 
   /** Tasks are being created, started or restarted. */
   public static final String STARTING = "starting";
+
+  /** A canary is running, or the new tasks run and their error rate is being checked. */
+  public static final String MONITORING = "monitoring";
 
   /** A {@code depends_on} condition is not met. */
   public static final String WAITING_FOR_DEPENDENCY = "waiting-for-dependency";
@@ -123,6 +128,7 @@ public record ProgressView(
         true,
         false,
         0,
+        "",
         "",
         "",
         "",

@@ -32,6 +32,7 @@ import org.jspecify.annotations.Nullable;
  * @param createdAt the commit time of the task's creation
  * @param misconfigured whether the engine rejected the service's configuration, so that a
  *     replacement task would fail in the same way; false for transient errors
+ * @param canary whether the task is a canary, which runs in addition to the replicas
  */
 public record TaskView(
     String id,
@@ -55,7 +56,8 @@ public record TaskView(
     int exitCode,
     boolean upToDate,
     Instant createdAt,
-    boolean misconfigured) {
+    boolean misconfigured,
+    boolean canary) {
   public TaskView {
     ports = Immutable.list(ports);
   }

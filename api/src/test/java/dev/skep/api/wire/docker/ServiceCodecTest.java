@@ -67,6 +67,7 @@ class ServiceCodecTest {
             .withAutoscale(null)
             .withBackup(null)
             .withStandby(null)
+            .withRollout(null)
             .withSwarmSyntax(List.of());
     assertThat(ServiceCodec.read(roundTripJson(spec), InvalidFieldListener.THROW)).isEqualTo(spec);
   }

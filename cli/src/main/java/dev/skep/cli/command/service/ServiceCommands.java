@@ -35,6 +35,7 @@ public final class ServiceCommands extends CommandGroup {
     commands.put("inspect", Inspect::new);
     commands.put("logs", ServiceLogsCommand::new);
     commands.put("scale", Scale::new);
+    commands.put("promote", Promote::new);
     commands.put("rollback", Rollback::new);
     commands.put("rebalance", Rebalance::new);
     commands.put("rm", Rm::new);
@@ -149,6 +150,24 @@ public final class ServiceCommands extends CommandGroup {
         // The error is reported below, with the same message as for a negative number.
       }
       throw CliException.usage("invalid replicas value '" + text + "': use a non-negative integer");
+    }
+  }
+
+  @Command(name = "promote", description = "Promote the canary of a service and continue its update")
+  static final class Promote extends ClientCommand {
+    @Mixin private ConvergeOptions convergeOptions = new ConvergeOptions();
+
+    @Parameters(paramLabel = "SERVICE", description = "Service name or ID")
+    private String service = "";
+
+    @Override
+    public Integer call() {
+      ChangeReport report =
+          RecordMapper.read(
+              daemon().post(DaemonClient.servicePath(service) + "/promote"), ChangeReport.class);
+      println(service);
+      return convergeOptions.awaitConvergence(
+          this, List.of(WaitOptions.CommittedChange.of(service, report)));
     }
   }
 

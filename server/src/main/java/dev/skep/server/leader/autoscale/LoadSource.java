@@ -1,5 +1,6 @@
 package dev.skep.server.leader.autoscale;
 
+import dev.skep.api.wire.rest.UpdateCountsView;
 import dev.skep.api.Id;
 import dev.skep.api.wire.rest.RequestCountsView;
 import dev.skep.api.wire.rest.UsageView;
@@ -12,4 +13,7 @@ public interface LoadSource {
 
   /** Returns the request counters of a node's proxy. */
   CompletionStage<RequestCountsView> requests(Id node);
+
+  /** Returns the responses that a node's proxy has counted for the updates in progress. */
+  CompletionStage<UpdateCountsView> updates(Id node);
 }

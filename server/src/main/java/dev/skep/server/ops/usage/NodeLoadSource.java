@@ -1,5 +1,6 @@
 package dev.skep.server.ops.usage;
 
+import dev.skep.api.wire.rest.UpdateCountsView;
 import dev.skep.api.Id;
 import dev.skep.api.wire.rest.RequestCountsView;
 import dev.skep.api.wire.rest.UsageView;
@@ -10,7 +11,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Reads the autoscaler's measurements from the native API of each node. Thread-safe. */
+/** Reads the leader's measurements from the native API of each node. Thread-safe. */
 public final class NodeLoadSource implements LoadSource {
   private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(5);
 
@@ -30,6 +31,11 @@ public final class NodeLoadSource implements LoadSource {
   @Override
   public CompletionStage<RequestCountsView> requests(Id node) {
     return get(node, "/node/requests", RequestCountsView.class);
+  }
+
+  @Override
+  public CompletionStage<UpdateCountsView> updates(Id node) {
+    return get(node, "/node/updates", UpdateCountsView.class);
   }
 
   private <T extends Record> CompletionStage<T> get(Id node, String path, Class<T> type) {

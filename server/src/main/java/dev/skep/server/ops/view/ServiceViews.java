@@ -77,10 +77,11 @@ public final class ServiceViews {
    * Returns the progress of a service.
    *
    * @param outcome returns a service's outcome for the change specified in the request, if any
+   * @param scaling whether that change is a request to scale
    */
   public static ProgressView progress(
-      ClusterState state, Service service, Function<Service, Optional<ChangeOutcome>> outcome) {
-    return ServiceProgress.of(state, service, outcome.apply(service), new TaskViews(state)::of);
+      ClusterState state, Service service, Function<Service, Optional<ChangeOutcome>> outcome, boolean scaling) {
+    return ServiceProgress.of(state, service, outcome.apply(service), scaling, new TaskViews(state)::of);
   }
 
   /**

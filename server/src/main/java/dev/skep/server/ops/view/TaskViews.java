@@ -81,7 +81,8 @@ public final class TaskViews {
         container == null ? 0 : container.exitCode(),
         isUpToDate(task),
         task.meta().createdAt(),
-        status.misconfigured());
+        status.misconfigured(),
+        task.canary());
   }
 
   private Optional<Reason> waitReason(Task task) {

@@ -1,5 +1,6 @@
 package dev.skep.server.leader.autoscale;
 
+import dev.skep.api.wire.rest.UpdateCountsView;
 import dev.skep.api.Id;
 import dev.skep.api.model.Autoscale;
 import dev.skep.api.model.ServiceSpec;
@@ -47,6 +48,11 @@ final class AutoscaleFixture {
     boolean reachable = true;
     double cores;
     long requests;
+
+    @Override
+    public CompletionStage<UpdateCountsView> updates(Id id) {
+      return CompletableFuture.completedStage(new UpdateCountsView(List.of()));
+    }
 
     @Override
     public CompletionStage<UsageView.Node> usage(Id id) {

@@ -1,0 +1,73 @@
+package dev.skep.admission.service;
+
+import dev.skep.admission.decision.AdmittedRequest;
+import dev.skep.controllers.slots.Canaries;
+import dev.skep.api.state.ClusterState;
+import java.time.Instant;
+import org.jspecify.annotations.Nullable;
+import dev.skep.admission.decision.ObjectLookup;
+import java.util.Objects;
+import dev.skep.api.model.Reason;
+import dev.skep.admission.decision.Rejection;
+import dev.skep.admission.decision.Request;
+import dev.skep.api.model.RolloutReview;
+import dev.skep.api.model.Service;
+import dev.skep.admission.decision.TransactionBuilder;
+import dev.skep.api.model.UpdateStatus;
+
+/** Writes the {@link RolloutReview} of a service: promotions, and comparisons of error rates. */
+public final class RolloutAdmission {
+  private RolloutAdmission() {}
+
+  /**
+   * Promotes a service's canary. The update continues after a last check of the error rate.
+   *
+   * @throws dev.skep.admission.decision.RejectedException if the service has no canary, or if the
+   *     canary has failed
+   */
+  public static AdmittedRequest promote(ClusterState state, Request request, String reference) {
+    Service service = ObjectLookup.service(state, reference);
+    String name = service.meta().name();
+    @Nullable UpdateStatus update = service.update();
+    RolloutReview review = service.reviewOrEmpty();
+    if (Canaries.stableRevision(state, service).isEmpty()) {
+      throw Rejection.failedPrecondition(
+          "service %s has no canary to promote; see 'skep describe service %s'".formatted(name, name));
+    }
+    if (update != null && (!update.isWatched() || review.failure().isPresent())) {
+      throw Rejection.failedPrecondition(
+          ("cannot promote the canary of service %s, because its update has failed: %s; undo the"
+                  + " update with 'skep service rollback %s', or retry it with 'skep service update %s'")
+              .formatted(name, review.failure().orElse(update.reason()).message(), name, name));
+    }
+    TransactionBuilder tx = new TransactionBuilder(request, "service promote");
+    if (review.promoted()) {
+      tx.reportUnchanged(service);
+      return tx.build();
+    }
+    tx.update(service, service.withReview(review.withPromoted(true)));
+    String message = "requested the promotion of service revision " + service.number();
+    return tx.event(service, "CanaryPromotionRequested", message).build();
+  }
+
+  /**
+   * Records a comparison of error rates. It changes nothing if the rollout has ended, or has
+   * already failed.
+   *
+   * @param observed the service from before the proxies were queried
+   */
+  public static AdmittedRequest recordErrorRate(
+      ClusterState state, Request request, Service observed, Reason result) {
+    TransactionBuilder tx = new TransactionBuilder(request, "error rate");
+    @Nullable Instant requestedAt = Objects.requireNonNull(observed.update()).checkRequestedAt();
+    state
+        .service(observed.id())
+        .filter(live -> !live.isRemoving() && live.rollout() == observed.rollout())
+        .filter(live -> live.hasWatchedUpdate() && live.reviewOrEmpty().failure().isEmpty())
+        .ifPresent(live ->
+            tx.update(
+                live,
+                live.withReview(live.reviewOrEmpty().withErrorRate(result).withAnswers(requestedAt))));
+    return tx.build();
+  }
+}

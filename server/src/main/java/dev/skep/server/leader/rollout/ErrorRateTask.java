@@ -1,0 +1,119 @@
+package dev.skep.server.leader.rollout;
+
+import dev.skep.api.state.Change;
+import dev.skep.api.state.ClusterState;
+import java.util.stream.Collectors;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.time.Duration;
+import dev.skep.controllers.rollingupdate.ErrorRatePlanner;
+import java.util.concurrent.ExecutionException;
+import java.util.function.Function;
+import java.util.HashMap;
+import dev.skep.api.Id;
+import java.time.Instant;
+import dev.skep.server.leader.runtime.LeaderTask;
+import java.util.List;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import java.util.Map;
+import dev.skep.server.leader.runtime.NextStep;
+import org.jspecify.annotations.Nullable;
+import java.util.Objects;
+import java.util.Optional;
+import dev.skep.api.model.Reason;
+import dev.skep.admission.service.RolloutAdmission;
+import dev.skep.api.model.Service;
+import java.util.Set;
+import dev.skep.server.leader.runtime.TermContext;
+import dev.skep.api.wire.rest.UpdateCountsView;
+
+/** Queries the proxies while an update compares error rates, and records the results. */
+public final class ErrorRateTask implements LeaderTask<ErrorRateTask.Scope> {
+  private static final Logger LOG = LoggerFactory.getLogger(ErrorRateTask.class);
+  private static final String ACTOR = "rollingupdate";
+
+  /** The single key, because one round queries each node once for all services. */
+  public enum Scope {
+    UPDATES
+  }
+
+  private final Function<Id, CompletionStage<UpdateCountsView>> source;
+
+  /**
+   * Creates the task.
+   *
+   * @param source reads the counts of a node's proxy; it completes or fails within a few seconds
+   */
+  public ErrorRateTask(Function<Id, CompletionStage<UpdateCountsView>> source) {
+    this.source = source;
+  }
+
+  @Override
+  public String name() {
+    return "error-rate";
+  }
+
+  @Override
+  public Set<Scope> keys(ClusterState state) {
+    return state.activeServices().anyMatch(Service::hasWatchedUpdate)
+        ? Set.of(Scope.UPDATES)
+        : Set.of();
+  }
+
+  @Override
+  public boolean affects(Change change, ClusterState state) {
+    return change instanceof Change.Updated(Service before, Service after)
+        && (before.hasWatchedUpdate() || after.hasWatchedUpdate());
+  }
+
+  @Override
+  public Activity start(Scope key, TermContext context) {
+    Map<CheckRequest, Long> firstSeenNanos = new HashMap<>();
+    return () -> {
+      runRound(context, firstSeenNanos);
+      return NextStep.after(ErrorRatePlanner.INTERVAL);
+    };
+  }
+
+  /** An update's request for a comparison. The time is null while there is none. */
+  private record CheckRequest(Id service, @Nullable Instant at) {
+    static CheckRequest of(Service service) {
+      return new CheckRequest(service.id(), Objects.requireNonNull(service.update()).checkRequestedAt());
+    }
+  }
+
+  private void runRound(TermContext context, Map<CheckRequest, Long> firstSeenNanos)
+      throws InterruptedException {
+    ClusterState state = context.state();
+    List<Service> services = state.activeServices().filter(Service::hasWatchedUpdate).toList();
+    firstSeenNanos.keySet().retainAll(services.stream().map(CheckRequest::of).collect(Collectors.toSet()));
+    long now = System.nanoTime();
+    Map<Id, UpdateCountsView> reports = query(ErrorRatePlanner.proxyNodes(state));
+    for (Service service : services) {
+      long since = firstSeenNanos.computeIfAbsent(CheckRequest.of(service), _ -> now);
+      Optional<Reason> result =
+          ErrorRatePlanner.plan(state, service, reports, Duration.ofNanos(now - since));
+      if (result.isPresent()) {
+        context.commit(
+            ACTOR,
+            (latest, request) ->
+                RolloutAdmission.recordErrorRate(latest, request, service, result.get()));
+      }
+    }
+  }
+
+  private Map<Id, UpdateCountsView> query(List<Id> nodes) throws InterruptedException {
+    Map<Id, CompletableFuture<UpdateCountsView>> pending = new HashMap<>();
+    nodes.forEach(node -> pending.put(node, source.apply(node).toCompletableFuture()));
+    Map<Id, UpdateCountsView> reports = new HashMap<>();
+    for (Map.Entry<Id, CompletableFuture<UpdateCountsView>> entry : pending.entrySet()) {
+      try {
+        reports.put(entry.getKey(), entry.getValue().get());
+      } catch (ExecutionException e) {
+        LOG.debug("no response counts from node {}: {}", entry.getKey(), e.getMessage());
+      }
+    }
+    return reports;
+  }
+}
