@@ -87,6 +87,9 @@ final class LocalProxy implements ProxyHost, AutoCloseable {
       int number = task;
       server.createContext("/", exchange -> respond(number, exchange));
       server.createContext("/events", this::stream);
+      server.createContext("/missing", exchange -> exchange.sendResponseHeaders(404, -1));
+      server.createContext("/error", exchange -> exchange.sendResponseHeaders(500, -1));
+      server.createContext("/abort", HttpExchange::close);
       server.setExecutor(threads);
       server.start();
       tasks.add(server);
@@ -177,7 +180,12 @@ final class LocalProxy implements ProxyHost, AutoCloseable {
 
   /** Sends a new revision of the networks. */
   void setTasks(Backend.State... states) {
-    networks = new NodeNetworks(++revision, 0, List.of(ProxyFixtures.ingress(states)));
+    setIngress(ProxyFixtures.ingress(states));
+  }
+
+  /** Sends a new revision of the networks with the given ingress network. */
+  void setIngress(NodeNetworks.Overlay ingress) {
+    networks = new NodeNetworks(++revision, 0, List.of(ingress));
     manager.setNetworks(networks);
   }
 

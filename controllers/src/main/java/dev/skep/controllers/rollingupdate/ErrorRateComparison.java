@@ -47,14 +47,21 @@ final class ErrorRateComparison {
    */
   static Reason compare(Responses updated, Responses old, double maxErrorRate, boolean complete) {
     ReasonCode code = ReasonCode.ERROR_RATE_UNKNOWN;
-    if (updated.requests() >= MIN_REQUESTS && old.requests() >= MIN_REQUESTS) {
-      if (exceeds(updated, maxErrorRate) && isWorse(updated, old)) {
-        code = ReasonCode.ERROR_RATE_EXCEEDED;
-      } else if (complete && isBelow(updated, old.errorRate() + maxErrorRate)) {
-        code = ReasonCode.ERROR_RATE_ACCEPTED;
-      }
+    if (isExceeded(updated, old, maxErrorRate)) {
+      code = ReasonCode.ERROR_RATE_EXCEEDED;
+    } else if (complete && suffice(updated, old) && isBelow(updated, old.errorRate() + maxErrorRate)) {
+      code = ReasonCode.ERROR_RATE_ACCEPTED;
     }
     return code.of(updated.errors(), updated.requests(), old.errors(), old.requests());
+  }
+
+  /** Returns whether the new tasks clearly exceed both the limit and the rate of the old tasks. */
+  static boolean isExceeded(Responses updated, Responses old, double maxErrorRate) {
+    return suffice(updated, old) && exceeds(updated, maxErrorRate) && isWorse(updated, old);
+  }
+
+  private static boolean suffice(Responses updated, Responses old) {
+    return updated.requests() >= MIN_REQUESTS && old.requests() >= MIN_REQUESTS;
   }
 
   private static boolean exceeds(Responses sample, double rate) {

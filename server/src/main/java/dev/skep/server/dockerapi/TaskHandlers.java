@@ -65,10 +65,11 @@ final class TaskHandlers {
             .filter(task -> filters.matchesLabels("label", labels(state, task)))
             .filter(task -> filters.matchesExactly("runtime", "container"))
             .filter(task -> filters.matchesExactly("desired-state", task.desired().wireName()))
+            // The Docker CLI counts up-to-date tasks, and would take a canary for an updated replica.
             .filter(task ->
                 !filters.has("_up-to-date")
                     || filters.matchesExactly(
-                        "_up-to-date", String.valueOf(views.isUpToDate(task))))
+                        "_up-to-date", String.valueOf(views.isUpToDate(task) && !task.canary())))
             .map(task -> toResponse(state, task, redaction))
             .toList());
   }

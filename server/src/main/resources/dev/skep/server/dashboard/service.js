@@ -30,6 +30,7 @@ export function ServiceView({ feed, cluster, name }) {
   const tasks = [...(cluster.tasksByService.get(service.id)?.values() ?? [])];
   const triggered = service.mode === 'triggered-job';
   const failed = lastFailure(tasks);
+  const hasCanary = service.update?.state === 'updating' && tasks.some((task) => task.canary && task.desired === 'running');
   return html`
     <div class="title">
       <h1>${service.name}</h1>
@@ -39,7 +40,7 @@ export function ServiceView({ feed, cluster, name }) {
         ${service.mode === 'replicated' && html`<${ScaleButton} service=${service} />`}
         <${UpdateImageButton} service=${service} />
         <${triggered ? RunButton : RestartButton} service=${service} />
-        ${service.health.reason === 'Canary' && html`<${PromoteButton} service=${service} />`}
+        ${hasCanary && html`<${PromoteButton} service=${service} />`}
         <${RollbackButton} service=${service} />
       </p>`}
     </div>

@@ -1,0 +1,127 @@
+package dev.skep.agent.proxy;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+import static dev.skep.agent.proxy.LocalProxy.waitUntil;
+import static dev.skep.api.wire.agent.NodeNetworks.Backend.State.CANARY;
+import static dev.skep.api.wire.agent.NodeNetworks.Backend.State.DRAINING;
+import static dev.skep.api.wire.agent.NodeNetworks.Backend.State.SERVING;
+import static dev.skep.api.wire.agent.NodeNetworks.Backend.State.STARTING;
+import static dev.skep.api.wire.agent.NodeNetworks.Backend.State.UNAVAILABLE;
+import java.time.Duration;
+import dev.skep.testbed.HaproxyBuild;
+import java.io.IOException;
+import java.util.List;
+import org.junit.jupiter.params.provider.MethodSource;
+import dev.skep.api.wire.agent.NodeNetworks;
+import org.junit.jupiter.params.ParameterizedTest;
+import java.nio.file.Path;
+import java.util.function.Predicate;
+import dev.skep.api.wire.agent.ProxyConfig;
+import dev.skep.api.model.ProxyService;
+import dev.skep.api.model.Route;
+import org.junit.jupiter.api.io.TempDir;
+import dev.skep.api.wire.rest.UpdateCountsView;
+import dev.skep.api.wire.rest.UpdateCountsView.Responses;
+import dev.skep.api.wire.agent.NodeNetworks.Backend;
+import dev.skep.api.wire.agent.NodeNetworks.Overlay;
+import dev.skep.api.wire.agent.SessionMessage.ProxyUpdate;
+
+/** Checks the share and the counts of a canary with a real HAProxy. Task 2 is the canary. */
+class ProxyCanaryIT {
+  private static final String HOST = "a.test";
+
+  @TempDir Path directory;
+
+  @ParameterizedTest
+  @MethodSource("dev.skep.testbed.HaproxyBuild#configured")
+  void shareAndCountsSurviveAReloadAndEndWithTheCanary(HaproxyBuild build) throws IOException {
+    try (LocalProxy proxy = new LocalProxy(build, directory)) {
+      proxy.start(new ProxyUpdate(routes(proxy, Duration.ofSeconds(30)), List.of()), SERVING);
+      setCanary(proxy, 10, SERVING, CANARY);
+      assertThat(canaryRequests(proxy, 100)).isBetween(9, 11);
+      awaitCounts(proxy, counts -> counts.updated().requests() + counts.concurrent().requests() == 100);
+
+      proxy.reload(routes(proxy, Duration.ofSeconds(31)));
+      setCanary(proxy, 10, SERVING, CANARY, STARTING);
+      assertThat(canaryRequests(proxy, 100)).isBetween(9, 11);
+      awaitCounts(proxy, counts -> counts.updated().requests() + counts.concurrent().requests() == 200);
+
+      setCanary(proxy, 75, SERVING, CANARY);
+      assertThat(canaryRequests(proxy, 100)).isBetween(72, 78);
+      setCanary(proxy, 75, SERVING, DRAINING);
+      assertThat(canaryRequests(proxy, 20)).isZero();
+      setCanary(proxy, 10, UNAVAILABLE, CANARY);
+      assertThat(canaryRequests(proxy, 20)).isEqualTo(20);
+      proxy.setTasks(SERVING, SERVING);
+      waitUntil(proxy::isConfirmed);
+      assertThat(canaryRequests(proxy, 100)).isBetween(48, 52);
+      assertThat(proxy.traffic().updates()).isEmpty();
+      assertThat(proxy.manager().conditions()).isEmpty();
+    }
+  }
+
+  @ParameterizedTest
+  @MethodSource("dev.skep.testbed.HaproxyBuild#configured")
+  void errorsOfTheProxyCountForTheTask(HaproxyBuild build) throws IOException {
+    try (LocalProxy proxy = new LocalProxy(build, directory)) {
+      proxy.start(new ProxyUpdate(routes(proxy, Duration.ofSeconds(2)), List.of()), SERVING);
+      setCanary(proxy, 10, DRAINING, CANARY);
+
+      assertThat(send(proxy, "POST", "/abort").status()).isEqualTo(502);
+      awaitCounts(proxy, counts -> counts.updated().equals(new Responses(1, 1)));
+      assertThat(send(proxy, "GET", "/missing").status()).isEqualTo(404);
+      assertThat(send(proxy, "GET", "/error").status()).isEqualTo(500);
+      awaitCounts(proxy, counts -> counts.updated().equals(new Responses(3, 2)));
+      assertThat(send(proxy, "GET", "/slow").status()).isEqualTo(504);
+      awaitCounts(proxy, counts -> counts.updated().equals(new Responses(4, 3)));
+
+      // Nothing listens on the address of task 3, and the proxy tries task 1 instead.
+      setCanary(proxy, 50, SERVING, DRAINING, CANARY);
+      assertThat(canaryRequests(proxy, 4)).isZero();
+      awaitCounts(proxy, counts -> counts.refused() >= 2 && counts.updated().requests() == 4);
+    }
+  }
+
+  private static ProxyConfig routes(LocalProxy proxy, Duration timeout) {
+    Route route = Route.of(HOST, proxy.port()).withTls(Route.Tls.NONE).withTimeout(timeout);
+    return ProxyFixtures.config(ProxyFixtures.host("", ProxyFixtures.entry(route)));
+  }
+
+  /** Starts or changes an update in which all tasks except the first are new. */
+  private static void setCanary(LocalProxy proxy, int percent, Backend.State... states) {
+    Overlay ingress = ProxyFixtures.ingress(states);
+    NodeNetworks.Service service = ingress.services().getFirst();
+    List<Backend> tasks =
+        service.tasks().stream().map(task -> task.withUpdated(!task.id().equals(ProxyFixtures.task(1)))).toList();
+    proxy.setIngress(
+        ingress.withServices(
+            List.of(
+                service
+                    .withTasks(tasks)
+                    .withRoutedPorts(List.of(proxy.port()))
+                    .withUpdate(new NodeNetworks.WatchedUpdate(7, percent)))));
+    waitUntil(proxy::isConfirmed);
+  }
+
+  private static void awaitCounts(LocalProxy proxy, Predicate<UpdateCountsView.Update> condition) {
+    await()
+        .atMost(Duration.ofSeconds(30))
+        .untilAsserted(() -> assertThat(proxy.traffic().updates()).singleElement().matches(condition));
+  }
+
+  private static int canaryRequests(LocalProxy proxy, int requests) throws IOException {
+    int count = 0;
+    for (int i = 0; i < requests; i++) {
+      count += send(proxy, "GET", "/").header("task").equals("1") ? 0 : 1;
+    }
+    return count;
+  }
+
+  private static ProxyConnection.Reply send(LocalProxy proxy, String method, String path) throws IOException {
+    try (ProxyConnection connection = new ProxyConnection("127.0.0.1", proxy.address, ProxyService.HTTP_PORT)) {
+      connection.send(method, HOST, path);
+      return connection.read();
+    }
+  }
+}
