@@ -1,5 +1,9 @@
 package dev.skep.simulation;
 
+import dev.skep.admission.decision.AdmittedRequest;
+import dev.skep.admission.decision.TransactionBuilder;
+import dev.skep.admission.decision.Request;
+import dev.skep.api.model.Cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import dev.skep.controllers.network.ClusterNetworks;
 import dev.skep.api.state.ClusterState;
@@ -106,9 +110,18 @@ class CanarySimulationTest implements FeatureSimulation {
                 SpecModifier.onFailure(FailureAction.ROLLBACK, 0),
                 SpecModifier.image(SpecGenerator.image(0)));
         Route route = Route.of("web.test", 80).withTls(Route.Tls.NONE);
-        world.submit(services.create(spec.withRoutes(List.of(route))));
+        Runnable createService = () -> world.submit(services.create(spec.withRoutes(List.of(route))));
+        world.submit(Operation.of("enlarge the subnets", Scenario::enlargeSubnets, _ -> {}).then(createService));
         world.eventQueue().schedule(20_000, this::create);
       }
+    }
+
+    /** The default subnets of the simulation are too small for the proxies and a canary. */
+    private static AdmittedRequest enlargeSubnets(ClusterState state, Request request) {
+      Cluster cluster = state.cluster().orElseThrow();
+      TransactionBuilder tx = new TransactionBuilder(request, "swarm update");
+      tx.update(cluster, cluster.withSpec(cluster.spec().withAddressPools(List.of("10.0.0.0/16")).withSubnetSize(24)));
+      return tx.build();
     }
 
     private void act() {

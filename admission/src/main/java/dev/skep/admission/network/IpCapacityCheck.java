@@ -59,7 +59,7 @@ public final class IpCapacityCheck {
     String describe() {
       List<String> parts = new ArrayList<>(List.of(tasks + " for tasks"));
       if (surgeTasks > 0) {
-        parts.add(surgeTasks + " for start-first updates");
+        parts.add(surgeTasks + " for start-first updates and canaries");
       }
       if (virtualIps > 0) {
         parts.add(virtualIps + " for virtual IPs");
