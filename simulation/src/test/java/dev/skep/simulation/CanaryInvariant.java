@@ -1,26 +1,27 @@
 package dev.skep.simulation;
 
+import dev.skep.api.model.RolloutReview;
+import dev.skep.api.model.RolloutSpec;
+import dev.skep.api.model.Service;
+import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.Task;
+import dev.skep.api.model.UpdateStatus;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
 import io.atomix.primitive.service.Commit;
 import java.time.Duration;
 import java.time.Instant;
-import org.jspecify.annotations.Nullable;
 import java.util.Objects;
-import dev.skep.api.model.RolloutReview;
-import dev.skep.api.model.RolloutSpec;
-import dev.skep.api.model.ServiceSpec;
 import java.util.Set;
 import java.util.stream.Stream;
-import dev.skep.api.model.UpdateStatus;
-import dev.skep.api.model.Service;
-import dev.skep.api.model.Task;
+import org.jspecify.annotations.Nullable;
 
 /** Checks what may happen before a canary is promoted, and what a promotion or completion needs. */
 record CanaryInvariant(Set<String> observed) implements Invariant {
   @Override
   public void check(Commit commit) {
-    ClusterState planned = commit.planned().map(PlannedTransaction::baseState).orElse(commit.before());
+    ClusterState planned =
+        commit.planned().map(PlannedTransaction::baseState).orElse(commit.before());
     for (Change change : commit.committed().changes()) {
       if (change instanceof Change.Created(Task task) && !task.canary()) {
         checkReplica(task, planned);
@@ -73,13 +74,15 @@ record CanaryInvariant(Set<String> observed) implements Invariant {
     }
   }
 
-  private static void checkDuration(Service service, Instant end, UpdateStatus from, ClusterState planned) {
+  private static void checkDuration(
+      Service service, Instant end, UpdateStatus from, ClusterState planned) {
     RolloutSpec.Canary canary = planned.spec(service.id()).orElseThrow().canary().orElseThrow();
     @Nullable Duration duration = canary.duration();
     long served =
         planned
             .tasksOfService(service.id())
-            .filter(task -> task.canary() && task.shouldRun() && task.meta().version() > service.rollout())
+            .filter(task ->
+                task.canary() && task.shouldRun() && task.meta().version() > service.rollout())
             .flatMap(task -> Stream.ofNullable(task.status().runningSince()))
             .filter(since -> duration != null && !since.plus(duration).isAfter(end))
             .count();

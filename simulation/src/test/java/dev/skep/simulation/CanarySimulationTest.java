@@ -1,40 +1,41 @@
 package dev.skep.simulation;
 
-import dev.skep.admission.decision.AdmittedRequest;
-import dev.skep.admission.decision.TransactionBuilder;
-import dev.skep.admission.decision.Request;
-import dev.skep.api.model.Cluster;
 import static org.assertj.core.api.Assertions.assertThat;
-import dev.skep.controllers.network.ClusterNetworks;
-import dev.skep.api.state.ClusterState;
-import dev.skep.api.model.ContainerSpec;
-import java.time.Duration;
-import dev.skep.controllers.rollingupdate.ErrorRatePlanner;
-import java.util.HashMap;
-import dev.skep.api.Id;
-import java.time.Instant;
-import java.util.List;
-import java.util.Map;
-import dev.skep.api.wire.agent.NodeNetworks;
-import org.jspecify.annotations.Nullable;
-import java.util.Objects;
-import dev.skep.api.model.ReasonCode;
+
+import dev.skep.admission.decision.AdmittedRequest;
+import dev.skep.admission.decision.Request;
+import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.admission.service.RolloutAdmission;
+import dev.skep.api.Id;
+import dev.skep.api.model.Cluster;
+import dev.skep.api.model.ContainerSpec;
+import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.RolloutSpec;
 import dev.skep.api.model.Route;
-import dev.skep.api.state.Samples;
+import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
-import java.util.Set;
+import dev.skep.api.model.ServiceSpec.UpdatePolicy.FailureAction;
+import dev.skep.api.model.Task;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.Samples;
 import dev.skep.api.state.SpecModifier;
-import org.junit.jupiter.api.Test;
-import java.util.TreeSet;
+import dev.skep.api.wire.agent.NodeNetworks;
+import dev.skep.api.wire.agent.NodeNetworks.Backend;
 import dev.skep.api.wire.rest.UpdateCountsView;
 import dev.skep.api.wire.rest.UpdateCountsView.Responses;
 import dev.skep.api.wire.rest.UpdateCountsView.Update;
-import dev.skep.api.wire.agent.NodeNetworks.Backend;
-import dev.skep.api.model.Service;
-import dev.skep.api.model.Task;
-import dev.skep.api.model.ServiceSpec.UpdatePolicy.FailureAction;
+import dev.skep.controllers.network.ClusterNetworks;
+import dev.skep.controllers.rollingupdate.ErrorRatePlanner;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
 
 /** Deploys good and bad releases with canaries, under traffic, scaling and faults. */
 class CanarySimulationTest implements FeatureSimulation {
@@ -45,14 +46,17 @@ class CanarySimulationTest implements FeatureSimulation {
   private static final String WEB = "web";
   private static final String BAD_LABEL = "bad";
 
-  /** Above {@code max_error_rate}, so that only the comparison with the old tasks saves a release. */
+  /**
+   * Above {@code max_error_rate}, so that only the comparison with the old tasks saves a release.
+   */
   private static final double NORMAL_ERROR_RATE = 0.03;
 
   private static final double BAD_ERROR_RATE = 0.3;
 
   @Test
   void onlyBadReleasesFailAndNoReplicaChangesBeforeThePromotion() {
-    checkSeeds(0, 4, "promoted", "completed", "bad release failed", "replica created during a canary");
+    checkSeeds(
+        0, 4, "promoted", "completed", "bad release failed", "replica created during a canary");
   }
 
   @Override
@@ -97,7 +101,9 @@ class CanarySimulationTest implements FeatureSimulation {
       Service web = state.serviceByName(WEB).orElseThrow();
       assertThat(web.hasWatchedUpdate()).as("a promoted update ends").isFalse();
       if (!web.hasPausedUpdate()) {
-        assertThat(state.tasksOfService(web.id())).as("a canary ends with its update").noneMatch(Task::canary);
+        assertThat(state.tasksOfService(web.id()))
+            .as("a canary ends with its update")
+            .noneMatch(Task::canary);
       }
     }
 
@@ -110,8 +116,11 @@ class CanarySimulationTest implements FeatureSimulation {
                 SpecModifier.onFailure(FailureAction.ROLLBACK, 0),
                 SpecModifier.image(SpecGenerator.image(0)));
         Route route = Route.of("web.test", 80).withTls(Route.Tls.NONE);
-        Runnable createService = () -> world.submit(services.create(spec.withRoutes(List.of(route))));
-        world.submit(Operation.of("enlarge the subnets", Scenario::enlargeSubnets, _ -> {}).then(createService));
+        Runnable createService =
+            () -> world.submit(services.create(spec.withRoutes(List.of(route))));
+        world.submit(
+            Operation.of("enlarge the subnets", Scenario::enlargeSubnets, _ -> {})
+                .then(createService));
         world.eventQueue().schedule(20_000, this::create);
       }
     }
@@ -120,7 +129,10 @@ class CanarySimulationTest implements FeatureSimulation {
     private static AdmittedRequest enlargeSubnets(ClusterState state, Request request) {
       Cluster cluster = state.cluster().orElseThrow();
       TransactionBuilder tx = new TransactionBuilder(request, "swarm update");
-      tx.update(cluster, cluster.withSpec(cluster.spec().withAddressPools(List.of("10.0.0.0/16")).withSubnetSize(24)));
+      tx.update(
+          cluster,
+          cluster.withSpec(
+              cluster.spec().withAddressPools(List.of("10.0.0.0/16")).withSubnetSize(24)));
       return tx.build();
     }
 
@@ -142,7 +154,9 @@ class CanarySimulationTest implements FeatureSimulation {
     }
 
     private void deploy(boolean bad, boolean manual) {
-      var canary = new RolloutSpec.Canary(1 + world.random().below(2), 20, manual ? null : Duration.ofSeconds(20));
+      var canary =
+          new RolloutSpec.Canary(
+              1 + world.random().below(2), 20, manual ? null : Duration.ofSeconds(20));
       ContainerSpec container =
           ContainerSpec.of(SpecGenerator.image(0))
               .labels(Map.of(bad ? BAD_LABEL : "good", String.valueOf(++release)))
@@ -150,7 +164,9 @@ class CanarySimulationTest implements FeatureSimulation {
       world.submit(
           services.update(
               WEB,
-              spec -> spec.withTask(spec.task().withContainer(container)).withRollout(new RolloutSpec(0.01, canary))));
+              spec ->
+                  spec.withTask(spec.task().withContainer(container))
+                      .withRollout(new RolloutSpec(0.01, canary))));
     }
 
     private void round() {
@@ -188,13 +204,23 @@ class CanarySimulationTest implements FeatureSimulation {
       Responses updated = continues ? before.updated() : Responses.NONE;
       Responses old = continues ? before.concurrent() : Responses.NONE;
       for (int i = 0; i < REQUESTS_PER_ROUND && !replicas.isEmpty(); i++) {
-        Backend task = world.random().pick(!canaries.isEmpty() && world.random().withProbability(0.2) ? canaries : replicas);
+        Backend task =
+            world
+                .random()
+                .pick(
+                    !canaries.isEmpty() && world.random().withProbability(0.2)
+                        ? canaries
+                        : replicas);
         boolean bad = isBad(state, state.task(task.id()).orElseThrow().revision());
-        Responses response = new Responses(1, world.random().withProbability(bad ? BAD_ERROR_RATE : NORMAL_ERROR_RATE) ? 1 : 0);
+        Responses response =
+            new Responses(
+                1,
+                world.random().withProbability(bad ? BAD_ERROR_RATE : NORMAL_ERROR_RATE) ? 1 : 0);
         updated = task.updated() ? updated.plus(response) : updated;
         old = task.updated() ? old : old.plus(response);
       }
-      counts.put(node, new Update(web.id().toString(), web.rollout(), updated, old, Responses.NONE, 0));
+      counts.put(
+          node, new Update(web.id().toString(), web.rollout(), updated, old, Responses.NONE, 0));
     }
 
     private static List<Backend> inState(NodeNetworks.Service service, Backend.State state) {
@@ -202,7 +228,14 @@ class CanarySimulationTest implements FeatureSimulation {
     }
 
     private static boolean isBad(ClusterState state, Id revision) {
-      return state.serviceRevision(revision).orElseThrow().spec().task().container().labels().containsKey(BAD_LABEL);
+      return state
+          .serviceRevision(revision)
+          .orElseThrow()
+          .spec()
+          .task()
+          .container()
+          .labels()
+          .containsKey(BAD_LABEL);
     }
 
     /** Runs one round of the leader's task, in which some nodes do not respond. */
@@ -217,21 +250,27 @@ class CanarySimulationTest implements FeatureSimulation {
       List<Id> proxies = ErrorRatePlanner.proxyNodes(state);
       Map<Id, UpdateCountsView> reports = new HashMap<>();
       for (Id node : proxies) {
-        if (counts.containsKey(node) && (world.isFaultFree() || world.random().withProbability(0.85))) {
+        if (counts.containsKey(node)
+            && (world.isFaultFree() || world.random().withProbability(0.85))) {
           reports.put(node, new UpdateCountsView(List.of(counts.get(node))));
         }
       }
       ErrorRatePlanner.plan(state, web, reports, waited)
           .ifPresent(result -> {
             if (result.is(ReasonCode.ERROR_RATE_EXCEEDED)) {
-              assertThat(isBad(state, web.revision())).as("a release as good as its predecessor does not fail").isTrue();
+              assertThat(isBad(state, web.revision()))
+                  .as("a release as good as its predecessor does not fail")
+                  .isTrue();
               observed.add("bad release failed");
             } else if (reports.size() < proxies.size()) {
-              assertThat(waited).as("a leader waits for all proxies").isGreaterThanOrEqualTo(ErrorRatePlanner.REPORT_TIMEOUT);
+              assertThat(waited)
+                  .as("a leader waits for all proxies")
+                  .isGreaterThanOrEqualTo(ErrorRatePlanner.REPORT_TIMEOUT);
             }
             world.submit(
                 "record " + result,
-                (latest, request) -> RolloutAdmission.recordErrorRate(latest, request, web, result));
+                (latest, request) ->
+                    RolloutAdmission.recordErrorRate(latest, request, web, result));
           });
     }
   }

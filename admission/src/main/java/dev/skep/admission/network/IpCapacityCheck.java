@@ -1,11 +1,11 @@
 package dev.skep.admission.network;
 
-import dev.skep.api.model.RolloutSpec;
 import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.Network.LoadBalancer;
 import dev.skep.api.model.ProxyService;
+import dev.skep.api.model.RolloutSpec;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.Mode;

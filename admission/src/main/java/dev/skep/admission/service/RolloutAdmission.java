@@ -1,19 +1,19 @@
 package dev.skep.admission.service;
 
 import dev.skep.admission.decision.AdmittedRequest;
-import dev.skep.controllers.slots.Canaries;
-import dev.skep.api.state.ClusterState;
-import java.time.Instant;
-import org.jspecify.annotations.Nullable;
 import dev.skep.admission.decision.ObjectLookup;
-import java.util.Objects;
-import dev.skep.api.model.Reason;
 import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.decision.Request;
+import dev.skep.admission.decision.TransactionBuilder;
+import dev.skep.api.model.Reason;
 import dev.skep.api.model.RolloutReview;
 import dev.skep.api.model.Service;
-import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.api.model.UpdateStatus;
+import dev.skep.api.state.ClusterState;
+import dev.skep.controllers.slots.Canaries;
+import java.time.Instant;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /** Writes the {@link RolloutReview} of a service: promotions, and comparisons of error rates. */
 public final class RolloutAdmission {
@@ -32,7 +32,8 @@ public final class RolloutAdmission {
     RolloutReview review = service.reviewOrEmpty();
     if (Canaries.stableRevision(state, service).isEmpty()) {
       throw Rejection.failedPrecondition(
-          "service %s has no canary to promote; see 'skep describe service %s'".formatted(name, name));
+          "service %s has no canary to promote; see 'skep describe service %s'"
+              .formatted(name, name));
     }
     if (update != null && (!update.isWatched() || review.failure().isPresent())) {
       throw Rejection.failedPrecondition(
@@ -67,7 +68,8 @@ public final class RolloutAdmission {
         .ifPresent(live ->
             tx.update(
                 live,
-                live.withReview(live.reviewOrEmpty().withErrorRate(result).withAnswers(requestedAt))));
+                live.withReview(
+                    live.reviewOrEmpty().withErrorRate(result).withAnswers(requestedAt))));
     return tx.build();
   }
 }

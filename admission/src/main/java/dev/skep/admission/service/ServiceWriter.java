@@ -1,7 +1,5 @@
 package dev.skep.admission.service;
 
-import dev.skep.controllers.slots.Canaries;
-import java.util.Objects;
 import dev.skep.admission.decision.AdmissionWarning;
 import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.admission.diff.FieldChange;
@@ -17,8 +15,10 @@ import dev.skep.api.state.AbandonedVolumes;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.value.Kind;
+import dev.skep.controllers.slots.Canaries;
 import dev.skep.controllers.slots.ServiceSlots;
 import java.util.List;
+import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -93,9 +93,9 @@ public final class ServiceWriter {
   }
 
   /**
-   * Returns whether the change resumes a paused rollout. Changing an update, rollback or rollout setting
-   * resumes it. Unlike in Swarm, scaling does not, because resuming would stop another healthy
-   * task.
+   * Returns whether the change resumes a paused rollout. Changing an update, rollback or rollout
+   * setting resumes it. Unlike in Swarm, scaling does not, because resuming would stop another
+   * healthy task.
    */
   private static boolean resumesRollout(Service service, ServiceSpec current, ServiceSpec spec) {
     return service.hasPausedUpdate()

@@ -1,6 +1,5 @@
 package dev.skep.admission.stack;
 
-import dev.skep.api.model.ServiceRevision;
 import dev.skep.admission.decision.AdmissionWarning;
 import dev.skep.admission.decision.AdmittedRequest;
 import dev.skep.admission.decision.ObjectChange;
@@ -18,6 +17,7 @@ import dev.skep.api.Id;
 import dev.skep.api.model.RemovedStack;
 import dev.skep.api.model.Resource;
 import dev.skep.api.model.Service;
+import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.Stack;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;

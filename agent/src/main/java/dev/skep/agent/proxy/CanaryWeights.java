@@ -1,13 +1,13 @@
 package dev.skep.agent.proxy;
 
-import java.util.Comparator;
-import java.util.HashMap;
 import dev.skep.api.Id;
-import java.util.stream.IntStream;
-import java.util.List;
-import java.util.Map;
 import dev.skep.api.wire.agent.NodeNetworks;
 import dev.skep.api.wire.agent.NodeNetworks.Backend;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
 
 /** Computes the server weights that give the canary tasks of a service their share of requests. */
 final class CanaryWeights {
@@ -35,7 +35,9 @@ final class CanaryWeights {
     int replica =
         IntStream.rangeClosed(1, MAX_WEIGHT)
             .boxed()
-            .min(Comparator.comparingDouble(it -> Math.abs((double) canaryWeight(ratio, it) / it - ratio)))
+            .min(
+                Comparator.comparingDouble(
+                    it -> Math.abs((double) canaryWeight(ratio, it) / it - ratio)))
             .orElseThrow();
     Map<Id, Integer> weights = new HashMap<>();
     replicas.forEach(task -> weights.put(task, replica));

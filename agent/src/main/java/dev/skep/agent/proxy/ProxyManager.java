@@ -35,7 +35,9 @@ public final class ProxyManager implements AutoCloseable {
   /** The interval at which counters are read and drift is repaired. */
   private static final Duration IDLE_INTERVAL = Duration.ofSeconds(5);
 
-  /** The interval while a container starts or stops, during a watched update, or after a failure. */
+  /**
+   * The interval while a container starts or stops, during a watched update, or after a failure.
+   */
   private static final Duration UNSETTLED_INTERVAL = Duration.ofMillis(500);
 
   /** The interval while a revision waits for requests to finish. */

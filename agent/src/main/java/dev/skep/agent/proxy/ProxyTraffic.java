@@ -10,7 +10,8 @@ import java.util.List;
  * @param reloads the number of reloads that this agent process has performed
  * @param updates the responses of the services whose update compares error rates
  */
-public record ProxyTraffic(List<RouteTraffic> routes, long reloads, List<UpdateCountsView.Update> updates) {
+public record ProxyTraffic(
+    List<RouteTraffic> routes, long reloads, List<UpdateCountsView.Update> updates) {
   public ProxyTraffic {
     updates = List.copyOf(updates);
     routes = List.copyOf(routes);

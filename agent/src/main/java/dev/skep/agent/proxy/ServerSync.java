@@ -1,6 +1,5 @@
 package dev.skep.agent.proxy;
 
-import java.util.Comparator;
 import dev.skep.agent.proxy.WorkerProcessStats.ServerStats;
 import dev.skep.api.Id;
 import dev.skep.api.value.Ipv4;
@@ -9,6 +8,7 @@ import dev.skep.api.wire.agent.NodeNetworks.Backend;
 import dev.skep.api.wire.agent.NodeNetworks.Overlay;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -29,7 +29,11 @@ import java.util.TreeMap;
  * @param canaries the serving tasks that are canaries
  * @param weights the weights of the tasks of services that have a canary
  */
-record ServerSync(Map<Id, SortedMap<Id, Ipv4>> serving, Set<Id> draining, Set<Id> canaries, Map<Id, Integer> weights) {
+record ServerSync(
+    Map<Id, SortedMap<Id, Ipv4>> serving,
+    Set<Id> draining,
+    Set<Id> canaries,
+    Map<Id, Integer> weights) {
   /** The map from backend to server. The file is empty, and only the runtime API adds entries. */
   static final String OVERRIDES_FILE = "overrides.map";
 
@@ -67,7 +71,8 @@ record ServerSync(Map<Id, SortedMap<Id, Ipv4>> serving, Set<Id> draining, Set<Id
             .ifPresent(backend ->
                 tasks(backend)
                     .keySet()
-                    .forEach(task -> result.append(SERVER_LINE + weightedServer(backend, task) + "\n")));
+                    .forEach(
+                        task -> result.append(SERVER_LINE + weightedServer(backend, task) + "\n")));
       }
     }
     return result.toString();

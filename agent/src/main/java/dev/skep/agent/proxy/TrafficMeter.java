@@ -1,7 +1,7 @@
 package dev.skep.agent.proxy;
 
-import dev.skep.api.wire.agent.NodeNetworks;
 import dev.skep.api.Id;
+import dev.skep.api.wire.agent.NodeNetworks;
 import dev.skep.api.wire.agent.ProxyConfig;
 import dev.skep.api.wire.agent.ProxyConfig.ProxyRoute;
 import java.time.Duration;

@@ -1,17 +1,17 @@
 package dev.skep.agent.proxy;
 
-import java.util.ArrayList;
-import java.util.stream.Collectors;
-import java.util.HashMap;
+import dev.skep.agent.proxy.WorkerProcessStats.ServerStats;
 import dev.skep.api.Id;
-import java.util.List;
-import java.util.Map;
 import dev.skep.api.wire.agent.NodeNetworks;
-import org.jspecify.annotations.Nullable;
+import dev.skep.api.wire.agent.NodeNetworks.Backend;
 import dev.skep.api.wire.rest.UpdateCountsView;
 import dev.skep.api.wire.rest.UpdateCountsView.Responses;
-import dev.skep.agent.proxy.WorkerProcessStats.ServerStats;
-import dev.skep.api.wire.agent.NodeNetworks.Backend;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Counts the responses of the new and old tasks of each routed service. The counts of an update are
@@ -67,8 +67,11 @@ final class UpdateMeter {
 
   /** Sets the services of the ingress network, and returns whether one has a watched update. */
   boolean setServices(List<NodeNetworks.Service> all) {
-    List<NodeNetworks.Service> routed = all.stream().filter(it -> !it.routedPorts().isEmpty()).toList();
-    services.keySet().retainAll(routed.stream().map(NodeNetworks.Service::id).collect(Collectors.toSet()));
+    List<NodeNetworks.Service> routed =
+        all.stream().filter(it -> !it.routedPorts().isEmpty()).toList();
+    services
+        .keySet()
+        .retainAll(routed.stream().map(NodeNetworks.Service::id).collect(Collectors.toSet()));
     for (NodeNetworks.Service service : routed) {
       ServiceCounts counts = services.computeIfAbsent(service.id(), _ -> new ServiceCounts());
       long rollout = service.update() == null ? 0 : service.update().rollout();
@@ -101,7 +104,10 @@ final class UpdateMeter {
       long errors = server.responses().errors() - previous.responses().errors();
       // The counters of a server that was deleted and added again have restarted.
       if (errors >= 0 && requests >= errors) {
-        counts.add(task, new Responses(requests, errors), Math.max(0, server.retries() - previous.retries()));
+        counts.add(
+            task,
+            new Responses(requests, errors),
+            Math.max(0, server.retries() - previous.retries()));
       }
     });
   }

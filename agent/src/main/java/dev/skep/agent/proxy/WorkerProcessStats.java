@@ -1,7 +1,7 @@
 package dev.skep.agent.proxy;
 
-import dev.skep.api.wire.rest.UpdateCountsView.Responses;
 import dev.skep.api.Id;
+import dev.skep.api.wire.rest.UpdateCountsView.Responses;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -36,7 +36,8 @@ record WorkerProcessStats(Map<BackendName, BackendStats> backends) {
    *     with status 502, 503 or 504 itself.
    * @param retries the number of failed attempts after which the proxy tried again
    */
-  record ServerStats(boolean enabled, long requests, long weight, Responses responses, long retries) {
+  record ServerStats(
+      boolean enabled, long requests, long weight, Responses responses, long retries) {
     /** Creates a server that has the default weight and has finished no request. */
     ServerStats(boolean enabled, long requests) {
       this(enabled, requests, 1, Responses.NONE, 0);
@@ -66,7 +67,12 @@ record WorkerProcessStats(Map<BackendName, BackendStats> backends) {
         servers.clear();
       } else {
         ServerStats server =
-            new ServerStats(!row.text("status").startsWith("MAINT"), row.number("scur"), row.number("uweight"), row.responses(), row.number("wretr") + row.number("wredis"));
+            new ServerStats(
+                !row.text("status").startsWith("MAINT"),
+                row.number("scur"),
+                row.number("uweight"),
+                row.responses(),
+                row.number("wretr") + row.number("wredis"));
         Id.tryParse(row.text("svname")).ifPresent(task -> servers.put(task, server));
       }
     }
@@ -98,7 +104,8 @@ record WorkerProcessStats(Map<BackendName, BackendStats> backends) {
     Responses responses() throws IOException {
       RouteCounts counts = counts();
       long errors = counts.status5xx() + counts.errors();
-      return new Responses(counts.status2xx() + counts.status3xx() + counts.status4xx() + errors, errors);
+      return new Responses(
+          counts.status2xx() + counts.status3xx() + counts.status4xx() + errors, errors);
     }
 
     RouteCounts counts() throws IOException {

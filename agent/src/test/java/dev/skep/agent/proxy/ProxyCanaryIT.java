@@ -1,31 +1,32 @@
 package dev.skep.agent.proxy;
 
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 import static dev.skep.agent.proxy.LocalProxy.waitUntil;
 import static dev.skep.api.wire.agent.NodeNetworks.Backend.State.CANARY;
 import static dev.skep.api.wire.agent.NodeNetworks.Backend.State.DRAINING;
 import static dev.skep.api.wire.agent.NodeNetworks.Backend.State.SERVING;
 import static dev.skep.api.wire.agent.NodeNetworks.Backend.State.STARTING;
 import static dev.skep.api.wire.agent.NodeNetworks.Backend.State.UNAVAILABLE;
-import java.time.Duration;
-import dev.skep.testbed.HaproxyBuild;
-import java.io.IOException;
-import java.util.List;
-import org.junit.jupiter.params.provider.MethodSource;
-import dev.skep.api.wire.agent.NodeNetworks;
-import org.junit.jupiter.params.ParameterizedTest;
-import java.nio.file.Path;
-import java.util.function.Predicate;
-import dev.skep.api.wire.agent.ProxyConfig;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
 import dev.skep.api.model.ProxyService;
 import dev.skep.api.model.Route;
-import org.junit.jupiter.api.io.TempDir;
-import dev.skep.api.wire.rest.UpdateCountsView;
-import dev.skep.api.wire.rest.UpdateCountsView.Responses;
+import dev.skep.api.wire.agent.NodeNetworks;
 import dev.skep.api.wire.agent.NodeNetworks.Backend;
 import dev.skep.api.wire.agent.NodeNetworks.Overlay;
+import dev.skep.api.wire.agent.ProxyConfig;
 import dev.skep.api.wire.agent.SessionMessage.ProxyUpdate;
+import dev.skep.api.wire.rest.UpdateCountsView;
+import dev.skep.api.wire.rest.UpdateCountsView.Responses;
+import dev.skep.testbed.HaproxyBuild;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.function.Predicate;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** Checks the share and the counts of a canary with a real HAProxy. Task 2 is the canary. */
 class ProxyCanaryIT {
@@ -40,12 +41,14 @@ class ProxyCanaryIT {
       proxy.start(new ProxyUpdate(routes(proxy, Duration.ofSeconds(30)), List.of()), SERVING);
       setCanary(proxy, 10, SERVING, CANARY);
       assertThat(canaryRequests(proxy, 100)).isBetween(9, 11);
-      awaitCounts(proxy, counts -> counts.updated().requests() + counts.concurrent().requests() == 100);
+      awaitCounts(
+          proxy, counts -> counts.updated().requests() + counts.concurrent().requests() == 100);
 
       proxy.reload(routes(proxy, Duration.ofSeconds(31)));
       setCanary(proxy, 10, SERVING, CANARY, STARTING);
       assertThat(canaryRequests(proxy, 100)).isBetween(9, 11);
-      awaitCounts(proxy, counts -> counts.updated().requests() + counts.concurrent().requests() == 200);
+      awaitCounts(
+          proxy, counts -> counts.updated().requests() + counts.concurrent().requests() == 200);
 
       setCanary(proxy, 75, SERVING, CANARY);
       assertThat(canaryRequests(proxy, 100)).isBetween(72, 78);
@@ -93,7 +96,9 @@ class ProxyCanaryIT {
     Overlay ingress = ProxyFixtures.ingress(states);
     NodeNetworks.Service service = ingress.services().getFirst();
     List<Backend> tasks =
-        service.tasks().stream().map(task -> task.withUpdated(!task.id().equals(ProxyFixtures.task(1)))).toList();
+        service.tasks().stream()
+            .map(task -> task.withUpdated(!task.id().equals(ProxyFixtures.task(1))))
+            .toList();
     proxy.setIngress(
         ingress.withServices(
             List.of(
@@ -107,7 +112,8 @@ class ProxyCanaryIT {
   private static void awaitCounts(LocalProxy proxy, Predicate<UpdateCountsView.Update> condition) {
     await()
         .atMost(Duration.ofSeconds(30))
-        .untilAsserted(() -> assertThat(proxy.traffic().updates()).singleElement().matches(condition));
+        .untilAsserted(
+            () -> assertThat(proxy.traffic().updates()).singleElement().matches(condition));
   }
 
   private static int canaryRequests(LocalProxy proxy, int requests) throws IOException {
@@ -118,8 +124,10 @@ class ProxyCanaryIT {
     return count;
   }
 
-  private static ProxyConnection.Reply send(LocalProxy proxy, String method, String path) throws IOException {
-    try (ProxyConnection connection = new ProxyConnection("127.0.0.1", proxy.address, ProxyService.HTTP_PORT)) {
+  private static ProxyConnection.Reply send(LocalProxy proxy, String method, String path)
+      throws IOException {
+    try (ProxyConnection connection =
+        new ProxyConnection("127.0.0.1", proxy.address, ProxyService.HTTP_PORT)) {
       connection.send(method, HOST, path);
       return connection.read();
     }

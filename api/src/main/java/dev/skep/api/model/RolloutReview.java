@@ -1,9 +1,9 @@
 package dev.skep.api.model;
 
-import java.time.Instant;
-import org.jspecify.annotations.Nullable;
-import java.util.Optional;
 import dev.skep.api.Withers;
+import java.time.Instant;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The inputs to a rollout that do not come from its tasks. Admission writes them, and the rolling

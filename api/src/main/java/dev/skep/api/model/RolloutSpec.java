@@ -26,7 +26,9 @@ public record RolloutSpec(double maxErrorRate, @Nullable Canary canary) {
     /** The default of {@link #trafficPercent}. */
     public static final int DEFAULT_TRAFFIC_PERCENT = 10;
 
-    /** Maximum number of tasks. HAProxy's weights, at most 256, cannot keep the share of many small. */
+    /**
+     * Maximum number of tasks. HAProxy's weights, at most 256, cannot keep the share of many small.
+     */
     public static final int MAX_REPLICAS = 10;
   }
 }

@@ -32,7 +32,9 @@ public final class TaskTable {
     for (TaskView task : sorted(tasks)) {
       table.addRow(
           DockerFormat.id(task.id(), noTrunc),
-          (task.name().equals(previous) ? " \\_ " : "") + task.name() + (task.canary() ? " (canary)" : ""),
+          (task.name().equals(previous) ? " \\_ " : "")
+              + task.name()
+              + (task.canary() ? " (canary)" : ""),
           DockerFormat.image(task.image(), noTrunc),
           task.node(),
           DockerFormat.capitalize(task.desired()),

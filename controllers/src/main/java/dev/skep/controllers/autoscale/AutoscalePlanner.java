@@ -41,7 +41,8 @@ public final class AutoscalePlanner {
 
   /**
    * Returns the running tasks of a service that are not being stopped. A slot contributes only its
-   * oldest such task, so the additional tasks of a start-first update never count. Neither do canaries.
+   * oldest such task, so the additional tasks of a start-first update never count. Neither do
+   * canaries.
    */
   public static List<Task> servingTasks(ClusterState state, Id service) {
     Map<Integer, Task> bySlot = new TreeMap<>();

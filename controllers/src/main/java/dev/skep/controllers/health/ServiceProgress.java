@@ -66,7 +66,8 @@ public final class ServiceProgress {
   private final long done;
   private final long total;
 
-  private ServiceProgress(ClusterState state, Service service, ChangeOutcome outcome, boolean scaling) {
+  private ServiceProgress(
+      ClusterState state, Service service, ChangeOutcome outcome, boolean scaling) {
     this.state = state;
     this.service = service;
     this.spec = state.spec(service.id()).orElseThrow();
@@ -135,7 +136,8 @@ public final class ServiceProgress {
 
   /**
    * Returns a predicate that matches up-to-date tasks. If an update is paused and the change does
-   * not replace tasks, or if the change only scales during a canary, it matches tasks with either the old or the new spec.
+   * not replace tasks, or if the change only scales during a canary, it matches tasks with either
+   * the old or the new spec.
    */
   private Predicate<Task> upToDateTasks() {
     @Nullable UpdateStatus update = service.update();

@@ -1,8 +1,7 @@
 package dev.skep.controllers.network;
 
-import org.jspecify.annotations.Nullable;
-import dev.skep.api.model.RolloutSpec;
 import dev.skep.api.model.Network;
+import dev.skep.api.model.RolloutSpec;
 import dev.skep.api.model.Route;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
@@ -20,6 +19,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /** Accumulates the tasks of one service on one network. */
 final class ServicePlan {

@@ -1,19 +1,19 @@
 package dev.skep.controllers.rollingupdate;
 
-import dev.skep.controllers.slots.Canaries;
-import java.time.temporal.ChronoUnit;
-import java.util.Collections;
-import java.time.Duration;
-import java.time.Instant;
-import java.util.List;
-import org.jspecify.annotations.Nullable;
-import java.util.Optional;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.RolloutSpec;
-import dev.skep.controllers.slots.ServiceSlots;
-import java.util.stream.Stream;
 import dev.skep.api.value.TaskState;
+import dev.skep.controllers.slots.Canaries;
+import dev.skep.controllers.slots.ServiceSlots;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What a canary is waiting for. It is derived from the canary's tasks, so a task that has to be
@@ -32,7 +32,8 @@ record CanaryWait(Reason reason, Optional<Instant> until) {
     List<Instant> starts =
         Canaries.currentSlots(view).stream()
             .flatMap(slot -> slot.newestDesired().stream())
-            .filter(placed -> !placed.needsReplacement() && placed.task().state() == TaskState.RUNNING)
+            .filter(
+                placed -> !placed.needsReplacement() && placed.task().state() == TaskState.RUNNING)
             .flatMap(placed -> Stream.ofNullable(placed.task().status().runningSince()))
             .toList();
     if (starts.size() < canary.replicas()) {
@@ -43,7 +44,8 @@ record CanaryWait(Reason reason, Optional<Instant> until) {
     @Nullable Duration duration = canary.duration();
     if (duration == null) {
       return new CanaryWait(
-          ReasonCode.CANARY_AWAITS_PROMOTION.of(service, canary.trafficPercent()), Optional.empty());
+          ReasonCode.CANARY_AWAITS_PROMOTION.of(service, canary.trafficPercent()),
+          Optional.empty());
     }
     Instant end = Collections.max(starts).plus(duration);
     return now.isBefore(end)

@@ -49,7 +49,9 @@ final class ErrorRateComparison {
     ReasonCode code = ReasonCode.ERROR_RATE_UNKNOWN;
     if (isExceeded(updated, old, maxErrorRate)) {
       code = ReasonCode.ERROR_RATE_EXCEEDED;
-    } else if (complete && suffice(updated, old) && isBelow(updated, old.errorRate() + maxErrorRate)) {
+    } else if (complete
+        && suffice(updated, old)
+        && isBelow(updated, old.errorRate() + maxErrorRate)) {
       code = ReasonCode.ERROR_RATE_ACCEPTED;
     }
     return code.of(updated.errors(), updated.requests(), old.errors(), old.requests());
@@ -65,7 +67,8 @@ final class ErrorRateComparison {
   }
 
   private static boolean exceeds(Responses sample, double rate) {
-    return sample.errorRate() > rate && evidence(sample, rate) - penalty(sample) > -StrictMath.log(ALPHA);
+    return sample.errorRate() > rate
+        && evidence(sample, rate) - penalty(sample) > -StrictMath.log(ALPHA);
   }
 
   /** The pooled rate is the common rate that explains both samples best. */
@@ -78,7 +81,8 @@ final class ErrorRateComparison {
 
   /** Uses the Chernoff bound. Without errors, a limit of 1% takes 299 requests. */
   private static boolean isBelow(Responses sample, double rate) {
-    return rate >= 1 || (sample.errorRate() < rate && evidence(sample, rate) >= -StrictMath.log(BETA));
+    return rate >= 1
+        || (sample.errorRate() < rate && evidence(sample, rate) >= -StrictMath.log(BETA));
   }
 
   /** Returns the log-likelihood ratio of the sample's own error rate to the given one. */
@@ -91,7 +95,9 @@ final class ErrorRateComparison {
     return count == 0 ? 0 : (double) count * StrictMath.log(observed / expected);
   }
 
-  /** Returns how far the log-likelihood of the Krichevsky-Trofimov mixture can be below the best. */
+  /**
+   * Returns how far the log-likelihood of the Krichevsky-Trofimov mixture can be below the best.
+   */
   private static double penalty(Responses sample) {
     return StrictMath.log(2 * Math.sqrt((double) sample.requests()));
   }

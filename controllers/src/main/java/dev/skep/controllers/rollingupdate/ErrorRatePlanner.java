@@ -1,25 +1,25 @@
 package dev.skep.controllers.rollingupdate;
 
-import dev.skep.api.state.ClusterState;
-import java.time.Duration;
-import java.util.function.Function;
 import dev.skep.api.Id;
-import java.util.List;
-import java.util.Map;
 import dev.skep.api.model.Node;
-import org.jspecify.annotations.Nullable;
-import java.util.Optional;
 import dev.skep.api.model.ProxyService;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.RolloutSpec;
 import dev.skep.api.model.Service;
-import java.util.stream.Stream;
+import dev.skep.api.model.UpdateStatus;
+import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.TaskState;
 import dev.skep.api.wire.rest.UpdateCountsView;
-import dev.skep.api.model.UpdateStatus;
 import dev.skep.api.wire.rest.UpdateCountsView.Responses;
 import dev.skep.api.wire.rest.UpdateCountsView.Update;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Decides when a comparison of error rates is recorded: as soon as it fails an update, and

@@ -1,7 +1,5 @@
 package dev.skep.controllers.rollingupdate;
 
-import dev.skep.controllers.slots.Canaries;
-import dev.skep.api.model.UpdateStatus.Phase;
 import dev.skep.api.Id;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
@@ -11,10 +9,12 @@ import dev.skep.api.model.ServiceSpec.UpdatePolicy.FailureAction;
 import dev.skep.api.model.ServiceSpec.UpdatePolicy.Order;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.UpdateStatus;
+import dev.skep.api.model.UpdateStatus.Phase;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.value.TaskState;
 import dev.skep.controllers.Plan;
 import dev.skep.controllers.placement.PlacementCheck;
+import dev.skep.controllers.slots.Canaries;
 import dev.skep.controllers.slots.PlacedTask;
 import dev.skep.controllers.slots.ServiceSlots;
 import dev.skep.controllers.slots.Slot;

@@ -1,12 +1,12 @@
 package dev.skep.controllers.runtime;
 
-import dev.skep.api.model.ReasonCode;
-import dev.skep.api.model.RolloutReview;
 import dev.skep.api.Bytes;
 import dev.skep.api.Id;
 import dev.skep.api.model.Blob;
 import dev.skep.api.model.Metadata;
+import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Resource;
+import dev.skep.api.model.RolloutReview;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.ApplyResult;
@@ -42,9 +42,9 @@ import java.util.stream.Stream;
 
 /**
  * Runs the controllers on a private copy of the cluster state, with a virtual clock and ideal
- * nodes: no node fails, every canary is promoted, and every container starts and stops immediately. Only the work that
- * follows from the given changes is performed, so the cost does not depend on the rest of the
- * cluster. Instances are not thread-safe.
+ * nodes: no node fails, every canary is promoted, and every container starts and stops immediately.
+ * Only the work that follows from the given changes is performed, so the cost does not depend on
+ * the rest of the cluster. Instances are not thread-safe.
  */
 public final class Speculation {
   /**

@@ -1,6 +1,5 @@
 package dev.skep.controllers.service;
 
-import dev.skep.controllers.slots.Canaries;
 import dev.skep.api.Id;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec.Mode;
@@ -9,6 +8,7 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.controllers.Controller;
 import dev.skep.controllers.Observations;
 import dev.skep.controllers.Plan;
+import dev.skep.controllers.slots.Canaries;
 import dev.skep.controllers.slots.ServiceSlots;
 import dev.skep.controllers.slots.Slot;
 import dev.skep.controllers.slots.SlotChanges;
@@ -24,7 +24,10 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** Ensures that each replicated service has as many filled slots as it has desired replicas, plus those of its canary. */
+/**
+ * Ensures that each replicated service has as many filled slots as it has desired replicas, plus
+ * those of its canary.
+ */
 public final class ReplicatedServiceController implements Controller<Id, ServiceSlots> {
   @Override
   public Stream<Id> allKeys(ClusterState state, Observations observations) {
@@ -78,7 +81,8 @@ public final class ReplicatedServiceController implements Controller<Id, Service
   }
 
   /** Creates canary slots only in a plan that changes no other slot, so their numbers are free. */
-  private static void reconcileCanaries(ServiceSlots view, List<Slot> existing, SlotChanges changes) {
+  private static void reconcileCanaries(
+      ServiceSlots view, List<Slot> existing, SlotChanges changes) {
     int desired = Canaries.desiredSlots(view);
     if (desired == 0 && existing.isEmpty()) {
       return;

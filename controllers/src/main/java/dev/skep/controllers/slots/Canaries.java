@@ -1,22 +1,22 @@
 package dev.skep.controllers.slots;
 
-import dev.skep.api.state.ClusterState;
-import java.util.Comparator;
 import dev.skep.api.Id;
-import java.util.List;
-import org.jspecify.annotations.Nullable;
-import java.util.Optional;
 import dev.skep.api.model.Route;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
+import dev.skep.api.model.ServiceRevision.Cause;
 import dev.skep.api.model.ServiceSpec;
-import java.util.Set;
-import java.util.stream.Stream;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.UpdateStatus;
-import dev.skep.api.state.VolumeUse;
-import dev.skep.api.model.ServiceRevision.Cause;
 import dev.skep.api.model.UpdateStatus.Phase;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.VolumeUse;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The rules for canaries that several controllers share. A canary runs in additional slots, so it

@@ -143,7 +143,8 @@ public final class SlotChanges {
       add(new Mutation.Put(task.withCanary(true)));
     }
     remainingCapacity -= slots.size();
-    emitSlotEvent(slots, "CanaryCreated", "starting a canary of service revision " + service.number());
+    emitSlotEvent(
+        slots, "CanaryCreated", "starting a canary of service revision " + service.number());
   }
 
   private void emitSlotEvent(List<Slot> slots, String reason, String message) {

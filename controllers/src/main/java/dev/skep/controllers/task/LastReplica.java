@@ -49,7 +49,8 @@ final class LastReplica {
   private static Stream<Task> otherSlots(ClusterState state, Task task) {
     return state
         .tasksOfService(task.service())
-        .filter(other -> other.shouldRun() && !other.canary() && !other.slotKey().equals(task.slotKey()));
+        .filter(other ->
+            other.shouldRun() && !other.canary() && !other.slotKey().equals(task.slotKey()));
   }
 
   private static boolean isServing(PlacedTask placed) {

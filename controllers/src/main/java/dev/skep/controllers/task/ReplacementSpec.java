@@ -1,6 +1,5 @@
 package dev.skep.controllers.task;
 
-import dev.skep.controllers.slots.Canaries;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
@@ -9,6 +8,7 @@ import dev.skep.api.model.UpdateStatus;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.controllers.placement.PlacementCheck;
+import dev.skep.controllers.slots.Canaries;
 import dev.skep.controllers.slots.DependencyGate;
 import dev.skep.controllers.slots.Slot;
 import java.util.Optional;

@@ -1,14 +1,15 @@
 package dev.skep.controllers.rollingupdate;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import org.junit.jupiter.params.provider.CsvSource;
-import java.util.stream.IntStream;
-import org.junit.jupiter.params.ParameterizedTest;
+
 import dev.skep.api.model.ReasonCode;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.provider.ValueSource;
 import dev.skep.api.wire.rest.UpdateCountsView.Responses;
 import java.util.SplittableRandom;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class ErrorRateComparisonTest {
   private static final double MAX_ERROR_RATE = 0.01;
@@ -51,7 +52,8 @@ class ErrorRateComparisonTest {
     Responses outage = new Responses(40, 40);
 
     assertThat(ErrorRateComparison.baseline(outage, earlier)).isEqualTo(outage);
-    assertThat(ErrorRateComparison.baseline(new Responses(40, 0), earlier).requests()).isEqualTo(9040);
+    assertThat(ErrorRateComparison.baseline(new Responses(40, 0), earlier).requests())
+        .isEqualTo(9040);
   }
 
   @ParameterizedTest

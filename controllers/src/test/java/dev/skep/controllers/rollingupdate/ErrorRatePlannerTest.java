@@ -1,23 +1,24 @@
 package dev.skep.controllers.rollingupdate;
 
 import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.skep.api.Id;
+import dev.skep.api.model.ProxyService;
+import dev.skep.api.model.Reason;
+import dev.skep.api.model.RolloutSpec;
+import dev.skep.api.model.Service;
+import dev.skep.api.model.UpdateStatus;
+import dev.skep.api.state.Mutation;
+import dev.skep.api.state.Samples;
+import dev.skep.api.wire.rest.UpdateCountsView;
+import dev.skep.api.wire.rest.UpdateCountsView.Responses;
 import dev.skep.controllers.ClusterFixture;
 import java.time.Duration;
-import dev.skep.api.Id;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
-import dev.skep.api.state.Mutation;
 import org.jspecify.annotations.Nullable;
-import dev.skep.api.model.ProxyService;
-import dev.skep.api.model.RolloutSpec;
-import dev.skep.api.state.Samples;
 import org.junit.jupiter.api.Test;
-import dev.skep.api.wire.rest.UpdateCountsView;
-import dev.skep.api.model.UpdateStatus;
-import dev.skep.api.wire.rest.UpdateCountsView.Responses;
-import dev.skep.api.model.Service;
-import dev.skep.api.model.Reason;
 
 /** Tests which reports count, and when a result is recorded. Nodes a and b run a proxy. */
 class ErrorRatePlannerTest {
@@ -35,17 +36,22 @@ class ErrorRatePlannerTest {
     UpdateStatus status = UpdateStatus.updating(web.revision(), fixture.now(), 1);
     fixture.apply(
         new Mutation.ReportUpdate(
-            web.id(), status.withPhase(UpdateStatus.Phase.ROLLING).withCheckRequestedAt(checkRequestedAt)));
+            web.id(),
+            status.withPhase(UpdateStatus.Phase.ROLLING).withCheckRequestedAt(checkRequestedAt)));
   }
 
   private UpdateCountsView counts(Responses updated, long rolloutOffset, long refused) {
     Service web = fixture.service("web");
     return new UpdateCountsView(
-        List.of(new UpdateCountsView.Update(web.id().toString(), web.rollout() + rolloutOffset, updated, GOOD, GOOD, refused)));
+        List.of(
+            new UpdateCountsView.Update(
+                web.id().toString(), web.rollout() + rolloutOffset, updated, GOOD, GOOD, refused)));
   }
 
-  private String plan(Duration waited, UpdateCountsView fromA, String other, UpdateCountsView fromOther) {
-    Map<Id, UpdateCountsView> reports = Map.of(Samples.id("a"), fromA, Samples.id(other), fromOther);
+  private String plan(
+      Duration waited, UpdateCountsView fromA, String other, UpdateCountsView fromOther) {
+    Map<Id, UpdateCountsView> reports =
+        Map.of(Samples.id("a"), fromA, Samples.id(other), fromOther);
     return ErrorRatePlanner.plan(fixture.state(), fixture.service("web"), reports, waited)
         .map(Reason::code)
         .orElse("");
@@ -56,7 +62,8 @@ class ErrorRatePlannerTest {
     update(null);
 
     assertThat(plan(Duration.ofHours(1), counts(GOOD, 0, 0), "b", counts(GOOD, 0, 0))).isEmpty();
-    assertThat(plan(Duration.ZERO, counts(BAD, 0, 0), "c", counts(GOOD, 0, 0))).isEqualTo("ErrorRateExceeded");
+    assertThat(plan(Duration.ZERO, counts(BAD, 0, 0), "c", counts(GOOD, 0, 0)))
+        .isEqualTo("ErrorRateExceeded");
   }
 
   @Test
@@ -68,8 +75,10 @@ class ErrorRatePlannerTest {
     assertThat(plan(Duration.ZERO, good, "c", counts(BAD, 0, 0))).isEmpty();
     assertThat(plan(Duration.ZERO, good, "b", counts(BAD, -1, 0))).isEmpty();
     assertThat(plan(Duration.ZERO, good, "b", counts(new Responses(1, 900), 0, 0))).isEmpty();
-    assertThat(plan(Duration.ZERO, good, "b", counts(new Responses(Long.MAX_VALUE, 0), 0, 0))).isEmpty();
-    assertThat(plan(ErrorRatePlanner.REPORT_TIMEOUT, good, "c", good)).isEqualTo("ErrorRateUnknown");
+    assertThat(plan(Duration.ZERO, good, "b", counts(new Responses(Long.MAX_VALUE, 0), 0, 0)))
+        .isEmpty();
+    assertThat(plan(ErrorRatePlanner.REPORT_TIMEOUT, good, "c", good))
+        .isEqualTo("ErrorRateUnknown");
   }
 
   @Test
@@ -80,6 +89,7 @@ class ErrorRatePlannerTest {
 
     update(fixture.now());
     assertThat(plan(Duration.ZERO, refused, "b", refused)).isEqualTo("ErrorRateExceeded");
-    assertThat(plan(Duration.ZERO, refused, "b", counts(GOOD, 0, 50))).isEqualTo("ErrorRateAccepted");
+    assertThat(plan(Duration.ZERO, refused, "b", counts(GOOD, 0, 50)))
+        .isEqualTo("ErrorRateAccepted");
   }
 }

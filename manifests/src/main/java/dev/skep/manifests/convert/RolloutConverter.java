@@ -1,11 +1,11 @@
 package dev.skep.manifests.convert;
 
-import java.math.BigDecimal;
-import dev.skep.manifests.tree.Fields;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import dev.skep.api.model.RolloutSpec;
 import dev.skep.api.model.RolloutSpec.Canary;
+import dev.skep.manifests.tree.Fields;
+import java.math.BigDecimal;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
  * Converts a service's {@code x-skep.rollout}. A malformed number becomes 0, which the rules of the
@@ -28,7 +28,9 @@ final class RolloutConverter {
     if (!rate.matches()) {
       return text.isEmpty() ? RolloutSpec.DEFAULT_MAX_ERROR_RATE : 0;
     }
-    return new BigDecimal(rate.group(1)).movePointLeft(rate.group(2).isEmpty() ? 0 : 2).doubleValue();
+    return new BigDecimal(rate.group(1))
+        .movePointLeft(rate.group(2).isEmpty() ? 0 : 2)
+        .doubleValue();
   }
 
   private static Canary canary(Fields canary) {

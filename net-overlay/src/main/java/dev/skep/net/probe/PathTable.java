@@ -105,7 +105,8 @@ record PathTable(List<PeerPath> paths) {
     List<Backend> tasks =
         service.tasks().stream()
             .map(task ->
-                (isServing(task) || task.state() == Backend.State.CANARY) && unreachable.contains(task.address())
+                (isServing(task) || task.state() == Backend.State.CANARY)
+                        && unreachable.contains(task.address())
                     ? task.withState(Backend.State.DRAINING)
                     : task)
             .toList();

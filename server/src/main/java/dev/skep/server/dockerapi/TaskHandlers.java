@@ -65,7 +65,8 @@ final class TaskHandlers {
             .filter(task -> filters.matchesLabels("label", labels(state, task)))
             .filter(task -> filters.matchesExactly("runtime", "container"))
             .filter(task -> filters.matchesExactly("desired-state", task.desired().wireName()))
-            // The Docker CLI counts up-to-date tasks, and would take a canary for an updated replica.
+            // The Docker CLI counts up-to-date tasks, and would take a canary for an updated
+            // replica.
             .filter(task ->
                 !filters.has("_up-to-date")
                     || filters.matchesExactly(

@@ -1,6 +1,5 @@
 package dev.skep.server.leader;
 
-import dev.skep.server.leader.rollout.ErrorRateTask;
 import dev.skep.api.Id;
 import dev.skep.api.state.Backup;
 import dev.skep.api.state.ClusterState;
@@ -22,6 +21,7 @@ import dev.skep.server.leader.image.ClusterImages;
 import dev.skep.server.leader.image.ImageConnector;
 import dev.skep.server.leader.image.ImageReplicationTask;
 import dev.skep.server.leader.image.ImageTransferTask;
+import dev.skep.server.leader.rollout.ErrorRateTask;
 import dev.skep.server.leader.runtime.LeaderTaskRunner;
 import dev.skep.server.leader.volume.DivergedCopyTask;
 import dev.skep.server.leader.volume.FailoverTask;

@@ -1,8 +1,5 @@
 package dev.skep.server.ops;
 
-import dev.skep.agent.proxy.ProxyTraffic;
-import dev.skep.admission.service.RolloutAdmission;
-import dev.skep.api.wire.rest.UpdateCountsView;
 import dev.skep.admission.decision.AdmittedRequest;
 import dev.skep.admission.decision.ObjectLookup;
 import dev.skep.admission.decision.RejectedException;
@@ -10,9 +7,11 @@ import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.images.ImagePinning;
 import dev.skep.admission.images.ResolveImageMode;
 import dev.skep.admission.images.ResolvedImage;
+import dev.skep.admission.service.RolloutAdmission;
 import dev.skep.admission.service.ServiceAdmission;
 import dev.skep.admission.service.ServiceEdit;
 import dev.skep.admission.stack.StackAdmission;
+import dev.skep.agent.proxy.ProxyTraffic;
 import dev.skep.api.Id;
 import dev.skep.api.intent.Problem;
 import dev.skep.api.model.Service;
@@ -22,6 +21,7 @@ import dev.skep.api.value.ImageName;
 import dev.skep.api.value.Kind;
 import dev.skep.api.wire.rest.ChangeReport;
 import dev.skep.api.wire.rest.ServiceView;
+import dev.skep.api.wire.rest.UpdateCountsView;
 import dev.skep.manifests.flags.InvalidFlagException;
 import dev.skep.manifests.flags.ServiceChange;
 import dev.skep.manifests.support.ServiceWarnings;

@@ -55,7 +55,11 @@ final class ServiceRoutes {
         new Read(
             "/services/{ref}/progress",
             (state, context) ->
-                ServiceViews.progress(state, service(state, context), context.changeOutcome(), context.queryParam("scaling").equals(Optional.of("true")))),
+                ServiceViews.progress(
+                    state,
+                    service(state, context),
+                    context.changeOutcome(),
+                    context.queryParam("scaling").equals(Optional.of("true")))),
         new Read(
             "/services/{ref}/tasks",
             (state, context) ->
@@ -66,7 +70,9 @@ final class ServiceRoutes {
             "/services/{ref}/rollback",
             context -> context.ops().services().rollback(context.ref(), context.force())),
         new Command(
-            POST, "/services/{ref}/promote", context -> context.ops().services().promote(context.ref())),
+            POST,
+            "/services/{ref}/promote",
+            context -> context.ops().services().promote(context.ref())),
         new Command(
             DELETE, "/services/{ref}", context -> context.ops().services().remove(context.ref())),
         new Read(

@@ -78,7 +78,8 @@ final class StackRoutes {
                 state
                     .services()
                     .filter(StackViews.belongsTo(existingName(state, context)))
-                    .map(service -> ServiceViews.progress(state, service, context.changeOutcome(), false))
+                    .map(service ->
+                        ServiceViews.progress(state, service, context.changeOutcome(), false))
                     .sorted(Comparator.comparing(ProgressView::service))
                     .toList()),
         new Read(

@@ -28,7 +28,8 @@ final class UsageRoutes {
         new Command(
             GET,
             "/node/updates",
-            context -> CompletableFuture.completedStage(context.ops().services().localUpdateCounts())),
+            context ->
+                CompletableFuture.completedStage(context.ops().services().localUpdateCounts())),
         new Command(
             GET,
             "/node/usage",

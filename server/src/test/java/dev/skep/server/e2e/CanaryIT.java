@@ -1,29 +1,30 @@
 package dev.skep.server.e2e;
 
+import static dev.skep.server.e2e.RouteFixture.CHAT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-import static dev.skep.server.e2e.RouteFixture.CHAT;
-import org.junit.jupiter.api.AfterAll;
-import java.util.ArrayList;
-import org.junit.jupiter.api.BeforeAll;
-import java.util.concurrent.CompletableFuture;
-import java.time.Duration;
-import dev.skep.testbed.Engines;
-import dev.skep.testbed.process.ExecResult;
-import java.io.IOException;
-import java.util.stream.IntStream;
-import java.util.List;
-import java.nio.file.Path;
-import org.junit.jupiter.api.extension.RegisterExtension;
-import java.util.function.Supplier;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.TestMethodOrder;
+
 import dev.skep.server.e2e.RouteClient.RouteReply;
+import dev.skep.testbed.Engines;
+import dev.skep.testbed.Host;
+import dev.skep.testbed.process.ExecResult;
+import io.vertx.core.http.HttpVersion;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer.OrderAnnotation;
 import org.junit.jupiter.api.Order;
-import io.vertx.core.http.HttpVersion;
 import org.junit.jupiter.api.Tag;
-import dev.skep.testbed.Host;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
+import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Deploys releases with canaries while every node's proxy receives requests. */
 @Tag("soak")
@@ -59,7 +60,8 @@ class CanaryIT {
     routes = new RouteFixture(cluster, Path.of("..", "target", "packages"), Duration.ofDays(1));
     routes.apply("chat", STACK.formatted(1, 0), "--wait").orThrow();
     routes.awaitOnAllNodes(CHAT, _ -> true);
-    clients = routes.nodes().stream().map(node -> routes.newClient(node, HttpVersion.HTTP_1_1)).toList();
+    clients =
+        routes.nodes().stream().map(node -> routes.newClient(node, HttpVersion.HTTP_1_1)).toList();
   }
 
   @AfterAll
@@ -69,7 +71,9 @@ class CanaryIT {
   }
 
   private static List<String> containers() {
-    return routes.nodes().stream().flatMap(node -> RealCluster.containers(node, "chat_web").stream()).toList();
+    return routes.nodes().stream()
+        .flatMap(node -> RealCluster.containers(node, "chat_web").stream())
+        .toList();
   }
 
   /** Runs a command while it sends requests through all nodes, and adds the replies to a list. */
@@ -91,16 +95,22 @@ class CanaryIT {
     List<String> replicas = containers();
     List<RouteReply> replies = new ArrayList<>();
 
-    ExecResult result = underLoad(replies, () -> routes.apply("chat", STACK.formatted(2, 5), "--wait"));
+    ExecResult result =
+        underLoad(replies, () -> routes.apply("chat", STACK.formatted(2, 5), "--wait"));
 
-    List<RouteReply> fromCanary = replies.stream().filter(it -> it.body().startsWith("2 ")).toList();
-    int meanwhile = replies.lastIndexOf(fromCanary.getLast()) - replies.indexOf(fromCanary.getFirst()) + 1;
+    List<RouteReply> fromCanary =
+        replies.stream().filter(it -> it.body().startsWith("2 ")).toList();
+    int meanwhile =
+        replies.lastIndexOf(fromCanary.getLast()) - replies.indexOf(fromCanary.getFirst()) + 1;
     long failed = replies.stream().filter(reply -> reply.status() != 200).count();
-    System.out.printf("%d of %d requests failed while the canary served%n%s", failed, meanwhile, result.stderr());
+    System.out.printf(
+        "%d of %d requests failed while the canary served%n%s", failed, meanwhile, result.stderr());
     assertThat(result.stderr())
-        .containsPattern("rolled back due to a high error rate: new tasks failed \\d+ of \\d+ requests, old tasks 0 of \\d+");
+        .containsPattern(
+            "rolled back due to a high error rate: new tasks failed \\d+ of \\d+ requests, old tasks 0 of \\d+");
     assertThat((double) failed / meanwhile).isPositive().isLessThan(0.05);
-    assertThat(fromCanary.stream().map(reply -> reply.body().lines().findFirst()).distinct()).hasSize(1);
+    assertThat(fromCanary.stream().map(reply -> reply.body().lines().findFirst()).distinct())
+        .hasSize(1);
     cluster.await("the canary to stop", () -> containers().equals(replicas));
   }
 
@@ -113,10 +123,17 @@ class CanaryIT {
       cluster.await(
           "the canary on " + client,
           () -> IntStream.range(0, 20).anyMatch(_ -> client.get(CHAT).body().startsWith("3 ")));
-      assertThat(IntStream.range(0, 200).filter(_ -> client.get(CHAT).body().startsWith("3 ")).count()).isBetween(17L, 23L);
+      assertThat(
+              IntStream.range(0, 200).filter(_ -> client.get(CHAT).body().startsWith("3 ")).count())
+          .isBetween(17L, 23L);
     }
     Host first = cluster.host(1);
-    String bodies = routes.nodes().stream().filter(node -> !RealCluster.containers(node, "chat_web").isEmpty()).findFirst().map(CanaryIT::fetchByName).orElseThrow();
+    String bodies =
+        routes.nodes().stream()
+            .filter(node -> !RealCluster.containers(node, "chat_web").isEmpty())
+            .findFirst()
+            .map(CanaryIT::fetchByName)
+            .orElseThrow();
     assertThat(bodies).contains("1 ").doesNotContainPattern("(?m)^3 ");
     for (int i = 0; i < 12; i++) {
       assertThat(fetchPublishedPort(first)).startsWith("1 ");
@@ -143,7 +160,10 @@ class CanaryIT {
   private static String fetchByName(Host node) {
     String script =
         "for i in 1 2 3 4 5 6 7 8; do wget -qO- web:8000; wget -qO- tasks.web:8000; done";
-    return node.docker("exec", RealCluster.containers(node, "chat_web").getFirst(), "sh", "-c", script).orThrow().stdout();
+    return node.docker(
+            "exec", RealCluster.containers(node, "chat_web").getFirst(), "sh", "-c", script)
+        .orThrow()
+        .stdout();
   }
 
   private static String fetchPublishedPort(Host node) {

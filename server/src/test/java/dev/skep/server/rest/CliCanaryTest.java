@@ -1,53 +1,54 @@
 package dev.skep.server.rest;
 
-import dev.skep.controllers.health.ClusterHealth;
-import dev.skep.api.model.GitSource;
-import dev.skep.api.model.GitSync;
-import java.time.Instant;
-import dev.skep.api.state.index.ObjectUsage;
-import java.util.Objects;
-import dev.skep.api.model.RolloutOutcome;
-import dev.skep.controllers.health.RolloutProgress;
-import dev.skep.api.state.Samples;
-import dev.skep.api.state.index.Usage;
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 import static dev.skep.api.wire.agent.NodeNetworks.Backend.State.CANARY;
 import static dev.skep.api.wire.agent.NodeNetworks.Backend.State.DRAINING;
 import static dev.skep.api.wire.agent.NodeNetworks.Backend.State.SERVING;
-import org.junit.jupiter.api.AfterEach;
-import dev.skep.controllers.autoscale.AutoscalePlanner;
-import dev.skep.controllers.network.ClusterNetworks;
-import dev.skep.api.state.ClusterState;
-import java.util.stream.Collectors;
-import java.util.concurrent.CompletableFuture;
-import org.junit.jupiter.params.provider.CsvSource;
-import java.time.Duration;
-import dev.skep.controllers.rollingupdate.ErrorRatePlanner;
-import java.io.IOException;
-import dev.skep.api.Id;
-import dev.skep.api.wire.docker.InvalidFieldListener;
-import java.util.List;
-import java.util.Map;
-import dev.skep.api.wire.agent.NodeNetworks;
-import java.util.Optional;
-import org.junit.jupiter.params.ParameterizedTest;
-import java.nio.file.Path;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
 import dev.skep.admission.service.RolloutAdmission;
+import dev.skep.api.Id;
+import dev.skep.api.model.Event;
+import dev.skep.api.model.GitSource;
+import dev.skep.api.model.GitSync;
+import dev.skep.api.model.Reason;
+import dev.skep.api.model.RolloutOutcome;
 import dev.skep.api.model.RolloutSpec;
-import dev.skep.api.wire.docker.ServiceCodec;
+import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.Task;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.Samples;
+import dev.skep.api.state.index.ObjectUsage;
+import dev.skep.api.state.index.Usage;
 import dev.skep.api.value.TaskState;
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.Test;
+import dev.skep.api.wire.agent.NodeNetworks;
+import dev.skep.api.wire.agent.NodeNetworks.Backend;
+import dev.skep.api.wire.docker.InvalidFieldListener;
+import dev.skep.api.wire.docker.ServiceCodec;
 import dev.skep.api.wire.rest.UpdateCountsView;
 import dev.skep.api.wire.rest.UpdateCountsView.Responses;
-import dev.skep.api.wire.agent.NodeNetworks.Backend;
+import dev.skep.controllers.autoscale.AutoscalePlanner;
+import dev.skep.controllers.health.ClusterHealth;
+import dev.skep.controllers.health.RolloutProgress;
+import dev.skep.controllers.network.ClusterNetworks;
+import dev.skep.controllers.rollingupdate.ErrorRatePlanner;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
 import org.awaitility.core.ThrowingRunnable;
-import dev.skep.api.model.Service;
-import dev.skep.api.model.Task;
-import dev.skep.api.model.Event;
-import dev.skep.api.model.Reason;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests {@code x-skep.rollout} with the real commands, admission rules and controllers. */
 class CliCanaryTest {
@@ -102,7 +103,10 @@ class CliCanaryTest {
   }
 
   private static void waitUntil(ThrowingRunnable assertion) {
-    await().pollInterval(Duration.ofMillis(20)).atMost(Duration.ofSeconds(60)).untilAsserted(assertion);
+    await()
+        .pollInterval(Duration.ofMillis(20))
+        .atMost(Duration.ofSeconds(60))
+        .untilAsserted(assertion);
   }
 
   private ClusterState state() {
@@ -139,7 +143,8 @@ class CliCanaryTest {
       ClusterState state = state();
       Service service = state.serviceByName(WEB).orElseThrow();
       var counts =
-          new UpdateCountsView.Update(service.id().toString(), service.rollout(), updated, GOOD, Responses.NONE, 0);
+          new UpdateCountsView.Update(
+              service.id().toString(), service.rollout(), updated, GOOD, Responses.NONE, 0);
       Map<Id, UpdateCountsView> reports =
           ErrorRatePlanner.proxyNodes(state).stream()
               .collect(Collectors.toMap(node -> node, _ -> new UpdateCountsView(List.of(counts))));
@@ -147,7 +152,10 @@ class CliCanaryTest {
       assertThat(result).isPresent();
       cli.manager()
           .cluster()
-          .submit("test", (latest, request) -> RolloutAdmission.recordErrorRate(latest, request, service, result.orElseThrow()))
+          .submit(
+              "test",
+              (latest, request) ->
+                  RolloutAdmission.recordErrorRate(latest, request, service, result.orElseThrow()))
           .toCompletableFuture()
           .join();
     });
@@ -183,9 +191,12 @@ class CliCanaryTest {
     report(GOOD);
 
     assertThat(promotion.join().code()).isZero();
-    assertThat(promotion.join().out()).contains("new tasks failed 0 of 800 requests, old tasks 0 of 800");
-    assertThat(state().events().filter(it -> it.reason().equals("CanaryPromoted")).map(Event::message))
-        .containsExactly("not enough data to compare error rates: new tasks failed 0 of 6 requests, old tasks 0 of 800");
+    assertThat(promotion.join().out())
+        .contains("new tasks failed 0 of 800 requests, old tasks 0 of 800");
+    assertThat(
+            state().events().filter(it -> it.reason().equals("CanaryPromoted")).map(Event::message))
+        .containsExactly(
+            "not enough data to compare error rates: new tasks failed 0 of 6 requests, old tasks 0 of 800");
     assertThat(running(state(), WEB)).extracting(Task::slot).containsExactlyInAnyOrder(1, 2);
     assertThat(cli.skep("service", "promote", WEB).err()).contains("has no canary to promote");
 
@@ -217,7 +228,9 @@ class CliCanaryTest {
     cli.runOk("service", "scale", "shop_web=3");
     awaitCanary("web:1", "web:1", "web:1", "web:2 canary");
     cli.manager().failNode(InMemoryManager.OTHER);
-    waitUntil(() -> assertThat(running(state(), WEB)).allMatch(task -> InMemoryManager.SELF.equals(task.node())));
+    waitUntil(() ->
+        assertThat(running(state(), WEB))
+            .allMatch(task -> InMemoryManager.SELF.equals(task.node())));
     awaitCanary("web:1", "web:1", "web:1", "web:2 canary");
     assertThat(AutoscalePlanner.servingTasks(state(), service().id())).hasSize(3);
     cli.runOk("service", "rollback", WEB);
@@ -233,14 +246,17 @@ class CliCanaryTest {
 
     cli.runOk("node", "update", "--availability", "drain", node);
 
-    waitUntil(() -> assertThat(running(state(), WEB)).noneMatch(task -> Objects.equals(task.node(), canary.node())));
+    waitUntil(() ->
+        assertThat(running(state(), WEB))
+            .noneMatch(task -> Objects.equals(task.node(), canary.node())));
     awaitCanary("web:1", "web:1", "web:2 canary");
   }
 
   @Test
   void gitSourceShowsTheWaitAndQuotasCountTheCanary() throws IOException {
     startCanary(STACK);
-    GitSync sync = Samples.sync(RolloutOutcome.PROGRESSING).withServices(List.of(service().revision()));
+    GitSync sync =
+        Samples.sync(RolloutOutcome.PROGRESSING).withServices(List.of(service().revision()));
     GitSource source = Samples.source("prod").withSyncs(List.of(sync));
 
     assertThat(RolloutProgress.of(new ClusterHealth(state(), Instant.now()), source, sync))
@@ -316,8 +332,10 @@ class CliCanaryTest {
     cli.runOk("service", "update", "--detach", "--label-add", "a=b", WEB);
 
     ServiceSpec spec = state().spec(service().id()).orElseThrow();
-    assertThat(spec.rollout()).isEqualTo(new RolloutSpec(0.02, new RolloutSpec.Canary(1, 20, null)));
-    assertThat(ServiceCodec.read(ServiceCodec.write(spec), spec, InvalidFieldListener.THROW).rollout())
+    assertThat(spec.rollout())
+        .isEqualTo(new RolloutSpec(0.02, new RolloutSpec.Canary(1, 20, null)));
+    assertThat(
+            ServiceCodec.read(ServiceCodec.write(spec), spec, InvalidFieldListener.THROW).rollout())
         .isEqualTo(spec.rollout());
     assertThat(cli.runOk("get", "stack", "shop", "-o", "yaml")).contains("max_error_rate");
   }

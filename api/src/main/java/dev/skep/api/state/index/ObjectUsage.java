@@ -1,11 +1,11 @@
 package dev.skep.api.state.index;
 
-import dev.skep.api.model.RolloutSpec;
 import dev.skep.api.Id;
 import dev.skep.api.model.Blob;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.Payload;
 import dev.skep.api.model.Resource;
+import dev.skep.api.model.RolloutSpec;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
@@ -128,7 +128,9 @@ public final class ObjectUsage {
   }
 
   private static long canaryTasks(ServiceSpec spec) {
-    return spec.replicas().orElse(0) == 0 ? 0 : spec.canary().map(RolloutSpec.Canary::replicas).orElse(0);
+    return spec.replicas().orElse(0) == 0
+        ? 0
+        : spec.canary().map(RolloutSpec.Canary::replicas).orElse(0);
   }
 
   /** Returns the number of additional slots in which a job keeps its finished tasks. */

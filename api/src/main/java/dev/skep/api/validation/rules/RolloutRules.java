@@ -1,14 +1,14 @@
 package dev.skep.api.validation.rules;
 
-import java.time.Duration;
-import org.jspecify.annotations.Nullable;
 import dev.skep.api.model.RolloutSpec;
-import dev.skep.api.model.ServiceSpec;
-import dev.skep.api.state.VolumeUse;
 import dev.skep.api.model.RolloutSpec.Canary;
+import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.Mode;
 import dev.skep.api.model.ServiceSpec.PublishedPort.PublishMode;
 import dev.skep.api.model.ServiceSpec.UpdatePolicy.FailureAction;
+import dev.skep.api.state.VolumeUse;
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
 
 /** Validates the settings that check a service's updates against real traffic. */
 final class RolloutRules {

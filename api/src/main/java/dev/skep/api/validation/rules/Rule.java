@@ -117,7 +117,8 @@ public enum Rule {
       "failure_action 'continue' ignores the failures that x-skep.rollout detects; use 'rollback'"
           + " or 'pause'"),
   CANARY_MODE("'canary' applies only to replicated services; remove it to keep 'max_error_rate'"),
-  CANARY_SINGLETON("a canary would be a second task of a singleton; remove 'canary' or 'singleton'"),
+  CANARY_SINGLETON(
+      "a canary would be a second task of a singleton; remove 'canary' or 'singleton'"),
   CANARY_PINNED(
       "a canary cannot run beside a task with a pinned volume, because both would write to the same"
           + " files; remove 'canary'"),

@@ -153,7 +153,9 @@ public final class ServiceCommands extends CommandGroup {
     }
   }
 
-  @Command(name = "promote", description = "Promote the canary of a service and continue its update")
+  @Command(
+      name = "promote",
+      description = "Promote the canary of a service and continue its update")
   static final class Promote extends ClientCommand {
     @Mixin private ConvergeOptions convergeOptions = new ConvergeOptions();
 

@@ -1,8 +1,8 @@
 package dev.skep.server.leader.autoscale;
 
-import dev.skep.api.wire.rest.UpdateCountsView;
 import dev.skep.api.Id;
 import dev.skep.api.wire.rest.RequestCountsView;
+import dev.skep.api.wire.rest.UpdateCountsView;
 import dev.skep.api.wire.rest.UsageView;
 import java.util.concurrent.CompletionStage;
 

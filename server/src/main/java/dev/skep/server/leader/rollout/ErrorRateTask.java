@@ -1,32 +1,32 @@
 package dev.skep.server.leader.rollout;
 
+import dev.skep.admission.service.RolloutAdmission;
+import dev.skep.api.Id;
+import dev.skep.api.model.Reason;
+import dev.skep.api.model.Service;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
-import java.util.stream.Collectors;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
-import java.time.Duration;
+import dev.skep.api.wire.rest.UpdateCountsView;
 import dev.skep.controllers.rollingupdate.ErrorRatePlanner;
-import java.util.concurrent.ExecutionException;
-import java.util.function.Function;
-import java.util.HashMap;
-import dev.skep.api.Id;
-import java.time.Instant;
 import dev.skep.server.leader.runtime.LeaderTask;
-import java.util.List;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-import java.util.Map;
 import dev.skep.server.leader.runtime.NextStep;
-import org.jspecify.annotations.Nullable;
+import dev.skep.server.leader.runtime.TermContext;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import dev.skep.api.model.Reason;
-import dev.skep.admission.service.RolloutAdmission;
-import dev.skep.api.model.Service;
 import java.util.Set;
-import dev.skep.server.leader.runtime.TermContext;
-import dev.skep.api.wire.rest.UpdateCountsView;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutionException;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Queries the proxies while an update compares error rates, and records the results. */
 public final class ErrorRateTask implements LeaderTask<ErrorRateTask.Scope> {
@@ -79,7 +79,8 @@ public final class ErrorRateTask implements LeaderTask<ErrorRateTask.Scope> {
   /** An update's request for a comparison. The time is null while there is none. */
   private record CheckRequest(Id service, @Nullable Instant at) {
     static CheckRequest of(Service service) {
-      return new CheckRequest(service.id(), Objects.requireNonNull(service.update()).checkRequestedAt());
+      return new CheckRequest(
+          service.id(), Objects.requireNonNull(service.update()).checkRequestedAt());
     }
   }
 
@@ -87,7 +88,9 @@ public final class ErrorRateTask implements LeaderTask<ErrorRateTask.Scope> {
       throws InterruptedException {
     ClusterState state = context.state();
     List<Service> services = state.activeServices().filter(Service::hasWatchedUpdate).toList();
-    firstSeenNanos.keySet().retainAll(services.stream().map(CheckRequest::of).collect(Collectors.toSet()));
+    firstSeenNanos
+        .keySet()
+        .retainAll(services.stream().map(CheckRequest::of).collect(Collectors.toSet()));
     long now = System.nanoTime();
     Map<Id, UpdateCountsView> reports = query(ErrorRatePlanner.proxyNodes(state));
     for (Service service : services) {

@@ -1,8 +1,8 @@
 package dev.skep.server.ops.usage;
 
-import dev.skep.api.wire.rest.UpdateCountsView;
 import dev.skep.api.Id;
 import dev.skep.api.wire.rest.RequestCountsView;
+import dev.skep.api.wire.rest.UpdateCountsView;
 import dev.skep.api.wire.rest.UsageView;
 import dev.skep.server.leader.autoscale.LoadSource;
 import dev.skep.server.ops.daemons.NodeApiClient;

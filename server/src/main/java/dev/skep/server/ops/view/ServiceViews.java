@@ -80,8 +80,12 @@ public final class ServiceViews {
    * @param scaling whether that change is a request to scale
    */
   public static ProgressView progress(
-      ClusterState state, Service service, Function<Service, Optional<ChangeOutcome>> outcome, boolean scaling) {
-    return ServiceProgress.of(state, service, outcome.apply(service), scaling, new TaskViews(state)::of);
+      ClusterState state,
+      Service service,
+      Function<Service, Optional<ChangeOutcome>> outcome,
+      boolean scaling) {
+    return ServiceProgress.of(
+        state, service, outcome.apply(service), scaling, new TaskViews(state)::of);
   }
 
   /**

@@ -1,6 +1,5 @@
 package dev.skep.server.leader.autoscale;
 
-import dev.skep.api.wire.rest.UpdateCountsView;
 import dev.skep.api.Id;
 import dev.skep.api.model.Autoscale;
 import dev.skep.api.model.ServiceSpec;
@@ -13,6 +12,7 @@ import dev.skep.api.store.InMemoryStore;
 import dev.skep.api.store.Store;
 import dev.skep.api.value.TaskState;
 import dev.skep.api.wire.rest.RequestCountsView;
+import dev.skep.api.wire.rest.UpdateCountsView;
 import dev.skep.api.wire.rest.UsageView;
 import dev.skep.controllers.autoscale.AutoscalePlanner;
 import dev.skep.server.cluster.pki.ClusterKey;
