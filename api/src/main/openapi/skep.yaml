@@ -808,7 +808,9 @@ paths:
       tags: [services]
       operationId: promoteService
       summary: Promote the canary of a service
-      description: The update continues after a last comparison of the error rates. Fails if there is no canary, or if it has failed.
+      description: >-
+        The update continues after a last comparison of the error rates. The request fails if there is no canary, or
+        if the canary has failed.
       parameters:
         - $ref: "#/components/parameters/ServiceRef"
       responses:

@@ -26,9 +26,7 @@ public record RolloutSpec(double maxErrorRate, @Nullable Canary canary) {
     /** The default of {@link #trafficPercent}. */
     public static final int DEFAULT_TRAFFIC_PERCENT = 10;
 
-    /**
-     * Maximum number of tasks. HAProxy's weights, at most 256, cannot keep the share of many small.
-     */
+    /** Maximum number of tasks. With more, HAProxy's weights cannot express a small share. */
     public static final int MAX_REPLICAS = 10;
   }
 }

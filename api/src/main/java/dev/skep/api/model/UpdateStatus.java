@@ -79,7 +79,7 @@ public record UpdateStatus(
   public enum Phase {
     /** The canary starts when the nodes have the image. */
     CANARY_PENDING,
-    /** Canary tasks run beside the replicas, which keep their earlier spec. */
+    /** Canary tasks run next to the replicas, which keep their earlier spec. */
     CANARY,
     /** The replicas are being replaced. */
     ROLLING

@@ -16,7 +16,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a canary is waiting for. It is derived from the canary's tasks, so a task that has to be
+ * The wait reason of a canary. It is derived from the canary's tasks, so a task that has to be
  * replaced starts the duration again.
  *
  * @param until when the wait ends without another change, if it does

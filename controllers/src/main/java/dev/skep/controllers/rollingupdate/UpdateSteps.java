@@ -45,7 +45,7 @@ final class UpdateSteps {
 
   private static final String CANARY_SKIPPED =
       "updating without a canary, because this is a stack rollback, a replica already has the new"
-          + " spec, or the old tasks cannot serve the routes beside a canary";
+          + " spec, or the old tasks cannot serve the routes next to a canary";
 
   private final ServiceSlots view;
   private final PlacementCheck placement;

@@ -59,7 +59,7 @@ public final class Canaries {
         .filter(stable -> canShareRoutes(stable.spec(), spec));
   }
 
-  /** Returns whether tasks of the old spec can serve the new spec's routes beside a canary. */
+  /** Returns whether tasks of the old spec can serve the new spec's routes with a canary. */
   private static boolean canShareRoutes(ServiceSpec old, ServiceSpec spec) {
     return old.task().isolation().lease() == null
         && !VolumeUse.pinsVolumes(old)

@@ -120,7 +120,7 @@ public enum Rule {
   CANARY_SINGLETON(
       "a canary would be a second task of a singleton; remove 'canary' or 'singleton'"),
   CANARY_PINNED(
-      "a canary cannot run beside a task with a pinned volume, because both would write to the same"
+      "a canary cannot run with a pinned volume, because two tasks would then write to the same"
           + " files; remove 'canary'"),
   CANARY_HOST_PORT(
       "a canary would receive all connections to a host-mode port on its node; remove 'canary', or"
