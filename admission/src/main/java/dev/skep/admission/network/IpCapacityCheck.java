@@ -5,6 +5,7 @@ import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.Network.LoadBalancer;
 import dev.skep.api.model.ProxyService;
+import dev.skep.api.model.RolloutSpec;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.Mode;
@@ -58,7 +59,7 @@ public final class IpCapacityCheck {
     String describe() {
       List<String> parts = new ArrayList<>(List.of(tasks + " for tasks"));
       if (surgeTasks > 0) {
-        parts.add(surgeTasks + " for start-first updates");
+        parts.add(surgeTasks + " for start-first updates and canaries");
       }
       if (virtualIps > 0) {
         parts.add(virtualIps + " for virtual IPs");
@@ -169,11 +170,12 @@ public final class IpCapacityCheck {
   }
 
   private long surgeTasks(ServiceSpec spec) {
+    long canaries = spec.canary().map(RolloutSpec.Canary::replicas).orElse(0);
     if (spec.isJob() || spec.update().order() != UpdatePolicy.Order.START_FIRST) {
-      return 0;
+      return canaries;
     }
     int parallelism = spec.update().parallelism();
-    return parallelism == 0 ? tasks(spec) : Math.min(parallelism, tasks(spec));
+    return Math.max(canaries, parallelism == 0 ? tasks(spec) : Math.min(parallelism, tasks(spec)));
   }
 
   private Optional<Network> find(String name) {

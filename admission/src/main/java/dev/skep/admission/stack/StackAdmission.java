@@ -17,6 +17,7 @@ import dev.skep.api.Id;
 import dev.skep.api.model.RemovedStack;
 import dev.skep.api.model.Resource;
 import dev.skep.api.model.Service;
+import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.Stack;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
@@ -42,7 +43,7 @@ public final class StackAdmission {
    */
   public static AdmittedRequest rollback(
       ClusterState state, Request request, String name, OptionalLong targetRevision) {
-    TransactionBuilder tx = new TransactionBuilder(request, "stack rollback");
+    TransactionBuilder tx = new TransactionBuilder(request, ServiceRevision.Cause.STACK_ROLLBACK);
     Optional<RemovedStack> removed = StackRetention.findRestorable(state, name);
     if (removed.isEmpty()) {
       if (!exists(state, name)) {

@@ -1,6 +1,7 @@
 package dev.skep.agent.proxy;
 
 import dev.skep.api.Id;
+import dev.skep.api.wire.rest.UpdateCountsView.Responses;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -29,12 +30,15 @@ record WorkerProcessStats(Map<BackendName, BackendStats> backends) {
 
     /** Returns whether the serving tasks have caused errors, and have never sent a response. */
     boolean hasOnlyErrors() {
-      RouteCounts total =
+      Responses total =
           servers.values().stream()
               .filter(ServerStats::enabled)
-              .map(ServerStats::counts)
-              .reduce(RouteCounts.ZERO, (sum, each) -> sum.plusIncrease(RouteCounts.ZERO, each));
-      return total.errors() >= MIN_ERRORS && total.equals(new RouteCounts(0, 0, 0, 0, total.errors()));
+              .map(ServerStats::responses)
+              .reduce(Responses.NONE, Responses::plus);
+      // The backend's errors exclude the responses with status 5xx.
+      return total.errors() == total.requests()
+          && total.errors() >= MIN_ERRORS
+          && total.errors() <= counts.errors();
     }
   }
 
@@ -43,9 +47,18 @@ record WorkerProcessStats(Map<BackendName, BackendStats> backends) {
    *
    * @param enabled false if the server is in maintenance mode
    * @param requests the number of requests in progress, including WebSocket connections
-   * @param counts the valid responses of the task, and its errors
+   * @param weight the load-balancing weight
+   * @param responses the finished requests. The errors include those for which the proxy answered
+   *     with status 502, 503 or 504 itself.
+   * @param retries the number of failed attempts after which the proxy tried again
    */
-  record ServerStats(boolean enabled, long requests, RouteCounts counts) {}
+  record ServerStats(
+      boolean enabled, long requests, long weight, Responses responses, long retries) {
+    /** Creates a server that has the default weight and has finished no request. */
+    ServerStats(boolean enabled, long requests) {
+      this(enabled, requests, 1, Responses.NONE, 0);
+    }
+  }
 
   /**
    * Parses the response to {@link #COMMAND}. Lines with unknown names are ignored.
@@ -70,7 +83,12 @@ record WorkerProcessStats(Map<BackendName, BackendStats> backends) {
         servers.clear();
       } else {
         ServerStats server =
-            new ServerStats(!row.text("status").startsWith("MAINT"), row.number("scur"), row.counts());
+            new ServerStats(
+                !row.text("status").startsWith("MAINT"),
+                row.number("scur"),
+                row.number("uweight"),
+                row.responses(),
+                row.number("wretr") + row.number("wredis"));
         Id.tryParse(row.text("svname")).ifPresent(task -> servers.put(task, server));
       }
     }
@@ -96,6 +114,14 @@ record WorkerProcessStats(Map<BackendName, BackendStats> backends) {
       } catch (NumberFormatException e) {
         throw new IOException("invalid " + column + " in the response to 'show stat'", e);
       }
+    }
+
+    /** The status classes of a server include only the responses that it has sent itself. */
+    Responses responses() throws IOException {
+      RouteCounts counts = counts();
+      long errors = counts.status5xx() + counts.errors();
+      return new Responses(
+          counts.status2xx() + counts.status3xx() + counts.status4xx() + errors, errors);
     }
 
     RouteCounts counts() throws IOException {

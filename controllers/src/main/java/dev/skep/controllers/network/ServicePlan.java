@@ -1,6 +1,7 @@
 package dev.skep.controllers.network;
 
 import dev.skep.api.model.Network;
+import dev.skep.api.model.RolloutSpec;
 import dev.skep.api.model.Route;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
@@ -18,6 +19,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /** Accumulates the tasks of one service on one network. */
 final class ServicePlan {
@@ -67,7 +69,15 @@ final class ServicePlan {
                     ? List.of()
                     : ingressPorts(),
                 tasks(),
-                network.equals(Network.INGRESS) ? routedPorts() : List.of()));
+                network.equals(Network.INGRESS) ? routedPorts() : List.of(),
+                network.equals(Network.INGRESS) ? watchedUpdate() : null));
+  }
+
+  private NodeNetworks.@Nullable WatchedUpdate watchedUpdate() {
+    int percent = spec.canary().map(RolloutSpec.Canary::trafficPercent).orElse(0);
+    return service.hasWatchedUpdate()
+        ? new NodeNetworks.WatchedUpdate(service.rollout(), percent)
+        : null;
   }
 
   private List<String> aliases(String network) {

@@ -7,9 +7,11 @@ import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.images.ImagePinning;
 import dev.skep.admission.images.ResolveImageMode;
 import dev.skep.admission.images.ResolvedImage;
+import dev.skep.admission.service.RolloutAdmission;
 import dev.skep.admission.service.ServiceAdmission;
 import dev.skep.admission.service.ServiceEdit;
 import dev.skep.admission.stack.StackAdmission;
+import dev.skep.agent.proxy.ProxyTraffic;
 import dev.skep.api.Id;
 import dev.skep.api.intent.Problem;
 import dev.skep.api.model.Service;
@@ -19,6 +21,7 @@ import dev.skep.api.value.ImageName;
 import dev.skep.api.value.Kind;
 import dev.skep.api.wire.rest.ChangeReport;
 import dev.skep.api.wire.rest.ServiceView;
+import dev.skep.api.wire.rest.UpdateCountsView;
 import dev.skep.manifests.flags.InvalidFlagException;
 import dev.skep.manifests.flags.ServiceChange;
 import dev.skep.manifests.support.ServiceWarnings;
@@ -180,6 +183,20 @@ public final class ServiceOperations {
             change.cluster().store(),
             (state, request) -> ServiceAdmission.rollback(state, request, ref))
         .thenCompose(rollback -> change.commit(change.forManaged(Kind.SERVICE, ref, rollback)));
+  }
+
+  /** Promotes a service's canary, so that its update continues. */
+  public CompletionStage<ChangeReport> promote(String ref) {
+    ChangeRequest change = authorizer.changeStacks();
+    return change.commit(
+        change.forManaged(
+            Kind.SERVICE, ref, (state, request) -> RolloutAdmission.promote(state, request, ref)));
+  }
+
+  /** Returns the responses that this node's proxy has counted for the updates in progress. */
+  public UpdateCountsView localUpdateCounts() {
+    Optional<ProxyTraffic> traffic = authorizer.node(Permission.NODE_READ).traffic();
+    return new UpdateCountsView(traffic.map(ProxyTraffic::updates).orElse(List.of()));
   }
 
   /** Removes a service. Its tasks stop afterward. */

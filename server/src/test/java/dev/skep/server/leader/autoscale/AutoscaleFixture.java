@@ -12,6 +12,7 @@ import dev.skep.api.store.InMemoryStore;
 import dev.skep.api.store.Store;
 import dev.skep.api.value.TaskState;
 import dev.skep.api.wire.rest.RequestCountsView;
+import dev.skep.api.wire.rest.UpdateCountsView;
 import dev.skep.api.wire.rest.UsageView;
 import dev.skep.controllers.autoscale.AutoscalePlanner;
 import dev.skep.server.cluster.pki.ClusterKey;
@@ -47,6 +48,11 @@ final class AutoscaleFixture {
     boolean reachable = true;
     double cores;
     long requests;
+
+    @Override
+    public CompletionStage<UpdateCountsView> updates(Id id) {
+      return CompletableFuture.completedStage(new UpdateCountsView(List.of()));
+    }
 
     @Override
     public CompletionStage<UsageView.Node> usage(Id id) {
