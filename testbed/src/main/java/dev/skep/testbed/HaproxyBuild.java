@@ -10,11 +10,8 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 
-/** The versions of HAProxy that tests can run directly on this machine. */
-public enum HaproxyBuild {
-  /** The latest version from Debian sid, which runs with its own libraries. */
-  NEWEST;
-
+/** The latest HAProxy from Debian sid, which runs with its own libraries. Debian 12's is too old. */
+public final class HaproxyBuild {
   /** Libraries that are not listed come with the installed package. */
   private static final SidPackages PACKAGES =
       new SidPackages(
@@ -51,16 +48,14 @@ public enum HaproxyBuild {
       tar -c --sort=name --mtime=@0 --owner=0 --group=0 --numeric-owner -f ../layer.tar bin opt
       """;
 
-  public static List<HaproxyBuild> configured() {
-    return List.of(NEWEST);
-  }
+  private HaproxyBuild() {}
 
   /**
    * Returns the executable, downloading it if necessary.
    *
    * @param directory a temporary directory for scripts
    */
-  public Path executable(Path directory) throws IOException {
+  public static Path executable(Path directory) throws IOException {
     Prerequisites.ensureForProxy();
     Path launcher = directory.resolve("haproxy");
     Files.writeString(launcher, LAUNCHER.formatted(packages(directory)));

@@ -39,7 +39,7 @@ class HangDetectorIT {
 
   @BeforeEach
   void start() throws IOException {
-    proxy = new LocalProxy(HaproxyBuild.configured().getLast(), directory);
+    proxy = new LocalProxy(directory);
     Route route = Route.of(HOST, proxy.port()).withTls(Route.Tls.NONE);
     proxy.start(new ProxyUpdate(config(host("", entry(route))), List.of()), Backend.State.SERVING);
     master = ProcessHandle.of(proxy.pid(LocalProxy.TASK.id()).orElseThrow()).orElseThrow();

@@ -98,10 +98,10 @@ final class LocalProxy implements ProxyHost, ProxyTasks, AutoCloseable {
   private long revision;
   private NodeNetworks networks = new NodeNetworks(0, 0, List.of());
 
-  LocalProxy(HaproxyBuild build, Path temporary) throws IOException {
+  LocalProxy(Path temporary) throws IOException {
     Prerequisites.requireRoot("setting the owner of the proxy's files");
     this.temporary = temporary;
-    this.executable = build.executable(temporary);
+    this.executable = HaproxyBuild.executable(temporary);
     for (int task = 1; task <= 2; task++) {
       InetAddress host = InetAddress.ofLiteral(ProxyFixtures.address(task));
       HttpServer server = HttpServer.create(new InetSocketAddress(host, task == 1 ? 0 : port()), 0);

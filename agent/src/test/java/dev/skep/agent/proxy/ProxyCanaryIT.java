@@ -24,6 +24,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Predicate;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -34,10 +35,9 @@ class ProxyCanaryIT {
 
   @TempDir Path directory;
 
-  @ParameterizedTest
-  @MethodSource("dev.skep.testbed.HaproxyBuild#configured")
-  void shareAndCountsSurviveAReloadAndEndWithTheCanary(HaproxyBuild build) throws IOException {
-    try (LocalProxy proxy = new LocalProxy(build, directory)) {
+  @Test
+  void shareAndCountsSurviveAReloadAndEndWithTheCanary() throws IOException {
+    try (LocalProxy proxy = new LocalProxy(directory)) {
       proxy.start(new ProxyUpdate(routes(proxy, Duration.ofSeconds(30)), List.of()), SERVING);
       setCanary(proxy, 10, SERVING, CANARY);
       assertThat(canaryRequests(proxy, 100)).isBetween(9, 11);
@@ -64,10 +64,9 @@ class ProxyCanaryIT {
     }
   }
 
-  @ParameterizedTest
-  @MethodSource("dev.skep.testbed.HaproxyBuild#configured")
-  void errorsOfTheProxyCountForTheTask(HaproxyBuild build) throws IOException {
-    try (LocalProxy proxy = new LocalProxy(build, directory)) {
+  @Test
+  void errorsOfTheProxyCountForTheTask() throws IOException {
+    try (LocalProxy proxy = new LocalProxy(directory)) {
       proxy.start(new ProxyUpdate(routes(proxy, Duration.ofSeconds(2)), List.of()), SERVING);
       setCanary(proxy, 10, DRAINING, CANARY);
 

@@ -27,6 +27,7 @@ import java.time.Duration;
 import java.util.Base64;
 import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -43,10 +44,9 @@ class ProxyRoutingIT {
 
   @TempDir Path directory;
 
-  @ParameterizedTest
-  @MethodSource("dev.skep.testbed.HaproxyBuild#configured")
-  void servesRoutes(HaproxyBuild build) throws IOException {
-    try (LocalProxy proxy = new LocalProxy(build, directory)) {
+  @Test
+  void servesRoutes() throws IOException {
+    try (LocalProxy proxy = new LocalProxy(directory)) {
       ProxyConfig config = routes(proxy.port());
       proxy.start(new ProxyUpdate(config, List.of(certificate())), SERVING);
       assertThat(proxy.log()).doesNotContain("WARNING");

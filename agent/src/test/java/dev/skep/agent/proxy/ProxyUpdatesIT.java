@@ -27,6 +27,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -37,10 +38,9 @@ class ProxyUpdatesIT {
 
   @TempDir Path directory;
 
-  @ParameterizedTest
-  @MethodSource("dev.skep.testbed.HaproxyBuild#configured")
-  void drainsCurrentAndOldWorkers(HaproxyBuild build) throws IOException {
-    try (LocalProxy proxy = new LocalProxy(build, directory)) {
+  @Test
+  void drainsCurrentAndOldWorkers() throws IOException {
+    try (LocalProxy proxy = new LocalProxy(directory)) {
       proxy.start(new ProxyUpdate(routes(proxy, 0), List.of()), SERVING, STARTING);
       try (ProxyConnection first = connect(proxy);
           ProxyConnection second = connect(proxy);
@@ -81,10 +81,9 @@ class ProxyUpdatesIT {
     }
   }
 
-  @ParameterizedTest
-  @MethodSource("dev.skep.testbed.HaproxyBuild#configured")
-  void forwardsAnEventBeforeTheResponseHasEnded(HaproxyBuild build) throws IOException {
-    try (LocalProxy proxy = new LocalProxy(build, directory)) {
+  @Test
+  void forwardsAnEventBeforeTheResponseHasEnded() throws IOException {
+    try (LocalProxy proxy = new LocalProxy(directory)) {
       proxy.start(new ProxyUpdate(routes(proxy, 0), List.of()), SERVING);
       try (ProxyConnection connection = connect(proxy)) {
         assertThat(connection.get(HOST, "/events").header("transfer-encoding"))
@@ -107,12 +106,11 @@ class ProxyUpdatesIT {
     assertThat(peers).hasSizeLessThan(10);
   }
 
-  @ParameterizedTest
-  @MethodSource("dev.skep.testbed.HaproxyBuild#configured")
-  void losesNoRequestDuringReloadsAndTaskChanges(HaproxyBuild build) throws Exception {
+  @Test
+  void losesNoRequestDuringReloadsAndTaskChanges() throws Exception {
     AtomicBoolean done = new AtomicBoolean();
     try (ExecutorService clients = Executors.newVirtualThreadPerTaskExecutor();
-        LocalProxy proxy = new LocalProxy(build, directory)) {
+        LocalProxy proxy = new LocalProxy(directory)) {
       proxy.start(new ProxyUpdate(routes(proxy, 0), List.of()), SERVING, STARTING);
       Future<Integer> gets = clients.submit(() -> sendUntil(done, proxy, "GET"));
       Future<Integer> posts = clients.submit(() -> sendUntil(done, proxy, "POST"));
@@ -147,10 +145,9 @@ class ProxyUpdatesIT {
     return sent;
   }
 
-  @ParameterizedTest
-  @MethodSource("dev.skep.testbed.HaproxyBuild#configured")
-  void keepsPreviousConfigurationIfCheckFails(HaproxyBuild build) throws IOException {
-    try (LocalProxy proxy = new LocalProxy(build, directory)) {
+  @Test
+  void keepsPreviousConfigurationIfCheckFails() throws IOException {
+    try (LocalProxy proxy = new LocalProxy(directory)) {
       assertThat(proxy.directory()).doesNotExist();
       assertThat(proxy.manager().isIdle()).isTrue();
       proxy.start(new ProxyUpdate(routes(proxy, 0), List.of()), SERVING, STARTING);

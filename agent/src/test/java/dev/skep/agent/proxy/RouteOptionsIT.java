@@ -42,7 +42,7 @@ class RouteOptionsIT {
 
   @BeforeEach
   void createProxy() throws IOException {
-    proxy = new LocalProxy(HaproxyBuild.NEWEST, directory);
+    proxy = new LocalProxy(directory);
     route = Route.of(HOST, proxy.port()).withTls(Route.Tls.NONE);
   }
 

@@ -20,6 +20,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -30,10 +31,9 @@ class WildcardHostsIT {
 
   @TempDir Path directory;
 
-  @ParameterizedTest
-  @MethodSource("dev.skep.testbed.HaproxyBuild#configured")
-  void wildcardServesOneLevelOfTheHostsWithoutRoutes(HaproxyBuild build) throws IOException {
-    try (LocalProxy proxy = new LocalProxy(build, directory)) {
+  @Test
+  void wildcardServesOneLevelOfTheHostsWithoutRoutes() throws IOException {
+    try (LocalProxy proxy = new LocalProxy(directory)) {
       Route plain = Route.of("*.plain.test", proxy.port()).withTls(Route.Tls.NONE);
       Route secure = Route.of("*.tls.test", proxy.port());
       Route own = secure.withTlsCertificate(Route.secret("a")).withTlsKey(Route.secret("b"));
