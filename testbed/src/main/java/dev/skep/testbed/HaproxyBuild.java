@@ -1,16 +1,18 @@
 package dev.skep.testbed;
 
-import dev.skep.testbed.process.TestBedException;
 import dev.skep.testbed.image.Layer;
 import dev.skep.testbed.process.Command;
 import dev.skep.testbed.process.Prerequisites;
+import dev.skep.testbed.process.TestBedException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 
-/** The latest HAProxy from Debian sid, which runs with its own libraries. Debian 12's is too old. */
+/**
+ * The latest HAProxy from Debian sid, which runs with its own libraries. Debian 12's is too old.
+ */
 public final class HaproxyBuild {
   /** Libraries that are not listed come with the installed package. */
   private static final SidPackages PACKAGES =

@@ -1,7 +1,5 @@
 package dev.skep.agent.docker;
 
-import java.util.stream.Collectors;
-import java.util.ArrayList;
 import static dev.skep.agent.docker.EngineModel.orEmpty;
 import static dev.skep.agent.docker.EngineModel.orZero;
 
@@ -11,10 +9,12 @@ import dev.skep.agent.docker.VolumeListing.Entry;
 import dev.skep.agent.runtime.RuntimeFailure;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * Protects volumes from a prune with one running container that mounts all of them.

@@ -1,9 +1,9 @@
 package dev.skep.agent.proxy;
 
-import java.util.Locale;
 import dev.skep.api.Id;
 import dev.skep.api.model.Route;
 import dev.skep.api.wire.agent.ProxyConfig;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;

@@ -1,6 +1,5 @@
 package dev.skep.agent.proxy;
 
-import org.jspecify.annotations.Nullable;
 import dev.skep.api.model.Route;
 import dev.skep.api.value.Cidr;
 import dev.skep.api.value.PasswordFile;
@@ -10,6 +9,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /** Renders the backend of one valid route, without servers. */
 final class BackendSection {

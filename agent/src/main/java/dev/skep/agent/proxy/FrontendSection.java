@@ -230,6 +230,7 @@ record FrontendSection(
             BackendName.Transport.DIRECT.suffix(),
             clientTimeouts.isEmpty()
                 ? ""
-                : "  http-request set-timeout client %1$s if { %1$s -m found }\n".formatted(timeout));
+                : "  http-request set-timeout client %1$s if { %1$s -m found }\n"
+                    .formatted(timeout));
   }
 }

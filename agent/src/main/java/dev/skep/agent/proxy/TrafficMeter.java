@@ -1,6 +1,5 @@
 package dev.skep.agent.proxy;
 
-import java.util.stream.Stream;
 import dev.skep.api.Id;
 import dev.skep.api.wire.agent.NodeNetworks;
 import dev.skep.api.wire.agent.ProxyConfig;
@@ -13,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Adds up the counters of all worker processes, each of which starts at zero. Thread-safe. */
 final class TrafficMeter {
@@ -85,8 +85,8 @@ final class TrafficMeter {
   }
 
   /**
-   * Returns the sorted names of the routes whose current backend has had only errors in a
-   * worker process, and no success in any other.
+   * Returns the sorted names of the routes whose current backend has had only errors in a worker
+   * process, and no success in any other.
    */
   synchronized List<String> invalidRoutes() {
     List<WorkerProcessStats> workers =

@@ -1,19 +1,16 @@
 package dev.skep.agent.docker;
 
-import org.junit.jupiter.api.Tag;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import java.util.concurrent.TimeUnit;
-import dev.skep.agent.runtime.ContainerRunner;
-import java.util.Map;
 import static dev.skep.agent.Tasks.file;
 import static dev.skep.agent.Tasks.fullAssignment;
 import static dev.skep.agent.Tasks.incrementalAssignment;
 import static dev.skep.agent.Tasks.payload;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.skep.agent.AssignmentCache;
 import dev.skep.agent.Tasks;
+import dev.skep.agent.runtime.ContainerRunner;
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.api.Bytes;
 import dev.skep.api.model.ContainerSpec.Mount;
@@ -32,13 +29,16 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 

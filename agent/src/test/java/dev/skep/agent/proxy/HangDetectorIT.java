@@ -11,7 +11,6 @@ import dev.skep.api.model.ProxyService;
 import dev.skep.api.model.Route;
 import dev.skep.api.wire.agent.NodeNetworks.Backend;
 import dev.skep.api.wire.agent.SessionMessage.ProxyUpdate;
-import dev.skep.testbed.HaproxyBuild;
 import dev.skep.testbed.process.Command;
 import java.io.IOException;
 import java.net.StandardProtocolFamily;

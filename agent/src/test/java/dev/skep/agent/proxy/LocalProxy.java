@@ -1,7 +1,5 @@
 package dev.skep.agent.proxy;
 
-import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.Queue;
 import static org.awaitility.Awaitility.await;
 
 import com.sun.net.httpserver.HttpExchange;

@@ -18,7 +18,6 @@ import dev.skep.api.wire.agent.ProxyConfig;
 import dev.skep.api.wire.agent.SessionMessage.ProxyUpdate;
 import dev.skep.api.wire.rest.UpdateCountsView;
 import dev.skep.api.wire.rest.UpdateCountsView.Responses;
-import dev.skep.testbed.HaproxyBuild;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -26,8 +25,6 @@ import java.util.List;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
 
 /** Checks the share and the counts of a canary with a real HAProxy. Task 2 is the canary. */
 class ProxyCanaryIT {

@@ -16,7 +16,6 @@ import dev.skep.api.value.PasswordFile;
 import dev.skep.api.wire.agent.ProxyConfig;
 import dev.skep.api.wire.agent.SessionMessage;
 import dev.skep.api.wire.agent.SessionMessage.ProxyUpdate;
-import dev.skep.testbed.HaproxyBuild;
 import dev.skep.testbed.process.Command;
 import dev.skep.testbed.process.ExecResult;
 import java.io.IOException;
@@ -29,8 +28,6 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
 
 /** Sends requests through the rendered configuration. */
 class ProxyRoutingIT {

@@ -17,7 +17,6 @@ import dev.skep.api.model.Route;
 import dev.skep.api.wire.agent.ProxyConfig;
 import dev.skep.api.wire.agent.SessionMessage;
 import dev.skep.api.wire.agent.SessionMessage.ProxyUpdate;
-import dev.skep.testbed.HaproxyBuild;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.HashSet;
@@ -29,8 +28,6 @@ import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
 
 /** Changes tasks and routes while a real HAProxy serves requests. */
 class ProxyUpdatesIT {

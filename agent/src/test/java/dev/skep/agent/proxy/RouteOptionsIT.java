@@ -15,7 +15,6 @@ import dev.skep.api.model.ProxyService;
 import dev.skep.api.model.Route;
 import dev.skep.api.wire.agent.ProxyConfig;
 import dev.skep.api.wire.agent.SessionMessage.ProxyUpdate;
-import dev.skep.testbed.HaproxyBuild;
 import dev.skep.testbed.process.Command;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -12,7 +12,6 @@ import dev.skep.api.wire.agent.NodeNetworks.Backend;
 import dev.skep.api.wire.agent.ProxyConfig.VirtualHost;
 import dev.skep.api.wire.agent.SessionMessage.Payload;
 import dev.skep.api.wire.agent.SessionMessage.ProxyUpdate;
-import dev.skep.testbed.HaproxyBuild;
 import dev.skep.testbed.process.Command;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -22,8 +21,6 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
 
 /** Tests which routes and certificates HAProxy selects if a cluster has wildcard hosts. */
 class WildcardHostsIT {

@@ -54,7 +54,8 @@ public record Ingress(Metadata meta, Spec spec) implements Resource, IngressBuil
 
     /** The settings of a cluster that has no Ingress. */
     public static final Spec DEFAULTS =
-        new Spec("haproxy:3.2", List.of(), 80, 443, List.of(), List.of(), false, Acme.DEFAULTS, false);
+        new Spec(
+            "haproxy:3.2", List.of(), 80, 443, List.of(), List.of(), false, Acme.DEFAULTS, false);
 
     public Spec {
       constraints = Immutable.list(constraints);

@@ -74,7 +74,8 @@ public record NodeNetworkStatus(
 
   /** Returns the status of a node that has the given MTU, in bytes, and nothing else to report. */
   public static NodeNetworkStatus healthy(int mtu) {
-    return new NodeNetworkStatus(mtu, List.of(), "", "", List.of(), List.of(), List.of(), List.of());
+    return new NodeNetworkStatus(
+        mtu, List.of(), "", "", List.of(), List.of(), List.of(), List.of());
   }
 
   /**

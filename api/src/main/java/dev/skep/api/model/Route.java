@@ -1,11 +1,11 @@
 package dev.skep.api.model;
 
-import java.util.Map;
 import dev.skep.api.Withers;
 import dev.skep.api.model.ContainerSpec.FileReference;
 import dev.skep.api.value.Immutable;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;

@@ -99,7 +99,8 @@ public final class Failovers {
         .or(() ->
             findReplacedCompanion(state, group)
                 .filter(_ ->
-                    group.stream().allMatch(it -> LastBackup.offNode(state, it.name()).isPresent())));
+                    group.stream()
+                        .allMatch(it -> LastBackup.offNode(state, it.name()).isPresent())));
   }
 
   /** Returns the reason if a volume that the services use with a group is bound to another node. */

@@ -186,7 +186,8 @@ public final class BackupController implements Controller<Id, BackupController.V
 
   /**
    * Records a failure for each hold that has expired or whose volume is unavailable, which then
-   * makes it eligible for release. The hold would otherwise keep the tasks stopped after a failover.
+   * makes it eligible for release. The hold would otherwise keep the tasks stopped after a
+   * failover.
    */
   private static ScheduledBackup expireHolds(
       ClusterState state, ScheduledBackup backup, Instant now) {

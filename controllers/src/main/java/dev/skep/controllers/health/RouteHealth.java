@@ -1,7 +1,5 @@
 package dev.skep.controllers.health;
 
-import dev.skep.api.model.NodeNetworkStatus;
-import java.util.Locale;
 import static dev.skep.controllers.health.RouteCondition.degraded;
 import static dev.skep.controllers.health.RouteCondition.failed;
 import static dev.skep.controllers.health.RouteCondition.pending;
@@ -10,6 +8,7 @@ import dev.skep.api.Bytes;
 import dev.skep.api.Id;
 import dev.skep.api.model.ContainerSpec.FileReference;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.NodeNetworkStatus;
 import dev.skep.api.model.Route;
 import dev.skep.api.model.RouteCertificate;
 import dev.skep.api.model.RouteCertificate.Failure;
@@ -27,6 +26,7 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;

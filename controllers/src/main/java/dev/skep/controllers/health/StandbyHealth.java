@@ -1,6 +1,5 @@
 package dev.skep.controllers.health;
 
-import dev.skep.api.state.VolumeMoves;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
@@ -9,6 +8,7 @@ import dev.skep.api.model.Standby;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Standbys;
+import dev.skep.api.state.VolumeMoves;
 import dev.skep.api.wire.rest.HealthView;
 import dev.skep.controllers.placement.Constraint;
 import dev.skep.controllers.placement.FailoverTargets;

@@ -1,6 +1,5 @@
 package dev.skep.controllers.volume;
 
-import dev.skep.api.model.SavedSnapshot;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.Id;
@@ -8,6 +7,7 @@ import dev.skep.api.model.DivergedCopy;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
+import dev.skep.api.model.SavedSnapshot;
 import dev.skep.api.model.Standby;
 import dev.skep.api.model.StandbySpec;
 import dev.skep.api.model.Volume;

@@ -132,7 +132,9 @@ class RouteApplicationsIT {
     assertThat(routes.status("https://cookie.internal")).contains("ready");
 
     Path stack = cluster.host(1).directory().resolve("app.yml");
-    routes.apply("app", read(stack).replace("port: 8443}", "port: 8443, protocol: https}")).orThrow();
+    routes
+        .apply("app", read(stack).replace("port: 8443}", "port: 8443, protocol: https}"))
+        .orThrow();
 
     cluster.await("the route to be ready", () -> routes.status(url).contains("ready"));
     routes.awaitOnAllNodes(url, _ -> true);

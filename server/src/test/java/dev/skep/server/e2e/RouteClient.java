@@ -1,6 +1,5 @@
 package dev.skep.server.e2e;
 
-import io.vertx.core.http.HttpMethod;
 import dev.skep.testbed.Host;
 import io.vertx.core.Future;
 import io.vertx.core.MultiMap;

@@ -1,6 +1,5 @@
 package dev.skep.server.e2e;
 
-import io.vertx.core.http.HttpMethod;
 import static dev.skep.server.e2e.RouteFixture.CHAT;
 import static dev.skep.server.e2e.RouteFixture.SHOP;
 
@@ -11,6 +10,7 @@ import dev.skep.testbed.process.Command;
 import dev.skep.testbed.process.Prerequisites;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
+import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpVersion;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -221,7 +221,11 @@ public final class RoutesBenchmark {
   }
 
   private static void sendNext(
-      RouteClient client, HttpMethod method, String url, AtomicInteger remaining, Promise<Void> done) {
+      RouteClient client,
+      HttpMethod method,
+      String url,
+      AtomicInteger remaining,
+      Promise<Void> done) {
     if (remaining.getAndDecrement() <= 0) {
       done.complete();
       return;

@@ -1,8 +1,5 @@
 package dev.skep.api.validation.rules;
 
-import java.util.Locale;
-import java.util.HashSet;
-import java.util.Set;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.Route;
 import dev.skep.api.model.ServiceSpec;
@@ -11,8 +8,11 @@ import java.net.InetAddress;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;

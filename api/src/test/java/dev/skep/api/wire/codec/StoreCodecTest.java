@@ -448,7 +448,8 @@ class StoreCodecTest {
             new SessionMessage.ProxyUpdate(
                 new ProxyConfig(443, List.of(), List.of(), false, "", List.of(), false), List.of()),
             new SessionMessage.ProxyUpdate(
-                new ProxyConfig(8443, List.of("::1"), List.of("10.0.0.1"), true, "thumbprint", hosts, true),
+                new ProxyConfig(
+                    8443, List.of("::1"), List.of("10.0.0.1"), true, "thumbprint", hosts, true),
                 List.of(new SessionMessage.Payload("digest", Bytes.utf8("pem")))))) {
       assertThat(SessionCodec.decode(SessionCodec.encode(update))).isEqualTo(update);
     }

@@ -1,12 +1,12 @@
 package dev.skep.server.leader.backup;
 
-import dev.skep.api.state.Change;
 import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.admission.volume.BackupAdmission;
 import dev.skep.api.Id;
 import dev.skep.api.model.SavedSnapshot;
 import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.ScheduledBackup.Result;
+import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
 import dev.skep.controllers.backup.BackupObservation;
 import dev.skep.controllers.backup.BackupObservation.VolumeStatus;

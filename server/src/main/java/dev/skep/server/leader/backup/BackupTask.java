@@ -69,6 +69,12 @@ public final class BackupTask implements LeaderTask<Id> {
         .flatMap(backup -> backup.restore(operation))
         .<Activity>map(restore -> new RestoreActivity(context, connector, restore))
         .orElseGet(() ->
-            new BackupActivity(context, new NodeConnections(connector), captures, reservations, manager, operation));
+            new BackupActivity(
+                context,
+                new NodeConnections(connector),
+                captures,
+                reservations,
+                manager,
+                operation));
   }
 }

@@ -1,9 +1,9 @@
 package dev.skep.server.leader.backup;
 
 import dev.skep.agent.runtime.VolumeStore;
+import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.state.Change;
-import dev.skep.api.Id;
 import dev.skep.server.leader.volume.NodeVolumes;
 import java.util.Map;
 import java.util.WeakHashMap;

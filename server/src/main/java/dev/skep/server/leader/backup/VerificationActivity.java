@@ -1,10 +1,10 @@
 package dev.skep.server.leader.backup;
 
-import dev.skep.api.state.Change;
 import dev.skep.admission.volume.BackupAdmission;
 import dev.skep.api.Id;
 import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.Verification;
+import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
 import dev.skep.controllers.backup.VerificationPlanner;
 import dev.skep.controllers.backup.VerificationPlanner.Step;

@@ -1,7 +1,6 @@
 package dev.skep.server.ops.logs;
 
 import dev.skep.api.model.ProxyService;
-import java.util.regex.Pattern;
 import io.vertx.core.buffer.Buffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
@@ -9,6 +8,7 @@ import java.util.Arrays;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Queue;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -123,7 +123,8 @@ final class LogDecoder {
   Optional<LogLine> next() {
     while (lines.isEmpty() && (framed ? decodeFrame() : decodeRaw(false))) {
       if (ProxyService.isProxy(task.name())) {
-        lines.removeIf(line -> line.error() && RELOAD_NOTICE.matcher(line.text().toString()).find());
+        lines.removeIf(
+            line -> line.error() && RELOAD_NOTICE.matcher(line.text().toString()).find());
       }
     }
     return Optional.ofNullable(lines.poll());
