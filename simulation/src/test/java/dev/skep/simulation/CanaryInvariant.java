@@ -8,7 +8,6 @@ import dev.skep.api.model.Task;
 import dev.skep.api.model.UpdateStatus;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
-import io.atomix.primitive.service.Commit;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Objects;

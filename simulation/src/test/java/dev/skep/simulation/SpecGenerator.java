@@ -232,6 +232,7 @@ final class SpecGenerator {
         List.of(),
         null,
         null,
+        null,
         null);
   }
 
