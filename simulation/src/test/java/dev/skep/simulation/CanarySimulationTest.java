@@ -1,5 +1,6 @@
 package dev.skep.simulation;
 
+import java.util.Optional;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.admission.decision.AdmittedRequest;
@@ -199,10 +200,10 @@ class CanarySimulationTest implements FeatureSimulation {
         assertThat(canaries).as("a failed canary gets no requests").isEmpty();
         return;
       }
-      Update before = counts.get(node);
-      boolean continues = before != null && before.rollout() == web.rollout();
-      Responses updated = continues ? before.updated() : Responses.NONE;
-      Responses old = continues ? before.concurrent() : Responses.NONE;
+      Optional<Update> before =
+          Optional.ofNullable(counts.get(node)).filter(it -> it.rollout() == web.rollout());
+      Responses updated = before.map(Update::updated).orElse(Responses.NONE);
+      Responses old = before.map(Update::concurrent).orElse(Responses.NONE);
       for (int i = 0; i < REQUESTS_PER_ROUND && !replicas.isEmpty(); i++) {
         Backend task =
             world

@@ -1,5 +1,6 @@
 package dev.skep.server.e2e;
 
+import java.util.Objects;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.server.e2e.RouteClient.RouteReply;
@@ -118,7 +119,7 @@ class AcmeChallengesIT {
     IMAGES.putAll(ExampleImages.ROUTES.publish(cluster.bed(), packages));
     IMAGES.putAll(ExampleImages.DNS.publish(cluster.bed(), packages));
     cluster.setMissedHeartbeats(RealCluster.LENIENT_MISSED_HEARTBEATS);
-    String knot = IMAGES.get("KNOT_IMAGE");
+    String knot = Objects.requireNonNull(IMAGES.get("KNOT_IMAGE"));
     outside = cluster.bed().registry().orElseThrow().host();
     String cdn = outside.address();
     String names = "127.0.0.1 ns.example.com\n" + cdn + " shop.cdn.example.com";

@@ -146,7 +146,6 @@ class RouteApplicationsIT {
     try (ExecutorService clients = Executors.newVirtualThreadPerTaskExecutor()) {
       for (int round = 1; round <= KILLS; round++) {
         awaitAllTasks();
-        System.out.println("START " + java.time.Instant.now());
         List<Future<ExecResult>> results = new ArrayList<>();
         for (int kind = 0; kind < POSTS.size(); kind++) {
           Host node = cluster.host(1 + (round + kind) % 3);
@@ -159,17 +158,13 @@ class RouteApplicationsIT {
         int total = round * inFlight;
         cluster.await("all requests to arrive", () -> deliveries().size() >= total);
 
-        System.out.println("ARRIVED " + java.time.Instant.now());
         killTask(round);
-        System.out.println("KILLED " + java.time.Instant.now());
         Files.createFile(shared.resolve("finish-" + round));
 
         for (Future<ExecResult> result : results) {
           String statuses = result.get().orThrow().stderr();
           assertThat(statuses.lines().distinct())
-              .as(
-                  "round %d, kind %d: %s",
-                  round, results.indexOf(result), statuses.lines().toList())
+              .as("round %d: %s", round, statuses.lines().toList())
               .containsExactlyInAnyOrder("200", "502");
         }
         assertThat(deliveries()).hasSize(total).doesNotHaveDuplicates();
