@@ -5947,9 +5947,6 @@ components:
           type: integer
           format: int32
           description: The exit code of the container's last run.
-        canary:
-          type: boolean
-          description: Whether the task is a canary, which runs in addition to the replicas.
         upToDate:
           type: boolean
           description: Whether the task matches the service's current spec.
@@ -5962,6 +5959,9 @@ components:
           description: >-
             Whether the engine rejected the service's configuration, so that a replacement task would fail in the same
             way; false for transient errors.
+        canary:
+          type: boolean
+          description: Whether the task is a canary, which runs in addition to the replicas.
     ExecRequest:
       type: object
       description: A request to run an additional command in a task's container.

@@ -46,6 +46,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class RouteAccessTest {
   private static final String CANARY = "canary";
+
+  /** Matches a canary value, but not the field of a task that has the same name. */
+  private static final String CANARY_VALUE = CANARY + "(?!\":)";
   private static final Access OTHER_DEPLOYER = Access.deployer(List.of("other"), Grant.values());
   private static final List<String> ROLES =
       List.of("anyone", "viewer", "any-deployer", "deployer", "admin");
@@ -227,8 +230,8 @@ class RouteAccessTest {
     // Base64 aligns with the canary, because it is at the start of each secret and config.
     assertThat(check(as, allowed, request, body))
         .as("%s for %s", request, as)
-        .doesNotContain(
-            CANARY, Base64.getEncoder().encodeToString(CANARY.getBytes(UTF_8)), "SWMTKN");
+        .doesNotContainPattern(CANARY_VALUE)
+        .doesNotContain(Base64.getEncoder().encodeToString(CANARY.getBytes(UTF_8)), "SWMTKN");
   }
 
   /** Checks that a denial or a write was recorded. The cluster port records anonymous clients. */
@@ -377,7 +380,7 @@ class RouteAccessTest {
               return done.future();
             });
 
-    assertThat(watch.body()).contains("shop_web").doesNotContain(CANARY);
+    assertThat(watch.body()).contains("shop_web").doesNotContainPattern(CANARY_VALUE);
   }
 
   @ParameterizedTest
