@@ -32,7 +32,7 @@ final class BackendSection {
       """;
 
   /**
-   * If a reused connection fails, HAProxy tells the client that a repetition is safe. A request
+   * If a reused connection fails, HAProxy signals to the client that a repetition is safe. A request
    * that is not idempotent (RFC 9110, section 9.2.2) therefore gets pools that no other request
    * has, and so a new connection. It is retried only while no connection has been established.
    */

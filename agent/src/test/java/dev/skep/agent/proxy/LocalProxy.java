@@ -140,7 +140,7 @@ final class LocalProxy implements ProxyHost, ProxyTasks, AutoCloseable {
     }
   }
 
-  /** Sends 200 headers, and a text that is larger than the proxy's buffer. */
+  /** Sends 200 headers, and a body that is larger than the proxy's buffer. */
   private static void page(HttpExchange exchange) throws IOException {
     try (exchange) {
       byte[] text = "text ".repeat(20_000).getBytes(StandardCharsets.US_ASCII);

@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
  * @param tlsKey the secret with the PEM private key of that certificate, or null
  * @param idempotent whether the service tolerates a repetition of any request, whatever its method
  * @param sticky what keeps a client on one task, or null if each request is balanced
- * @param hsts whether responses tell browsers to use only HTTPS for the host (RFC 6797)
+ * @param hsts whether responses instruct browsers to use only HTTPS for the host (RFC 6797)
  * @param responseHeaders the headers that the proxy sets in each response, by name. An empty value
  *     removes the header.
  * @param compress whether the proxy compresses text responses
@@ -186,7 +186,7 @@ public record Route(
     HTTPS
   }
 
-  /** What identifies the client of a sticky session. Every node selects the same task for it. */
+  /** The identity of a sticky client. Every node selects the same task for it. */
   public enum Sticky {
     /** A cookie that the proxy sets. */
     COOKIE,

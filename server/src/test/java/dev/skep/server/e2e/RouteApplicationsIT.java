@@ -165,14 +165,17 @@ class RouteApplicationsIT {
           String statuses = result.get().orThrow().stderr();
           assertThat(statuses.lines().distinct())
               .as("round %d: %s", round, statuses.lines().toList())
-              .containsExactlyInAnyOrder("200", "502");
+              .contains("200")
+              .hasSizeGreaterThan(1)
+              // The proxy waits for its timeout if the packet that closes a connection is lost.
+              .isSubsetOf("200", "502", "504");
         }
         assertThat(deliveries()).hasSize(total).doesNotHaveDuplicates();
       }
     }
   }
 
-  /** Sends the requests of a URL pattern at once, and prints each status to standard error. */
+  /** Sends the requests of a URL pattern in parallel, and prints each status to stderr. */
   private static ExecResult post(Host node, String version, String url) {
     return curl(
         node,
