@@ -57,7 +57,7 @@ public record ServiceRevision(
 
     /** Returns whether a cause is the rollback of a stack, which is otherwise an ordinary apply. */
     public static boolean isStackRollback(Cause cause) {
-      return cause.operation.equals(STACK_ROLLBACK);
+      return cause.equals(request(cause.actor, STACK_ROLLBACK));
     }
 
     /** Returns the cause for an automatic rollback after a failed update. */
