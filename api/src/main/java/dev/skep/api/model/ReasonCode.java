@@ -55,6 +55,10 @@ public enum ReasonCode {
       "nodes",
       "[{nodes} ]{nodes|is|are} under disk pressure"),
   NODE_DOWN("The node is down.", "nodes", "[{nodes} ]{nodes|is|are} down"),
+  GLOBAL_TASK_NODE_DOWN(
+      "The node of a global service's task is down. The task is kept, because it may still be running.",
+      "node",
+      "node {node} is down"),
   NODE_DISCONNECTED("The node is disconnected.", "nodes", "[{nodes} ]{nodes|is|are} disconnected"),
   NODE_CONNECTING(
       "The node might run the task, but has not connected to the current leader yet. It "

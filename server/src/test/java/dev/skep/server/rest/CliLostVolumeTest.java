@@ -251,6 +251,7 @@ class CliLostVolumeTest {
     saveSnapshot();
     failOtherNode();
     run("volume restore --force data");
+    awaitRunningOn(SELF);
 
     manager.changeSession(
         OTHER, session -> session.withLeaseExpiry(session.leaseExpiry().plus(Duration.ofDays(1))));

@@ -196,6 +196,7 @@ class WritersTest {
           "Task.slotNode",
           "Task.partOfRollout",
           "Task.moveTarget",
+          "Task.canary",
           "Task.displacement",
           "Task.precedingFailures",
           "Task.abandonedInRevision",

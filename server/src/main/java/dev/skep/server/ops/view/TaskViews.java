@@ -91,7 +91,7 @@ public final class TaskViews {
     if (task.shouldRun() && state.awaitsNode(task)) {
       Id node = Objects.requireNonNull(task.slotNode());
       return Optional.of(
-          ReasonCode.NODE_DOWN.of("node " + ObjectViews.name(state, Kind.NODE, node)));
+          ReasonCode.GLOBAL_TASK_NODE_DOWN.of(ObjectViews.name(state, Kind.NODE, node)));
     }
     return state.waitReason(task.id()).or(task.status()::waitReason);
   }
