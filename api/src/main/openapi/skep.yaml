@@ -7491,7 +7491,7 @@ components:
     UpdateCountsViewUpdate:
       type: object
       description: The responses of one service.
-      required: [service, rollout, updated, concurrent, earlier, refused]
+      required: [service, rollout, updated, concurrent, earlier, refused, pending]
       properties:
         service:
           description: The service ID.
@@ -7511,6 +7511,10 @@ components:
           $ref: "#/components/schemas/UpdateCountsViewResponses"
         refused:
           description: The failed attempts to reach a new task, after which the proxy tried again.
+          type: integer
+          format: int64
+        pending:
+          description: The requests in progress to which a new task has not responded yet.
           type: integer
           format: int64
     UpdateCountsViewResponses:

@@ -1,6 +1,5 @@
 package dev.skep.simulation;
 
-import java.util.Optional;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.admission.decision.AdmittedRequest;
@@ -33,6 +32,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
@@ -221,7 +221,7 @@ class CanarySimulationTest implements FeatureSimulation {
         old = task.updated() ? old : old.plus(response);
       }
       counts.put(
-          node, new Update(web.id().toString(), web.rollout(), updated, old, Responses.NONE, 0));
+          node, new Update(web.id().toString(), web.rollout(), updated, old, Responses.NONE, 0, 0));
     }
 
     private static List<Backend> inState(NodeNetworks.Service service, Backend.State state) {

@@ -32,9 +32,10 @@ final class BackendSection {
       """;
 
   /**
-   * If a reused connection fails, HAProxy signals to the client that a repetition is safe. A request
-   * that is not idempotent (RFC 9110, section 9.2.2) therefore gets pools that no other request
-   * has, and so a new connection. It is retried only while no connection has been established.
+   * If a reused connection fails, HAProxy signals to the client that a repetition is safe. A
+   * request that is not idempotent (RFC 9110, section 9.2.2) therefore gets pools that no other
+   * request has, and so a new connection. It is retried only while no connection has been
+   * established.
    */
   private static final String AT_MOST_ONCE =
       """
@@ -101,6 +102,12 @@ final class BackendSection {
       rules.append(setHeader("Strict-Transport-Security", "max-age=" + HSTS_MAX_AGE.toSeconds()));
     }
     route.responseHeaders().forEach((name, value) -> rules.append(setHeader(name, value)));
+    if (route.sticky() == Route.Sticky.COOKIE && !route.responseHeaders().isEmpty()) {
+      // A shared cache must not give all clients the same cookie.
+      rules.append(
+          "  http-after-response set-header Cache-Control private if { res.cook(skep_%s) -m found }\n"
+              .formatted(BackendName.routeKey(route)));
+    }
     return rules.toString();
   }
 

@@ -142,7 +142,10 @@ public final class RoutedPortMonitor {
     for (NodeNetworks.Service service : routed) {
       for (NodeNetworks.Backend task : service.tasks()) {
         int pid = runningPid(statuses.get(task.id()));
-        if (pid > 0 && task.state() != NodeNetworks.Backend.State.DRAINING) {
+        // The advice to change the route's port would break the replicas of a canary's service.
+        if (pid > 0
+            && task.state() != NodeNetworks.Backend.State.DRAINING
+            && task.state() != NodeNetworks.Backend.State.CANARY) {
           for (int port : service.routedPorts()) {
             targets.add(new Target(service.id(), task.id(), pid, task.address(), port));
           }

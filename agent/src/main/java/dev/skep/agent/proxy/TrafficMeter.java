@@ -122,6 +122,15 @@ final class TrafficMeter {
                 totals.getOrDefault(key, RouteCounts.ZERO),
                 responseTimes.getOrDefault(key, Duration.ZERO))));
     all.sort(Comparator.comparing(ProxyTraffic.RouteTraffic::route));
-    return new ProxyTraffic(all, reloads, updates.counts());
+    return new ProxyTraffic(all, reloads, updates.counts(this::pendingRequests));
+  }
+
+  private long pendingRequests(Id task) {
+    return samples.values().stream()
+        .flatMap(byPid -> byPid.values().stream())
+        .flatMap(worker -> worker.backends().values().stream())
+        .flatMap(backend -> Stream.ofNullable(backend.servers().get(task)))
+        .mapToLong(WorkerProcessStats.ServerStats::pending)
+        .sum();
   }
 }

@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -27,8 +28,10 @@ final class UpdateMeter {
     /** The watched rollout, or 0 if there is none. */
     private long rollout;
 
-    /** Whether each task of the watched rollout has the new spec. */
-    private Map<Id, Boolean> isUpdated = Map.of();
+    private Map<Id, Backend> tasks = Map.of();
+
+    /** The latest responses of each task, so that those of a removed release do not remain. */
+    private final Map<Id, Responses> recent = new HashMap<>();
 
     private boolean hasServed;
     private Responses updated = Responses.NONE;
@@ -36,9 +39,12 @@ final class UpdateMeter {
     private Responses earlier = Responses.NONE;
     private long refused;
 
-    /** After an update, it is unknown which of its releases remains. */
     void reset(long next) {
-      earlier = next == 0 ? Responses.NONE : earlier.plus(concurrent);
+      earlier =
+          recent.entrySet().stream()
+              .filter(entry -> isBaseline(tasks.get(entry.getKey())))
+              .map(Map.Entry::getValue)
+              .reduce(Responses.NONE, Responses::plus);
       rollout = next;
       hasServed = false;
       updated = Responses.NONE;
@@ -46,22 +52,30 @@ final class UpdateMeter {
       refused = 0;
     }
 
-    void add(Id task, Responses responses, long retries) {
-      @Nullable Boolean isNew = rollout == 0 ? Boolean.FALSE : isUpdated.get(task);
-      if (isNew == null) {
+    private static boolean isBaseline(@Nullable Backend task) {
+      return task != null && !task.updated() && !task.rejected();
+    }
+
+    void add(Id id, Responses responses, long retries) {
+      @Nullable Backend task = tasks.get(id);
+      if (task == null) {
         return;
       }
-      if (isNew) {
+      recent.merge(id, responses, (sum, added) -> limit(sum.plus(added)));
+      if (task.updated()) {
         updated = updated.plus(responses);
         refused += retries;
-      } else if (hasServed) {
+      } else if (isBaseline(task) && hasServed) {
         concurrent = concurrent.plus(responses);
-      } else {
-        earlier = earlier.plus(responses);
-        while (earlier.requests() > MAX_EARLIER_REQUESTS) {
-          earlier = new Responses(earlier.requests() / 2, earlier.errors() / 2);
-        }
+      } else if (isBaseline(task)) {
+        earlier = limit(earlier.plus(responses));
       }
+    }
+
+    private static Responses limit(Responses all) {
+      return all.requests() > MAX_EARLIER_REQUESTS
+          ? limit(new Responses(all.requests() / 2, all.errors() / 2))
+          : all;
     }
   }
 
@@ -75,13 +89,11 @@ final class UpdateMeter {
     for (NodeNetworks.Service service : routed) {
       ServiceCounts counts = services.computeIfAbsent(service.id(), _ -> new ServiceCounts());
       long rollout = service.update() == null ? 0 : service.update().rollout();
+      counts.tasks = service.tasks().stream().collect(Collectors.toMap(Backend::id, task -> task));
+      counts.recent.keySet().retainAll(counts.tasks.keySet());
       if (rollout != counts.rollout) {
         counts.reset(rollout);
       }
-      counts.isUpdated =
-          rollout == 0
-              ? Map.of()
-              : service.tasks().stream().collect(Collectors.toMap(Backend::id, Backend::updated));
       counts.hasServed |= service.tasks().stream().anyMatch(UpdateMeter::isNewAndServing);
     }
     return routed.stream().anyMatch(service -> service.update() != null);
@@ -102,24 +114,43 @@ final class UpdateMeter {
       ServerStats previous = before.getOrDefault(task, new ServerStats(false, 0));
       long requests = server.responses().requests() - previous.responses().requests();
       long errors = server.responses().errors() - previous.responses().errors();
+      long failures = server.failures() - previous.failures();
       // The counters of a server that was deleted and added again have restarted.
-      if (errors >= 0 && requests >= errors) {
+      if (errors >= 0 && requests >= errors && failures >= 0) {
+        long ended =
+            server.attempts() - server.requests() - (previous.attempts() - previous.requests());
+        // Each failure is counted once or twice, and ends an attempt without a response.
+        long failed = Math.clamp(ended - requests, Math.ceilDiv(failures, 2), failures);
         counts.add(
             task,
-            new Responses(requests, errors),
+            new Responses(requests + failed, errors + failed),
             Math.max(0, server.retries() - previous.retries()));
       }
     });
   }
 
-  /** Returns the counts of the watched updates. */
-  List<UpdateCountsView.Update> counts() {
+  /**
+   * Returns the counts of the watched updates.
+   *
+   * @param pending returns the number of a task's requests that have no response yet
+   */
+  List<UpdateCountsView.Update> counts(ToLongFunction<Id> pending) {
     List<UpdateCountsView.Update> all = new ArrayList<>();
     services.forEach((id, it) -> {
       if (it.rollout != 0) {
         all.add(
             new UpdateCountsView.Update(
-                id.toString(), it.rollout, it.updated, it.concurrent, it.earlier, it.refused));
+                id.toString(),
+                it.rollout,
+                it.updated,
+                it.concurrent,
+                it.earlier,
+                it.refused,
+                it.tasks.values().stream()
+                    .filter(Backend::updated)
+                    .map(Backend::id)
+                    .mapToLong(pending)
+                    .sum()));
       }
     });
     return all;

@@ -26,19 +26,13 @@ record WorkerProcessStats(Map<BackendName, BackendStats> backends) {
    */
   record BackendStats(Map<Id, ServerStats> servers, RouteCounts counts, long responseMillis) {
     /** Number of errors from which a backend without a valid response counts as misconfigured. */
-    private static final int MIN_ERRORS = 3;
+    private static final int MIN_ERRORS = 5;
 
     /** Returns whether the serving tasks have caused errors, and have never sent a response. */
     boolean hasOnlyErrors() {
-      Responses total =
-          servers.values().stream()
-              .filter(ServerStats::enabled)
-              .map(ServerStats::responses)
-              .reduce(Responses.NONE, Responses::plus);
-      // The backend's errors exclude the responses with status 5xx.
-      return total.errors() == total.requests()
-          && total.errors() >= MIN_ERRORS
-          && total.errors() <= counts.errors();
+      List<ServerStats> serving = servers.values().stream().filter(ServerStats::enabled).toList();
+      return serving.stream().allMatch(server -> server.responses().requests() == 0)
+          && serving.stream().mapToLong(ServerStats::failures).sum() >= MIN_ERRORS;
     }
   }
 
@@ -48,15 +42,28 @@ record WorkerProcessStats(Map<BackendName, BackendStats> backends) {
    * @param enabled false if the server is in maintenance mode
    * @param requests the number of requests in progress, including WebSocket connections
    * @param weight the load-balancing weight
-   * @param responses the finished requests. The errors include those for which the proxy answered
-   *     with status 502, 503 or 504 itself.
+   * @param responses the valid responses, of which those with status 5xx are errors
    * @param retries the number of failed attempts after which the proxy tried again
+   * @param failures the failed connections, timeouts, and missing or invalid responses. HAProxy
+   *     counts some of them twice (findings/haproxy-counts-a-response-error-twice.sh).
+   * @param attempts the requests that were sent to the server, except for protocol upgrades
    */
   record ServerStats(
-      boolean enabled, long requests, long weight, Responses responses, long retries) {
+      boolean enabled,
+      long requests,
+      long weight,
+      Responses responses,
+      long retries,
+      long failures,
+      long attempts) {
     /** Creates a server that has the default weight and has finished no request. */
     ServerStats(boolean enabled, long requests) {
-      this(enabled, requests, 1, Responses.NONE, 0);
+      this(enabled, requests, 1, Responses.NONE, 0, 0, 0);
+    }
+
+    /** Returns about how many requests in progress have no response yet. */
+    long pending() {
+      return Math.clamp(attempts - responses.requests(), 0, Math.max(0, requests));
     }
   }
 
@@ -88,7 +95,9 @@ record WorkerProcessStats(Map<BackendName, BackendStats> backends) {
                 row.number("scur"),
                 row.number("uweight"),
                 row.responses(),
-                row.number("wretr") + row.number("wredis"));
+                row.number("wretr") + row.number("wredis"),
+                row.counts().errors(),
+                row.number("stot") - row.number("hrsp_1xx"));
         Id.tryParse(row.text("svname")).ifPresent(task -> servers.put(task, server));
       }
     }
@@ -119,7 +128,7 @@ record WorkerProcessStats(Map<BackendName, BackendStats> backends) {
     /** The status classes of a server include only the responses that it has sent itself. */
     Responses responses() throws IOException {
       RouteCounts counts = counts();
-      long errors = counts.status5xx() + counts.errors();
+      long errors = counts.status5xx();
       return new Responses(
           counts.status2xx() + counts.status3xx() + counts.status4xx() + errors, errors);
     }

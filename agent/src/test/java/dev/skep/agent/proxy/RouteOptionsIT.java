@@ -111,7 +111,9 @@ class RouteOptionsIT {
   void stickyClientsKeepTheirTaskUntilItStops() throws IOException {
     ProxyConfig config =
         routes(
-            route.withSticky(Route.Sticky.COOKIE),
+            route
+                .withSticky(Route.Sticky.COOKIE)
+                .withResponseHeaders(Map.of("Cache-Control", "public")),
             route.withPath("/address").withSticky(Route.Sticky.ADDRESS));
     proxy.start(new ProxyUpdate(config, List.of()), STARTING, SERVING);
     String second = cookieOf(get(CLIENT, "/"));
@@ -127,6 +129,7 @@ class RouteOptionsIT {
     for (int i = 0; i < 4; i++) {
       assertThat(get(CLIENT, "/", second).headers())
           .containsEntry("task", "2")
+          .containsEntry("cache-control", "public")
           .doesNotContainKeys("set-cookie", "got-cookie");
     }
 
@@ -138,6 +141,7 @@ class RouteOptionsIT {
 
   private static String cookieOf(Reply reply) {
     assertThat(reply.header("set-cookie")).endsWith("; HttpOnly; SameSite=Lax");
+    assertThat(reply.header("cache-control")).isEqualTo("private");
     return "Cookie: " + reply.header("set-cookie").split(";", -1)[0];
   }
 

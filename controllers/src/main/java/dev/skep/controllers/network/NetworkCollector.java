@@ -139,9 +139,22 @@ final class NetworkCollector {
               stateOf(task, node, updated),
               containerId(task),
               checkedNames,
-              updated && names.get(i).equals(Network.INGRESS));
+              updated && names.get(i).equals(Network.INGRESS),
+              !updated && names.get(i).equals(Network.INGRESS) && isRejected(task, service));
       overlay.add(overlay.service(service, currentSpec), task, node, interner.intern(backend));
     }
+  }
+
+  /** A failed release was either rolled back, or has not replaced the rollback target. */
+  private boolean isRejected(Task task, Service service) {
+    ServiceRevision own = state.serviceRevision(task.revision()).orElseThrow();
+    return service.hasWatchedUpdate()
+        && Optional.ofNullable(service.previousRevision())
+            .flatMap(state::serviceRevision)
+            .filter(previous -> !previous.spec().hasSameTaskConfig(own.spec()))
+            .filter(
+                previous -> previous.cause().rollback() != null || previous.number() < own.number())
+            .isPresent();
   }
 
   /**

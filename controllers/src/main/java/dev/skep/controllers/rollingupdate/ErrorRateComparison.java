@@ -19,11 +19,14 @@ final class ErrorRateComparison {
   /** The probability that a release at the limit is reported as accepted by one check. */
   private static final double BETA = 0.05;
 
-  /** Minimum number of requests of each group for any result. */
+  /** Minimum number of requests of each group for a comparison. */
   private static final long MIN_REQUESTS = 20;
 
   /** The number of concurrent requests of the old tasks from which earlier ones are ignored. */
   private static final long SUFFICIENT_BASELINE = 100;
+
+  /** The error rate above which a release fails even without a baseline. */
+  private static final double OUTAGE_RATE = 0.5;
 
   private ErrorRateComparison() {}
 
@@ -57,9 +60,17 @@ final class ErrorRateComparison {
     return code.of(updated.errors(), updated.requests(), old.errors(), old.requests());
   }
 
-  /** Returns whether the new tasks clearly exceed both the limit and the rate of the old tasks. */
+  /**
+   * Returns whether the new tasks clearly exceed both the limit and the rate of the old tasks. If
+   * the old tasks have too few requests and no outage, the new ones must clearly fail most of
+   * theirs.
+   */
   static boolean isExceeded(Responses updated, Responses old, double maxErrorRate) {
-    return suffice(updated, old) && exceeds(updated, maxErrorRate) && isWorse(updated, old);
+    return suffice(updated, old)
+        ? exceeds(updated, maxErrorRate) && isWorse(updated, old)
+        : updated.requests() >= MIN_REQUESTS
+            && old.errorRate() < OUTAGE_RATE
+            && exceeds(updated, Math.max(maxErrorRate, OUTAGE_RATE));
   }
 
   private static boolean suffice(Responses updated, Responses old) {

@@ -6,6 +6,7 @@ import dev.skep.api.model.ProxyService;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.RolloutSpec;
+import dev.skep.api.model.Route;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.UpdateStatus;
 import dev.skep.api.state.ClusterState;
@@ -14,8 +15,11 @@ import dev.skep.api.wire.rest.UpdateCountsView;
 import dev.skep.api.wire.rest.UpdateCountsView.Responses;
 import dev.skep.api.wire.rest.UpdateCountsView.Update;
 import java.time.Duration;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -38,6 +42,17 @@ public final class ErrorRatePlanner {
 
   /** Maximum count that a node can report, so that sums cannot overflow. */
   private static final long MAX_COUNT = 1_000_000_000_000L;
+
+  /** Fewer unanswered requests than this never delay a comparison. */
+  private static final long MIN_PENDING = 3;
+
+  /**
+   * A comparison waits if there is more than one unanswered request for this many finished ones.
+   */
+  private static final long PENDING_RATIO = 20;
+
+  /** Limits that wait for the routes of long polls, whose requests are always unanswered. */
+  private static final Duration MAX_PENDING_WAIT = Duration.ofMinutes(10);
 
   private ErrorRatePlanner() {}
 
@@ -84,8 +99,13 @@ public final class ErrorRatePlanner {
             .flatMap(report -> find(report, service).stream())
             .toList();
     boolean complete = !counts.isEmpty() && counts.size() == proxies.size();
-    boolean due = isRequested(service) && (complete || waited.compareTo(REPORT_TIMEOUT) >= 0);
     Responses updated = sum(counts, Update::updated);
+    long pending = counts.stream().mapToLong(Update::pending).sum();
+    boolean mayHang = pending >= MIN_PENDING && pending * PENDING_RATIO > updated.requests();
+    boolean due =
+        isRequested(service)
+            && (complete || waited.compareTo(REPORT_TIMEOUT) >= 0)
+            && (!mayHang || waited.compareTo(responseTimeout(state, service)) >= 0);
     if (due && updated.requests() == 0) {
       // Retries hide a canary that accepts no connection. They do not count earlier, because a
       // task without a health check also refuses connections while it starts.
@@ -97,13 +117,28 @@ public final class ErrorRatePlanner {
     return Optional.of(result).filter(_ -> due || result.is(ReasonCode.ERROR_RATE_EXCEEDED));
   }
 
+  /** Returns the time after which a request that hangs has been counted as an error. */
+  private static Duration responseTimeout(ClusterState state, Service service) {
+    Duration longest =
+        state.spec(service.id()).orElseThrow().routes().stream()
+            .map(route -> Objects.requireNonNullElse(route.timeout(), Route.DEFAULT_TIMEOUT))
+            .max(Comparator.naturalOrder())
+            .orElse(Route.DEFAULT_TIMEOUT);
+    return Collections.min(List.of(longest, MAX_PENDING_WAIT)).plus(INTERVAL.multipliedBy(5));
+  }
+
   private static Optional<Update> find(UpdateCountsView report, Service service) {
     String id = service.id().toString();
     return report.updates().stream()
         .filter(it -> id.equals(it.service()) && it.rollout() == service.rollout())
         .findFirst()
         .filter(it ->
-            Stream.of(it.updated(), it.concurrent(), it.earlier(), new Responses(it.refused(), 0))
+            Stream.of(
+                    it.updated(),
+                    it.concurrent(),
+                    it.earlier(),
+                    new Responses(it.refused(), 0),
+                    new Responses(it.pending(), 0))
                 .allMatch(ErrorRatePlanner::isValid));
   }
 

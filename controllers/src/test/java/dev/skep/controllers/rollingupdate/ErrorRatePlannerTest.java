@@ -6,6 +6,7 @@ import dev.skep.api.Id;
 import dev.skep.api.model.ProxyService;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.RolloutSpec;
+import dev.skep.api.model.Route;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.UpdateStatus;
 import dev.skep.api.state.Mutation;
@@ -31,6 +32,8 @@ class ErrorRatePlannerTest {
           .tasks(ProxyService.NAME, "1 running@a", "2 running@b")
           .service("web", 1, spec -> spec.withRollout(new RolloutSpec(0.01, null)));
 
+  private long pending;
+
   private void update(@Nullable Instant checkRequestedAt) {
     Service web = fixture.service("web");
     UpdateStatus status = UpdateStatus.updating(web.revision(), fixture.now(), 1);
@@ -45,7 +48,13 @@ class ErrorRatePlannerTest {
     return new UpdateCountsView(
         List.of(
             new UpdateCountsView.Update(
-                web.id().toString(), web.rollout() + rolloutOffset, updated, GOOD, GOOD, refused)));
+                web.id().toString(),
+                web.rollout() + rolloutOffset,
+                updated,
+                GOOD,
+                GOOD,
+                refused,
+                pending)));
   }
 
   private String plan(
@@ -64,6 +73,18 @@ class ErrorRatePlannerTest {
     assertThat(plan(Duration.ofHours(1), counts(GOOD, 0, 0), "b", counts(GOOD, 0, 0))).isEmpty();
     assertThat(plan(Duration.ZERO, counts(BAD, 0, 0), "c", counts(GOOD, 0, 0)))
         .isEqualTo("ErrorRateExceeded");
+  }
+
+  @Test
+  void requestWaitsUntilUnansweredRequestsHaveTimedOut() {
+    update(fixture.now());
+    pending = 30;
+    UpdateCountsView hanging = counts(new Responses(30, 0), 0, 0);
+    UpdateCountsView busy = counts(GOOD, 0, 0);
+
+    assertThat(plan(Route.DEFAULT_TIMEOUT, hanging, "b", hanging)).isEmpty();
+    assertThat(plan(Duration.ofMinutes(2), hanging, "b", hanging)).isEqualTo("ErrorRateUnknown");
+    assertThat(plan(Duration.ZERO, busy, "b", busy)).isEqualTo("ErrorRateAccepted");
   }
 
   @Test

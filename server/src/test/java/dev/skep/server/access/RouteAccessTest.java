@@ -49,6 +49,7 @@ class RouteAccessTest {
 
   /** Matches a canary value, but not the field of a task that has the same name. */
   private static final String CANARY_VALUE = CANARY + "(?!\":)";
+
   private static final Access OTHER_DEPLOYER = Access.deployer(List.of("other"), Grant.values());
   private static final List<String> ROLES =
       List.of("anyone", "viewer", "any-deployer", "deployer", "admin");

@@ -144,7 +144,7 @@ class CliCanaryTest {
       Service service = state.serviceByName(WEB).orElseThrow();
       var counts =
           new UpdateCountsView.Update(
-              service.id().toString(), service.rollout(), updated, GOOD, Responses.NONE, 0);
+              service.id().toString(), service.rollout(), updated, GOOD, Responses.NONE, 0, 0);
       Map<Id, UpdateCountsView> reports =
           ErrorRatePlanner.proxyNodes(state).stream()
               .collect(Collectors.toMap(node -> node, _ -> new UpdateCountsView(List.of(counts))));

@@ -264,6 +264,8 @@ public record NodeNetworks(
    * @param checkedNames the names of the task's service that its health check connects to, in
    *     lowercase. For this task, they resolve to its own address.
    * @param updated whether the task has the new spec of a {@link WatchedUpdate}
+   * @param rejected whether the task is left from a release that failed before that update, so that
+   *     its error rate is no baseline
    */
   @Withers
   public record Backend(
@@ -274,7 +276,8 @@ public record NodeNetworks(
       Backend.State state,
       String container,
       List<String> checkedNames,
-      boolean updated)
+      boolean updated,
+      boolean rejected)
       implements NetworkStateLine, NodeNetworksBackendBuilder.With {
     public Backend {
       checkedNames = List.copyOf(checkedNames);
@@ -283,7 +286,7 @@ public record NodeNetworks(
     /** Creates a task whose health check does not connect to its own service. */
     public Backend(
         Id id, String name, String hostname, Ipv4 address, Backend.State state, String container) {
-      this(id, name, hostname, address, state, container, List.of(), false);
+      this(id, name, hostname, address, state, container, List.of(), false, false);
     }
 
     /** Returns whether the load balancers keep the connections to this task. */

@@ -22,6 +22,7 @@ public record UpdateCountsView(List<Update> updates) {
    * @param concurrent the responses of the old tasks since the first new task began to serve
    * @param earlier the most recent responses before that
    * @param refused the failed attempts to reach a new task, after which the proxy tried again
+   * @param pending the requests in progress to which a new task has not responded yet
    */
   public record Update(
       String service,
@@ -29,7 +30,8 @@ public record UpdateCountsView(List<Update> updates) {
       Responses updated,
       Responses concurrent,
       Responses earlier,
-      long refused) {}
+      long refused,
+      long pending) {}
 
   /**
    * A number of requests, and how many of them failed.

@@ -44,6 +44,7 @@ class ErrorRateTaskTest {
               new Responses(90, 30),
               new Responses(800, 0),
               Responses.NONE,
+              0,
               0);
       AtomicInteger queries = new AtomicInteger();
       AtomicBoolean reachable = new AtomicBoolean();
