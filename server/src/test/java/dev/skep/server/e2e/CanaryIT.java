@@ -1,5 +1,6 @@
 package dev.skep.server.e2e;
 
+import java.util.Map;
 import static dev.skep.server.e2e.RouteFixture.CHAT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -45,6 +46,22 @@ class CanaryIT {
           x-skep:
             routes: ["chat.internal:8000"]
             rollout: {max_error_rate: 1%%, canary: {traffic: 10%%}}
+      """;
+
+  /** An update without a canary that ends before its first request can time out. */
+  private static final String FAST_UPDATE =
+      """
+      services:
+        web:
+          image: ${ECHO_IMAGE}
+          environment: {%s}
+          healthcheck: {test: nc 127.0.0.1 8000 -e true, interval: 1m}
+          deploy:
+            replicas: 2
+            update_config: {order: start-first, parallelism: 0, monitor: 8s, failure_action: rollback}
+          x-skep:
+            routes: [{host: fast.internal, port: 8000, timeout: 30s}]
+            rollout: {max_error_rate: 1%%}
       """;
 
   @RegisterExtension
@@ -157,6 +174,25 @@ class CanaryIT {
   }
 
   /** Sends requests to the service's virtual IP address and to its tasks' DNS name. */
+  @Test
+  @Order(3)
+  void releaseThatFollowsAFailedOneOrHangsIsRolledBack() {
+    String url = "https://fast.internal";
+    routes.apply("fast", FAST_UPDATE.formatted(""), "--wait").orThrow();
+    routes.awaitOnAllNodes(url, _ -> true);
+    long timer =
+        routes.vertx().setPeriodic(400, _ -> clients.forEach(it -> it.send(url, Map.of())));
+    try {
+      for (String release : List.of("FAIL_EVERY: 1", "FAIL_EVERY: 1, VERSION: 2", "DELAY: 600")) {
+        assertThat(routes.apply("fast", FAST_UPDATE.formatted(release), "--wait").stderr())
+            .as(release)
+            .containsPattern("rolled back due to a high error rate: .*, old tasks 0 of");
+      }
+    } finally {
+      routes.vertx().cancelTimer(timer);
+    }
+  }
+
   private static String fetchByName(Host node) {
     String script =
         "for i in 1 2 3 4 5 6 7 8; do wget -qO- web:8000; wget -qO- tasks.web:8000; done";
