@@ -630,16 +630,12 @@ public class SwarmWorkflowsIT {
     awaitContainersPerHost("each", 1, 1, 1);
     awaitText("all three tasks to run", "3/3", "service", "ls");
     Host lost = cluster().otherThan(cluster().leader(managerHost()), managerHost());
+    List<String> kept = containers(lost, "each");
 
     cluster().daemon(lost).kill();
     lost.cutLink();
-    cluster()
-        .await(
-            "the lost host's task to be shut down",
-            () ->
-                tasks("each", "shutdown").size() == 1
-                    && tasks("each", "running").size() == 2
-                    && countNodes(managerHost(), "Down") == 1);
+    cluster().await("the lost host to be down", () -> countNodes(managerHost(), "Down") == 1);
+    awaitText("the lost host's task not to count", "2/2", "service", "ls");
 
     cluster()
         .await(
@@ -651,19 +647,10 @@ public class SwarmWorkflowsIT {
 
     lost.healLink();
     cluster().startDaemon(lost);
-    awaitText("a new task on the recovered host", "3/3", "service", "ls");
-    cluster()
-        .await(
-            "one container on each host",
-            () ->
-                containersPerHost("each").equals(List.of(1, 1, 1))
-                    && tasks("each", "running").size() == 3);
-    assertThat(tasks("each", "shutdown"))
-        .as(
-            "only the lost host has shutdown tasks; it may be marked as down again while it"
-                + " recovers")
-        .isNotEmpty()
-        .allSatisfy(old -> assertThat(old.path("node").asString()).isEqualTo(lost.name()));
+    awaitText("the task on the recovered host", "3/3", "service", "ls");
+    assertThat(containers(lost, "each")).isEqualTo(kept);
+    assertThat(tasks("each", "running")).hasSize(3);
+    assertThat(tasks("each", "shutdown")).isEmpty();
 
     runSkep("node", "update", "--availability", "drain", lost.name());
     cluster().await("the drained host to be empty", () -> containers(lost, "each").isEmpty());
