@@ -48,7 +48,9 @@ const UnscheduledTasks = ({ tasks, cluster }) => {
 };
 
 const NodeCard = memo(({ cluster, node, showTerminated, usage }) => {
-  const tasks = tasksOf(cluster.tasksByNode, node.id, showTerminated);
+  // A global service keeps its task on a node that is down, where it may have stopped.
+  const withKnownState = (task) => (node.state === 'down' && task.state === 'running' && task.desired === 'running' ? { ...task, state: 'unknown' } : task);
+  const tasks = tasksOf(cluster.tasksByNode, node.id, showTerminated).map(withKnownState);
   return html`<section class=${`node ${node.state} ${node.availability}`} aria-label=${node.hostname}>
     <header>
       <h3><a href=${`#/node/${node.id}`}>${node.hostname}</a></h3>
