@@ -11,7 +11,8 @@ import java.util.Set;
  * cannot update its list, and shows the container as running until it is removed.
  */
 final class ListedContainers {
-  private static final Set<String> STOPPED = Set.of("created", "exited", "dead");
+  /** The engine reports a container as {@code removing} only after its process has exited. */
+  private static final Set<String> STOPPED = Set.of("created", "exited", "dead", "removing");
 
   private ListedContainers() {}
 

@@ -89,8 +89,10 @@ class DockerVolumeStoreTest {
     assertThat(store.stamp("data")).isEmpty();
   }
 
-  @Test
-  void containerThatExitedOnAFullDiskIsNoWriterAlthoughItIsListedAsRunning() throws Exception {
+  /** The list is outdated if the disk is full, or if a prune has begun to remove the container. */
+  @ParameterizedTest
+  @CsvSource({"exited", "removing"})
+  void containerThatHasExitedIsNoWriterAlthoughItIsListedAsRunning(String status) throws Exception {
     String task =
         """
         {"Id": "%1$s", "Names": ["/%1$s"], "State": "running", "Mounts": [{"Name": "data", "RW": true}],
@@ -104,7 +106,7 @@ class DockerVolumeStoreTest {
                 .formatted(
                     task.formatted("db.1.old", Labels.NODE, Labels.TASK_NAME),
                     task.formatted("db.1.new", Labels.NODE, Labels.TASK_NAME)))
-        .stub("/db.1.old/json", 200, "{\"State\":{\"Status\":\"exited\"}}")
+        .stub("/db.1.old/json", 200, "{\"State\":{\"Status\":\"%s\"}}".formatted(status))
         .stub("/db.1.new/json", 200, "{\"State\":{\"Status\":\"running\"}}");
 
     assertThat(store.writingTasks("data")).containsExactly("db.1.new");
