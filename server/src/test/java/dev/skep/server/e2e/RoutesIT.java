@@ -282,10 +282,12 @@ public class RoutesIT {
 
   private static void awaitProblem(String host, String pattern) {
     String url = "https://" + host;
-    cluster.await(
-        "a problem of " + url, () -> routes.status(url).matches(".*(failed|degraded) .*"));
-    System.out.println(routes.status(url));
-    assertThat(routes.status(url)).matches(".*" + pattern);
+    // A task that starts slowly has no open port at first, which is a different message.
+    try {
+      cluster.await("a problem of " + url, () -> routes.status(url).matches(".*" + pattern));
+    } catch (AssertionError e) {
+      throw new AssertionError(routes.status(url), e);
+    }
   }
 
   @Test
