@@ -265,7 +265,7 @@ public record NodeNetworks(
    *     lowercase. For this task, they resolve to its own address.
    * @param updated whether the task has the new spec of a {@link WatchedUpdate}
    * @param rejected whether the task is left from a release that failed before that update, so that
-   *     its error rate is no baseline
+   *     its error rate does not count
    */
   @Withers
   public record Backend(
