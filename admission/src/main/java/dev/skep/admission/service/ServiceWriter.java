@@ -1,6 +1,7 @@
 package dev.skep.admission.service;
 
 import dev.skep.admission.decision.AdmissionWarning;
+import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.admission.diff.FieldChange;
 import dev.skep.admission.diff.Removals;
@@ -71,6 +72,7 @@ public final class ServiceWriter {
       List<FieldChange> fields,
       boolean resume) {
     ServiceSpec current = state.spec(service.id()).orElseThrow();
+    requireReplicasDuringCanary(service, spec);
     boolean replacesTasks = resume || !spec.hasSameTaskConfig(current);
     ServiceRevision next = tx.createRevision(state, service, spec);
     List<String> known = VolumeWarnings.of(service.id(), current);
@@ -90,6 +92,19 @@ public final class ServiceWriter {
         fields);
     tx.reportRemovals(Removals.ofUpdate(state, current, spec));
     return next;
+  }
+
+  /** A canary ends with the last replica, so later replicas would run a spec nobody promoted. */
+  private static void requireReplicasDuringCanary(Service service, ServiceSpec spec) {
+    if (service.hasWatchedUpdate()
+        && Objects.requireNonNull(service.update()).hasCanary()
+        && spec.canary().isPresent()
+        && spec.replicas().orElse(1) == 0) {
+      throw Rejection.failedPrecondition(
+          "service %s cannot be scaled to zero while it has a canary".formatted(spec.name()),
+          "Run 'skep service rollback %1$s' or 'skep service promote %1$s' first."
+              .formatted(spec.name()));
+    }
   }
 
   /**

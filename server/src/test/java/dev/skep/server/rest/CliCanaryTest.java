@@ -225,6 +225,8 @@ class CliCanaryTest {
   void replicasKeepTheOldSpecThroughScalingNodeLossAndAManualRollback() throws IOException {
     startCanary(STACK);
 
+    assertThat(cli.skep("service", "scale", "shop_web=0").err())
+        .contains("cannot be scaled to zero", "skep service rollback shop_web");
     cli.runOk("service", "scale", "shop_web=3");
     awaitCanary("web:1", "web:1", "web:1", "web:2 canary");
     cli.manager().failNode(InMemoryManager.OTHER);
