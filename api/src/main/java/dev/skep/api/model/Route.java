@@ -58,11 +58,11 @@ public record Route(
     @Nullable FileReference tlsCertificate,
     @Nullable FileReference tlsKey,
     boolean idempotent,
-    Route.@Nullable Sticky sticky,
+    @Nullable Sticky sticky,
     boolean hsts,
     Map<String, String> responseHeaders,
     boolean compress,
-    Route.@Nullable RateLimit rateLimit)
+    @Nullable RateLimit rateLimit)
     implements RouteBuilder.With {
 
   /** Maximum number of routes in a cluster, which bounds the size of the proxy's configuration. */
