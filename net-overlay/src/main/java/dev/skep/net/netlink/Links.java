@@ -258,6 +258,14 @@ public final class Links {
         "bring " + link.name() + " up", RTM_NEWLINK, header(link.index(), IFF_UP));
   }
 
+  /** Returns a request that brings a device down. */
+  public static NetlinkRequest setDown(Link link) {
+    return NetlinkRequest.change(
+        "bring " + link.name() + " down",
+        RTM_NEWLINK,
+        new NetlinkBody().int32(0).int32(link.index()).int32(0).int32(IFF_UP));
+  }
+
   /**
    * Returns a request that deletes a device, including the peer of a veth device. It also succeeds
    * if the device does not exist.

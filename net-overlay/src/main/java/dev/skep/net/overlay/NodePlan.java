@@ -84,13 +84,32 @@ record NodePlan(
               : port.link().master() == 0
                   && port.addresses().stream().anyMatch(subnet.range()::contains)
                   && desired.localAddresses().anyMatch(port.addresses()::contains);
-      if (belongs) {
+      if (belongs && isSuperseded(port, bridge)) {
+        if (port.link().up()) {
+          operations.add(
+              new KernelOperation.UpdateContainerPort(List.of(Links.setDown(port.link()))));
+        }
+      } else if (belongs) {
         List<NetlinkRequest> repairs = linkRepairs(port.link(), desired.mtu(), bridge.index());
         if (!repairs.isEmpty()) {
           operations.add(new KernelOperation.UpdateContainerPort(repairs));
         }
       }
     }
+  }
+
+  /**
+   * Returns whether a newer container has the port's address. An engine that restarts can leave the
+   * interface of a dead container behind, which then rejects the new container's connections until
+   * its last socket has timed out.
+   */
+  private boolean isSuperseded(ContainerPort port, Link bridge) {
+    Ipv4 address = port.addresses().getFirst();
+    return containers.stream()
+        .filter(other -> other.link().master() == bridge.index() && !other.addresses().isEmpty())
+        .anyMatch(other ->
+            other.link().index() > port.link().index()
+                && other.addresses().getFirst().equals(address));
   }
 
   /**

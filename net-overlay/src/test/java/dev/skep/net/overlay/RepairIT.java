@@ -76,6 +76,24 @@ class RepairIT {
   }
 
   @Test
+  void newContainerGetsTheTrafficOfAnAddressThatADeadContainerStillHas() throws Exception {
+    // The task's process has ended, but the engine has not removed its interface.
+    nodes.task("ingress1").server().close();
+    awaitUnreachable(nodes.outsider.namespace, nodes.one.address, 8081);
+
+    nodes.one.start("successor", nodes.vni("ingress"), nodes.task("ingress1").address());
+    nodes.apply();
+
+    assertThat(Lan.link(nodes.one.namespace, "veth-ingress1").up()).isFalse();
+    awaitReachable(nodes.outsider.namespace, nodes.one.address, 8081);
+
+    Lan.shell(nodes.one.namespace, "ip link del veth-successor");
+    await()
+        .atMost(TwoNodes.TIMEOUT)
+        .until(() -> Lan.link(nodes.one.namespace, "veth-ingress1").up());
+  }
+
+  @Test
   void deletesAnUnusedBridgeButNoOtherDeviceWithASimilarName() throws Exception {
     Lan.shell(
         nodes.one.namespace,
