@@ -5296,7 +5296,7 @@ components:
           description: The client's name, or `anonymous`.
         address:
           type: string
-          description: The client's IP address, or `local` for the local socket.
+          description: The client's IP address, `local` for the local socket, or `ssh:ADDRESS` for an SSH client.
         request:
           type: string
           description: The HTTP method and path.

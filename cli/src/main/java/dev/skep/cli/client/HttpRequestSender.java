@@ -1,5 +1,6 @@
 package dev.skep.cli.client;
 
+import dev.skep.api.wire.rest.AuditRecord;
 import dev.skep.api.wire.json.JsonWriter;
 import dev.skep.api.wire.json.Tree;
 import java.io.IOException;
@@ -84,12 +85,17 @@ final class HttpRequestSender {
   private static void sendHead(DaemonChannel channel, String method, String path, String headers)
       throws IOException {
     String line = method + " " + path + " HTTP/1.1\r\n";
-    String authorization =
-        channel.address() instanceof RemoteManager manager
-            ? manager.authorization().map(value -> "Authorization: " + value + "\r\n").orElse("")
-            : "";
+    String identity =
+        switch (channel.address()) {
+          case RemoteManager manager ->
+              manager.authorization().map(value -> "Authorization: " + value + "\r\n").orElse("");
+          case DaemonAddress.LocalSocket socket ->
+              socket.sshClient().isEmpty()
+                  ? ""
+                  : AuditRecord.SSH_CLIENT_HEADER + ": " + socket.sshClient() + "\r\n";
+        };
     channel.send(
-        ascii(line + "Host: skepd\r\nUser-Agent: skep\r\n" + authorization + headers + "\r\n\r\n"));
+        ascii(line + "Host: skepd\r\nUser-Agent: skep\r\n" + identity + headers + "\r\n\r\n"));
   }
 
   private static byte[] ascii(String text) {

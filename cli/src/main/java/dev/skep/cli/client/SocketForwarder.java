@@ -12,6 +12,11 @@ interface SocketForwarder {
     return false;
   }
 
+  /** Returns this computer's IP address as the SSH server sees it, or empty if it is unknown. */
+  default String clientAddress() {
+    return "";
+  }
+
   /** Stops forwarding and ends all connections. */
   void close();
 

@@ -59,7 +59,8 @@ final class SshConnector implements Connector {
       } else if (tunnel.pollFailure()) {
         check(tunnel, local);
       }
-      return UnixChannel.connect(local, describeTarget(), timeout);
+      return UnixChannel.connect(
+          new DaemonAddress.LocalSocket(local, tunnel.clientAddress()), describeTarget(), timeout);
     } catch (IOException | UnsupportedOperationException e) {
       disconnect();
       throw DaemonException.unreachable(

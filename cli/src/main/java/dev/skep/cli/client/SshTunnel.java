@@ -1,5 +1,7 @@
 package dev.skep.cli.client;
 
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import dev.skep.cli.platform.Executables;
 import java.io.BufferedReader;
 import java.io.ByteArrayOutputStream;
@@ -30,7 +32,11 @@ final class SshTunnel implements SocketForwarder {
    * The remote command. Its output shows that the login has succeeded. It then waits for the end of
    * its input, so that the tunnel ends even if this process is killed.
    */
-  private static final String REMOTE_COMMAND = "echo " + READY + "; cat";
+  private static final String REMOTE_COMMAND = "echo $SSH_CLIENT " + READY + "; cat";
+
+  /** Matches sshd's {@code SSH_CLIENT}: the client's address and port, and the server's port. */
+  private static final Pattern CLIENT =
+      Pattern.compile("(?m)^([0-9a-fA-F.:]{2,45}) \\d+ \\d+ " + READY);
 
   /**
    * Options that take precedence over the user's configuration. Connection sharing is disabled,
@@ -67,6 +73,7 @@ final class SshTunnel implements SocketForwarder {
   private final Process process;
   private final ByteArrayOutputStream errors = new ByteArrayOutputStream();
   private final Future<Long> errorsEnded;
+  private volatile String clientAddress = "";
 
   private SshTunnel(Process process) {
     this.process = process;
@@ -157,6 +164,8 @@ final class SshTunnel implements SocketForwarder {
     for (int next = output.read(); next >= 0; next = output.read()) {
       seen.append((char) next);
       if (seen.indexOf(READY, seen.length() - READY.length()) >= 0) {
+        Matcher client = CLIENT.matcher(seen);
+        clientAddress = client.find() ? client.group(1) : "";
         return true;
       } else if (seen.length() == MAX_STARTUP_CHARS) {
         break;
@@ -175,6 +184,11 @@ final class SshTunnel implements SocketForwarder {
       }
     }
     return stream.transferTo(OutputStream.nullOutputStream());
+  }
+
+  @Override
+  public String clientAddress() {
+    return clientAddress;
   }
 
   @Override

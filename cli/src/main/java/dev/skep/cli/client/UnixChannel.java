@@ -17,13 +17,13 @@ import java.time.Duration;
 final class UnixChannel extends DaemonChannel {
   private final SocketChannel channel;
   private final Selector selector;
-  private final Path socket;
+  private final DaemonAddress.LocalSocket socket;
   private final String target;
   private Duration timeout;
   private final ByteBuffer buffer = ByteBuffer.allocate(BUFFER_BYTES).limit(0);
 
   private UnixChannel(
-      SocketChannel channel, Selector selector, Path socket, String target, Duration timeout) {
+      SocketChannel channel, Selector selector, DaemonAddress.LocalSocket socket, String target, Duration timeout) {
     this.socket = socket;
     this.target = target;
     this.channel = channel;
@@ -38,9 +38,14 @@ final class UnixChannel extends DaemonChannel {
    * @param timeout the timeout for each read or write
    */
   static UnixChannel connect(Path socket, String target, Duration timeout) throws IOException {
+    return connect(new DaemonAddress.LocalSocket(socket, ""), target, timeout);
+  }
+
+  static UnixChannel connect(DaemonAddress.LocalSocket socket, String target, Duration timeout)
+      throws IOException {
     SocketChannel channel = SocketChannel.open(StandardProtocolFamily.UNIX);
     try {
-      channel.connect(UnixDomainSocketAddress.of(socket));
+      channel.connect(UnixDomainSocketAddress.of(socket.path()));
       channel.configureBlocking(false);
       return new UnixChannel(channel, Selector.open(), socket, target, timeout);
     } catch (IOException | RuntimeException e) {
@@ -90,7 +95,7 @@ final class UnixChannel extends DaemonChannel {
 
   @Override
   DaemonAddress address() {
-    return new DaemonAddress.LocalSocket(socket);
+    return socket;
   }
 
   @Override

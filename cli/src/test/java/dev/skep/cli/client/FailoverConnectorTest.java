@@ -69,7 +69,7 @@ class FailoverConnectorTest {
 
     @Override
     DaemonAddress address() {
-      return new DaemonAddress.LocalSocket(Path.of("unused"));
+      return new DaemonAddress.LocalSocket(Path.of("unused"), "");
     }
 
     @Override

@@ -23,6 +23,7 @@ public final class ScriptedDaemon implements AutoCloseable {
   private final Path socket;
   private final Map<String, String> responses = new ConcurrentHashMap<>();
   private final List<String> requests = new CopyOnWriteArrayList<>();
+  private final List<String> headers = new CopyOnWriteArrayList<>();
   final AtomicInteger connections = new AtomicInteger();
   volatile int responsesPerConnection = 1;
 
@@ -64,6 +65,11 @@ public final class ScriptedDaemon implements AutoCloseable {
     return requests;
   }
 
+  /** Returns the header lines of the requests received so far. */
+  public List<String> headers() {
+    return headers;
+  }
+
   private void serve() {
     while (server.isOpen()) {
       try (SocketChannel client = server.accept()) {
@@ -83,6 +89,7 @@ public final class ScriptedDaemon implements AutoCloseable {
     String[] requestLine = line(in).split(" ");
     int length = 0;
     for (String header = line(in); !header.isEmpty(); header = line(in)) {
+      headers.add(header);
       if (header.startsWith("Content-Length: ")) {
         length = Integer.parseInt(header.substring("Content-Length: ".length()));
       }

@@ -41,7 +41,7 @@ class RemoteAccessTest {
       ln -s "${2#*:}" "${2%:*}"
       [ -e "${2#*:}" ] || echo 'channel 3: open failed: connect failed' >&2
       echo 'output of a startup file'
-      exec sh -c "$5"
+      SSH_CLIENT='10.1.2.3 40000 22' exec sh -c "$5"
       """;
 
   private final Path home;
@@ -387,6 +387,7 @@ class RemoteAccessTest {
         .asString()
         .contains("-l ann -p 2222 -L ", " -- node ", "ExitOnForwardFailure=no")
         .endsWith("token=");
+    assertThat(first.headers()).contains("Skep-Ssh-Client: 10.1.2.3");
     long pid = Long.parseLong(Files.readString(home.resolve("pid")).strip());
     assertThat(ProcessHandle.of(pid)).isEmpty();
   }

@@ -1,5 +1,7 @@
 package dev.skep.server.http;
 
+import dev.skep.api.value.HostIp;
+import dev.skep.api.wire.rest.AuditRecord;
 import dev.skep.api.model.Access;
 import dev.skep.api.model.Token;
 import dev.skep.api.wire.codec.ApiCodec;
@@ -36,7 +38,7 @@ public final class Authentication {
     Channel channel = HttpExchanges.channel(request);
     boolean local = request.connection().localAddress().isDomainSocket();
     String address =
-        local ? Principal.LOCAL_ADDRESS : request.connection().remoteAddress().hostAddress();
+        local ? localAddress(request) : request.connection().remoteAddress().hostAddress();
     Optional<Token> token = TokenConnections.tokenOf(channel);
     if (token.isPresent()) {
       return new Principal(
@@ -52,6 +54,14 @@ public final class Authentication {
                     "node " + node.node(), node.isManager() ? Access.ADMIN : Access.NONE, address))
             .orElseGet(() -> Principal.anonymous(address))
         : Principal.anonymous(address);
+  }
+
+  /** The client's own report is trusted, because it could also edit the audit log. */
+  private static String localAddress(HttpServerRequest request) {
+    return Optional.ofNullable(request.getHeader(AuditRecord.SSH_CLIENT_HEADER))
+        .flatMap(HostIp::parse)
+        .map(client -> "ssh:" + client.getHostAddress())
+        .orElse(Principal.LOCAL_ADDRESS);
   }
 
   /** Returns the name of the connected process's user, which is looked up once per connection. */

@@ -8,7 +8,8 @@ import dev.skep.api.wire.rest.AuditRecord;
  *
  * @param name the name to record in events and in the audit log
  * @param access determines what the principal may do
- * @param address the client's IP address, {@link #LOCAL_ADDRESS}, or empty for the daemon itself
+ * @param address the client's IP address, {@code ssh:} and the address of an SSH client, {@link
+ *     #LOCAL_ADDRESS}, or empty for the daemon itself
  */
 public record Principal(String name, Access access, String address) {
   /** The address of a client of the local socket. */

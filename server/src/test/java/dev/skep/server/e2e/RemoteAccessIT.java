@@ -157,6 +157,8 @@ class RemoteAccessIT {
         "ssh");
 
     assertThat(RealCluster.skep(manager, "stack", "history", "ssh").stdout()).contains("ann");
+    assertThat(RealCluster.skep(manager, "audit", "--user=ann").stdout())
+        .containsPattern("ann +ssh:[0-9.]+ ");
     assertThat(asAnn("skep -H ssh://bob@" + host + " node ls").stderr()).contains("open failed");
     assertThat(asAnn("skep -H ssh://eve@" + host + " node ls").stderr())
         .contains("Permission denied");

@@ -104,6 +104,15 @@ final class SshTestBed implements AutoCloseable {
     root(number, "systemctl start multi-user.target");
   }
 
+  /** Stops a host without a shutdown. */
+  void powerOff(int number) {
+    Host host = bed.host(number);
+    // This kills the container's processes at once, and removes its cgroups.
+    host.process(CONTAINER).orElseThrow().terminate();
+    Wait.until(TIMEOUT, () -> host.process(CONTAINER).filter(HostProcess::isAlive).isEmpty());
+    host.killHard();
+  }
+
   private void setUp(Host host) {
     startContainer(host);
     exec(

@@ -15,7 +15,8 @@ import java.util.regex.Pattern;
  * @param at when the request was recorded, according to the node's clock
  * @param node the name of the node that handled the request; empty in that node's own log
  * @param user the client's name, or {@link #ANONYMOUS} if it was not authenticated
- * @param address the client's IP address, or {@code local} for the local socket
+ * @param address the client's IP address, {@code local} for the local socket, or {@code ssh:} and
+ *     the address that an SSH client reported
  * @param request the HTTP method and path
  * @param outcome one of {@link #OUTCOMES}
  * @param status the HTTP status code of a rejected request, otherwise 0
@@ -39,6 +40,9 @@ public record AuditRecord(
 
   /** The prefix of the name of a client with an access token. */
   public static final String TOKEN_PREFIX = "token:";
+
+  /** The header in which a client of the local socket reports the origin of its SSH connection. */
+  public static final String SSH_CLIENT_HEADER = "Skep-Ssh-Client";
 
   /** The request was completed. */
   public static final String SUCCEEDED = "succeeded";

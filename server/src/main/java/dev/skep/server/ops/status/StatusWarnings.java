@@ -34,7 +34,6 @@ final class StatusWarnings {
   static List<Warning> of(ClusterHealth health, NodeChecks checks) {
     ClusterState state = health.state();
     return Stream.of(
-            managerCount(state),
             stateSize(state),
             failovers(state),
             divergedCopies(state),
@@ -44,7 +43,8 @@ final class StatusWarnings {
             skippedRounds(health),
             unsuitableStandbyNodes(health.state()),
             unfencedWriters(state),
-            checks.warnings().stream())
+            checks.warnings().stream(),
+            ChecklistWarnings.of(state))
         .flatMap(warnings -> warnings)
         .limit(StatusView.MAX_PROBLEMS)
         .toList();
@@ -70,30 +70,6 @@ final class StatusWarnings {
                     Quantities.bytes(bytes),
                     Quantities.bytes(limits.storedBytes()),
                     limits.remedy())));
-  }
-
-  /** An even number of managers needs a larger quorum than the next smaller number. */
-  private static Stream<Warning> managerCount(ClusterState state) {
-    long managers = state.nodes().filter(node -> node.role() == Node.Role.MANAGER).count();
-    if (managers == 0 || managers % 2 == 1) {
-      return Stream.empty();
-    }
-    String command =
-        state
-            .nodes()
-            .filter(node -> node.role() == Node.Role.WORKER && node.acceptsTasks())
-            .map(node -> "skep node promote " + node.meta().name())
-            .min(Comparator.naturalOrder())
-            .orElse("skep node add --role manager HOST");
-    return Stream.of(
-        new Warning(
-            "EvenManagerCount",
-            "%d managers tolerate no more failures than %d%s; to add a manager, run '%s'"
-                .formatted(
-                    managers,
-                    managers - 1,
-                    managers == 2 ? ", and the failure of either one breaks the quorum" : "",
-                    command)));
   }
 
   /** Reports each failover until its former primary has renamed its data, or is removed. */

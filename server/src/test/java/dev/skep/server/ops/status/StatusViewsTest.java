@@ -1,5 +1,18 @@
 package dev.skep.server.ops.status;
 
+import java.util.function.UnaryOperator;
+import dev.skep.api.model.Volume;
+import dev.skep.api.model.Token;
+import dev.skep.api.model.TaskSpec;
+import dev.skep.api.model.StackExpiry;
+import dev.skep.api.model.Stack;
+import dev.skep.api.model.Secret;
+import dev.skep.api.model.ScheduledBackup;
+import dev.skep.api.model.Resource;
+import dev.skep.api.model.Metadata;
+import dev.skep.api.model.ContainerSpec.Mount;
+import dev.skep.api.model.BackupSpec;
+import dev.skep.api.model.Access;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.model.Node;
@@ -168,7 +181,7 @@ class StatusViewsTest {
   }
 
   @Test
-  void warnsAboutTwoManagersButNotAboutOneOrThree() {
+  void warnsAboutManagersThatTolerateNoFailure() {
     assertThat(status(true, NodeChecks.NONE).warnings()).isEmpty();
 
     demote("c");
@@ -178,7 +191,86 @@ class StatusViewsTest {
         .contains("Warning: 2 managers tolerate no more failures than 1", "'skep node promote c'");
 
     demote("b");
-    assertThat(status(true, NodeChecks.NONE).warnings()).isEmpty();
+    assertThat(warnings()).singleElement().asString().contains("'skep node promote b c'");
+  }
+
+  private List<String> warnings() {
+    return status(true, NodeChecks.NONE).warnings().stream()
+        .map(warning -> warning.reason() + ": " + warning.message())
+        .toList();
+  }
+
+  private void put(String step, Resource... objects) {
+    commit(step, Stream.of(objects).<Mutation>map(Mutation.Put::new).toList());
+  }
+
+  private static Metadata named(String name) {
+    return Metadata.of(Samples.id(name), name, Map.of());
+  }
+
+  private void deployDatabase() {
+    ServiceSpec spec = Samples.spec("db", 1).withLabels(Map.of(Stack.NAMESPACE_LABEL, "shop"));
+    Mount mount = Mount.of(Mount.Type.VOLUME, "data", "/data", false);
+    TaskSpec task = spec.task().withContainer(spec.task().container().withMounts(List.of(mount)));
+    commit("db", Samples.create(spec.withTask(task)));
+    put("bind", Samples.task("db", 1), Volume.bound(named("data"), Samples.node("a")));
+  }
+
+  private void putBackup(String step, UnaryOperator<BackupSpec> change) {
+    ScheduledBackup backup = Samples.backup("nightly", "d*");
+    put(step, backup.withSpec(change.apply(backup.spec())));
+  }
+
+  @Test
+  void warnsAboutAPinnedVolumeUntilAScheduledBackupSavesIt() {
+    deployDatabase();
+    String unsaved = "VolumeNotBackedUp: no scheduled backup saves volume data;";
+    assertThat(warnings()).singleElement().asString().startsWith(unsaved);
+    putBackup("on request", spec -> spec);
+    assertThat(warnings()).singleElement().asString().startsWith(unsaved);
+    putBackup("suspended", spec -> spec.withSchedule("0 3 * * *").withSuspend(true));
+    assertThat(warnings()).singleElement().asString().startsWith(unsaved);
+
+    putBackup("scheduled", spec -> spec.withSchedule("0 3 * * *"));
+
+    assertThat(warnings()).singleElement().asString().startsWith("BackupNotRun: backup nightly");
+  }
+
+  @Test
+  void volumeOfAPreviewNeedsNoBackup() {
+    deployDatabase();
+    StackExpiry expiry = new StackExpiry(Samples.id("owner"), Duration.ofDays(1), NOW);
+    put("preview", Stack.of(named("shop"), "services: {}", List.of()).withExpiry(expiry));
+
+    assertThat(warnings()).isEmpty();
+  }
+
+  @Test
+  void warnsAboutSecretsUntilAScheduledBackupSavesTheCluster() {
+    put("secret", new Secret(named("password"), List.of(), ""));
+    putBackup("volumes", spec -> spec.withSchedule("0 3 * * *"));
+    assertThat(warnings()).anyMatch(warning -> warning.startsWith("ClusterNotBackedUp"));
+
+    putBackup("cluster", spec -> spec.withSchedule("0 3 * * *").withRecipients(List.of("age1")));
+
+    assertThat(warnings()).noneMatch(warning -> warning.startsWith("ClusterNotBackedUp"));
+  }
+
+  @Test
+  void warnsAboutAnAdminTokenWithoutExpiryButDoesNotNameIt() {
+    put(
+        "harmless",
+        new Token(named("bob"), Access.VIEWER, "h1", "", "root", null),
+        new Token(named("eve"), Access.ADMIN, "h2", "", "root", NOW.plusSeconds(60)));
+    assertThat(warnings()).isEmpty();
+
+    put("permanent", new Token(named("ann"), Access.ADMIN, "h3", "", "root", null));
+
+    assertThat(warnings())
+        .singleElement()
+        .asString()
+        .startsWith("AdminTokenNeverExpires")
+        .doesNotContain("ann");
   }
 
   private void demote(String name) {

@@ -1,0 +1,160 @@
+package dev.skep.server.ops.status;
+
+import dev.skep.api.model.BackupSpec;
+import dev.skep.api.value.Kind;
+import dev.skep.api.model.Node;
+import dev.skep.api.model.ScheduledBackup;
+import dev.skep.api.model.Service;
+import dev.skep.api.model.Stack;
+import dev.skep.api.model.Task;
+import dev.skep.api.model.Token;
+import dev.skep.api.model.Volume;
+import dev.skep.api.state.BackupTargets;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.VolumeUse;
+import dev.skep.api.wire.rest.StatusView.Warning;
+import dev.skep.controllers.health.ClusterHealth;
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * Finds the items of the production checklist (docs/runbooks/production-checklist.md) that a
+ * cluster does not meet. Each kind of omission is one warning.
+ */
+final class ChecklistWarnings {
+  /** The smallest number of managers that tolerates a failure. */
+  private static final int FAULT_TOLERANT_MANAGERS = 3;
+
+  private static final int MAX_NAMES = 3;
+
+  private ChecklistWarnings() {}
+
+  static Stream<Warning> of(ClusterState state) {
+    List<BackupSpec> scheduled =
+        state.backups().map(ScheduledBackup::spec).filter(ChecklistWarnings::isScheduled).toList();
+    return Stream.of(
+            managerCount(state),
+            unsavedVolumes(state, scheduled),
+            unsavedSecrets(state, scheduled),
+            untestedBackups(state),
+            permanentAdminTokens(state))
+        .flatMap(warnings -> warnings);
+  }
+
+  private static boolean isScheduled(BackupSpec spec) {
+    return !spec.schedule().isEmpty() && !spec.suspend();
+  }
+
+  /** An even number of managers needs a larger quorum than the next smaller number. */
+  private static Stream<Warning> managerCount(ClusterState state) {
+    long managers = state.nodes().filter(node -> node.role() == Node.Role.MANAGER).count();
+    List<String> workers =
+        state
+            .nodes()
+            .filter(node -> node.role() == Node.Role.WORKER && node.acceptsTasks())
+            .map(node -> node.meta().name())
+            .sorted()
+            .toList();
+    if (managers == 1 && workers.size() >= FAULT_TOLERANT_MANAGERS - 1) {
+      return Stream.of(
+          new Warning(
+              "SingleManager",
+              "if the only manager fails, no task is replaced; to add two managers, run 'skep node promote %s %s'"
+                  .formatted(workers.get(0), workers.get(1))));
+    }
+    if (managers == 0 || managers % 2 == 1) {
+      return Stream.empty();
+    }
+    return Stream.of(
+        new Warning(
+            "EvenManagerCount",
+            "%d managers tolerate no more failures than %d%s; to add a manager, run '%s'"
+                .formatted(
+                    managers,
+                    managers - 1,
+                    managers == 2 ? ", and the failure of either one breaks the quorum" : "",
+                    workers.isEmpty()
+                        ? "skep node add --role manager HOST"
+                        : "skep node promote " + workers.getFirst())));
+  }
+
+  /** A standby copy does not count, because it cannot undo a mistake. */
+  private static Stream<Warning> unsavedVolumes(ClusterState state, List<BackupSpec> scheduled) {
+    List<String> volumes =
+        state
+            .activeServices()
+            .filter(service -> state.spec(service.id()).filter(VolumeUse::pinsVolumes).isPresent())
+            .filter(service -> !expires(state, service))
+            .flatMap(service -> state.tasksOfService(service.id()).filter(Task::shouldRun))
+            .flatMap(task -> VolumeUse.bindings(state, task).stream())
+            .filter(volume -> !volume.provisional())
+            .map(Volume::name)
+            .distinct()
+            .filter(name -> scheduled.stream().noneMatch(backup -> backup.covers(name)))
+            .sorted()
+            .toList();
+    return volumes.isEmpty()
+        ? Stream.empty()
+        : Stream.of(
+            new Warning(
+                "VolumeNotBackedUp",
+                ("no scheduled backup saves %s; add %s to the 'volumes' of a Backup that has a"
+                        + " schedule, or set 'x-skep.pin: false' on a volume that can start empty")
+                    .formatted(describe(volumes), volumes.size() == 1 ? "it" : "them")));
+  }
+
+  private static boolean expires(ClusterState state, Service service) {
+    return state.stackByName(ClusterHealth.stackName(service)).map(Stack::expiry).isPresent();
+  }
+
+  private static String describe(List<String> volumes) {
+    int more = volumes.size() - MAX_NAMES;
+    return (volumes.size() == 1 ? "volume " : "volumes ")
+        + String.join(", ", volumes.stream().limit(MAX_NAMES).toList())
+        + (more > 0 ? " and " + more + " more" : "");
+  }
+
+  /** Services can be applied again from their files, but secrets often exist nowhere else. */
+  private static Stream<Warning> unsavedSecrets(ClusterState state, List<BackupSpec> scheduled) {
+    return state.count(Kind.SECRET) == 0
+            || scheduled.stream().anyMatch(backup -> !backup.recipients().isEmpty())
+        ? Stream.empty()
+        : Stream.of(
+            new Warning(
+                "ClusterNotBackedUp",
+                "no scheduled backup saves the cluster's state and secrets; set 'cluster.recipients'"
+                    + " in a Backup that has a schedule"));
+  }
+
+  /** A wrong address or password would otherwise be found only when the first run is due. */
+  private static Stream<Warning> untestedBackups(ClusterState state) {
+    return state
+        .backups()
+        .filter(backup -> isScheduled(backup.spec()) && backup.running().isEmpty())
+        .filter(backup -> backup.history().lastFinished().isEmpty())
+        .filter(backup -> !BackupTargets.haveExpired(state, backup.spec()))
+        .map(backup -> backup.meta().name())
+        .sorted()
+        .map(name ->
+            new Warning(
+                "BackupNotRun",
+                "backup %1$s has not saved anything yet; run 'skep backup run --wait %1$s'"
+                    .formatted(name)));
+  }
+
+  /** The names are omitted, because only administrators may list tokens. */
+  private static Stream<Warning> permanentAdminTokens(ClusterState state) {
+    boolean found =
+        state
+            .resources(Kind.TOKEN)
+            .map(Token.class::cast)
+            .anyMatch(token -> token.access().isAdmin() && token.expiresAt() == null);
+    return found
+        ? Stream.of(
+            new Warning(
+                "AdminTokenNeverExpires",
+                "a token with the admin role never expires; find it with 'skep token ls', and"
+                    + " replace it with one that has a --ttl"))
+        : Stream.empty();
+  }
+}
