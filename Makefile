@@ -43,7 +43,7 @@ ENGINE_TESTS = -Dskep.test.excluded=corpus,scenario,release,guest -Dskep.soak=tr
 LONG_SIMULATION = '-Dskep.test.effort=-Xmn200m -XX:MaxInlineLevel=7 -XX:FreqInlineSize=120 -XX:InlineSmallCode=700 -XX:LoopUnrollLimit=0 -XX:-PartialPeelLoop'
 
 SOAK_PARTS = soak-kill soak-power soak-damage soak-damage-stale soak-engine-installed soak-engine-newest \
-  soak-scenarios soak-pressure soak-compose soak-moves soak-failovers-ext4 soak-failovers-xfs soak-replication soak-chaos soak-ipvs soak-package soak-install soak-guest soak-simulation soak-fuzz mutations
+  soak-scenarios soak-pressure soak-compose soak-moves soak-failovers-ext4 soak-failovers-xfs soak-replication soak-chaos soak-endurance soak-ipvs soak-package soak-install soak-guest soak-simulation soak-fuzz mutations
 
 .PHONY: help build test lint e2e chaos test-one golden test-engine test-corpus test-arm64 coverage lint-workflows simulate soak soak-parts \
   $(SOAK_PARTS) bench dist packages demo demo-down format clean require-root
@@ -109,7 +109,7 @@ simulate: ## Run the simulations (SEEDS=200 FROM=0; TEST=NAME selects one; SEEDS
 mutations: ## Check that the simulation detects each injected bug (BUGS=a,b selects bugs; RECORD=1 saves the seeds)
 	@$(UNIT_TESTS) $(WITH_SOAK) -q -pl simulation -am -Dtest=PlantedBugsTest -Dskep.mutations.bugs=$(BUGS) -Dskep.mutations.record=$(RECORD)
 
-soak: require-root ## Run the mutation tests and the following parts, each sized for at most 45 minutes on two idle cores
+soak: require-root ## Run the mutation tests and the following parts, each but soak-endurance sized for at most 45 minutes on two idle cores
 	@$(MAKE) --keep-going --jobs=1 $(SOAK_PARTS)
 
 soak-parts:
@@ -156,6 +156,9 @@ soak-replication: require-root ## Fill a standby's disk, partition its primary, 
 
 soak-chaos: ## Run the chaos test for 35 minutes with a new seed
 	@$(MAKE) chaos MINUTES=35
+
+soak-endurance: ## Change all features for 90 minutes without faults, and check that no daemon's use of resources grows
+	@$(MAKE) chaos MINUTES=90 FAVOR=steady
 
 soak-ipvs: require-root ## Run all data plane tests in a virtual machine with IPVS
 	@$(INTEGRATION_TESTS) -pl net-overlay -am -Dit.test=GuestIT -Dskep.guest.all=true

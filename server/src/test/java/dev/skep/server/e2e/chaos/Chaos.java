@@ -1,5 +1,6 @@
 package dev.skep.server.e2e.chaos;
 
+import java.util.stream.Collectors;
 import static dev.skep.server.e2e.chaos.ChaosCluster.await;
 import static dev.skep.server.e2e.chaos.ChaosCluster.sleep;
 import static dev.skep.server.e2e.chaos.ChaosCluster.write;
@@ -111,6 +112,10 @@ public final class Chaos {
     violations.addAll(Check.runAll(history));
     String timeline = Timeline.format(history, violations);
     write(report.resolve("timeline.txt"), timeline);
+    write(
+        report.resolve("footprints.txt"),
+        history.all(Event.Footprint.class).stream().map(it -> it + "\n").collect(Collectors.joining()));
+    FootprintCheck.trends(history).forEach(System.out::println);
     if (!violations.isEmpty()) {
       System.out.println("\nTimeline:\n" + timeline + "\nViolations:");
       violations.forEach(each -> System.out.println(Timeline.line(each.time(), each.message())));
@@ -140,7 +145,8 @@ public final class Chaos {
     images.join();
     recorder.note("deploying the workload");
     workload.deploy();
-    try (Clients _ = new Clients(cluster, recorder, workload.orders())) {
+    try (Clients _ = new Clients(cluster, recorder, workload.orders());
+        Footprints _ = schedule.isSteady() ? new Footprints(cluster, recorder) : null) {
       await("the first row", () -> !recorder.history().all(Write.class).isEmpty());
       recorder.disturb("the first backup", workload::startBackups);
       await("the first POST request", workload.orders()::hasResponses);

@@ -25,6 +25,7 @@ interface Check {
           new LoopbackPortCheck(),
           new PushCheck(),
           new LeftoverCheck(),
+          new FootprintCheck(),
           new RecoveryCheck());
 
   /**

@@ -1,5 +1,6 @@
 package dev.skep.server.e2e.chaos;
 
+import java.util.function.IntUnaryOperator;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.server.e2e.chaos.Check.Violation;
@@ -69,6 +70,24 @@ class ChecksTest {
     for (int row = 1; row <= count; row++) {
       events.add(new Write(at(row * 10 - 1), at(row * 10), row));
     }
+  }
+
+  /** Samples a daemon once a minute for 90 minutes. */
+  private void sampleMemory(IntUnaryOperator mebibytesAtMinute) {
+    events.clear();
+    for (int minute = 0; minute <= 90; minute++) {
+      int memory = mebibytesAtMinute.applyAsInt(minute);
+      events.add(new Event.Footprint(at(60 * minute), "node-1", memory, 40, 100, 60, 500));
+    }
+  }
+
+  @Test
+  void memoryMayGrowEarlyOrBrieflyButNotSteadily() {
+    sampleMemory(minute -> 150 + 2 * Math.min(minute, 40) + (minute % 7 == 0 ? 80 : 0));
+    assertThat(violations()).isEmpty();
+
+    sampleMemory(minute -> 150 + minute);
+    assertViolation("FootprintCheck", "node-1: memory (MiB) from 202 to 232");
   }
 
   private void read(int second, String ranges) {

@@ -214,6 +214,17 @@ sealed interface Event {
   record ImageRun(Instant start, String image, String lostNode, boolean ran, String detail)
       implements Event {}
 
+  /**
+   * The resources that a node's daemon uses.
+   *
+   * @param memory the resident set size in MiB
+   * @param data the size of its data directory in MiB
+   * @param engine the size of the engine's directory without the volumes, in MiB
+   */
+  record Footprint(
+      Instant start, String node, long memory, long threads, long descriptors, long data, long engine)
+      implements Event {}
+
   /** The processes and temporary data of transfers that a healthy cluster has not removed. */
   record Leftovers(Instant start, List<String> items) implements Event {}
 

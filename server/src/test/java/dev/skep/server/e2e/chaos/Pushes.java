@@ -103,6 +103,14 @@ final class Pushes {
     return attempt;
   }
 
+  /** Pushes a new image, and removes it again. */
+  void pushAndRemove() {
+    Attempt push = new Attempt();
+    if (push.run(cluster.availableManager(), _ -> {}).isEmpty()) {
+      await("the removal of " + push.reference, () -> remove(push) || retryLater());
+    }
+  }
+
   /**
    * Repeats each push that was not confirmed, once. Then runs all new images after a prune on every
    * node and the loss of a node that stores one of them. No other fault may be in progress.

@@ -40,7 +40,7 @@ final class RouteFaults {
   }
 
   /** Kills a container of a service, on another host if the preferred one has none. */
-  private static void kill(Workload workload, Host preferred, String service) {
+  static void kill(Workload workload, Host preferred, String service) {
     for (Host host :
         Stream.concat(Stream.of(preferred), workload.cluster().otherThan(preferred).stream())
             .toList()) {

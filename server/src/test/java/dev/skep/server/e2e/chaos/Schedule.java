@@ -20,20 +20,22 @@ final class Schedule {
   static final Duration ROUND = Duration.ofSeconds(50);
 
   /** The number of steps of each kind in a round. */
-  private record Mix(int faults, int actions, int transfers, int standbys, int routeFaults) {}
+  private record Mix(int faults, int actions, int transfers, int standbys, int routeFaults, int changes) {}
 
   /** The first round has only faults and actions, because a single round must stay short. */
-  private static final Mix FIRST_ROUND = new Mix(6, 4, 0, 0, 0);
+  private static final Mix FIRST_ROUND = new Mix(6, 4, 0, 0, 0, 0);
 
-  private static final Mix LATER_ROUND = new Mix(6, 4, 2, 1, 1);
+  private static final Mix LATER_ROUND = new Mix(6, 4, 2, 1, 1, 0);
 
   /** Has fewer other steps, which would often keep a transfer from starting. */
-  private static final Mix TRANSFER_ROUND = new Mix(2, 2, 7, 0, 0);
+  private static final Mix TRANSFER_ROUND = new Mix(2, 2, 7, 0, 0, 0);
 
   /** The operations on the standby run one after another, and a failover takes a minute. */
-  private static final Mix STANDBY_ROUND = new Mix(2, 2, 0, 5, 0);
+  private static final Mix STANDBY_ROUND = new Mix(2, 2, 0, 5, 0, 0);
 
-  private static final Mix ROUTE_ROUND = new Mix(2, 2, 0, 0, 10);
+  private static final Mix ROUTE_ROUND = new Mix(2, 2, 0, 0, 10, 0);
+
+  private static final Mix STEADY_ROUND = new Mix(0, 4, 0, 0, 0, 2);
 
   /** The host that a step affects. It is looked up when the step starts. */
   enum Target {
@@ -66,6 +68,7 @@ final class Schedule {
   private final Deque<Operation> transfers = new ArrayDeque<>();
   private final Deque<Operation> standbys = new ArrayDeque<>();
   private final Deque<Operation> routeFaults = new ArrayDeque<>();
+  private final Deque<Operation> changes = new ArrayDeque<>();
   private final List<Mix> favoredMixes;
   private int rounds;
 
@@ -73,10 +76,14 @@ final class Schedule {
    * Creates a schedule.
    *
    * @param names the {@linkplain Faults#favoring faults to favor}, which may include {@link
-   *     Transfers#FAVOR}, {@link Standbys#FAVOR} and {@link RouteFaults#FAVOR}
+   *     Transfers#FAVOR}, {@link Standbys#FAVOR} and {@link RouteFaults#FAVOR}; or only {@link
+   *     SteadyChanges#FAVOR} for a schedule without faults
    * @throws IllegalArgumentException if a name is unknown
    */
   static Schedule favoring(long seed, String names) {
+    if (names.equals(SteadyChanges.FAVOR)) {
+      return new Schedule(seed, List.of(), List.of(STEADY_ROUND));
+    }
     List<String> faults = new ArrayList<>(Splitter.on(',').splitToList(names));
     List<Mix> mixes = new ArrayList<>();
     if (faults.removeIf(Transfers.FAVOR::equals)) {
@@ -98,6 +105,11 @@ final class Schedule {
     random = new Random(new SplittableRandom(seed).nextLong());
   }
 
+  /** Returns whether no daemon is restarted, so that its use of resources can be checked. */
+  boolean isSteady() {
+    return favoredMixes.contains(STEADY_ROUND);
+  }
+
   /** Returns the steps of the next round, in the order of their start. */
   List<Step> nextRound() {
     Mix usual = ++rounds == 1 ? FIRST_ROUND : LATER_ROUND;
@@ -117,6 +129,9 @@ final class Schedule {
     }
     for (int i = 0; i < mix.routeFaults(); i++) {
       steps.add(step(draw(routeFaults, RouteFaults.ALL)));
+    }
+    for (int i = 0; i < mix.changes(); i++) {
+      steps.add(step(draw(changes, SteadyChanges.ALL)));
     }
     steps.sort(Comparator.comparing(Step::offset));
     return steps;
