@@ -22,6 +22,8 @@ import java.util.stream.Collectors;
  * @param certificates the path of the certificate list
  * @param hosts the path of the map from host to {@link Route.Issuer}
  * @param routes the path of the map from host and path prefix to backend
+ * @param restrictions the path of the map from lowercase host and path prefix to the backend of a
+ *     restricted route or {@link #UNRESTRICTED}, or empty if no path is restricted
  */
 record FrontendSection(
     ProxyConfig config,
@@ -30,7 +32,11 @@ record FrontendSection(
     String clientTimeouts,
     String certificates,
     String hosts,
-    String routes) {
+    String routes,
+    String restrictions) {
+
+  /** The value in {@link #restrictions} of a route whose path must match exactly. */
+  static final String UNRESTRICTED = "-";
 
   /** How long a client may pause an upload or a download. */
   static final Duration CLIENT_TIMEOUT = Duration.ofMinutes(5);
@@ -221,7 +227,7 @@ record FrontendSection(
       http-request redirect location https://%%[var(txn.host)]%1$s%%[pathq] code 308 \
     if !{ ssl_fc } !{ var(txn.issuer) -m str NONE } \
     !{ req.hdr(x-forwarded-proto) -m str -i https } !{ %2$s -m end %3$s }
-    %4$s  use_backend %%[%2$s]
+    %4$s%5$s  use_backend %%[%2$s]
       default_backend not_found
     """
         .formatted(
@@ -231,6 +237,13 @@ record FrontendSection(
             clientTimeouts.isEmpty()
                 ? ""
                 : "  http-request set-timeout client %1$s if { %1$s -m found }\n"
-                    .formatted(timeout));
+                    .formatted(timeout),
+            restrictions.isEmpty() ? "" : restrictedRoute());
+  }
+
+  private String restrictedRoute() {
+    String backend = "var(txn.vhost),concat(,txn.path,/),lower,map_beg(%s)".formatted(restrictions);
+    return "  use_backend %%[%1$s] if { %1$s -m found } !{ %1$s -m str -- %2$s }\n"
+        .formatted(backend, UNRESTRICTED);
   }
 }

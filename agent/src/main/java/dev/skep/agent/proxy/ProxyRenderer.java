@@ -1,5 +1,7 @@
 package dev.skep.agent.proxy;
 
+import java.util.TreeMap;
+import java.util.Locale;
 import dev.skep.api.Bytes;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.Route;
@@ -98,6 +100,8 @@ final class ProxyRenderer {
     List<ProxyRoute> routes = hosts.stream().flatMap(ProxyRenderer::validRoutes).toList();
     List<Cidr> mesh = ingress.subnets().stream().map(Network.Subnet::range).toList();
     List<String> clientTimeouts = routes.stream().flatMap(ProxyRenderer::timeoutLine).toList();
+    List<String> restrictions =
+        hosts.stream().flatMap(ProxyRenderer::restrictionLines).sorted(longestFirst()).toList();
     FrontendSection frontend =
         new FrontendSection(
             config,
@@ -108,7 +112,8 @@ final class ProxyRenderer {
                 ".list",
                 hosts.stream().flatMap(host -> certificateLine(host, hosts, certificates))),
             addFile(".map", hosts.stream().map(host -> host.name() + " " + host.issuer().name())),
-            addFile(".map", routes.stream().map(ProxyRenderer::routeLine).sorted(longestFirst())));
+            addFile(".map", routes.stream().map(ProxyRenderer::routeLine).sorted(longestFirst())),
+            restrictions.isEmpty() ? "" : addFile(".map", restrictions.stream()));
     files.put(ServerSync.OVERRIDES_FILE, Bytes.EMPTY);
     StringBuilder body = new StringBuilder(GLOBAL).append(frontend.render());
     if (routes.stream().anyMatch(entry -> entry.route().rateLimit() != null)) {
@@ -132,6 +137,31 @@ final class ProxyRenderer {
   /** The trailing slash makes a prefix match whole segments. */
   private static String routeLine(ProxyRoute entry) {
     return entry.route().name() + "/ " + BackendName.of(entry);
+  }
+
+  /**
+   * Returns a host's routes in lowercase if it restricts a path, because many applications ignore
+   * case. Routes that differ only in case stay distinct.
+   */
+  private static Stream<String> restrictionLines(VirtualHost host) {
+    List<ProxyRoute> routes = validRoutes(host).toList();
+    if (routes.stream().noneMatch(entry -> isRestrictedPath(entry.route()))) {
+      return Stream.empty();
+    }
+    Map<String, String> backends = new TreeMap<>();
+    for (ProxyRoute entry : routes) {
+      backends.merge(
+          entry.route().name().toLowerCase(Locale.ROOT),
+          isRestrictedPath(entry.route())
+              ? BackendName.of(entry).toString()
+              : FrontendSection.UNRESTRICTED,
+          (_, _) -> FrontendSection.UNRESTRICTED);
+    }
+    return backends.entrySet().stream().map(line -> line.getKey() + "/ " + line.getValue());
+  }
+
+  private static boolean isRestrictedPath(Route route) {
+    return !route.path().equals("/") && (route.basicAuth() != null || !route.allow().isEmpty());
   }
 
   /** The client of a bidirectional stream may be silent for as long as its task. */

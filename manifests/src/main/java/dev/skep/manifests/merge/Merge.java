@@ -64,7 +64,8 @@ public record Merge(Dialect dialect) {
 
   /** Merges two definitions of a service. Values in the later definition take precedence. */
   public Mapping services(Mapping earlier, Mapping later) {
-    return mergeMappings(withoutOverriddenRoutes(earlier, later), later, this::value)
+    return mergeMappings(
+            withoutOverriddenRoutes(earlier, later), withRestrictions(earlier, later), this::value)
         .mapValues((key, merged) ->
             earlier.get(key).isEmpty()
                 ? merged
@@ -82,6 +83,30 @@ public record Merge(Dialect dialect) {
     List<Tree> kept =
         routes.items().stream().filter(it -> !overridden.contains(routeIdentity(it))).toList();
     return earlier.with("x-skep", extension.with("routes", new Sequence(routes.position(), kept)));
+  }
+
+  /** Copies the restrictions of each replaced route, so that an omission never makes it public. */
+  private static Mapping withRestrictions(Mapping earlier, Mapping later) {
+    if (!(later.at("x-skep") instanceof Mapping extension)
+        || !(extension.at("routes") instanceof Sequence routes)) {
+      return later;
+    }
+    Sequence restricted =
+        routes.mapItems(route ->
+            RouteKeys.routes(earlier).stream()
+                .filter(replaced -> routeIdentity(replaced).equals(routeIdentity(route)))
+                .reduce(route, Merge::inheritRestrictions));
+    return later.with("x-skep", extension.with("routes", restricted));
+  }
+
+  private static Tree inheritRestrictions(Tree route, Tree replaced) {
+    Tree result = route;
+    for (String key : List.of("basic_auth", "allow")) {
+      if (result instanceof Mapping keys && keys.get(key).isEmpty() && replaced.at(key).isPresent()) {
+        result = keys.with(key, replaced.at(key));
+      }
+    }
+    return result;
   }
 
   private static String routeIdentity(Tree route) {

@@ -272,6 +272,18 @@ class RoutesTest {
   }
 
   @Test
+  void laterRouteKeepsTheRestrictionsThatItDoesNotSet() {
+    String restricted = file("{host: a.test, allow: [10.0.0.0/8], idempotent: true}");
+
+    assertThat(routes(merge(restricted, file("a.test:81"))))
+        .containsExactly(Route.of("a.test", 81).withAllow(List.of("10.0.0.0/8")));
+    assertThat(routes(merge(restricted, file("{host: a.test, allow: [10.1.0.0/16]}"))))
+        .containsExactly(Route.of("a.test", 80).withAllow(List.of("10.1.0.0/16")));
+    assertThat(routes(merge(restricted, "services: {web: {x-skep: {routes: !override [a.test]}}}")))
+        .containsExactly(Route.of("a.test", 80));
+  }
+
+  @Test
   void resetAndOverrideTagsDiscardEarlierRoutes() {
     String later = "services: {web: {x-skep: {routes: %s}}}";
 

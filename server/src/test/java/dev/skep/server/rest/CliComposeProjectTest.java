@@ -103,6 +103,21 @@ class CliComposeProjectTest {
   }
 
   @Test
+  void variableCannotSendAnOverrideFileToAnotherStack() throws IOException {
+    cli.write("compose.yml", WEB);
+    cli.write("staging.yml", "name: staging\n");
+    cli.write(".env", "COMPOSE_PROJECT_NAME=shop\nX=1\n");
+    long revision = cli.revision();
+
+    assertThat(cli.skep("apply", "-f", "compose.yml", "-f", "staging.yml").err())
+        .contains("staging.yml names the stack staging, but COMPOSE_PROJECT_NAME is shop");
+    assertThat(cli.revision()).isEqualTo(revision);
+
+    cli.skep("apply", "-f", "compose.yml", "-f", "staging.yml", "--stack", "staging");
+    assertThat(environment("staging_web")).containsExactly("X=1");
+  }
+
+  @Test
   void includedProjectFallsBackToItsOwnDotEnv() throws IOException {
     cli.write("compose.yml", "name: all\ninclude: [apps/shop/compose.yml]\n");
     cli.write(".env", "Y=outer\n");

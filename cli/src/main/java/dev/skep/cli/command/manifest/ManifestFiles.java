@@ -289,8 +289,26 @@ public final class ManifestFiles {
             environment
                 .lookup(name)
                 .filter(_ -> followsDockerCompose || !name.equals(StackName.VARIABLE));
-    return ManifestReader.findStackName(sources, variables)
-        .orElseGet(() -> DefaultStackName.of(ClientPaths.toUnix(directory)));
+    String stack =
+        ManifestReader.findStackName(sources, variables)
+            .orElseGet(() -> DefaultStackName.of(ClientPaths.toUnix(directory)));
+    requireNameOfOverride(sources, variables, stack);
+    return stack;
+  }
+
+  /** An override file sets a name to keep its settings away from the project's usual stack. */
+  private static void requireNameOfOverride(
+      List<Source> sources, Environment variables, String stack) {
+    for (Source override : sources.subList(Math.min(1, sources.size()), sources.size()).reversed()) {
+      Optional<String> declared = StackName.find(override, variables);
+      if (declared.isPresent() && !declared.get().equals(stack)) {
+        throw CliException.failed(
+            "%s names the stack %s, but %s is %s; choose one with --stack"
+                .formatted(override.name(), declared.get(), StackName.VARIABLE, stack));
+      } else if (declared.isPresent()) {
+        return;
+      }
+    }
   }
 
   /**
