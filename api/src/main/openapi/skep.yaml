@@ -186,6 +186,21 @@ paths:
             application/json:
               schema: { type: object }
         default: { $ref: "#/components/responses/Error" }
+  /swarm/dashboard:
+    get:
+      tags: [swarm]
+      operationId: getDashboard
+      summary: Get the addresses and status of the dashboard
+      description: Waits up to 10 seconds for each manager to apply the current settings. Available on managers only.
+      responses:
+        "200":
+          description: The status on each manager, or an empty list if the dashboard is off.
+          content:
+            application/json:
+              schema:
+                type: array
+                items: { $ref: "#/components/schemas/DashboardView" }
+        default: { $ref: "#/components/responses/Error" }
   /swarm/ca:
     get:
       tags: [swarm]
@@ -3743,6 +3758,32 @@ components:
             - $ref: "#/components/schemas/ImageSpaceView"
             - type: "null"
           description: The space for further images, or null if it is unknown or not limited.
+        dashboard:
+          oneOf:
+            - $ref: "#/components/schemas/DashboardView"
+            - type: "null"
+          description: The status of the dashboard, or null unless this node is to serve it.
+    DashboardView:
+      description: The status of the dashboard on one manager.
+      type: object
+      required: [node, version, urls, health]
+      properties:
+        node:
+          type: string
+          description: The manager's hostname.
+        version:
+          type: integer
+          format: int64
+          description: The version of the cluster settings that the manager has applied, or 0 if unknown.
+        urls:
+          type: array
+          items: { type: string }
+          description: The addresses at which the manager serves the dashboard, or empty if it does not.
+        health:
+          $ref: "#/components/schemas/HealthView"
+          description: >-
+            `Degraded` if the manager cannot serve the dashboard or your certificate must be replaced, and `Progressing`
+            if the manager has not responded.
     ImageSpaceView:
       description: The space that further images may use on a node.
       type: object
@@ -4007,6 +4048,30 @@ components:
         autoRebalance:
           type: boolean
           description: Whether to rebalance services after a node has joined or returned.
+        dashboard:
+          $ref: "#/components/schemas/SwarmUpdateRequestDashboard"
+          description: The change to the dashboard's settings.
+    SwarmUpdateRequestDashboard:
+      description: A change to the dashboard's settings. An omitted field keeps its value, except for `enabled`.
+      type: object
+      properties:
+        enabled:
+          type: boolean
+          description: Whether the managers serve the dashboard. False discards all other settings.
+        port:
+          type: integer
+          format: int32
+          description: The TCP port, which is initially 2443.
+        hosts:
+          type: array
+          items: { type: string }
+          description: The DNS names and IPv4 addresses that browsers use, besides the managers' advertised addresses.
+        tlsCertificate:
+          type: string
+          description: The secret with your PEM certificate chain, or empty to use the cluster's CA.
+        tlsKey:
+          type: string
+          description: The secret with the private key, or empty for the same secret. A new `tlsCertificate` resets it.
     UnlockKeyView:
       description: The cluster's unlock key.
       type: object

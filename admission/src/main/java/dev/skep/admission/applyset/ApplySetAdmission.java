@@ -10,6 +10,7 @@ import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.decision.Request;
 import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.admission.network.IpCapacityCheck;
+import dev.skep.admission.node.DashboardRules;
 import dev.skep.admission.payload.BackupPasswords;
 import dev.skep.admission.payload.StagedPayloads;
 import dev.skep.admission.service.PayloadRollout;
@@ -101,6 +102,7 @@ public final class ApplySetAdmission {
     BackupRules.checkCount(state, tx);
     BackupPasswords.warnIfLost(state, tx);
     BackupRules.warnAboutOmissions(state, tx);
+    DashboardRules.check(state, tx);
     PortTransfers.checkAndReorder(state, tx);
     IpCapacityCheck.check(state, tx);
     StandbyCheck.check(state, tx);

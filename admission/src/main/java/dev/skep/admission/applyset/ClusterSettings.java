@@ -1,5 +1,6 @@
 package dev.skep.admission.applyset;
 
+import static java.util.Map.entry;
 import static java.util.Objects.requireNonNullElse;
 
 import dev.skep.admission.decision.Rejection;
@@ -58,6 +59,9 @@ final class ClusterSettings {
         && desired.logLimitBytes() != current.effectiveLogLimitBytes()) {
       spec = spec.withLogLimitBytes(desired.logLimitBytes());
     }
+    if (desired.dashboard() != null) {
+      spec = spec.withDashboard(desired.dashboard());
+    }
     EncryptionRules.checkSettings(state, spec);
     change(cluster, desired.labels(), specifiedFields(desired), spec);
   }
@@ -84,6 +88,9 @@ final class ClusterSettings {
     put(fields, "drainTimeout", desired.drainTimeout());
     if (desired.logLimitBytes() != null) {
       fields.put("logLimit", ComposeValues.bytes(desired.logLimitBytes()));
+    }
+    if (desired.dashboard() != null) {
+      fields.put("dashboard", desired.dashboard().describe());
     }
     return fields;
   }
@@ -137,26 +144,17 @@ final class ClusterSettings {
     Cluster.Spec spec = cluster.spec();
     return FieldOwnership.fields(
         cluster.meta().labels(),
-        Map.of(
-            "heartbeatPeriod",
-            ComposeValues.duration(spec.heartbeatPeriod()),
-            "missedHeartbeats",
-            "" + spec.missedHeartbeats(),
-            "taskHistoryLimit",
-            "" + spec.taskHistoryLimit(),
-            "addressPools",
-            spec.addressPools().toString(),
-            "subnetSize",
-            "" + spec.subnetSize(),
-            "certificateExpiry",
-            ComposeValues.duration(spec.certificateExpiry()),
-            "encryptNetworks",
-            "" + spec.encryptNetworks(),
-            "autoRebalance",
-            "" + spec.autoRebalance(),
-            "drainTimeout",
-            ComposeValues.duration(spec.effectiveDrainTimeout()),
-            "logLimit",
-            ComposeValues.bytes(spec.effectiveLogLimitBytes())));
+        Map.ofEntries(
+            entry("heartbeatPeriod", ComposeValues.duration(spec.heartbeatPeriod())),
+            entry("missedHeartbeats", "" + spec.missedHeartbeats()),
+            entry("taskHistoryLimit", "" + spec.taskHistoryLimit()),
+            entry("addressPools", spec.addressPools().toString()),
+            entry("subnetSize", "" + spec.subnetSize()),
+            entry("certificateExpiry", ComposeValues.duration(spec.certificateExpiry())),
+            entry("encryptNetworks", "" + spec.encryptNetworks()),
+            entry("autoRebalance", "" + spec.autoRebalance()),
+            entry("drainTimeout", ComposeValues.duration(spec.effectiveDrainTimeout())),
+            entry("dashboard", spec.effectiveDashboard().describe()),
+            entry("logLimit", ComposeValues.bytes(spec.effectiveLogLimitBytes()))));
   }
 }

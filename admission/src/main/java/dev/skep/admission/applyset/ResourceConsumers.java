@@ -34,7 +34,8 @@ final class ResourceConsumers {
                 .or(() -> state.service(id)),
         state::tasksOfService,
         () -> tx.backupsAfter(state),
-        () -> tx.ingressAfter(state));
+        () -> tx.ingressAfter(state),
+        () -> tx.settingsAfter(state));
   }
 
   private static <T extends Resource> Stream<T> ofType(Class<T> type, Stream<Resource> resources) {

@@ -3,6 +3,7 @@ package dev.skep.admission.decision;
 import dev.skep.admission.diff.FieldChange;
 import dev.skep.admission.diff.FieldDiff;
 import dev.skep.api.Id;
+import dev.skep.api.model.Cluster;
 import dev.skep.api.model.ContainerSpec.FileReference;
 import dev.skep.api.model.Event;
 import dev.skep.api.model.Ingress;
@@ -277,6 +278,11 @@ public final class TransactionBuilder {
             written(ScheduledBackup.class),
             state.backups().filter(it -> written(Kind.BACKUP, it.meta().name()).isEmpty()))
         .filter(it -> !deletes(it));
+  }
+
+  /** Returns the cluster's settings after the transaction. */
+  public Cluster.Spec settingsAfter(ClusterState state) {
+    return written(Cluster.class).map(Cluster::spec).findAny().orElseGet(state::settings);
   }
 
   /** Returns the proxy's settings after the transaction. */

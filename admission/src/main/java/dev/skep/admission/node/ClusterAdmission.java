@@ -32,6 +32,7 @@ public final class ClusterAdmission {
       return tx.build();
     }
     tx.update(cluster, desired);
+    DashboardRules.check(state, tx);
     return tx.event(desired, "ClusterUpdated", "settings updated").build();
   }
 

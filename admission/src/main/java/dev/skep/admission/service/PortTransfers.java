@@ -57,7 +57,7 @@ public final class PortTransfers {
     RouteAdmission.check(state, tx);
     // No conflict is possible if the transaction publishes no ports, so skip scanning the services.
     if (tx.written(ServiceRevision.class).anyMatch(PortTransfers::publishes)) {
-      ReservedEndpoints reserved = new ReservedEndpoints(state);
+      ReservedEndpoints reserved = new ReservedEndpoints(state, tx.settingsAfter(state));
       tx.written(ServiceRevision.class)
           .map(ServiceRevision::spec)
           .forEach(spec ->

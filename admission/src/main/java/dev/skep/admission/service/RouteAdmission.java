@@ -65,7 +65,9 @@ public final class RouteAdmission {
     List<PublishedPort> ports = ProxyService.spec(ingress).endpoint().ports();
     boolean changesPorts = !ports.equals(ProxyService.spec(state.ingress()).endpoint().ports());
     if (changesPorts) {
-      Rejection.check(new ReservedEndpoints(state).findPortProblem(ProxyService.spec(ingress)));
+      Rejection.check(
+          new ReservedEndpoints(state, tx.settingsAfter(state))
+              .findPortProblem(ProxyService.spec(ingress)));
     }
     boolean relevant =
         changesPorts
@@ -126,7 +128,7 @@ public final class RouteAdmission {
 
   /** Rejects reserved hosts, and warns when a service starts to share a host with another stack. */
   private void checkHosts(List<ServiceRevision> written, List<ServiceRoute> routes) {
-    ReservedEndpoints reserved = new ReservedEndpoints(state);
+    ReservedEndpoints reserved = new ReservedEndpoints(state, tx.settingsAfter(state));
     Set<ServiceRoute> remaining = Set.copyOf(routes);
     for (ServiceRevision revision : written) {
       ServiceSpec spec = revision.spec();

@@ -76,6 +76,7 @@ class ApplySetAdmissionTest {
           null,
           null,
           null,
+          null,
           null);
 
   private final List<DesiredNode> nodes =
@@ -434,6 +435,7 @@ class ApplySetAdmissionTest {
             null,
             null,
             List.of("192.168.0.0/16"),
+            null,
             null,
             null,
             null,

@@ -8,6 +8,7 @@ import dev.skep.api.pki.NodeIdentity;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.Protocol;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
@@ -21,7 +22,12 @@ public final class ReservedEndpoints {
 
   /** Collects the endpoints of all nodes, because any worker can be promoted. */
   public ReservedEndpoints(ClusterState state) {
-    settings = state.settings();
+    this(state, state.settings());
+  }
+
+  /** Like {@link #ReservedEndpoints(ClusterState)}, but with the settings of a transaction. */
+  public ReservedEndpoints(ClusterState state, Cluster.Spec settings) {
+    this.settings = settings;
     state
         .nodes()
         .forEach(node -> {
@@ -36,6 +42,11 @@ public final class ReservedEndpoints {
         });
   }
 
+  /** Returns whether a manager uses a TCP port for its API or for Raft. */
+  public boolean isManagerPort(int port) {
+    return managerPorts.contains(String.valueOf(port));
+  }
+
   /**
    * Returns an error message if a service publishes a reserved port. A service on a manager's port
    * would take that port during the manager's next restart.
@@ -44,11 +55,15 @@ public final class ReservedEndpoints {
     for (PublishedPort port : spec.endpoint().ports()) {
       if (port.protocol() == Protocol.TCP
           && port.published() != 0
-          && managerPorts.contains(String.valueOf(port.published()))) {
+          && (isManagerPort(port.published())
+              || port.published() == settings.effectiveDashboard().port())) {
         return Optional.of(
-            ("service %s cannot publish port %s/tcp, because the managers listen on it; publish a"
+            ("service %s cannot publish port %s/tcp, because the managers %s on it; publish a"
                     + " different port")
-                .formatted(spec.name(), port.published()));
+                .formatted(
+                    spec.name(),
+                    port.published(),
+                    isManagerPort(port.published()) ? "listen" : "serve the dashboard"));
       }
       if (settings.isTunnelPort(port.protocol(), port.published())) {
         return Optional.of(
@@ -66,7 +81,8 @@ public final class ReservedEndpoints {
 
   /**
    * Returns an error message if a service routes a name of a manager's certificate. The Docker CLI
-   * verifies only the name, so it would accept the route's certificate as that of a manager.
+   * verifies only the name, so it would accept the route's certificate as that of a manager. A
+   * browser would likewise accept it as that of the dashboard.
    */
   public Optional<String> findHostProblem(ServiceSpec spec) {
     return spec.routes().stream()
@@ -76,7 +92,25 @@ public final class ReservedEndpoints {
         .map(host ->
             ("service %s cannot route host %s, because the certificates of the cluster's nodes use"
                     + " that name; route a different host")
-                .formatted(spec.name(), host));
+                .formatted(spec.name(), host))
+        .or(() -> findDashboardHostProblem(spec));
+  }
+
+  private Optional<String> findDashboardHostProblem(ServiceSpec spec) {
+    List<String> dashboard = settings.effectiveDashboard().hosts();
+    return spec.routes().stream()
+        .filter(route -> dashboard.stream().anyMatch(host -> covers(route, host)))
+        .findFirst()
+        .map(route ->
+            "service %s cannot route host %s, because the dashboard uses that name; route a different host"
+                .formatted(spec.name(), route.host()));
+  }
+
+  /** Returns whether a route is for a host, or would get a certificate for it from the cluster. */
+  public static boolean covers(Route route, String host) {
+    return route.host().equals(host)
+        || (route.issuer() == Route.Issuer.CLUSTER_CA
+            && route.host().equals(Route.wildcardOf(host)));
   }
 
   private boolean coversReservedHost(Route route) {

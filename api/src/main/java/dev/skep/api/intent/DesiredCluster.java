@@ -1,6 +1,7 @@
 package dev.skep.api.intent;
 
 import dev.skep.api.model.Cluster;
+import dev.skep.api.model.DashboardSpec;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -23,7 +24,8 @@ public record DesiredCluster(
     @Nullable Boolean encryptNetworks,
     @Nullable Boolean autoRebalance,
     @Nullable Duration drainTimeout,
-    @Nullable Long logLimitBytes)
+    @Nullable Long logLimitBytes,
+    @Nullable DashboardSpec dashboard)
     implements DesiredObject {
   public DesiredCluster {
     labels = Map.copyOf(labels);

@@ -86,6 +86,7 @@ public record Cluster(
    *     #effectiveDrainTimeout}); null means {@link #DEFAULT_DRAIN_TIMEOUT}
    * @param logLimitBytes the default size limit of a container's log; 0 means no limit, and null
    *     means {@link #DEFAULT_LOG_LIMIT_BYTES}
+   * @param dashboard how the managers serve the dashboard, or null if they do not
    */
   @Withers
   public record Spec(
@@ -102,7 +103,8 @@ public record Cluster(
       boolean encryptNetworks,
       @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean autoRebalance,
       @Nullable Duration drainTimeout,
-      @Nullable Long logLimitBytes)
+      @Nullable Long logLimitBytes,
+      @Nullable DashboardSpec dashboard)
       implements ClusterSpecBuilder.With {
     /**
      * Default data path port. It is the IANA port for VXLAN (RFC 7348) and also Swarm's default.
@@ -146,6 +148,7 @@ public record Cluster(
       swarmSettings = Immutable.map(swarmSettings);
       dataPathPort = dataPathPort == 0 ? DEFAULT_DATA_PATH_PORT : dataPathPort;
       encryptionPort = encryptionPort == 0 ? DEFAULT_ENCRYPTION_PORT : encryptionPort;
+      dashboard = dashboard != null && dashboard.enabled() ? dashboard : null;
     }
 
     /**
@@ -167,7 +170,13 @@ public record Cluster(
           false,
           false,
           null,
+          null,
           null);
+    }
+
+    /** Returns the dashboard's settings, which are {@link DashboardSpec#OFF} if there are none. */
+    public DashboardSpec effectiveDashboard() {
+      return dashboard == null ? DashboardSpec.OFF : dashboard;
     }
 
     /**

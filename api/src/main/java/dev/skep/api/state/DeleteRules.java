@@ -2,6 +2,7 @@ package dev.skep.api.state;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Blob;
+import dev.skep.api.model.Cluster;
 import dev.skep.api.model.Config;
 import dev.skep.api.model.Ingress;
 import dev.skep.api.model.Network;
@@ -87,6 +88,12 @@ record DeleteRules(StateDraft draft) {
                 .all(Kind.INGRESS)
                 .map(ingress -> ((Ingress) ingress).spec())
                 .findAny()
-                .orElse(Ingress.Spec.DEFAULTS));
+                .orElse(Ingress.Spec.DEFAULTS),
+        () ->
+            draft
+                .all(Kind.CLUSTER)
+                .map(cluster -> ((Cluster) cluster).spec())
+                .findAny()
+                .orElseGet(Cluster.Spec::defaults));
   }
 }

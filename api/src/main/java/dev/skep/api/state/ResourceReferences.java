@@ -1,6 +1,7 @@
 package dev.skep.api.state;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.Cluster;
 import dev.skep.api.model.Ingress;
 import dev.skep.api.model.Resource;
 import dev.skep.api.model.ScheduledBackup;
@@ -21,9 +22,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the services that refer to a network, secret, or config, and the backups and the Ingress
- * that refer to a secret. The state machine, garbage collection, and admission all use this class
- * to decide whether such an object can be deleted.
+ * Finds the services that refer to a network, secret, or config, and the backups, the Ingress, and
+ * the dashboard settings that refer to a secret. The state machine, garbage collection, and
+ * admission all use this class to decide whether such an object can be deleted.
  *
  * <p>It scans all retained service revisions. The query is rare, and an index would slow down every
  * commit.
@@ -33,13 +34,15 @@ import org.jspecify.annotations.Nullable;
  * @param tasks returns the tasks of a service
  * @param backups supplies all backups
  * @param ingress supplies the settings of the Ingress
+ * @param settings supplies the cluster's settings
  */
 public record ResourceReferences(
     Supplier<Stream<ServiceRevision>> revisions,
     Function<Id, Optional<Service>> services,
     Function<Id, Stream<Task>> tasks,
     Supplier<Stream<ScheduledBackup>> backups,
-    Supplier<Ingress.Spec> ingress) {
+    Supplier<Ingress.Spec> ingress,
+    Supplier<Cluster.Spec> settings) {
 
   /**
    * The reason for retaining a service revision that refers to a network, secret, or config.
@@ -72,7 +75,8 @@ public record ResourceReferences(
         state::service,
         state::tasksOfService,
         state::backups,
-        state::ingress);
+        state::ingress,
+        state::settings);
   }
 
   /**
@@ -180,7 +184,7 @@ public record ResourceReferences(
     return checkCredentials(resource).or(() -> checkServices(resource));
   }
 
-  /** Returns a user-facing message if the object is a secret of a backup or of the Ingress. */
+  /** Returns a user-facing message if the object is a secret that is referenced by its name. */
   public Optional<String> checkCredentials(Resource resource) {
     String name = resource.meta().name();
     if (resource.kind() != Kind.SECRET) {
@@ -188,6 +192,10 @@ public record ResourceReferences(
     } else if (ingress.get().acme().secrets().contains(name)) {
       return Optional.of(
           "secret '%s' is in use by the Ingress, which cannot renew certificates without it; remove it from acme.dns.secrets first"
+              .formatted(name));
+    } else if (settings.get().effectiveDashboard().secrets().contains(name)) {
+      return Optional.of(
+          "secret '%s' is in use by the dashboard; first run 'skep swarm update' with another --dashboard-cert, or with --dashboard=false"
               .formatted(name));
     }
     return backups

@@ -286,6 +286,8 @@ public final class DescribeFormatter {
     out.add("Task history:\t" + cluster.taskHistoryLimit());
     out.add("Drain timeout:\t" + cluster.drainTimeout());
     out.add("Log limit:\t" + cluster.spec().at("logLimit").text());
+    String dashboardPort = cluster.spec().at("dashboard").at("port").text();
+    out.add("Dashboard:\t" + (dashboardPort.isEmpty() ? "off" : "port " + dashboardPort));
     out.add("Auto rebalance:\t" + (cluster.autoRebalance() ? "on" : "off"));
     out.add(
         "Address pool:\t"

@@ -1,6 +1,7 @@
 package dev.skep.controllers.gc;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.Cluster;
 import dev.skep.api.model.Ingress;
 import dev.skep.api.model.Resource;
 import dev.skep.api.model.ScheduledBackup;
@@ -65,6 +66,8 @@ public final class PruneController implements Controller<Id, PruneController.Vie
       case Change.Deleted(Ingress ingress) -> stacksOf(ingress.spec().acme().secrets(), state);
       case Change.Updated(Ingress before, Ingress _) ->
           stacksOf(before.spec().acme().secrets(), state);
+      case Change.Updated(Cluster before, Cluster _) ->
+          stacksOf(before.spec().effectiveDashboard().secrets(), state);
       case Change.Deleted(Service service) -> stackOf(service, state).collect(Collectors.toSet());
       case Change.Deleted(ServiceRevision revision) ->
           affectedStacks(revision, state).collect(Collectors.toSet());

@@ -2,6 +2,7 @@ package dev.skep.manifests.kinds;
 
 import dev.skep.api.intent.DesiredCluster;
 import dev.skep.api.model.Cluster;
+import dev.skep.api.model.DashboardSpec;
 import dev.skep.api.validation.rules.NetworkRules;
 import dev.skep.api.wire.compose.ComposeValues;
 import dev.skep.manifests.tree.Fields;
@@ -47,7 +48,22 @@ final class ClusterDocument {
         spec.flag("encryptNetworks").orElse(null),
         spec.flag("autoRebalance").orElse(null),
         duration(spec, "drainTimeout", Duration.ZERO, Cluster.Spec.MAX_DRAIN_TIMEOUT),
-        logLimit(spec));
+        logLimit(spec),
+        spec.inner("dashboard").map(fields -> dashboard(spec, fields)).orElse(null));
+  }
+
+  private static DashboardSpec dashboard(Fields spec, Fields fields) {
+    if (!fields.isSet("enabled")) {
+      return DashboardSpec.OFF;
+    }
+    DashboardSpec dashboard =
+        new DashboardSpec(
+            fields.count("port", 65_535, DashboardSpec.DEFAULT_PORT),
+            fields.texts("hosts"),
+            fields.text("tlsCertificate"),
+            fields.text("tlsKey"));
+    dashboard.findProblem().ifPresent(problem -> spec.reject("dashboard", problem));
+    return dashboard;
   }
 
   /** Returns the limit in bytes. The schema allows only 0 and whole numbers of MiB or GiB. */

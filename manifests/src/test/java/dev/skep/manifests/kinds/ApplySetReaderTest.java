@@ -118,7 +118,8 @@ class ApplySetReaderTest {
                 true,
                 true,
                 Duration.ofMinutes(30),
-                0L));
+                0L,
+                null));
   }
 
   @Test

@@ -19,6 +19,7 @@ import dev.skep.server.cluster.membership.lifecycle.NodeDaemon;
 import dev.skep.server.cluster.membership.manager.HandshakeLimitingTransport;
 import dev.skep.server.cluster.tunnel.NodeTunnels;
 import dev.skep.server.dashboard.DashboardFiles;
+import dev.skep.server.dashboard.DashboardServer;
 import dev.skep.server.dockerapi.DockerApi;
 import dev.skep.server.engineproxy.EngineAddress;
 import dev.skep.server.engineproxy.NodeSockets;
@@ -169,6 +170,18 @@ final class Daemon implements AutoCloseable {
                   new HostTunnelTarget(runtime.engineAddress(), daemonAddress, transferAddress),
                   tasks,
                   this::serve,
+                  (id, listen, secrets) ->
+                      new DashboardServer(
+                          new DashboardServer.Dependencies(
+                              vertx,
+                              authenticator(),
+                              auditLog,
+                              settings.metrics(),
+                              InstantSource.system(),
+                              random),
+                          id,
+                          listen,
+                          secrets),
                   rejections,
                   auditLog,
                   metrics,
@@ -290,6 +303,10 @@ final class Daemon implements AutoCloseable {
 
   private void serve(HttpServerRequest request) {
     api.handle(request);
+  }
+
+  private TokenAuthenticator authenticator() {
+    return api;
   }
 
   private VolumeStore volumesOf(Id node) {

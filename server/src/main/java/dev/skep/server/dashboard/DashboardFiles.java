@@ -3,19 +3,23 @@ package dev.skep.server.dashboard;
 import dev.skep.server.http.Authentication;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import io.vertx.core.buffer.Buffer;
+import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.http.HttpServerResponse;
 import io.vertx.ext.web.Router;
-import io.vertx.ext.web.RoutingContext;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** Serves the dashboard page at {@code /} and its assets under {@code /dashboard}. */
 public final class DashboardFiles {
+  /** Matches the path of an asset, whose name is the group {@code file}. */
+  static final Pattern ASSET_PATH = Pattern.compile("/dashboard/(?<file>[a-z-]+\\.(css|js|svg))");
+
   /** Resource path of the upstream standalone bundle of Preact and htm. */
   private static final String PREACT_BUNDLE =
       "/META-INF/resources/_static/htm/3.1.1/preact/standalone.module.js";
@@ -46,15 +50,16 @@ public final class DashboardFiles {
     router
         .get("/")
         .handler(Authentication::requireAccess)
-        .handler(context -> send(context, "index.html"));
+        .handler(context -> send(context.request(), "index.html"));
     router
-        .getWithRegex("/dashboard/(?<file>[a-z-]+\\.(css|js|svg))")
+        .getWithRegex(ASSET_PATH.pattern())
         .handler(Authentication::requireAccess)
-        .handler(context -> send(context, context.pathParam("file")));
+        .handler(context -> send(context.request(), context.pathParam("file")));
   }
 
-  private void send(RoutingContext context, String name) {
-    HttpServerResponse response = context.response();
+  /** Responds with a file, or with status 404. */
+  void send(HttpServerRequest request, String name) {
+    HttpServerResponse response = request.response();
     @Nullable Asset file = files.computeIfAbsent(name, DashboardFiles::read);
     if (file == null) {
       response.setStatusCode(HttpResponseStatus.NOT_FOUND.code()).end();
@@ -67,7 +72,7 @@ public final class DashboardFiles {
         .putHeader("Referrer-Policy", "no-referrer")
         .putHeader("Cache-Control", "no-cache")
         .putHeader("ETag", file.etag());
-    if (file.etag().equals(context.request().getHeader("If-None-Match"))) {
+    if (file.etag().equals(request.getHeader("If-None-Match"))) {
       response.setStatusCode(HttpResponseStatus.NOT_MODIFIED.code()).end();
     } else {
       response.end(file.content());

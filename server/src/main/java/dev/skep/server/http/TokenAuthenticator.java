@@ -31,6 +31,7 @@ import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpServerRequest;
 import java.time.InstantSource;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
@@ -87,6 +88,16 @@ public final class TokenAuthenticator implements Handler<HttpServerRequest> {
       next.handle(request);
       return;
     }
+    verify(request, _ -> next.handle(request));
+  }
+
+  /**
+   * Verifies the credential of a request that {@linkplain UserRequests#hasCredential has one}, and
+   * rejects the request if it is invalid.
+   *
+   * @param onValid handles the request otherwise, on its event loop
+   */
+  public void verify(HttpServerRequest request, Consumer<UserCredential> onValid) {
     UserCredential credential;
     Store current;
     try {
@@ -100,22 +111,23 @@ public final class TokenAuthenticator implements Handler<HttpServerRequest> {
       rejectUnverified(request, e);
       return;
     }
-    authenticate(request, credential, current);
+    authenticate(request, credential, current, () -> onValid.accept(credential));
   }
 
-  private void authenticate(HttpServerRequest request, UserCredential credential, Store current) {
+  private void authenticate(
+      HttpServerRequest request, UserCredential credential, Store current, Runnable onValid) {
     boolean recent = confirmed.isRecent(current);
     switch (credential.verify(current.state(), clock.instant())) {
-      case Valid(Token token) when recent -> accept(request, token);
+      case Valid(Token token) when recent -> accept(request, token, onValid);
       case Invalid invalid when !recordFailure(request) ->
           rejectCredential(request, Client.of(invalid), invalid.reason(), false);
       // A token that this manager does not know may just have been created on another one.
-      case Verdict _ -> authenticateWithLeader(request, credential, current);
+      case Verdict _ -> authenticateWithLeader(request, credential, current, onValid);
     }
   }
 
   private void authenticateWithLeader(
-      HttpServerRequest request, UserCredential credential, Store current) {
+      HttpServerRequest request, UserCredential credential, Store current, Runnable onValid) {
     request.pause();
     Future.fromCompletionStage(confirmed.latest(current), Vertx.currentContext())
         .map(state -> credential.verify(state, clock.instant()))
@@ -125,7 +137,7 @@ public final class TokenAuthenticator implements Handler<HttpServerRequest> {
           }
           request.resume();
           switch (result.result()) {
-            case Valid(Token token) -> accept(request, token);
+            case Valid(Token token) -> accept(request, token, onValid);
             case Invalid invalid ->
                 rejectCredential(request, Client.of(invalid), invalid.reason(), true);
             case null -> rejectUnverified(request, result.cause());
@@ -133,7 +145,7 @@ public final class TokenAuthenticator implements Handler<HttpServerRequest> {
         });
   }
 
-  private void accept(HttpServerRequest request, Token token) {
+  private void accept(HttpServerRequest request, Token token, Runnable onValid) {
     if (!connections.bind(HttpExchanges.channel(request), token)) {
       reject(
           request,
@@ -147,7 +159,7 @@ public final class TokenAuthenticator implements Handler<HttpServerRequest> {
     UserRequests.markAuthenticated(request.connection());
     // Some routes relay the request to a worker, which must not learn the token.
     request.headers().remove(HttpHeaders.AUTHORIZATION);
-    next.handle(request);
+    onValid.run();
   }
 
   private boolean isStillValid(Token token) {

@@ -174,6 +174,7 @@ record ApplyOperation(
       Function<List<Problem>, UnaryOperator<AdmissionFunction>> bookkeeping) {
     ClusterState state = change.cluster().store().state();
     RouteSecretCheck.checkDeployedRoutes(change, accepted.state());
+    DashboardSecretCheck.check(change, accepted.state());
     return images
         .find(
             change.principal().name(),

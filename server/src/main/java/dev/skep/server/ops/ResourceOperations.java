@@ -94,8 +94,9 @@ public final class ResourceOperations {
     Access access = change.principal().access();
     Bytes content = PayloadStaging.decode(name, body.content());
     if (kind == Kind.SECRET) {
-      RouteSecretCheck.checkDeployedRoutes(
-          change, List.of(new DesiredPayload(name, Map.of(), false, content)), access::manages);
+      DesiredPayload desired = new DesiredPayload(name, Map.of(), false, content);
+      RouteSecretCheck.checkDeployedRoutes(change, List.of(desired), access::manages);
+      DashboardSecretCheck.check(change, desired);
     }
     Function<PayloadVersion, AdmissionFunction> update =
         version ->

@@ -4,6 +4,7 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.api.store.Store;
 import dev.skep.api.store.StoreException;
 import dev.skep.api.util.Futures;
+import dev.skep.api.wire.rest.DashboardView;
 import dev.skep.api.wire.rest.NodeStatusView;
 import dev.skep.api.wire.rest.StatusView;
 import dev.skep.controllers.health.ClusterHealth;
@@ -12,6 +13,7 @@ import dev.skep.server.ops.status.NodeChecker;
 import dev.skep.server.ops.status.NodeChecks;
 import dev.skep.server.ops.status.StatusViews;
 import java.time.InstantSource;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
@@ -66,6 +68,15 @@ public final class StatusOperations {
   /** Returns the current health conditions of a state that the caller has read. */
   public ClusterHealth conditions(ClusterState state) {
     return new ClusterHealth(state, clock.instant());
+  }
+
+  /** Returns the status of the dashboard on each manager, or an empty list if it is off. */
+  public CompletionStage<List<DashboardView>> ofDashboard() {
+    return authorizer
+        .cluster(Permission.CLUSTER_READ)
+        .store()
+        .latest()
+        .thenComposeAsync(checker::checkDashboard);
   }
 
   /** Returns the disks and certificates of this node. May block. */

@@ -173,11 +173,12 @@ public final class SwarmOperations {
 
   /** Changes the cluster's settings. */
   public CompletionStage<?> update(UnaryOperator<Cluster.Spec> edit) {
-    return authorizer
-        .change()
-        .submit((state, request) ->
-            ClusterAdmission.update(
-                state, request, cluster -> cluster.withSpec(edit.apply(cluster.spec()))));
+    ChangeRequest change = authorizer.change();
+    Cluster.Spec desired = edit.apply(change.cluster().store().state().settings());
+    DashboardSecretCheck.check(change, desired.effectiveDashboard(), List.of());
+    return change.submit((state, request) ->
+        ClusterAdmission.update(
+            state, request, cluster -> cluster.withSpec(edit.apply(cluster.spec()))));
   }
 
   /** Changes the cluster's labels and settings, provided that it still has the given version. */

@@ -5,7 +5,9 @@ import static io.vertx.core.http.HttpMethod.GET;
 import static io.vertx.core.http.HttpMethod.POST;
 import static io.vertx.core.http.HttpMethod.PUT;
 
+import dev.skep.admission.decision.Rejection;
 import dev.skep.api.model.Cluster;
+import dev.skep.api.model.DashboardSpec;
 import dev.skep.api.value.UnlockKey;
 import dev.skep.api.wire.rest.CaView;
 import dev.skep.api.wire.rest.JoinToken;
@@ -30,6 +32,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
 
 /** API routes for this node's cluster membership. They are available on every node. */
 final class SwarmRoutes {
@@ -49,6 +52,7 @@ final class SwarmRoutes {
         new Command(POST, "/swarm/init", SwarmRoutes::init),
         new Command(POST, "/swarm/join", SwarmRoutes::join),
         new Command(POST, "/swarm/update", SwarmRoutes::update),
+        new Command(GET, "/swarm/dashboard", context -> context.ops().status().ofDashboard()),
         new Read("/cluster/version", (state, _) -> InfoViews.versions(state)),
         new Command(POST, "/cluster/finalize", context -> context.ops().nodes().finalizeUpgrade()),
         new Read("/swarm/ca", (state, _) -> CaViews.of(state)),
@@ -149,8 +153,29 @@ final class SwarmRoutes {
             spec.withEncryptNetworks(
                     Objects.requireNonNullElse(body.encryptNetworks(), spec.encryptNetworks()))
                 .withAutoRebalance(
-                    Objects.requireNonNullElse(body.autoRebalance(), spec.autoRebalance())))
+                    Objects.requireNonNullElse(body.autoRebalance(), spec.autoRebalance()))
+                .withDashboard(changed(spec.effectiveDashboard(), body.dashboard())))
         .thenApply(_ -> Map.of());
+  }
+
+  private static DashboardSpec changed(
+      DashboardSpec current, SwarmUpdateRequest.@Nullable Dashboard change) {
+    if (change == null) {
+      return current;
+    } else if (!change.enabled()) {
+      return DashboardSpec.OFF;
+    }
+    DashboardSpec changed =
+        new DashboardSpec(
+            Objects.requireNonNullElse(
+                change.port(), current.enabled() ? current.port() : DashboardSpec.DEFAULT_PORT),
+            Objects.requireNonNullElse(change.hosts(), current.hosts()),
+            Objects.requireNonNullElse(change.tlsCertificate(), current.tlsCertificate()),
+            Objects.requireNonNullElse(
+                change.tlsKey(), change.tlsCertificate() == null ? current.tlsKey() : ""));
+    // Port 0 would otherwise turn the dashboard off.
+    Rejection.check(changed.findProblem());
+    return changed;
   }
 
   private static CompletionStage<?> leave(RequestContext context) {

@@ -19,12 +19,38 @@ export const sleep = (millis) => new Promise((resolve) => setTimeout(resolve, mi
 /** Timeout for GET requests. If a manager hangs, the retry may reach a different manager. */
 const READ_TIMEOUT_MS = 60_000;
 
+/**
+ * The name of the session key in the browser's storage. A manager that serves the dashboard requires this key in
+ * addition to the cookie, because browsers send a cookie to every port of a host but keep the storage per origin.
+ */
+const SESSION_KEY = 'skep-session-key';
+
+function sessionKey() {
+  try {
+    return localStorage.getItem(SESSION_KEY);
+  } catch {
+    return null; // The browser's settings block the storage.
+  }
+}
+
+/** Like `fetch`, but adds the session key, if there is one. */
+export function fetchInSession(url, options = {}) {
+  const key = sessionKey();
+  return fetch(url, key ? { ...options, headers: { ...options.headers, 'Skep-Session-Key': key } } : options);
+}
+
+/** Opens a WebSocket to the API. It cannot have headers, so the session key is sent as a subprotocol. */
+export function openSocket(path) {
+  const key = sessionKey();
+  return new WebSocket(PREFIX + path, key ? ['skep', key] : []);
+}
+
 /** Sends a request and reads the full response body. GET requests are idempotent, so they are retried on failure. */
 async function fetchWithRetry(path, { signal, ...options }) {
   const retryable = options.method === 'GET';
   for (let attempt = 1; ; attempt++) {
     try {
-      const response = await fetch(PREFIX + path, { ...options, signal: signal ?? (retryable ? AbortSignal.timeout(READ_TIMEOUT_MS) : undefined) });
+      const response = await fetchInSession(PREFIX + path, { ...options, signal: signal ?? (retryable ? AbortSignal.timeout(READ_TIMEOUT_MS) : undefined) });
       return { response, text: await response.text() };
     } catch (error) {
       if (!retryable || signal?.aborted || attempt === MAX_ATTEMPTS) throw error;
@@ -61,15 +87,32 @@ export const patch = async (path, body) => (await request('PATCH', path, body)).
 /** Fetches a list and returns it as `data`, together with the store revision at which it was read. */
 export const list = (path) => request('GET', path);
 
-/** Returns the user's `name` and `access`. `hasSession` is false if a proxy other than `skep dashboard` serves the page. */
+/** Returns the user's `name` and `access`. `hasSession` is false if the user's own proxy serves the page. */
 export async function whoami() {
   const { data, headers } = await request('GET', '/whoami');
   return { ...data, hasSession: headers.has('Skep-Dashboard-Session') };
 }
 
-/** Ends the session and opens the sign-in page. */
+/** Starts a session on a manager. The token is encoded because a header cannot contain all characters. */
+export async function signIn(token) {
+  const response = await fetchInSession('/sign-in', { method: 'POST', headers: { Authorization: `Bearer ${encodeURIComponent(token.trim())}` } });
+  const data = parseJson(await response.text());
+  if (!response.ok) throw new ApiError(response.status, data);
+  try {
+    localStorage.setItem(SESSION_KEY, data.key);
+  } catch {
+    throw new ApiError(0, { message: 'your browser blocks cookies for this site; allow them, and sign in again' });
+  }
+}
+
+/** Returns whether the browser has a working session on a manager. */
+export const isSignedIn = async () => Boolean(sessionKey()) && whoami().then(() => true, () => false);
+
+/** Ends the session and opens the sign-in page. Without its key, a session is unusable even if the request fails. */
 export async function signOut() {
-  await fetch('/sign-out', { method: 'POST' });
+  const response = fetchInSession('/sign-out', { method: 'POST' });
+  if (sessionKey()) localStorage.removeItem(SESSION_KEY);
+  await response;
   location.assign('/sign-in');
 }
 
@@ -127,7 +170,7 @@ export function follow(path, handlers, idleTimeout = IDLE_TIMEOUT_MS) {
     timer = setTimeout(fail, idleTimeout);
   };
   const open = () => {
-    const socket = new WebSocket(PREFIX + path());
+    const socket = openSocket(path());
     let queue = Promise.resolve();
     /** Runs actions in order, even though decompression is asynchronous. */
     const enqueue = (action) => {

@@ -13,7 +13,7 @@ function statusText({ state, since, message, reconnected }) {
     case 'disconnected':
       return html`<span>Disconnected: ${message}. <span aria-hidden="true">Last updated <${Age} time=${new Date(since).toISOString()} /> ago. </span>Reconnecting…</span>`;
     case 'signed-out':
-      return html`<span>${message} <a href="/sign-in">Sign in</a></span>`;
+      return html`<span>${message} <a href=${`/sign-in${location.hash}`}>Sign in</a></span>`;
     default:
       return 'Connecting…';
   }

@@ -1,4 +1,4 @@
-import { follow, path, PREFIX, sleep } from './api.js';
+import { fetchInSession, follow, path, PREFIX, sleep } from './api.js';
 import { Component, html, useState } from './preact.js';
 import { formatTime, shortName, stripAnsi } from './format.js';
 
@@ -62,7 +62,7 @@ export class Logs extends Component {
     const generation = this.#generation;
     const searchPath = `${path`/logs?${kind}=${objectId}`}&${query}`;
     // A browser does not reveal why a WebSocket was rejected, so an empty request checks the query first.
-    const problem = await fetch(`${PREFIX}${searchPath}&tail=0`)
+    const problem = await fetchInSession(`${PREFIX}${searchPath}&tail=0`)
       .then(async (response) => (response.ok ? '' : (await response.json()).message))
       .catch((error) => error.message);
     if (generation !== this.#generation) return;

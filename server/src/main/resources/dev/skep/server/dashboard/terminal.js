@@ -1,4 +1,4 @@
-import { get, path, post, PREFIX, sleep } from './api.js';
+import { get, openSocket, path, post, sleep } from './api.js';
 import { Component, html } from './preact.js';
 import { FitAddon } from './xterm-fit.js';
 import { Terminal as Xterm } from './xterm.js';
@@ -75,7 +75,7 @@ export class Terminal extends Component {
       return this.setState({ exitMessage: error.message });
     }
     if (this.unmounted) return;
-    const socket = new WebSocket(`${PREFIX}${this.#execPath}/terminal?${this.#sizeQuery()}`);
+    const socket = openSocket(`${this.#execPath}/terminal?${this.#sizeQuery()}`);
     socket.binaryType = 'arraybuffer';
     // Docker Engine versions before 23 ignore the initial terminal size, so send it again.
     socket.addEventListener('message', () => this.#sendSize(), { once: true });

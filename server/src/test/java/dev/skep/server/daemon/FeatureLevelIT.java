@@ -157,7 +157,7 @@ class FeatureLevelIT {
     assertThatThrownBy(() -> upgraded.api.post(SET_BANNER))
         .hasMessageContainingAll("'banner' requires feature level " + NEW, "skep cluster finalize");
     // This writes the record that has the new field.
-    upgraded.api.post("/swarm/update", new SwarmUpdateRequest(null, replicas % 2 == 0));
+    upgraded.api.post("/swarm/update", new SwarmUpdateRequest(null, replicas % 2 == 0, null));
     writeThroughEveryManager();
     for (SkepdProcess manager : names.keySet()) {
       eventually()

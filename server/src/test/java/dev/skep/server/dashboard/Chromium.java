@@ -156,6 +156,11 @@ final class Chromium implements AutoCloseable {
     return result.at("result");
   }
 
+  /** Accepts every server certificate, like a user who confirms the browser's warning. */
+  void ignoreCertificateErrors() {
+    call("Security.setIgnoreCertificateErrors", Map.of("ignore", Tree.of(true)));
+  }
+
   /** Opens the dashboard and waits until it has rendered a view. */
   void open(String address) {
     call("Page.navigate", Map.of("url", Tree.of(address)));

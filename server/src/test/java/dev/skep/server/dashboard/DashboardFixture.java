@@ -12,6 +12,7 @@ import dev.skep.api.wire.rest.ApplyRequest;
 import dev.skep.api.wire.rest.PayloadView;
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.client.HijackedConnection;
+import dev.skep.server.cluster.dispatcher.HostPort;
 import dev.skep.server.cluster.membership.InitRequest;
 import dev.skep.server.engineproxy.EngineAddress;
 import dev.skep.server.http.TokenAuthenticator;
@@ -26,11 +27,9 @@ import dev.skep.server.ops.logs.FakeLogsEngine;
 import dev.skep.server.rest.InMemoryManager;
 import dev.skep.server.rest.NativeApi;
 import dev.skep.store.atomix.transport.RejectionLogger;
-import io.vertx.core.Handler;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
 import io.vertx.core.http.HttpServer;
-import io.vertx.core.http.HttpServerRequest;
 import io.vertx.ext.web.Router;
 import io.vertx.ext.web.RoutingContext;
 import java.io.IOException;
@@ -74,7 +73,7 @@ final class DashboardFixture implements AutoCloseable {
   private final FakeExecEngine shells = new FakeExecEngine();
   private final NativeApi api;
   private final Path socket;
-  private final Handler<HttpServerRequest> handler;
+  private final TokenAuthenticator handler;
   private final AtomicInteger failureTimeouts = new AtomicInteger();
   private final DashboardCommandRunner command;
   private HttpServer server;
@@ -304,6 +303,21 @@ final class DashboardFixture implements AutoCloseable {
       return new String(
           connection.input().readNBytes("HTTP/1.1 101 ".length()), StandardCharsets.US_ASCII);
     }
+  }
+
+  /** Creates the manager's HTTPS server, which listens on loopback once it is updated. */
+  DashboardServer createServer() {
+    return new DashboardServer(
+        new DashboardServer.Dependencies(
+            vertx,
+            handler,
+            manager.auditLog(),
+            Optional.empty(),
+            InstantSource.system(),
+            new SecureRandom()),
+        InMemoryManager.SELF,
+        List.of(new HostPort("127.0.0.1", 0)),
+        manager.cluster());
   }
 
   /** Makes the manager unavailable to all clients until {@link #resumeServing} is called. */

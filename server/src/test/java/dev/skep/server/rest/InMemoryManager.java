@@ -721,6 +721,7 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
         List.of(
             new NodeStatusView.Certificate(
                 selfHostname, "node", now, now.plus(Duration.ofDays(90)))),
+        null,
         null);
   }
 

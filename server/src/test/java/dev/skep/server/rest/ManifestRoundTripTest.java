@@ -19,6 +19,7 @@ import dev.skep.manifests.yaml.YamlWriter;
 import dev.skep.schemas.Schemas;
 import dev.skep.server.cluster.pki.ClusterCa;
 import dev.skep.server.cluster.pki.Pem;
+import dev.skep.server.leader.certificate.TestCertificate;
 import dev.skep.server.rest.CliFixture.CliResult;
 import java.io.IOException;
 import java.io.InputStream;
@@ -75,10 +76,13 @@ class ManifestRoundTripTest {
 
   ManifestRoundTripTest(@TempDir Path directory) throws IOException {
     String certificate = Pem.of(ClusterCa.create(Instant.now(), new SecureRandom()).root());
+    TestCertificate dashboard = TestCertificate.of("skep.example.com");
     try (InputStream in = Objects.requireNonNull(getClass().getResourceAsStream(FIXTURE))) {
       fixture =
           new String(in.readAllBytes(), StandardCharsets.UTF_8)
-              .replace("\"@CA@\"", JsonWriter.compact(Tree.of(certificate)));
+              .replace("\"@CA@\"", JsonWriter.compact(Tree.of(certificate)))
+              .replace("\"@CERTIFICATE@\"", JsonWriter.compact(Tree.of(dashboard.pem())))
+              .replace("\"@KEY@\"", JsonWriter.compact(Tree.of(dashboard.keyPem())));
     }
     originalDirectory = directory;
     original = new CliFixture(directory);
@@ -258,8 +262,12 @@ class ManifestRoundTripTest {
   }
 
   @Test
-  void deleteAcceptsEveryKind() {
-    String report = original.runOk("delete", "--dry-run", "-f", FIXTURE);
+  void deleteAcceptsEveryKind() throws IOException {
+    // Deleting a Cluster document keeps its settings, which use the dashboard's secrets.
+    String removable =
+        fixture.replaceAll("(?:.*\\n){3}metadata: \\{name: dashboard-.*\\n.*\\n", "");
+    original.write("removable.yml", removable);
+    String report = original.runOk("delete", "--dry-run", "-f", "removable.yml");
 
     for (ManifestKind kind : ManifestKind.values()) {
       // The report lists the services of a stack instead of the stack.
@@ -267,7 +275,7 @@ class ManifestRoundTripTest {
           .contains(
               kind == ManifestKind.STACK
                   ? "service shop_web"
-                  : kind.displayName() + " " + name(documents(fixture, kind).getFirst()));
+                  : kind.displayName() + " " + name(documents(removable, kind).getFirst()));
     }
   }
 

@@ -164,7 +164,7 @@ class OpenApiTest {
       return "string";
     } else if (type == long.class || type == Long.class) {
       return "integer int64";
-    } else if (type == int.class) {
+    } else if (type == int.class || type == Integer.class) {
       return "integer int32";
     } else if (type == double.class) {
       return "number double";

@@ -1,5 +1,5 @@
 # The fixture of ManifestRoundTripTest. The documents of each kind must together set every property of its schema.
-# Use values other than the defaults, in the form in which they are exported. The test replaces @CA@ with a certificate.
+# Use values other than the defaults, in the form in which they are exported. The test replaces each @NAME@ with PEM text.
 apiVersion: skep.dev/v1
 kind: Cluster
 metadata: {name: default, labels: {site: north}}
@@ -14,6 +14,17 @@ spec:
   autoRebalance: true
   drainTimeout: 30m
   logLimit: 2g
+  dashboard: {enabled: true, port: 9443, hosts: [skep.example.com], tlsCertificate: dashboard-crt, tlsKey: dashboard-key}
+---
+apiVersion: skep.dev/v1
+kind: Secret
+metadata: {name: dashboard-crt}
+spec: {content: "@CERTIFICATE@"}
+---
+apiVersion: skep.dev/v1
+kind: Secret
+metadata: {name: dashboard-key}
+spec: {content: "@KEY@"}
 ---
 apiVersion: skep.dev/v1
 kind: Node

@@ -2,6 +2,7 @@ package dev.skep.api.wire.compose;
 
 import dev.skep.api.intent.ManifestKind;
 import dev.skep.api.model.Cluster;
+import dev.skep.api.model.DashboardSpec;
 import dev.skep.api.model.GitSource;
 import dev.skep.api.model.Ingress;
 import dev.skep.api.model.Network;
@@ -86,6 +87,19 @@ public final class ManifestSpecs {
         .put("autoRebalance", Tree.of(spec.autoRebalance()))
         .put("drainTimeout", Tree.of(ComposeValues.duration(spec.effectiveDrainTimeout())))
         .put("logLimit", Tree.of(ComposeValues.bytes(spec.effectiveLogLimitBytes())))
+        .put("dashboard", dashboard(spec.effectiveDashboard()))
+        .build();
+  }
+
+  private static Tree dashboard(DashboardSpec spec) {
+    JsonObjectBuilder fields = new JsonObjectBuilder().put("enabled", Tree.of(spec.enabled()));
+    if (spec.enabled()) {
+      fields.put("port", Tree.of(spec.port()));
+    }
+    return fields
+        .putIfNotEmpty("hosts", Tree.ofStrings(spec.hosts()))
+        .putIfNotEmpty("tlsCertificate", Tree.of(spec.tlsCertificate()))
+        .putIfNotEmpty("tlsKey", Tree.of(spec.tlsKey()))
         .build();
   }
 

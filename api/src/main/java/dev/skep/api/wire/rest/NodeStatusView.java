@@ -11,9 +11,13 @@ import org.jspecify.annotations.Nullable;
  * @param disks the filesystems that the node could measure
  * @param certificates the node certificate and the root CA certificate
  * @param imageSpace the space for further images, or null if it is unknown or not limited
+ * @param dashboard the status of the dashboard, or null unless this node is to serve it
  */
 public record NodeStatusView(
-    List<Disk> disks, List<Certificate> certificates, @Nullable ImageSpaceView imageSpace) {
+    List<Disk> disks,
+    List<Certificate> certificates,
+    @Nullable ImageSpaceView imageSpace,
+    @Nullable DashboardView dashboard) {
   public NodeStatusView {
     disks = Immutable.list(disks);
     certificates = Immutable.list(certificates);

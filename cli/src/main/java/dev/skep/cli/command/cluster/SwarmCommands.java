@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.wire.json.RecordMapper;
 import dev.skep.api.wire.rest.ClusterView;
+import dev.skep.api.wire.rest.DashboardView;
 import dev.skep.api.wire.rest.JoinToken;
 import dev.skep.api.wire.rest.NodeView;
 import dev.skep.api.wire.rest.SwarmInitRequest;
@@ -20,6 +21,7 @@ import dev.skep.cli.command.base.OutputFormat;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -298,17 +300,28 @@ public final class SwarmCommands extends CommandGroup {
             "Encrypt the managers' keys, so that a restarted manager needs an unlock key. To turn it off, use --autolock=false")
     private @Nullable Boolean autolock;
 
+    @Mixin private final DashboardOptions dashboard = new DashboardOptions();
+
     @Override
     public Integer call() {
-      if (encryptNetworks == null && autoRebalance == null && autolock == null) {
+      Optional<SwarmUpdateRequest.Dashboard> change = dashboard.change();
+      boolean hasSettings = encryptNetworks != null || autoRebalance != null || change.isPresent();
+      if (!hasSettings && autolock == null) {
         throw CliException.usage("specify a setting to change, such as --encrypt-networks");
       }
-      if (encryptNetworks != null || autoRebalance != null) {
-        daemon().post("/swarm/update", new SwarmUpdateRequest(encryptNetworks, autoRebalance));
+      if (hasSettings) {
+        daemon()
+            .post(
+                "/swarm/update",
+                new SwarmUpdateRequest(encryptNetworks, autoRebalance, change.orElse(null)));
       }
       String instructions =
           autolock == null ? "" : AutolockCommands.update(daemon(), invocation(), autolock);
       print("Swarm updated.\n" + instructions);
+      if (change.filter(SwarmUpdateRequest.Dashboard::enabled).isPresent()) {
+        DashboardOptions.report(
+            daemon().list("/swarm/dashboard", DashboardView.class), invocation());
+      }
       return ok();
     }
   }

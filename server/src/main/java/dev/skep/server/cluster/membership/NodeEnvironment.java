@@ -24,6 +24,7 @@ import java.time.InstantSource;
  * @param tunnelTarget the local endpoints that managers can reach through tunnels
  * @param tasks the factory for a manager's background tasks
  * @param api the handler that serves the API to other managers, and authenticates users
+ * @param dashboards the factory for a manager's dashboard listener
  * @param rejections logs rejected connections on all ports
  * @param auditLog records changes and rejected requests
  * @param metrics the metrics registry for all components
@@ -40,6 +41,7 @@ public record NodeEnvironment(
     TunnelTarget tunnelTarget,
     BackgroundTasks.Factory tasks,
     Handler<HttpServerRequest> api,
+    DashboardService.Factory dashboards,
     RejectionLogger rejections,
     AuditLog auditLog,
     PrometheusRegistry metrics,

@@ -205,6 +205,30 @@ public record ClusterCa(X509Certificate root, PrivateKey key) {
    */
   public X509Certificate issueRouteCertificate(
       PublicKey key, String host, Instant now, Duration validity, RandomGenerator random) {
+    GeneralNames names = new GeneralNames(new GeneralName(GeneralName.dNSName, host));
+    return issueServerCertificate(key, "OU=skep-route", names, now, validity, random);
+  }
+
+  /**
+   * Issues a manager's certificate for the dashboard, which grants no access to the cluster either.
+   *
+   * @param hosts the hostnames and IP addresses that browsers use
+   * @param random the generator for the serial number
+   */
+  public X509Certificate issueDashboardCertificate(
+      PublicKey key, List<String> hosts, Instant now, Duration validity, RandomGenerator random) {
+    GeneralNames names =
+        new GeneralNames(hosts.stream().map(ClusterCa::name).toArray(GeneralName[]::new));
+    return issueServerCertificate(key, "OU=skep-dashboard", names, now, validity, random);
+  }
+
+  private X509Certificate issueServerCertificate(
+      PublicKey key,
+      String subject,
+      GeneralNames names,
+      Instant now,
+      Duration validity,
+      RandomGenerator random) {
     try {
       X509v3CertificateBuilder builder =
           new JcaX509v3CertificateBuilder(
@@ -212,7 +236,7 @@ public record ClusterCa(X509Certificate root, PrivateKey key) {
                   randomSerial(random),
                   Date.from(now.minus(BACKDATE)),
                   Date.from(now.plus(validity)),
-                  new X500Principal("OU=skep-route"),
+                  new X500Principal(subject),
                   key)
               .addExtension(Extension.basicConstraints, true, new BasicConstraints(false))
               .addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.digitalSignature))
@@ -222,10 +246,7 @@ public record ClusterCa(X509Certificate root, PrivateKey key) {
                   new ExtendedKeyUsage(KeyPurposeId.id_kp_serverAuth))
               .addExtension(
                   Extension.authorityKeyIdentifier, false, new AuthorityKeyIdentifier(keyId(root)))
-              .addExtension(
-                  Extension.subjectAlternativeName,
-                  false,
-                  new GeneralNames(new GeneralName(GeneralName.dNSName, host)));
+              .addExtension(Extension.subjectAlternativeName, false, names);
       return sign(builder, this.key);
     } catch (IOException e) {
       throw new IllegalStateException("cannot encode the certificate extensions", e);
@@ -247,11 +268,13 @@ public record ClusterCa(X509Certificate root, PrivateKey key) {
     List<GeneralName> names = new ArrayList<>();
     names.add(new GeneralName(GeneralName.dNSName, identity.organizationalUnit()));
     names.add(new GeneralName(GeneralName.dNSName, identity.node().toString()));
-    for (String address : addresses) {
-      boolean ip = IP_ADDRESS.matcher(address).matches();
-      names.add(new GeneralName(ip ? GeneralName.iPAddress : GeneralName.dNSName, address));
-    }
+    addresses.forEach(address -> names.add(name(address)));
     return new GeneralNames(names.toArray(GeneralName[]::new));
+  }
+
+  private static GeneralName name(String address) {
+    boolean ip = IP_ADDRESS.matcher(address).matches();
+    return new GeneralName(ip ? GeneralName.iPAddress : GeneralName.dNSName, address);
   }
 
   static X509Certificate sign(X509v3CertificateBuilder builder, PrivateKey key) {

@@ -55,6 +55,11 @@ public final class ConnectionGuard {
 
   /** Sends an error response with a JSON body, and closes the connection. */
   public static Future<Void> reject(HttpServerRequest request, int status, String json) {
+    return respondAndClose(request, status, json);
+  }
+
+  /** Sends a response with a JSON body as the last one on its connection. */
+  public static Future<Void> respondAndClose(HttpServerRequest request, int status, String json) {
     Channel channel = channelOf(request.connection());
     channel.attr(LAST_REQUEST).set(request);
     abortAfterTimeout(channel);

@@ -49,7 +49,7 @@ import org.bouncycastle.openssl.PEMParser;
  *
  * @param chain the certificates, leaf first
  */
-record ServerCertificate(List<X509Certificate> chain, PrivateKey key) {
+public record ServerCertificate(List<X509Certificate> chain, PrivateKey key) {
   /** The smallest RSA key that OpenSSL accepts at security level 2. */
   private static final int MIN_RSA_BITS = 2_048;
 
@@ -217,7 +217,9 @@ record ServerCertificate(List<X509Certificate> chain, PrivateKey key) {
     List<String> names =
         Stream.ofNullable(alternatives)
             .flatMap(Collection::stream)
-            .filter(name -> name.getFirst().equals(GeneralName.dNSName))
+            .filter(name ->
+                name.getFirst().equals(GeneralName.dNSName)
+                    || name.getFirst().equals(GeneralName.iPAddress))
             .map(name -> String.valueOf(name.get(1)).toLowerCase(Locale.ROOT))
             .toList();
     require(
@@ -240,7 +242,8 @@ record ServerCertificate(List<X509Certificate> chain, PrivateKey key) {
     return Pem.of(chain);
   }
 
-  CertificateLifetime lifetime() {
+  /** Returns the validity period of the first certificate. */
+  public CertificateLifetime lifetime() {
     X509Certificate leaf = chain.getFirst();
     return new CertificateLifetime(leaf.getNotBefore().toInstant(), leaf.getNotAfter().toInstant());
   }

@@ -1,6 +1,8 @@
 package dev.skep.server.leader.certificate;
 
+import dev.skep.api.Bytes;
 import dev.skep.api.intent.DesiredPayload;
+import dev.skep.api.model.DashboardSpec;
 import java.nio.charset.StandardCharsets;
 import java.security.PrivateKey;
 import java.security.cert.X509Certificate;
@@ -20,16 +22,43 @@ public final class UserCertificateCheck {
   public static void check(DesiredPayload chainSecret, DesiredPayload keySecret, String host) {
     List<X509Certificate> chain =
         checked(
-            "'tls_certificate' is invalid", () -> ServerCertificate.parseChain(text(chainSecret)));
+            "'tls_certificate' is invalid",
+            () -> ServerCertificate.parseChain(text(chainSecret.content())));
     PrivateKey key =
-        checked("'tls_key' is invalid", () -> ServerCertificate.parseKey(text(keySecret)));
+        checked(
+            "'tls_key' is invalid", () -> ServerCertificate.parseKey(text(keySecret.content())));
     checked(
         "'tls_certificate' and 'tls_key' cannot be used",
         () -> ServerCertificate.validate(chain, key, host));
   }
 
-  private static String text(DesiredPayload secret) {
-    return new String(secret.content().toArray(), StandardCharsets.UTF_8);
+  /**
+   * Reads the dashboard's certificate, and checks it for all hosts. The validity period is not
+   * checked.
+   *
+   * @param contents the contents of the {@linkplain DashboardSpec#secrets secrets}, in their order
+   * @throws IllegalArgumentException if a secret is invalid; the message never contains the key
+   */
+  public static ServerCertificate forDashboard(DashboardSpec spec, List<Bytes> contents) {
+    String subject = "the dashboard's certificate in secret " + spec.tlsCertificate();
+    List<X509Certificate> chain =
+        checked(
+            subject + " is invalid", () -> ServerCertificate.parseChain(text(contents.getFirst())));
+    PrivateKey key =
+        checked(
+            "the dashboard's key in secret " + spec.secrets().getLast() + " is invalid",
+            () -> ServerCertificate.parseKey(text(contents.getLast())));
+    return checked(
+        subject + " cannot be used",
+        () ->
+            spec.hosts().stream()
+                .map(host -> ServerCertificate.validate(chain, key, host))
+                .toList()
+                .getFirst());
+  }
+
+  private static String text(Bytes content) {
+    return new String(content.toArray(), StandardCharsets.UTF_8);
   }
 
   private static <T> T checked(String problem, Supplier<T> check) {

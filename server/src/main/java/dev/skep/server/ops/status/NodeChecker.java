@@ -3,12 +3,14 @@ package dev.skep.server.ops.status;
 import dev.skep.api.model.Node;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.util.Futures;
+import dev.skep.api.wire.rest.DashboardView;
 import dev.skep.api.wire.rest.NodeStatusView;
 import dev.skep.server.ops.daemons.NodeApiClient;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -46,6 +48,13 @@ public final class NodeChecker {
       result = query(state, now);
     }
     return result;
+  }
+
+  /** Returns the current status of the dashboard on each manager, or nothing if it is off. */
+  public CompletionStage<List<DashboardView>> checkDashboard(ClusterState state) {
+    return state.settings().dashboard() == null
+        ? CompletableFuture.completedStage(List.of())
+        : new DashboardChecker(client, state).check(clock.instant());
   }
 
   private static Optional<NodeStatusView> skip(Node node, Throwable failure) {

@@ -65,6 +65,11 @@ public record NodeChecks(
           .map(certificate -> expiring(node, certificate))
           .filter(problem -> !found.contains(problem))
           .forEach(found::add);
+      Stream.ofNullable(report.dashboard())
+          .filter(dashboard -> node.manager() != null)
+          .map(dashboard -> new Problem("cluster", "", Cluster.NAME, dashboard.health()))
+          .filter(problem -> !problem.health().is(HealthView.HEALTHY) && !found.contains(problem))
+          .forEach(found::add);
     });
     return new NodeChecks(List.copyOf(latest.values()), found, List.of());
   }

@@ -286,7 +286,8 @@ public final class Member implements AutoCloseable {
         disks,
         List.of(
             validity(host, "node", current.certificate()), validity(host, "root", current.root())),
-        agent.imageSpace().orElse(null));
+        agent.imageSpace().orElse(null),
+        role.manager().flatMap(manager -> manager.dashboard().status()).orElse(null));
   }
 
   private static NodeStatusView.Certificate validity(

@@ -32,6 +32,7 @@ import java.net.InetSocketAddress;
 import java.time.InstantSource;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -185,6 +186,14 @@ public final class ManagerRole implements AutoCloseable {
     ManagerStartup startup = new ManagerStartup(identity.node(), store, files, executor);
     KeyFileUpdater keyFiles =
         register(new KeyFileUpdater(store::state, startup::isReady, files, key, executor));
+    List<HostPort> listen = MemberAddresses.listenAddresses(record.get(), environment.raftListen());
+    DashboardUpdater dashboard =
+        register(
+            new DashboardUpdater(
+                store::state,
+                startup::isReady,
+                () -> environment.dashboards().create(identity.node(), listen, access),
+                executor));
     register(
         new ChangeFeed(
             store,
@@ -192,10 +201,12 @@ public final class ManagerRole implements AutoCloseable {
               peers.committed(committed);
               reconciler.committed(committed);
               keyFiles.committed(committed);
+              dashboard.committed(committed);
             },
             () -> {
               peers.savePeers();
               keyFiles.request();
+              dashboard.request();
             }));
     EnrollmentService enrollment =
         new EnrollmentService(access, key, cipher, store::addMember, clock, environment.random());
@@ -219,14 +230,15 @@ public final class ManagerRole implements AutoCloseable {
     components.push(tasks);
     server.listen(HostPort.parse(record.get().listenAddress(), 0));
     driver.start();
-    manager = Optional.of(new RunningManager(store, access, cipher, startup, keyFiles, tasks));
+    manager =
+        Optional.of(new RunningManager(store, access, cipher, startup, keyFiles, dashboard, tasks));
     error = "";
     LOG.atInfo()
         .addKeyValue("listen", record.get().listenAddress())
         .addKeyValue("raft", record.get().raftAddress())
         .log("manager started");
     reconciler.start();
-    startup.loaded().thenRun(keyFiles::request);
+    startup.loaded().thenRun(keyFiles::request).thenRun(dashboard::request);
     startup.start(record.get().peers()).whenComplete(this::onStartupCompleted);
   }
 

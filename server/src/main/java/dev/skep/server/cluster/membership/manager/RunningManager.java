@@ -15,6 +15,7 @@ import dev.skep.store.atomix.ManagerAlarms;
  * @param cipher encrypts and decrypts the secrets in the cluster state
  * @param startup the manager's startup progress
  * @param keyFiles applies the autolock setting to this manager's key files
+ * @param dashboard applies the dashboard setting to this manager
  * @param tasks the background tasks, which run while this manager is the leader
  */
 public record RunningManager(
@@ -23,6 +24,7 @@ public record RunningManager(
     EnvelopeCipher cipher,
     ManagerStartup startup,
     KeyFileUpdater keyFiles,
+    DashboardUpdater dashboard,
     BackgroundTasks tasks) {
   /** Returns the store, which provides the cluster state and the current leader. */
   public Store store() {

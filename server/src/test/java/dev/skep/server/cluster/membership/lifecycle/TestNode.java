@@ -113,6 +113,9 @@ final class TestNode implements AutoCloseable {
                     new PrometheusRegistry(),
                     new SecureRandom()),
                 request -> request.response().end("api"),
+                (_, _, _) -> {
+                  throw new IllegalStateException("test nodes have no dashboard");
+                },
                 rejections,
                 new InMemoryAuditLog(),
                 new PrometheusRegistry(),
