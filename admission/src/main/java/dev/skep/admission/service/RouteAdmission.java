@@ -1,5 +1,6 @@
 package dev.skep.admission.service;
 
+import java.util.stream.Stream;
 import static dev.skep.admission.decision.RejectedException.attributeTo;
 
 import dev.skep.admission.decision.AdmissionWarning;
@@ -69,6 +70,9 @@ public final class RouteAdmission {
           new ReservedEndpoints(state, tx.settingsAfter(state))
               .findPortProblem(ProxyService.spec(ingress)));
     }
+    if (!ingress.equals(state.ingress()) || written.stream().anyMatch(this::changesRoutes)) {
+      warnAboutAbsentProxies();
+    }
     boolean relevant =
         changesPorts
             || written.stream()
@@ -86,6 +90,36 @@ public final class RouteAdmission {
       checkRoutes(written, routes);
       checkHosts(written, routes);
       after.values().forEach(spec -> checkPorts(spec, ports));
+    }
+  }
+
+  private boolean changesRoutes(ServiceRevision revision) {
+    return state
+        .spec(revision.service())
+        .filter(current -> !revision.spec().routes().equals(current.routes()))
+        .isPresent();
+  }
+
+  /** A proxy that is out of contact can still serve, without a new restriction. */
+  private void warnAboutAbsentProxies() {
+    List<String> nodes =
+        state.serviceByName(ProxyService.NAME).stream()
+            .flatMap(proxy -> state.tasksOfService(proxy.id()))
+            .filter(task -> !task.state().isTerminal())
+            .flatMap(task -> Stream.ofNullable(task.node()))
+            .flatMap(id -> state.node(id).stream())
+            .filter(node -> node.status().isAbsent())
+            .map(node -> node.meta().name())
+            .distinct()
+            .sorted()
+            .toList();
+    if (!nodes.isEmpty()) {
+      String message =
+          ("node %s%s is not connected, so its proxy keeps the previous routes, restrictions and"
+                  + " keys until it returns; if that is not acceptable, power off the host")
+              .formatted(
+                  nodes.getFirst(), nodes.size() > 1 ? " (and " + (nodes.size() - 1) + " more)" : "");
+      tx.warn(new AdmissionWarning(message, false));
     }
   }
 

@@ -126,6 +126,24 @@ class RouteAdmissionTest {
     fixture.request(updateProxy(spec -> spec.withTask(spec.task().withForceUpdate(1))));
   }
 
+  @Test
+  void warnsIfAProxyCannotLearnOfAChangedRoute() {
+    fixture.apply(services(routed("shop_web", SHOP)));
+    Node absent = Samples.node("a").withStatus(new Node.Status(Node.State.DISCONNECTED, "", ""));
+    fixture.and(Samples.create(ProxyService.spec(Ingress.Spec.DEFAULTS)));
+    fixture.and(
+        List.of(
+            new Mutation.Put(absent),
+            new Mutation.Put(Samples.task(ProxyService.NAME, 0).withNode(absent.id()))));
+    Route restricted = SHOP.withAllow(List.of("10.0.0.0/8"));
+
+    assertThat(fixture.evaluateApply(services(routed("shop_web", restricted))).warnings())
+        .singleElement()
+        .asString()
+        .contains("node a is not connected");
+    assertThat(fixture.evaluateApply(services(routed("shop_web", SHOP))).warnings()).isEmpty();
+  }
+
   private static Operation updateProxy(ServiceEdit edit) {
     return (state, request) -> ServiceAdmission.update(state, request, ProxyService.NAME, edit);
   }

@@ -257,8 +257,11 @@ public record Network(Metadata meta, Spec spec, @Nullable Status status)
    * @param address the address of the node's load balancer
    * @param standaloneBlock the block from which the node's engine assigns addresses to standalone
    *     containers; null if the network is not attachable or no block is free
+   * @param retained the blocks of the ingress network that had tasks when the node became absent.
+   *     They are allocated last until it returns.
    */
-  public record LoadBalancer(Id node, Ipv4 address, @Nullable Cidr standaloneBlock) {
+  public record LoadBalancer(
+      Id node, Ipv4 address, @Nullable Cidr standaloneBlock, List<Cidr> retained) {
     /** Minimum number of addresses in a node's block for standalone containers. */
     public static final int MIN_BLOCK_SIZE = 8;
 
@@ -267,6 +270,20 @@ public record Network(Metadata meta, Spec spec, @Nullable Status status)
 
     /** A block is this fraction of its subnet, unless that is outside the size limits. */
     private static final int BLOCKS_PER_SUBNET = 64;
+
+    public LoadBalancer {
+      retained = Immutable.list(retained);
+    }
+
+    /** Creates the entry of a node that retains no addresses. */
+    public LoadBalancer(Id node, Ipv4 address, @Nullable Cidr standaloneBlock) {
+      this(node, address, standaloneBlock, List.of());
+    }
+
+    /** Returns a copy with other retained blocks. */
+    public LoadBalancer withRetained(List<Cidr> blocks) {
+      return new LoadBalancer(node, address, standaloneBlock, blocks);
+    }
 
     /**
      * Returns the number of addresses in each new block for standalone containers, which is a power

@@ -246,6 +246,11 @@ public record Node(
       return departure != null && departure.kind() == kind;
     }
 
+    /** Returns whether the node may be missing changes. A change of leader does not count. */
+    public boolean isAbsent() {
+      return state == State.DOWN || state == State.DISCONNECTED || departure != null;
+    }
+
     /** Returns whether this status equals the other, ignoring the outage history. */
     public boolean equalsIgnoringHistory(Status other) {
       return state == other.state

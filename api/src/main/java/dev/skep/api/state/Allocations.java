@@ -108,13 +108,17 @@ record Allocations(StateDraft draft) {
 
   /**
    * Adds a node's load balancer. A node that already has one can still be given an address block
-   * for standalone containers.
+   * for standalone containers, or other retained blocks.
    */
   private @Nullable String add(
       String network, List<LoadBalancer> loadBalancers, LoadBalancer desired) {
     Optional<LoadBalancer> existing =
         loadBalancers.stream().filter(entry -> entry.node().equals(desired.node())).findFirst();
     @Nullable Cidr standaloneBlock = desired.standaloneBlock();
+    if (existing.map(entry -> entry.withRetained(desired.retained())).equals(Optional.of(desired))) {
+      loadBalancers.replaceAll(entry -> entry.node().equals(desired.node()) ? desired : entry);
+      return null;
+    }
     if (existing.isPresent()
         && (standaloneBlock == null
             || !existing.get().equals(new LoadBalancer(desired.node(), desired.address(), null)))) {

@@ -1,5 +1,6 @@
 package dev.skep.controllers.network;
 
+import java.util.List;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.Network.LoadBalancer;
 import dev.skep.api.model.Reason;
@@ -23,6 +24,9 @@ final class AddressPool {
   private final NetworkUsage committed;
   private NetworkUsage usage;
   private final Set<Ipv4> standalone;
+
+  /** The addresses that are allocated or {@linkplain RetainedAddresses retained}. */
+  private NetworkUsage avoided;
 
   /** The number of addresses that new blocks for standalone containers can still use. */
   private long blockAddressesLeft;
@@ -52,17 +56,25 @@ final class AddressPool {
     this.blockAddressesLeft =
         status.subnets().stream().mapToLong(Network.Subnet::standaloneCapacity).sum()
             - status.standaloneBlocks().stream().mapToLong(Cidr::size).sum();
+    this.avoided = usage;
+    avoid(status.loadBalancers().stream().flatMap(it -> it.retained().stream()).distinct().toList());
+  }
+
+  /** Makes the pool allocate from the given blocks only if no other address is free. */
+  void avoid(List<Cidr> blocks) {
+    blocks.forEach(block -> avoided = avoided.with(block));
   }
 
   /** Returns whether a free address is available. */
   boolean hasFree() {
-    return lowestFree().isPresent();
+    return lowestFree(usage).isPresent();
   }
 
-  /** Allocates the lowest free address. The pool must not be exhausted. */
+  /** Allocates the lowest free address that is not avoided, or else any. The pool must not be exhausted. */
   Ipv4 allocate() {
-    Ipv4 allocated = lowestFree().orElseThrow();
+    Ipv4 allocated = lowestFree(avoided).or(() -> lowestFree(usage)).orElseThrow();
     usage = usage.with(allocated);
+    avoided = avoided.with(allocated);
     return allocated;
   }
 
@@ -89,17 +101,17 @@ final class AddressPool {
         : ReasonCode.STATIC_ADDRESS_INVALID.of(address, network);
   }
 
-  private Optional<Ipv4> lowestFree() {
-    return status.subnets().stream().flatMap(subnet -> lowestFree(subnet).stream()).findFirst();
+  private Optional<Ipv4> lowestFree(NetworkUsage taken) {
+    return status.subnets().stream().flatMap(subnet -> lowestFree(taken, subnet).stream()).findFirst();
   }
 
-  private Optional<Ipv4> lowestFree(Network.Subnet subnet) {
+  private static Optional<Ipv4> lowestFree(NetworkUsage taken, Network.Subnet subnet) {
     Ipv4 last = subnet.allocationRange().last();
-    Optional<Ipv4> found = usage.firstFree(subnet.allocationRange().first(), last);
+    Optional<Ipv4> found = taken.firstFree(subnet.allocationRange().first(), last);
     // A subnet has at most three unassignable addresses, so this loop ends quickly.
     while (found.isPresent() && !subnet.isAllocatable(found.get())) {
       Ipv4 skipped = found.get();
-      found = skipped.equals(last) ? Optional.empty() : usage.firstFree(skipped.plus(1), last);
+      found = skipped.equals(last) ? Optional.empty() : taken.firstFree(skipped.plus(1), last);
     }
     return found;
   }
@@ -126,6 +138,7 @@ final class AddressPool {
                   .findFirst();
       if (free.isPresent()) {
         usage = usage.with(free.get());
+        avoided = avoided.with(free.get());
         blockAddressesLeft -= size;
         return free;
       }

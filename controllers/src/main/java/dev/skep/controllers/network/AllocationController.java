@@ -48,7 +48,8 @@ public final class AllocationController
           case Change.Updated(Service before, Service after) ->
               before.meta().version() != after.meta().version();
           case Change.Updated(Node before, Node after) ->
-              !NetworkCollector.attachments(before).equals(NetworkCollector.attachments(after));
+              before.status().isAbsent() != after.status().isAbsent()
+                  || !NetworkCollector.attachments(before).equals(NetworkCollector.attachments(after));
           case Change.Deleted(Service _),
               Change.Created(Network _),
               Change.Updated(Network _, Network _),
@@ -68,13 +69,15 @@ public final class AllocationController
         state.servicesWithNewTasks().findAny().isPresent()
             || state.servicesNeedingAllocation().findAny().isPresent()
             || state.networksWithoutAddresses().findAny().isPresent()
-            || state.networksNeedingLoadBalancerChanges().findAny().isPresent();
+            || state.networksNeedingLoadBalancerChanges().findAny().isPresent()
+            || !RetainedAddresses.outdated(state).isEmpty();
     return hasPendingAllocations ? Optional.of(state) : Optional.empty();
   }
 
   @Override
   public Plan plan(ClusterState state, Instant now) {
     AllocationRound round = new AllocationRound(state);
+    round.retainAddresses();
     round.allocateNetworks();
     round.allocateLoadBalancers();
     round.allocateServices();

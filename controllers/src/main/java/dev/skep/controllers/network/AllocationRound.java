@@ -1,5 +1,6 @@
 package dev.skep.controllers.network;
 
+import java.util.Objects;
 import dev.skep.api.Id;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.Event;
@@ -147,6 +148,27 @@ final class AllocationRound {
   }
 
   // ---- load balancers
+
+  /** Updates the addresses that absent nodes retain. Must precede all allocations. */
+  void retainAddresses() {
+    List<LoadBalancer> outdated = RetainedAddresses.outdated(state);
+    if (outdated.isEmpty()) {
+      return;
+    }
+    Network ingress = state.networkByName(Network.INGRESS).orElseThrow();
+    List<Cidr> blocks =
+        outdated.stream().anyMatch(entry -> entry.retained().isEmpty())
+            ? RetainedAddresses.snapshot(state, Objects.requireNonNull(ingress.status()))
+            : List.of();
+    allocator.addresses(Network.INGRESS).orElseThrow().avoid(blocks);
+    mutations.add(
+        new Mutation.AllocateLoadBalancers(
+            ingress.id(),
+            outdated.stream()
+                .map(entry -> entry.withRetained(entry.retained().isEmpty() ? blocks : List.of()))
+                .toList(),
+            List.of()));
+  }
 
   /**
    * Allocates a load balancer address for each node that runs tasks on a network. On the ingress

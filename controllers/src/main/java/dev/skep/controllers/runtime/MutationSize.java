@@ -57,7 +57,9 @@ final class MutationSize {
       case Mutation.DescribeNode describe -> description(describe.description());
       case Mutation.AllocateNetwork allocate -> SMALL * (1 + allocate.subnets().size());
       case Mutation.AllocateLoadBalancers allocate ->
-          SMALL + SMALL * allocate.added().size() + ID * allocate.freed().size();
+          SMALL
+              + allocate.added().stream().mapToInt(it -> SMALL + ID * it.retained().size()).sum()
+              + ID * allocate.freed().size();
       case Mutation.AllocateService allocate ->
           SMALL * (1 + allocate.endpoint().addresses().size() + allocate.endpoint().ports().size());
       case Mutation.AllocateTask allocate -> SMALL + ID * allocate.addresses().size();

@@ -125,6 +125,46 @@ class AllocationControllerTest {
         .isEmpty();
   }
 
+  /** Ends the task of a published service while a node is absent, and returns its address. */
+  private static String freeAddressWithout(ClusterFixture fixture, Runnable absence) {
+    allocate(addTasks(fixture.service("old", 1, ports(ingressPort(80, 8080))), "old", 1));
+    String address = addresses(fixture, "old").getFirst();
+    fixture.placeTask(fixture.newestTask("old", 1), "a", TaskState.RUNNING);
+    absence.run();
+    allocate(fixture).assertSettled(ALLOCATION, Scope.CLUSTER);
+    fixture.reportTask(fixture.newestTask("old", 1), TaskState.FAILED);
+    fixture.apply(new Mutation.Delete(Kind.TASK, Samples.id("old.1")));
+    return address;
+  }
+
+  private static List<String> publish(ClusterFixture fixture, String name, int port, int tasks) {
+    allocate(addTasks(fixture.service(name, tasks, ports(ingressPort(80, port))), name, tasks));
+    return Stream.concat(addresses(fixture, name).stream(), virtualIps(fixture, name).stream())
+        .map(text -> text.replace("ingress ", ""))
+        .toList();
+  }
+
+  @Test
+  void ingressAddressIsNotReusedUntilANodeThatKnowsItHasReturned() {
+    ClusterFixture fixture = fixture();
+    String freed =
+        freeAddressWithout(fixture, () -> fixture.node("c", Node.Departure.Kind.RESTART));
+
+    assertThat(publish(fixture, "other", 8081, 2)).doesNotContain(freed);
+
+    allocate(fixture.node("c", Node.State.READY));
+    assertThat(publish(fixture, "later", 8082, 1)).contains(freed);
+  }
+
+  @Test
+  void nodeThatIsDownRetainsItsAddressesOnlyWhileOthersAreFree() {
+    ClusterFixture fixture = fixture(network("ingress", "10.9.0.0/28"));
+    String freed = freeAddressWithout(fixture, () -> fixture.node("c", Node.State.DOWN));
+
+    assertThat(publish(fixture, "other", 8081, 5)).doesNotContain(freed);
+    assertThat(publish(fixture, "last", 8082, 2)).hasSize(3).contains(freed);
+  }
+
   // ---- subnets and VNIs
 
   @Test

@@ -70,7 +70,7 @@ final class LegoOutput {
     } else if (error.contains("time limit exceeded")) {
       return new IssuanceException(
           Reason.DNS_PROVIDER_FAILED,
-          "lego did not find its record on the domain's name servers; check that the managers can reach them on port 53, or set acme.dns.resolvers in the Ingress: "
+          "lego did not find its record on the domain's name servers; check that the managers can resolve their names and reach them on port 53, or set acme.dns.resolvers in the Ingress: "
               + excerpt);
     }
     return new IssuanceException(

@@ -1,5 +1,7 @@
 package dev.skep.server.ops.status;
 
+import dev.skep.api.state.CertificateNames;
+import java.util.Objects;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
@@ -40,6 +42,7 @@ final class StatusWarnings {
             abandonedCopies(state),
             unmountedVolumes(state),
             backups(state),
+            dnsCertificates(state),
             skippedRounds(health),
             unsuitableStandbyNodes(health.state()),
             unfencedWriters(state),
@@ -134,6 +137,24 @@ final class StatusWarnings {
               .stream();
         })
         .map(message -> new Warning("UnmountedVolume", message));
+  }
+
+  /** Reports the failed DNS-01 orders that no route's condition shows. */
+  private static Stream<Warning> dnsCertificates(ClusterState state) {
+    return state.ingress().acme().dnsHosts().stream()
+        .flatMap(host -> state.certificate(CertificateNames.forDns(host)).stream())
+        .filter(certificate -> certificate.failure() != null)
+        .filter(certificate ->
+            state.routes().stream()
+                .map(entry -> CertificateNames.neededBy(state, entry.route()))
+                .noneMatch(certificate.meta().name()::equals))
+        .map(certificate ->
+            new Warning(
+                "CertificateFailed",
+                "cannot obtain a certificate for %s: %s"
+                    .formatted(
+                        CertificateNames.hostOf(certificate.meta().name()),
+                        Objects.requireNonNull(certificate.failure()).message())));
   }
 
   /** Reports a skipped round before the standby copy becomes stale, which can take days. */

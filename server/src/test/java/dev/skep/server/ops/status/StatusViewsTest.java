@@ -1,5 +1,7 @@
 package dev.skep.server.ops.status;
 
+import dev.skep.api.model.RouteCertificate;
+import dev.skep.api.model.Ingress;
 import java.util.function.UnaryOperator;
 import dev.skep.api.model.Volume;
 import dev.skep.api.model.Token;
@@ -254,6 +256,21 @@ class StatusViewsTest {
     putBackup("cluster", spec -> spec.withSchedule("0 3 * * *").withRecipients(List.of("age1")));
 
     assertThat(warnings()).noneMatch(warning -> warning.startsWith("ClusterNotBackedUp"));
+  }
+
+  @Test
+  void warnsAboutAFailedCertificateThatNoRouteUsesYet() {
+    Ingress.Spec defaults = Ingress.Spec.DEFAULTS;
+    var dns =
+        new Ingress.DnsChallenge("rfc2136", List.of("*.example.com"), Map.of(), Map.of(), List.of(), "lego");
+    var failure = new RouteCertificate.Failure("source", "DnsFailed", "bad key", 1, NOW);
+    put(
+        "ingress",
+        new Ingress(named("default"), defaults.withAcme(defaults.acme().withDns(dns))),
+        new RouteCertificate(named("dns:*.example.com"), null, null, failure));
+
+    assertThat(warnings())
+        .containsExactly("CertificateFailed: cannot obtain a certificate for *.example.com: bad key");
   }
 
   @Test
