@@ -45,7 +45,7 @@ LONG_SIMULATION = '-Dskep.test.effort=-Xmn200m -XX:MaxInlineLevel=7 -XX:FreqInli
 SOAK_PARTS = soak-kill soak-power soak-damage soak-damage-stale soak-engine-installed soak-engine-newest \
   soak-scenarios soak-pressure soak-compose soak-moves soak-failovers-ext4 soak-failovers-xfs soak-replication soak-chaos soak-ipvs soak-package soak-install soak-guest soak-simulation soak-fuzz mutations
 
-.PHONY: help build test lint e2e chaos test-one golden test-engine test-corpus test-arm64 coverage lint-workflows simulate soak soak-parts \
+.PHONY: help build test lint lint-javascript e2e chaos test-one golden test-engine test-corpus test-arm64 coverage lint-workflows simulate soak soak-parts \
   $(SOAK_PARTS) bench dist packages demo demo-down format clean require-root
 
 help: ## List the available targets
@@ -57,8 +57,14 @@ build: ## Compile and package all modules without running tests
 test: ## Run the unit tests, the simulations, and a three-manager cluster (needs no root)
 	@$(MAVEN) $(TEST_TIMEOUT) -T 1.5C package
 
-lint: ## Check the formatting, and run Error Prone and NullAway
+lint: lint-javascript ## Check the formatting, and run Error Prone, NullAway, and ESLint
 	@$(MAVEN) -q -T 1C -Plint test-compile
+
+lint-javascript: ## Run ESLint on the dashboard and its tests
+	@.mvn/ensure-tools $(firstword $(MVN)) && mkdir -p server/target/eslint && cp server/src/test/npm/* server/target/eslint
+	@cd server/target/eslint && npm ci --ignore-scripts --prefer-offline --no-audit --no-fund --loglevel=error > /dev/null
+	@cd server && target/eslint/node_modules/.bin/eslint --config target/eslint/eslint.config.mjs --max-warnings 0 \
+	  src/main/resources src/test/javascript src/dist
 
 e2e: require-root ## Run the integration tests with real hosts, Docker Engines, and disks, and one chaos round (needs root)
 	@$(INTEGRATION_TESTS) $(TEST_TIMEOUT) -T 2

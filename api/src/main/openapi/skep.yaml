@@ -7352,7 +7352,7 @@ components:
     UsageViewNode:
       type: object
       description: A node's resource usage during its latest measurement interval.
-      required: [node, name, at, cores, cpu, memoryBytes, memoryTotalBytes, tasks]
+      required: [node, name, at, cores, cpu, memoryBytes, memoryTotalBytes, disks, tasks]
       properties:
         node:
           description: The node ID.
@@ -7380,6 +7380,10 @@ components:
           description: The host's total memory.
           type: integer
           format: int64
+        disks:
+          description: The file systems that the node could measure.
+          type: array
+          items: { $ref: "#/components/schemas/DiskUsageViewDisk" }
         tasks:
           description: The usage of the tasks that run on the node.
           type: array

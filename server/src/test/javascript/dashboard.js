@@ -1,13 +1,15 @@
 // Unit tests for the dashboard's JavaScript modules. DashboardIT runs this file in the browser as the body of
-// an async function, which returns the list of failures.
+// an async function, and then reads `failures`.
 const { applyChange, buildCluster, hue, lastFailure, statusClass, tasksOf } = await import('/dashboard/model.js');
 const { mergeEvents } = await import('/dashboard/events.js');
 const { buildLanes } = await import('/dashboard/rollout.js');
-const { formatAge, formatBytes, formatNanos, formatQuota, shortName } = await import('/dashboard/format.js');
+const { formatAge, formatBytes, formatNanos, formatQuota, shortImage, shortName } = await import('/dashboard/format.js');
 const { command } = await import('/dashboard/actions.js');
 const { follow, get, parseEvents, path } = await import('/dashboard/api.js');
 const { findLocalReferences } = await import('/dashboard/apply.js');
 const { diffLabels, nodeRef } = await import('/dashboard/node-actions.js');
+const { toBase64 } = await import('/dashboard/payloads.js');
+const { snapshotChoices } = await import('/dashboard/restore.js');
 const { selectRows } = await import('/dashboard/table.js');
 const { html, render } = await import('/dashboard/preact.js');
 const { UsageCharts } = await import('/dashboard/usage.js');
@@ -18,6 +20,25 @@ const assertEqual = (description, actual, expected) => {
     failures.push(`${description}: got ${JSON.stringify(actual)}, but expected ${JSON.stringify(expected)}`);
   }
 };
+
+assertEqual('pushed image', shortImage(`skep.invalid/web:amd64-${'0123456789abcdef'.repeat(4)}`), 'skep.invalid/web:amd64-0123456789ab');
+assertEqual('pinned image', shortImage(`web:1@sha256:${'a'.repeat(64)}`), 'web:1');
+assertEqual('binary content', toBase64(Uint8Array.of(0, 255, 128, 10)), 'AP+ACg==');
+
+const snapshot = (id, fields) => ({ id, target: 'db', cluster: 'c', instance: 'new', complete: true, consistent: true, ...fields });
+const snapshots = [
+  snapshot('1', { cluster: 'other' }),
+  snapshot('2', { instance: 'old' }),
+  snapshot('3', { complete: false, consistent: false }),
+  snapshot('4'),
+  snapshot('5', { target: 'files', instance: 'other' }),
+];
+assertEqual('snapshot choices', snapshotChoices(snapshots, 'db').map(({ id, notes }) => [id, ...notes]), [
+  ['4'],
+  ['3', 'incomplete', 'not consistent'],
+  ['2', 'before the volume was replaced'],
+  ['1', 'different cluster'],
+]);
 
 assertEqual('a quota shows only the limited amounts', formatQuota({
   used: { tasks: 3, nanoCpus: 5e8, memoryBytes: 1024, storedBytes: 0 },
@@ -139,4 +160,3 @@ setVisible(false);
 globalThis.WebSocket = RealWebSocket;
 delete document.hidden;
 document.dispatchEvent(new Event('visibilitychange'));
-return failures;

@@ -495,6 +495,11 @@ public final class Agent implements AutoCloseable {
     return disks.flatMap(DiskComponents::downloader).flatMap(ImageDownloader::space);
   }
 
+  /** Returns how full the node's disks are, without measuring the files on them. */
+  public List<DiskUsageView.Disk> disks() {
+    return disks.map(it -> it.usage().disks()).orElse(List.of());
+  }
+
   /** Measures what uses the node's disks. The stage completes within about eight seconds. */
   public CompletionStage<DiskUsageView> diskUsage() {
     return disks

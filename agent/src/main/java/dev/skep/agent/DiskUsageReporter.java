@@ -83,6 +83,11 @@ final class DiskUsageReporter {
         .thenApplyAsync(this::toView, context.executor());
   }
 
+  /** Returns the current usage of the disks, which takes only a few system calls. */
+  List<DiskUsageView.Disk> disks() {
+    return storage.disks().stream().map(DiskUsageReporter::toView).toList();
+  }
+
   private synchronized CompletableFuture<Measurement> measurement() {
     if (latest == null
         || latest.isCompletedExceptionally()
@@ -176,7 +181,7 @@ final class DiskUsageReporter {
     Map<String, Long> totals = new HashMap<>();
     measurement.items().forEach(item -> totals.merge(item.kind(), item.bytes(), Long::sum));
     return new DiskUsageView(
-        storage.disks().stream().map(DiskUsageReporter::toView).toList(),
+        disks(),
         totals.entrySet().stream()
             .map(total -> new Item(total.getKey(), "", total.getValue(), ""))
             .sorted(LARGEST_FIRST)

@@ -198,6 +198,11 @@ final class LocalAgent implements NodeAgent {
   }
 
   @Override
+  public List<DiskUsageView.Disk> disks() {
+    return agent.disks();
+  }
+
+  @Override
   public CompletionStage<DiskUsageView> diskUsage() {
     return agent.diskUsage();
   }

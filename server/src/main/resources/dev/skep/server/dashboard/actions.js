@@ -11,11 +11,11 @@ export const command = (...args) => `skep ${args.map(shellQuote).join(' ')}`;
  * A button that opens a dialog. `children` is a function that receives a `close` callback and renders the
  * content.
  */
-export function DialogButton({ label, title = label, children }) {
+export function DialogButton({ label, title = label, hidden = false, children }) {
   const [open, setOpen] = useState(false);
   const close = () => setOpen(false);
   return html`
-    <button aria-haspopup="dialog" onClick=${() => setOpen(true)}>${label}</button>
+    <button aria-haspopup="dialog" hidden=${hidden} onClick=${() => setOpen(true)}>${label}</button>
     ${open && html`<${Dialog} title=${title} close=${close}>${children(close)}<//>`}
   `;
 }
@@ -23,9 +23,9 @@ export function DialogButton({ label, title = label, children }) {
 /**
  * The Cancel and confirm buttons for an action, shown below the equivalent CLI command. If the action fails,
  * the error is displayed and the form stays open. If the action has to be forced, the button offers to repeat it:
- * `action` receives a query string to append to its request.
+ * `action` receives a query string to append to its request. After a success, the form is closed unless `keepOpen` is set.
  */
-export function ActionButtons({ label, cli, action, close, ready = true }) {
+export function ActionButtons({ label, cli, action, close, ready = true, destructive = false, keepOpen = false }) {
   const [state, setState] = useState({});
   // A confirmation applies only to the command that was rejected, not to one that the user has edited since.
   const force = state.error?.code === 'force-required' && state.cli === cli;
@@ -35,7 +35,7 @@ export function ActionButtons({ label, cli, action, close, ready = true }) {
     try {
       await action(force ? '?force=true' : '');
       setState({});
-      close();
+      if (!keepOpen) close();
     } catch (error) {
       setState({ error, cli });
     }
@@ -45,7 +45,7 @@ export function ActionButtons({ label, cli, action, close, ready = true }) {
     ${state.error && html`<${ErrorMessage} error=${state.error} />`}
     <p class="buttons">
       <button type="button" class="borderless" onClick=${close}>Cancel</button>
-      <button class="primary" disabled=${!ready || state.busy} onClick=${run}>${state.busy ? 'Please wait…' : force ? `${label} anyway` : label}</button>
+      <button class=${destructive ? 'primary destructive' : 'primary'} disabled=${!ready || state.busy} onClick=${run}>${state.busy ? 'Please wait…' : force ? `${label} anyway` : label}</button>
     </p>
   `;
 }

@@ -54,9 +54,10 @@ async function request(method, path, body, signal) {
   return { data, headers: response.headers, revision: Number(response.headers.get('Skep-Revision')) };
 }
 
-export const get = async (path) => (await request('GET', path)).data;
-export const post = async (path, body = {}) => (await request('POST', path, body)).data;
+export const get = async (path, signal) => (await request('GET', path, undefined, signal)).data;
+export const post = async (path, body = {}, signal) => (await request('POST', path, body, signal)).data;
 export const patch = async (path, body) => (await request('PATCH', path, body)).data;
+export const del = async (path) => (await request('DELETE', path)).data;
 
 /** Fetches a list and returns it as `data`, together with the store revision at which it was read. */
 export const list = (path) => request('GET', path);

@@ -11,9 +11,15 @@ import { ServiceView } from './service.js';
 import { StackView } from './stack.js';
 import { TaskView } from './task.js';
 import { ApplyView } from './apply.js';
-import { ConfigsView, NetworksView, NodesView, SecretsView, ServicesView, StacksView, VolumesView } from './lists.js';
+import { AuditView } from './audit.js';
+import { Loading } from './components.js';
+import { NetworksView, NodesView, ServicesView, StacksView } from './lists.js';
+import { GroupLinks, missingRole, PageLinks } from './navigation.js';
+import { ConfigsView, ConfigView, SecretsView, SecretView } from './payloads.js';
+import { TokensView } from './tokens.js';
+import { VolumesView, VolumeView } from './volumes.js';
 import { ConnectionStatus } from './connection.js';
-import { canDeploy, Identity } from './identity.js';
+import { Identity } from './identity.js';
 
 /** Maps the first segment of a route, such as "service" in #/service/web, to its view. */
 const VIEWS = {
@@ -23,11 +29,14 @@ const VIEWS = {
   routes: RoutesView,
   nodes: NodesView,
   volumes: VolumesView,
+  volume: VolumeView,
   backups: BackupsView,
   backup: BackupView,
   networks: NetworksView,
   secrets: SecretsView,
+  secret: SecretView,
   configs: ConfigsView,
+  config: ConfigView,
   gitsources: GitSourcesView,
   gitsource: GitSourceView,
   node: NodeView,
@@ -35,27 +44,10 @@ const VIEWS = {
   stack: StackView,
   task: TaskView,
   events: EventsView,
+  tokens: TokensView,
+  audit: AuditView,
   apply: ApplyView,
 };
-
-const NAV_ITEMS = [
-  ['', 'Overview'],
-  ['stacks', 'Stacks'],
-  ['services', 'Services'],
-  ['routes', 'Routes'],
-  ['nodes', 'Nodes'],
-  ['volumes', 'Volumes'],
-  ['backups', 'Backups'],
-  ['networks', 'Networks'],
-  ['secrets', 'Secrets'],
-  ['configs', 'Configs'],
-  ['gitsources', 'Git'],
-  ['events', 'Events'],
-  ['apply', 'Apply'],
-];
-
-/** The navigation item that each detail page belongs to. */
-const PARENTS = { stack: 'stacks', service: 'services', task: 'services', node: 'nodes', gitsource: 'gitsources', backup: 'backups' };
 
 function currentRoute() {
   const [, view = '', ref = ''] = location.hash.split('/');
@@ -66,28 +58,25 @@ function currentRoute() {
   }
 }
 
-const NotAllowed = () => html`<p class="muted">This page requires the deployer or admin role. <a href="#/">Back to the overview</a></p>`;
+function Content({ feed, route: { view, ref } }) {
+  if (feed.cluster.nodes.size === 0) return feed.connection.state === 'connecting' && html`<${Loading} />`;
+  const role = missingRole(feed.identity, view);
+  if (role) return html`<p class="muted">This page requires the ${role} role. <a href="#/">Back to the overview</a></p>`;
+  return html`<${VIEWS[view]} key=${`${view}/${ref}`} feed=${feed} cluster=${feed.cluster} name=${ref} />`;
+}
 
 function Page({ feed, route }) {
-  const isAllowed = (view) => view !== 'apply' || canDeploy(feed.identity);
-  const View = isAllowed(route.view) ? VIEWS[route.view] : NotAllowed;
   return html`
     <a class="skip-link" href="#main" onClick=${focusMain}>Skip to content</a>
     <header class="top-bar">
       <a class="brand" href="#/"><img src="/dashboard/skep.svg" alt="" width="22" height="22" />skep</a>
-      <nav aria-label="Main">
-        ${NAV_ITEMS.filter(([view]) => isAllowed(view)).map(
-          ([view, name]) =>
-            html`<a href=${`#/${view}`} aria-current=${view === route.view ? 'page' : view === PARENTS[route.view] ? 'true' : undefined}>${name}</a>`,
-        )}
-      </nav>
+      <${GroupLinks} view=${route.view} />
       <${ConnectionStatus} connection=${feed.connection} />
       <${Identity} identity=${feed.identity} />
     </header>
     <${Sidebar} cluster=${feed.cluster} route=${route} />
-    <main id="main" tabindex="-1">
-      ${feed.cluster.nodes.size > 0 && html`<${View} key=${`${route.view}/${route.ref}`} feed=${feed} cluster=${feed.cluster} name=${route.ref} />`}
-    </main>
+    <${PageLinks} identity=${feed.identity} view=${route.view} />
+    <main id="main" tabindex="-1"><${Content} feed=${feed} route=${route} /></main>
   `;
 }
 

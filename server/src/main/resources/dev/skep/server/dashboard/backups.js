@@ -1,22 +1,20 @@
 // The list of scheduled backups and the page of one backup.
 
-import { get } from './api.js';
 import { ErrorMessage } from './actions.js';
-import { Age, Health, HealthNotice, Link, NotFound, Properties, usePolling } from './components.js';
+import { Age, Health, HealthNotice, Link, Loading, NotFound, Properties, useObjects } from './components.js';
 import { Timeline } from './events.js';
-import { HEALTH } from './lists.js';
+import { HEALTH, ListPage } from './lists.js';
 import { html } from './preact.js';
-import { Table } from './table.js';
+import { Section } from './table.js';
 
 /** The CSS class of each outcome. All other states are in progress. */
 const OUTCOME_CLASSES = { succeeded: 'ok', saved: 'ok', failed: 'error', 'timed-out': 'error' };
 
-/** Polls the backups, and polls early after an event about one of them. */
-const useBackups = (feed) => usePolling(() => get('/backups'), feed.events.findLast((event) => event.kind === 'backup')?.revision);
-
 const ago = (time) => time && html`<${Age} time=${time} /> ago`;
 
-const status = (state, message) => html`<span class=${`state ${OUTCOME_CLASSES[state] ?? 'pending'}`}>${state}</span><p class="detail reason">${message}</p>`;
+export const RunStatus = ({ state, message }) => html`<span class=${`state ${OUTCOME_CLASSES[state] ?? 'pending'}`}>${state}</span><p class="detail reason">${message}</p>`;
+
+const status = (state, message) => html`<${RunStatus} state=${state} message=${message} />`;
 
 const lastSuccess = (backup) => ago(backup.lastSuccessAt) ?? 'never';
 
@@ -36,27 +34,27 @@ const COLUMNS = [
 ];
 
 export function BackupsView({ feed, name }) {
-  const { value, error } = useBackups(feed);
+  const { value, error } = useObjects(feed, 'backup');
   return html`
-    ${error && html`<${ErrorMessage} error=${error} />`}
-    ${value && html`<${Table} heading=${html`<h1>Backups</h1>`} noun="backups" initialQuery=${name} columns=${COLUMNS} rows=${value} />`}
+    <${ListPage} title="Backups" name=${name} columns=${COLUMNS} rows=${value} error=${error} />
     ${value?.length === 0 && html`<p class="muted">To schedule a backup, apply a manifest with <code>kind: Backup</code>.</p>`}
   `;
 }
 
 export function BackupView({ feed, name }) {
-  const { value, error } = useBackups(feed);
-  const backup = value?.find((each) => each.name === name);
+  const { value, error } = useObjects(feed, 'backup');
+  if (!value) return html`<${Loading} error=${error} />`;
+  const backup = value.find((each) => each.name === name);
   return html`
     ${error && html`<${ErrorMessage} error=${error} />`}
-    ${backup ? html`<${Details} feed=${feed} backup=${backup} />` : value && html`<${NotFound} resource=${`Backup ${name}`} />`}
+    ${backup ? html`<${Details} feed=${feed} backup=${backup} />` : html`<${NotFound} resource=${`Backup ${name}`} />`}
   `;
 }
 
 function Details({ feed, backup }) {
   const { spec } = backup;
   const results = backup.results.map(({ target, snapshot, node, error }) => [target, snapshot, node, status(error ? 'failed' : 'saved', error)]);
-  const restores = backup.restores.map((each) => [each.volume, each.snapshot, each.node, ago(each.startedAt), status(each.phase, each.message)]);
+  const restores = backup.restores.map((each) => [html`<${Link} kind="volume" name=${each.volume} />`, each.snapshot, each.node, ago(each.startedAt), status(each.phase, each.message)]);
   const rows = (runs) => runs.map((run) => [run.number, run.dueAt ? 'schedule' : 'request', ago(run.startedAt), status(run.state, run.message)]);
   return html`
     <div class="title"><h1>${backup.name}</h1><${Health} health=${backup.health} /></div>
@@ -78,11 +76,3 @@ function Details({ feed, backup }) {
     <${Timeline} key=${backup.id} feed=${feed} kind="backup" objectRef=${backup.id} />
   `;
 }
-
-const Section = ({ title, columns, rows }) => rows.length > 0 && html`<section aria-label=${title}>
-  <h2>${title}</h2>
-  <table class="list">
-    <thead><tr>${columns.map((column) => html`<th>${column}</th>`)}</tr></thead>
-    <tbody>${rows.map(([first, ...cells]) => html`<tr><th scope="row">${first}</th>${cells.map((cell) => html`<td>${cell}</td>`)}</tr>`)}</tbody>
-  </table>
-</section>`;

@@ -1,8 +1,9 @@
 // Components and hooks that are shared by several views.
 
+import { get } from './api.js';
 import { Component, html, useEffect, useRef, useState } from './preact.js';
 import { displayState, healthClass, severity, statusClass } from './model.js';
-import { formatAge, stripDigest } from './format.js';
+import { formatAge, shortImage } from './format.js';
 
 /** Wraps a component so that it re-renders only when one of its props changes. */
 export const memo = (view) =>
@@ -105,14 +106,27 @@ export function usePolling(load, trigger, interval = POLL_INTERVAL_MS) {
   return result;
 }
 
+/**
+ * Polls the objects of a kind that the feed does not mirror. Polls early after an event about one of them, when
+ * `trigger` changes, and after a call of the returned `reload`.
+ */
+export function useObjects(feed, kind, trigger) {
+  const [reloads, setReloads] = useState(0);
+  const revision = feed.events.findLast((event) => event.kind === kind)?.revision;
+  return { ...usePolling(() => get(`/${kind}s`), `${revision} ${trigger} ${reloads}`), reload: () => setReloads((count) => count + 1) };
+}
+
 /** The route for each kind of object. Objects without their own page link to their list, filtered by name. */
-const ROUTES = { node: 'node', task: 'task', service: 'service', stack: 'stack', gitsource: 'gitsource', backup: 'backup', route: 'routes', volume: 'volumes', network: 'networks', secret: 'secrets', config: 'configs' };
+const ROUTES = { node: 'node', task: 'task', service: 'service', stack: 'stack', gitsource: 'gitsource', backup: 'backup', route: 'routes', volume: 'volume', network: 'networks', secret: 'secret', config: 'config' };
 
 /** Links to an object. Nodes and tasks are identified by `id`, because their names are not unique. */
 export function Link({ kind, id, name, label = name }) {
   if (!Object.hasOwn(ROUTES, kind)) return label;
   return html`<a href=${`#/${ROUTES[kind]}/${encodeURIComponent(kind === 'node' || kind === 'task' ? id : name)}`}>${label}</a>`;
 }
+
+/** Links to several objects of a kind. `suffix` returns the content that follows a name. */
+export const Links = ({ kind, names, suffix }) => names.map((name, i) => html`${i > 0 && ', '}<${Link} kind=${kind} name=${name} />${suffix?.(name)}`);
 
 export const Swatch = ({ hue }) => html`<i class="swatch" style=${{ '--hue': hue }}></i>`;
 
@@ -152,7 +166,14 @@ export const Ports = ({ ports }) =>
 
 /** An image reference, which can wrap after each slash. */
 export const Image = ({ name }) =>
-  html`<span class="image" title=${name}>${stripDigest(name).split(/(?<=\/)/).map((part) => html`${part}<wbr />`)}</span>`;
+  html`<span class="image" title=${name}>${shortImage(name).split(/(?<=\/)/).map((part) => html`${part}<wbr />`)}</span>`;
+
+/** Takes the place of content until its first request succeeds. */
+export const Loading = ({ error, text = 'Loading…' }) =>
+  error ? html`<p class="error-message" role="alert">${error.message}</p>` : html`<p class="muted" role="status">${text}</p>`;
+
+/** A form control with its label above it, and an optional hint below it. */
+export const Field = ({ label, hint, children }) => html`<label class="field"><span>${label}</span>${children}${hint && html`<small>${hint}</small>`}</label>`;
 
 export const NotFound = ({ resource }) => html`<p class="muted">${resource} not found. <a href="#/">Back to the overview</a></p>`;
 

@@ -1,6 +1,6 @@
 import { get, path } from './api.js';
 import { html, useState } from './preact.js';
-import { Link, memo, usePolling } from './components.js';
+import { Link, Loading, memo, usePolling } from './components.js';
 import { formatTime, shortName } from './format.js';
 
 const MAX_VISIBLE_EVENTS = 300;
@@ -31,10 +31,10 @@ const isAbout = (event, names) => names.some((name) => event.name === name || ev
 export function Timeline({ feed, kind, objectRef, names = [objectRef] }) {
   const live = kind ? feed.events.filter((event) => isAbout(event, names)) : feed.events;
   const lastRepeat = live.findLast((event) => event.count > 1);
-  const { value } = usePolling(() => get(kind ? path`/events?kind=${kind}&ref=${objectRef}` : '/events'), lastRepeat, RELOAD_INTERVAL_MS);
+  const { value, error } = usePolling(() => get(kind ? path`/events?kind=${kind}&ref=${objectRef}` : '/events'), lastRepeat, RELOAD_INTERVAL_MS);
   const [filter, setFilter] = useState('');
   const [warningsOnly, setWarningsOnly] = useState(false);
-  if (!value) return null;
+  if (!value) return !kind && html`<${Loading} error=${error} />`;
   const events = mergeEvents(value, live)
     .filter((event) => event.warning || !warningsOnly)
     .filter((event) => !filter || `${event.name} ${event.reason} ${event.summary}`.toLowerCase().includes(filter));

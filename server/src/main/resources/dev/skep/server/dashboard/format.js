@@ -45,10 +45,14 @@ export function formatNanos(nanos) {
 export const compareText = new Intl.Collator(undefined, { numeric: true }).compare;
 
 /** Removes ANSI escape sequences, such as color codes. */
+// eslint-disable-next-line no-control-regex -- Each sequence starts with the escape character.
 export const stripAnsi = (text) => text.replace(/\x1b\[[0-9;?]*[A-Za-z]/g, '');
 
 /** Returns an image reference without its digest. */
 export const stripDigest = (name) => name.split('@')[0];
+
+/** Shortens an image reference for display. Like the CLI, it shows 12 of the 64 digits in the name of a pushed image. */
+export const shortImage = (name) => stripDigest(name).replace(/([0-9a-f]{12})[0-9a-f]{52}$/, '$1');
 
 /** Removes the node ID that the tasks of a global service have in their name instead of a slot number. */
 const stripNodeId = (name) => name.replace(/\.[0-9a-z]{25}$/, '');
@@ -58,5 +62,7 @@ export const shortName = (name, stack) =>
   stripNodeId(stack && name.startsWith(`${stack}_`) ? name.slice(stack.length + 1) : name);
 
 export const formatTime = (time) => new Date(time).toLocaleTimeString([], { hour12: false });
+
+export const formatDateTime = (time) => new Date(time).toLocaleString([], { dateStyle: 'medium', timeStyle: 'medium', hourCycle: 'h23' });
 
 export const pluralize = (number, singular, plural = `${singular}s`) => `${number.toLocaleString('en')} ${number === 1 ? singular : plural}`;

@@ -1,24 +1,16 @@
 // The list of Git sources and the page of one source. Anyone who can push to a repository controls its commit messages,
 // so they are rendered only as text, in <bdi> elements so that they cannot reorder the text around them.
 
-import { get, path, post } from './api.js';
+import { path, post } from './api.js';
 import { ActionButtons, command, DialogButton, ErrorMessage } from './actions.js';
-import { Age, Health, HealthNotice, Link, NotFound, Outcome, Properties, usePolling } from './components.js';
+import { Age, Health, HealthNotice, Link, Loading, NotFound, Outcome, Properties, useObjects } from './components.js';
 import { Timeline } from './events.js';
 import { formatQuota } from './format.js';
 import { isAdmin } from './identity.js';
-import { HEALTH } from './lists.js';
+import { HEALTH, ListPage } from './lists.js';
 import { html, useState } from './preact.js';
-import { Table } from './table.js';
 
 const SHORT_COMMIT_LENGTH = 7;
-
-/** Polls the sources, and polls early after an event about one of them and after a call of `reload`. */
-function useSources(feed) {
-  const [reloads, setReloads] = useState(0);
-  const revision = feed.events.findLast((event) => event.kind === 'gitsource')?.revision;
-  return { ...usePolling(() => get('/gitsources'), `${revision} ${reloads}`), reload: () => setReloads((count) => count + 1) };
-}
 
 /** Returns the sync whose commit was applied last. A rejected or blocked commit leaves the previous one in place. */
 const currentSync = (source) => source.syncs.find(({ outcome }) => outcome !== 'Rejected' && outcome !== 'Blocked');
@@ -53,21 +45,21 @@ const COLUMNS = [
 ];
 
 export function GitSourcesView({ feed, name }) {
-  const { value, error } = useSources(feed);
+  const { value, error } = useObjects(feed, 'gitsource');
   const rows = value?.map((source) => ({ ...source, current: currentSync(source) }));
   return html`
-    ${error && html`<${ErrorMessage} error=${error} />`}
-    ${rows && html`<${Table} heading=${html`<h1>Git sources</h1>`} noun="Git sources" initialQuery=${name} columns=${COLUMNS} rows=${rows} />`}
+    <${ListPage} title="Git sources" noun="Git sources" name=${name} columns=${COLUMNS} rows=${rows} error=${error} />
     ${rows?.length === 0 && isAdmin(feed.identity) && html`<p class="muted">To deploy from a repository, run <code>skep git add NAME URL</code>.</p>`}
   `;
 }
 
 export function GitSourceView({ feed, name }) {
-  const { value, error, reload } = useSources(feed);
-  const source = value?.find((each) => each.name === name);
+  const { value, error, reload } = useObjects(feed, 'gitsource');
+  if (!value) return html`<${Loading} error=${error} />`;
+  const source = value.find((each) => each.name === name);
   return html`
     ${error && html`<${ErrorMessage} error=${error} />`}
-    ${source ? html`<${Details} feed=${feed} source=${source} reload=${reload} />` : value && html`<${NotFound} resource=${`Git source ${name}`} />`}
+    ${source ? html`<${Details} feed=${feed} source=${source} reload=${reload} />` : html`<${NotFound} resource=${`Git source ${name}`} />`}
   `;
 }
 

@@ -9,7 +9,7 @@ export const isAdmin = (identity) => identity?.access.role === 'ADMIN';
 export const canDeploy = (identity) => isAdmin(identity) || identity?.access.role === 'DEPLOYER';
 
 /** Returns whether a name matches a pattern in which "*" matches any characters. */
-const matches = (pattern, name) => new RegExp(`^${pattern.replaceAll('.', '\\.').replaceAll(/\*+/g, '.*')}$`).test(name);
+export const matches = (pattern, name) => new RegExp(`^${pattern.replaceAll('.', '\\.').replaceAll(/\*+/g, '.*')}$`).test(name);
 
 /** Returns whether the user can change a stack. Only administrators manage objects without a stack. */
 export const manages = (identity, stack) =>

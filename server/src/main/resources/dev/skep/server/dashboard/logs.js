@@ -44,6 +44,11 @@ export class Logs extends Component {
     this.#list.replaceChildren();
   }
 
+  /** Sets the text that the style sheet shows in a list without lines. */
+  #showWhileEmpty(text) {
+    this.#list.dataset.placeholder = text;
+  }
+
   #submit = (event) => {
     event.preventDefault();
     const query = new URLSearchParams();
@@ -60,6 +65,7 @@ export class Logs extends Component {
   async #search(query) {
     const { kind, objectId } = this.props;
     const generation = this.#generation;
+    this.#showWhileEmpty('Searching…');
     const searchPath = `${path`/logs?${kind}=${objectId}`}&${query}`;
     // A browser does not reveal why a WebSocket was rejected, so an empty request checks the query first.
     const problem = await fetch(`${PREFIX}${searchPath}&tail=0`)
@@ -97,11 +103,13 @@ export class Logs extends Component {
   #follow() {
     const { kind, objectId } = this.props;
     const generation = this.#generation;
+    this.#showWhileEmpty('Loading…');
     const streamPath = () => {
       this.#since = this.#latestTime;
       return `${path`/logs?${kind}=${objectId}&follow=true`}&${this.#since ? `since=${this.#since}&tail=${MAX_LINES}` : `tail=${INITIAL_LINES}`}`;
     };
     this.#unsubscribe = follow(streamPath, {
+      open: () => this.#showWhileEmpty('Waiting for log lines…'),
       line: (line) => {
         if (line.time <= this.#since) return;
         this.#latestTime = line.time > this.#latestTime ? line.time : this.#latestTime;

@@ -1,11 +1,10 @@
 // The HTTP routes that the proxy serves.
 
 import { get, path } from './api.js';
-import { ErrorMessage } from './actions.js';
 import { Link, usePolling } from './components.js';
 import { formatAge } from './format.js';
+import { ListPage } from './lists.js';
 import { html } from './preact.js';
-import { Table } from './table.js';
 
 /** The CSS class of each state, worst first. */
 const STATE_CLASSES = { failed: 'error', degraded: 'error', pending: 'pending', ready: 'ok' };
@@ -41,10 +40,7 @@ const COLUMNS = [
 export function RoutesView({ cluster, name }) {
   const { value, error } = useRoutes(cluster);
   const rows = value?.map((route) => ({ ...route, id: route.name }));
-  return html`
-    ${error && html`<${ErrorMessage} error=${error} />`}
-    ${rows && html`<${Table} heading=${html`<h1>Routes</h1>`} noun="routes" columns=${COLUMNS} rows=${rows} initialQuery=${name} />`}
-  `;
+  return html`<${ListPage} title="Routes" name=${name} columns=${COLUMNS} rows=${rows} error=${error} />`;
 }
 
 /** Links to the routes of a service or stack. Renders nothing if it has none. */

@@ -29,11 +29,12 @@ const Verdict = ({ status }) => html`<p class=${`health ${healthClass(status)}`}
 function Summary({ cluster, quorum }) {
   const nodes = [...cluster.nodes.values()];
   const services = [...cluster.services.values()];
+  const managers = quorum?.managers ?? nodes.filter((node) => node.role === 'manager').length;
   const longRunning = services.filter((service) => !service.mode.endsWith('-job'));
   const total = longRunning.reduce((sum, { desired }) => sum + desired, 0);
   const missing = longRunning.reduce((sum, { running, desired }) => sum + Math.max(0, desired - running), 0);
   return html`<ul class="summary" aria-label="Summary">
-    ${quorum ? html`<${Tile} title="Managers" href="#/nodes" total=${quorum.managers} adjective="reachable" issues=${[[quorum.managers - quorum.reachable, 'unreachable', 'error']]} />` : html`<li class="panel"></li>`}
+    <${Tile} title="Managers" href="#/nodes" total=${managers} adjective=${quorum && 'reachable'} issues=${quorum ? [[managers - quorum.reachable, 'unreachable', 'error']] : []} />
     <${HealthTile} title="Nodes" objects=${nodes} />
     <${HealthTile} title="Stacks" objects=${[...cluster.stacks.values()]} />
     <${HealthTile} title="Services" objects=${services} />
@@ -53,7 +54,7 @@ function Tile({ title, href, total, adjective, issues }) {
     <a class="panel" href=${href}>
       <span>${title}</span>
       <span>
-        <b>${total.toLocaleString('en')}</b> ${count ? html`<span class=${`state ${style}`}>${count.toLocaleString('en')} ${label}</span>` : total > 0 && `all ${adjective}`}
+        <b>${total.toLocaleString('en')}</b> ${count ? html`<span class=${`state ${style}`}>${count.toLocaleString('en')} ${label}</span>` : total > 0 && adjective && `all ${adjective}`}
       </span>
     </a>
   </li>`;

@@ -1,5 +1,5 @@
 import { get, path } from './api.js';
-import { usePolling } from './components.js';
+import { Loading, usePolling } from './components.js';
 import { html } from './preact.js';
 import { formatBytes } from './format.js';
 import { Table } from './table.js';
@@ -8,8 +8,8 @@ import { Table } from './table.js';
 export const useUsage = () =>
   usePolling(async () => new Map((await get('/usage?tasks=false')).nodes.map((node) => [node.node, node]))).value ?? new Map();
 
-/** Shows a node's CPU and memory usage and reservations relative to its capacity. */
-export const Meters = (props) => html`<div class="meters"><${CpuMeter} ...${props} /><${MemoryMeter} ...${props} /></div>`;
+/** Shows a node's CPU, memory, and disk usage and its reservations relative to its capacity. */
+export const Meters = (props) => html`<div class="meters"><${CpuMeter} ...${props} /><${MemoryMeter} ...${props} /><${DiskMeter} ...${props} /></div>`;
 
 const formatCores = (count) => `${Number(count.toFixed(2))} cores`;
 
@@ -25,6 +25,14 @@ export const CpuMeter = ({ node, usage, reserved }) =>
 export const MemoryMeter = ({ node, usage, reserved }) =>
   html`<${Meter} name="Memory" used=${usage?.memoryBytes} reserved=${reserved.memoryBytes} total=${usage?.memoryTotalBytes ?? node.host.memoryBytes} format=${formatBytes} />`;
 
+export const fullestDisk = (usage) => usage?.disks.toSorted((a, b) => b.usedPercent - a.usedPercent)[0];
+
+/** Shows the node's fullest disk. Renders nothing if the node has not measured any. */
+export function DiskMeter({ usage }) {
+  const disk = fullestDisk(usage);
+  return disk && html`<${Meter} name="Disk" used=${disk.usedBytes} total=${disk.usedBytes + disk.freeBytes} format=${formatBytes} />`;
+}
+
 function Meter({ name, used, reserved, total, format }) {
   const width = (amount) => ({ width: `${total > 0 ? Math.min(100, (100 * amount) / total) : 0}%` });
   const summary = [used !== undefined && `${format(used)} in use`, reserved > 0 && `${format(reserved)} reserved`].filter(Boolean).join(', ');
@@ -38,20 +46,21 @@ function Meter({ name, used, reserved, total, format }) {
 }
 
 /** A measurement reads the metadata of all files in the node's containers and volumes. */
-const DISK_POLL_INTERVAL_MS = 5 * 60_000;
+export const DISK_POLL_INTERVAL_MS = 5 * 60_000;
 
 const DISK_COLUMNS = [
   { title: 'Size', text: (item) => formatBytes(item.bytes), sortKey: (item) => -item.bytes },
   { title: 'Kind', text: (item) => item.kind },
-  { title: 'Name', text: (item) => item.name },
+  { title: 'Name', text: (item) => item.name, render: (item) => html`<span class="long">${item.name}</span>` },
   { title: 'Inodes', text: (item) => (item.inodes > 0 ? String(item.inodes) : ''), sortKey: (item) => -item.inodes, optional: true },
   { title: 'Kept because', text: (item) => item.keptBecause, optional: true },
 ];
 
 /** Shows how full a node's disks are, and the largest items on them. */
 export function DiskUsage({ node }) {
-  const { value: usage } = usePolling(() => get(path`/nodes/${node.id}/disk`), node.health.reason, DISK_POLL_INTERVAL_MS);
-  if (!usage || (usage.disks.length === 0 && !usage.error)) return null;
+  const { value: usage, error } = usePolling(() => get(path`/nodes/${node.id}/disk`), node.health.reason, DISK_POLL_INTERVAL_MS);
+  if (!usage) return html`<section><h2>Disk usage</h2><${Loading} error=${error} text="Measuring…" /></section>`;
+  if (usage.disks.length === 0 && !usage.error) return null;
   const lines = [
     ...usage.disks.map((disk) =>
       `Disk for ${disk.holds}: ${disk.usedPercent}% of space and ${disk.inodesPercent}% of inodes used, ${formatBytes(disk.freeBytes)} free`),
@@ -59,10 +68,10 @@ export function DiskUsage({ node }) {
     usage.error && `Disk usage: ${usage.error}`,
   ];
   const rows = usage.largest.map((item, id) => ({ ...item, id }));
-  return html`
-    ${rows.length > 0 && html`<${Table} heading=${html`<h2>Disk usage</h2>`} noun="items" columns=${DISK_COLUMNS} rows=${rows} />`}
+  return html`<div class="disk-usage">
+    ${rows.length > 0 ? html`<${Table} heading=${html`<h2>Disk usage</h2>`} noun="items" columns=${DISK_COLUMNS} rows=${rows} />` : html`<h2>Disk usage</h2>`}
     ${lines.filter(Boolean).map((line) => html`<p class="muted">${line}</p>`)}
-  `;
+  </div>`;
 }
 
 /** Charts of a task's CPU, memory, and network usage over the last hour. */

@@ -1,5 +1,15 @@
 package dev.skep.server.dashboard;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.prometheus.metrics.model.registry.PrometheusRegistry;
+import org.jspecify.annotations.Nullable;
+import java.nio.file.Files;
+import dev.skep.api.model.Node;
+import dev.skep.server.InProcessCli;
+import dev.skep.server.leader.runtime.LeaderTaskRunner;
+import dev.skep.server.leader.backup.BackupTask;
+import dev.skep.server.leader.backup.FakeRestic;
 import dev.skep.api.Id;
 import dev.skep.api.model.Access;
 import dev.skep.api.model.Metadata;
@@ -78,6 +88,7 @@ final class DashboardFixture implements AutoCloseable {
   private final AtomicInteger failureTimeouts = new AtomicInteger();
   private final DashboardCommandRunner command;
   private HttpServer server;
+  private @Nullable LeaderTaskRunner backups;
 
   DashboardFixture(Path directory) throws IOException {
     this(directory, new InMemoryManager());
@@ -105,7 +116,9 @@ final class DashboardFixture implements AutoCloseable {
         new NodeEndpoints(
             _ -> CompletableFuture.completedStage(shell),
             _ -> CompletableFuture.completedStage(localAddress),
-            Optional.of(shell));
+            Optional.of(shell),
+            manager::volumes,
+            Optional.empty());
     api =
         new NativeApi(
             vertx,
@@ -162,14 +175,22 @@ final class DashboardFixture implements AutoCloseable {
             .nodes()
             .map(node ->
                 """
-                {"node":"%s","cores":4,"cpu":%d.4,"memoryBytes":%d,"memoryTotalBytes":8589934592}\
+                {"node":"%s","cores":4,"cpu":%d.4,"memoryBytes":%d,"memoryTotalBytes":8589934592,\
+                "disks":[{"usedBytes":%d,"freeBytes":%d,"usedPercent":%d}]}\
                 """
                     .formatted(
                         node.id(),
                         node.id().hashCode() & 1,
-                        (2L + (node.id().hashCode() & 3)) << 30))
+                        (2L + (node.id().hashCode() & 3)) << 30,
+ diskPercent(node) << 30,
+ (100 - diskPercent(node)) << 30,
+ diskPercent(node)))
             .toList();
     context.response().end("{\"nodes\":[" + String.join(",", nodes) + "],\"missing\":[]}");
+  }
+
+  private static long diskPercent(Node node) {
+    return 20 + (node.id().hashCode() & 31);
   }
 
   private void history(RoutingContext context) {
@@ -199,6 +220,37 @@ final class DashboardFixture implements AutoCloseable {
   /** Responds to the next requests for the cause of a failure as if the engine had timed out. */
   void timeOutFailureRequests(int count) {
     failureTimeouts.set(count);
+  }
+
+  /** Runs backups and restores on the manager's in-memory volumes, and returns the repository. */
+  FakeRestic startBackups() {
+    FakeRestic restic = new FakeRestic(Instant.now());
+    state().nodes().forEach(node -> restic.install(manager.volumes(node.id())));
+    BackupTask.Manager self =
+        new BackupTask.Manager(
+            InMemoryManager.SELF,
+            InstantSource.system(),
+            _ -> manager.backup().toCompletableFuture().join());
+    backups =
+        new LeaderTaskRunner(
+            manager.cluster(),
+            List.of(new BackupTask(manager::volumes, manager.captures(), self)),
+            new PrometheusRegistry());
+    return restic;
+  }
+
+  /** Runs a CLI command that must succeed, and returns its output. Spaces separate arguments. */
+  String skep(String arguments) {
+    InProcessCli cli = new InProcessCli(socket.getParent(), Map.of("SKEP_SOCKET", socket.toString()));
+    var result = cli.run(arguments.split(" ", -1));
+    assertThat(result.exitCode()).as("%s: %s", arguments, result.stderr()).isZero();
+    return result.stdout();
+  }
+
+  /** Applies manifests of any kind as an apply set. */
+  void applySet(String name, String manifests) throws IOException {
+    Files.writeString(socket.resolveSibling(name + ".yml"), manifests);
+    skep("apply -f %1$s.yml --set %1$s".formatted(name));
   }
 
   /** Creates an access token and returns its text. */
@@ -317,6 +369,9 @@ final class DashboardFixture implements AutoCloseable {
 
   @Override
   public void close() throws IOException {
+    if (backups != null) {
+      backups.close();
+    }
     shells.close();
     api.close();
     vertx.close().await();

@@ -727,8 +727,6 @@ class DashboardIT {
         "ann",
         Access.VIEWER,
         () -> {
-          assertThat(browser.evaluate("document.querySelector('.top-bar nav').innerText").text())
-              .doesNotContain("Apply");
           assertThat(actionsOf("service/shop_web", "Configuration")).isEmpty();
           assertThat(actionsOf("stack/shop", "Revisions")).isEmpty();
           assertThat(actionsOf("node/node-1", "Availability")).isEmpty();
@@ -830,6 +828,6 @@ class DashboardIT {
   @Test
   void javaScriptUnitTestsPass() throws IOException {
     String cases = Files.readString(Path.of("src/test/javascript/dashboard.js"));
-    assertThat(browser.evaluate("(async () => {" + cases + "})()").strings()).isEmpty();
+    assertThat(browser.evaluate("(async () => {" + cases + "return failures; })()").strings()).isEmpty();
   }
 }

@@ -8,12 +8,14 @@ import dev.skep.api.model.NodeNetworkStatus.Condition;
 import dev.skep.api.wire.rest.NodeView;
 import dev.skep.api.wire.rest.TaskView;
 import dev.skep.cli.client.DaemonClient;
+import dev.skep.server.leader.volume.FakeVolumeStore;
 import dev.skep.server.rest.InMemoryManager;
 import dev.skep.testbed.process.Prerequisites;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -25,7 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Regenerates the screenshots in {@code docs/images} from a simulated five-node cluster, and writes
- * the remaining views to {@code target/screenshots}. Runs only with {@code
+ * every page at two widths to {@code target/screenshots}. Runs only with {@code
  * -Dskep.screenshots=true}.
  */
 @EnabledIfSystemProperty(named = "skep.screenshots", matches = "true")
@@ -42,6 +44,7 @@ class DashboardScreenshotsTest {
           "events",
           "failure",
           "node-down",
+          "restore",
           "rollout",
           "services",
           "stack",
@@ -52,7 +55,7 @@ class DashboardScreenshotsTest {
       services:
         web:
           image: registry.example.com/shop/web:4.2.0
-          ports: ["443:8443"]
+          ports: ["8443:8443"]
           networks: [frontend]
           deploy:
             replicas: 5
@@ -116,6 +119,45 @@ class DashboardScreenshotsTest {
         grafana: {image: "grafana/grafana:11.4.0", ports: ["3000:3000"]}
       """;
 
+  private static final String PLATFORM =
+      """
+      name: docs
+      services:
+        site:
+          image: registry.example.com/docs/site:%s
+          x-skep: {routes: [{host: docs.example.com, port: 80, tls: none}]}
+      ---
+      apiVersion: skep.dev/v1
+      kind: Backup
+      metadata: {name: nightly}
+      spec:
+        schedule: 30 2 * * *
+        repository: {url: "s3:s3.example.com/backups", secrets: {password: restic_password}}
+        volumes: ["shop_*"]
+        retention: {daily: 7, weekly: 4}
+      ---
+      apiVersion: skep.dev/v1
+      kind: GitSource
+      metadata: {name: production}
+      spec: {url: "https://git.example.com/platform/production.git", suspend: true}
+      """
+          .formatted("amd64-" + "3f1c9a27b0de5846".repeat(4));
+
+  private static final String PAGES =
+      """
+      stacks stack/shop services service/shop_api secrets secret/db_password configs
+      config/api_config gitsources gitsource/production apply/shop routes networks volumes
+      volume/shop_db-data backups backup/nightly nodes node/prod-mgr-1 events tokens audit
+      """;
+
+  private static final List<Integer> REVIEW_WIDTHS = List.of(1440, 390);
+  private static final int MAX_REVIEW_HEIGHT = 2400;
+
+  /** A JavaScript condition that is true if the page or a list does not fit into a width. */
+  private static final String OVERFLOWS =
+      "document.documentElement.scrollWidth > %d || [...document.querySelectorAll('.table .panel')]"
+          + ".some(it => it.scrollWidth > it.clientWidth)";
+
   private static final List<String> ACCESS_LOG =
       List.of(
           "GET /v1/products?page=2 200 14ms",
@@ -125,6 +167,7 @@ class DashboardScreenshotsTest {
           "GET /v1/orders/10293 200 9ms",
           "GET /healthz 200 1ms");
 
+  private final List<String> overflowing = new ArrayList<>();
   private DashboardFixture fixture;
   private DaemonClient client;
   private Chromium browser;
@@ -169,8 +212,10 @@ class DashboardScreenshotsTest {
     captureTerminal();
     captureNodeFailure();
     captureServiceFailure();
-    captureLists();
+    captureEveryPage();
+    captureDialogs();
     captureNode();
+    assertThat(overflowing).as("pages that scroll sideways").isEmpty();
     assertThat(browser.consoleMessages()).isEmpty();
   }
 
@@ -236,20 +281,89 @@ class DashboardScreenshotsTest {
   }
 
   private void captureServiceFailure() throws IOException {
-    show("service/billing_invoices", 580);
+    show("service/billing_invoices", 620);
     browser.awaitText(DashboardFixture.HEALTH_OUTPUT);
     capture("failure");
-    show("events", 560);
+    show("events", 600);
     browser.await("repeated events", "document.querySelector('.timeline .repeats')");
     capture("events");
   }
 
-  private void captureLists() throws IOException {
-    fixture.manager().reportVolumes(InMemoryManager.OTHER, List.of("shop_db-data", "backups"));
-    for (String list : List.of("stacks", "services", "nodes", "volumes", "networks", "secrets")) {
-      show(list, 620);
-      browser.await(list, "document.querySelector('[aria-label=" + list + "] tbody tr')");
-      capture(list);
+  /** Adds the objects that only the remaining pages show. */
+  private void addAdministrationData() throws IOException {
+    fixture.startBackups();
+    FakeVolumeStore volumes = fixture.manager().volumes(InMemoryManager.OTHER);
+    volumes.put("shop_db-data", FakeVolumeStore.archive("x".repeat(24 << 20), _ -> {}));
+    volumes.put("uploads", FakeVolumeStore.archive("x".repeat(3 << 20), _ -> {}));
+    fixture.createPayload("secret", "restic_password", "x".repeat(44));
+    fixture.applySet("platform", PLATFORM);
+    fixture.skep("backup run --wait nightly");
+    fixture.skep("backup run --wait nightly");
+    fixture.skep("token create anna --role admin --ttl 30d");
+    fixture.skep("token create grafana --role viewer");
+    fixture.skep("token create shop-ci --role deployer --stack shop --stack shop-* --ttl 90d");
+  }
+
+  /** Captures each whole page for review, at the widths of a laptop and a phone. */
+  private void captureEveryPage() throws IOException {
+    addAdministrationData();
+    List<String> pages = new ArrayList<>(List.of(PAGES.strip().split("\\s+", -1)));
+    pages.addAll(List.of("", "task/" + runningApiTasks().getFirst().id()));
+    for (String page : pages) {
+      review(page, page.isEmpty() ? "overview" : page.split("/", -1)[0]);
+    }
+    show("services", 700);
+    browser.awaitText("docs_site");
+    capture("services");
+  }
+
+  private void captureDialogs() throws IOException {
+    show("secret/db_password", 900);
+    browser.click("Update");
+    browser.fill("dialog textarea", "correct horse battery staple");
+    browser.confirm();
+    reviewDialog("secret-update", ".diff");
+    show("secrets", 900);
+    browser.click("Create secret");
+    reviewDialog("secret-create", "textarea");
+    show("volume/shop_db-data", 700);
+    browser.click("Restore");
+    browser.await("the snapshots", "document.querySelector('[name=snapshot]')");
+    browser.evaluate("document.querySelector('[name=snapshot]').click()");
+    capture("restore");
+    reviewDialog("restore", "[name=confirmation]");
+    show("tokens", 900);
+    browser.click("Create token");
+    browser.fill("[name=name]", "blog-ci");
+    browser.fill("[name=role]", "deployer");
+    reviewDialog("token-create", "[name=stacks]");
+    browser.fill("[name=stacks]", "blog");
+    browser.confirm();
+    reviewDialog("token-created", ".token");
+  }
+
+  private void review(String page, String name) throws IOException {
+    show(page, 900);
+    browser.await(
+        name,
+        "document.querySelector('main h1') && !/(Loading|easuring)…/.test(document.body.innerText)");
+    for (int width : REVIEW_WIDTHS) {
+      browser.setViewport(width, 800);
+      awaitLastRender();
+      long height = browser.evaluate("document.documentElement.scrollHeight").number();
+      browser.setViewport(width, (int) Math.min(height, MAX_REVIEW_HEIGHT));
+      capture(width + "-" + name);
+      if (browser.evaluate(OVERFLOWS.formatted(width)).isTrue()) {
+        overflowing.add(width + "-" + name);
+      }
+    }
+  }
+
+  private void reviewDialog(String name, String selector) throws IOException {
+    browser.await(name, "document.querySelector('dialog " + selector + "')");
+    for (int width : REVIEW_WIDTHS) {
+      browser.setViewport(width, 900);
+      capture(width + "-" + name);
     }
   }
 
@@ -308,9 +422,13 @@ class DashboardScreenshotsTest {
     browser.evaluate("location.hash = '#/" + view + "'");
   }
 
-  private void capture(String name) throws IOException {
-    // The dashboard batches renders, so wait for the last one.
+  /** The dashboard batches renders. */
+  private void awaitLastRender() {
     browser.evaluate("new Promise(resolve => setTimeout(resolve, 500))");
+  }
+
+  private void capture(String name) throws IOException {
+    awaitLastRender();
     browser.saveScreenshot(
         DOCUMENTED.contains(name)
             ? DOCS.resolve(name + ".png")

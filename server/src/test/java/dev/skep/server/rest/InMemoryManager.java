@@ -458,7 +458,7 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
     thread.execute(() -> simulateAgents(store.state().tasksOnNode(node)));
   }
 
-  FakeVolumeCaptures captures() {
+  public FakeVolumeCaptures captures() {
     return captures;
   }
 
@@ -481,7 +481,7 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
   }
 
   /** Returns the volumes of a node, which reports them like an agent. */
-  FakeVolumeStore volumes(Id node) {
+  public FakeVolumeStore volumes(Id node) {
     return volumes.computeIfAbsent(
         node, _ -> new FakeVolumeStore(inventory -> reportVolumes(node, inventory)));
   }
@@ -702,12 +702,17 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
   }
 
   @Override
+  public List<DiskUsageView.Disk> disks() {
+    return List.of(
+                new DiskUsageView.Disk(
+                    "images, containers, volumes, skep data", 4L << 30, 6L << 30, 40, 7));
+  }
+
+  @Override
   public CompletionStage<DiskUsageView> diskUsage() {
     return CompletableFuture.completedStage(
         new DiskUsageView(
-            List.of(
-                new DiskUsageView.Disk(
-                    "images, containers, volumes, skep data", 4L << 30, 6L << 30, 40, 7)),
+            disks(),
             List.of(new DiskUsageView.Item("volume", "", 3L << 30, "")),
             List.of(new DiskUsageView.Item("volume", "uploads", 3L << 30, "it holds data")),
             ""));

@@ -123,6 +123,7 @@ class UsageApiTest {
     assertThat(node.name()).isEqualTo("node-1");
     assertThat(node.cores()).isEqualTo(4);
     assertThat(node.cpu()).isEqualTo(1);
+    assertThat(node.disks()).extracting(DiskUsageView.Disk::usedPercent).containsExactly(40);
     assertThat(node.tasks())
         .containsExactly(
             new UsageView.Task(

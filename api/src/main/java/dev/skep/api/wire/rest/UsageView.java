@@ -28,6 +28,8 @@ public record UsageView(List<Node> nodes, List<UnresponsiveNode> missing) {
    * @param cpu the CPU usage of the entire host, in cores
    * @param memoryBytes the memory usage of the entire host
    * @param memoryTotalBytes the host's total memory
+   * @param disks the file systems that the node could measure, at most {@link
+   *     DiskUsageView#MAX_ITEMS}
    * @param tasks the usage of the tasks that run on the node
    */
   @Withers
@@ -39,9 +41,11 @@ public record UsageView(List<Node> nodes, List<UnresponsiveNode> missing) {
       double cpu,
       long memoryBytes,
       long memoryTotalBytes,
+      List<DiskUsageView.Disk> disks,
       List<Task> tasks)
       implements UsageViewNodeBuilder.With {
     public Node {
+      disks = Immutable.list(disks).stream().limit(DiskUsageView.MAX_ITEMS).toList();
       tasks = Immutable.list(tasks);
     }
   }

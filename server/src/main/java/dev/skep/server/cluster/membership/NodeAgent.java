@@ -43,6 +43,11 @@ public interface NodeAgent extends SessionAgent, AutoCloseable {
   /** Returns the meter for the resource usage of this host and its tasks. */
   UsageMeter usage();
 
+  /** Returns how full this node's disks are, without measuring the files on them. */
+  default List<DiskUsageView.Disk> disks() {
+    return List.of();
+  }
+
   /** Measures what uses this node's disks. The stage completes within about eight seconds. */
   default CompletionStage<DiskUsageView> diskUsage() {
     return CompletableFuture.completedStage(DiskUsageView.unavailable(""));

@@ -117,6 +117,9 @@ public interface NodeLifecycle {
    */
   UsageMeter usage();
 
+  /** Returns how full this node's disks are, without measuring the files on them. */
+  List<DiskUsageView.Disk> disks();
+
   /** Measures what uses this node's disks. The stage completes within about eight seconds. */
   CompletionStage<DiskUsageView> diskUsage();
 

@@ -1,5 +1,6 @@
 package dev.skep.server.ops.usage;
 
+import dev.skep.api.wire.rest.DiskUsageView;
 import dev.skep.agent.usage.NodeUsage;
 import dev.skep.agent.usage.UsageMeter;
 import dev.skep.agent.usage.UsageSample;
@@ -22,7 +23,7 @@ public final class UsageViews {
   private UsageViews() {}
 
   /** Returns the API view of the local node's resource usage. */
-  public static UsageView.Node node(String id, String name, NodeUsage usage) {
+  public static UsageView.Node node(String id, String name, NodeUsage usage, List<DiskUsageView.Disk> disks) {
     return new UsageView.Node(
         id,
         name,
@@ -31,6 +32,7 @@ public final class UsageViews {
         rounded(usage.cpu()),
         usage.host().memoryBytes(),
         usage.host().memoryTotalBytes(),
+        disks,
         usage.tasks().entrySet().stream()
             .map(UsageViews::task)
             .sorted(Comparator.comparing(UsageView.Task::task))

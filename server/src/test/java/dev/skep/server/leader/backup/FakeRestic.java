@@ -34,6 +34,8 @@ public final class FakeRestic {
   private final Map<String, Interceptor> interceptors = new ConcurrentHashMap<>();
   private final Set<String> exchanged = ConcurrentHashMap.newKeySet();
 
+  private final Instant start;
+
   private int nextId;
 
   /** The repository's only lock, or null. */
@@ -46,7 +48,7 @@ public final class FakeRestic {
   }
 
   private record Snapshot(String id, String host, String path, List<String> tags, byte[] archive) {
-    String json() {
+    String json(Instant start) {
       return """
       {"short_id": "%s", "hostname": "%s", "paths": ["%s"], "tags": ["%s"], "time": "%s"}\
       """
@@ -55,7 +57,7 @@ public final class FakeRestic {
               host,
               path,
               String.join("\", \"", tags),
-              Instant.EPOCH.plusSeconds(Long.parseLong(id)));
+              start.plusSeconds(Long.parseLong(id)));
     }
   }
 
@@ -63,6 +65,15 @@ public final class FakeRestic {
   @FunctionalInterface
   public interface Interceptor {
     Exit apply(Exit result) throws InterruptedException;
+  }
+
+  public FakeRestic() {
+    this(Instant.EPOCH);
+  }
+
+  /** Creates a repository whose snapshots are one second apart, beginning at the given time. */
+  public FakeRestic(Instant start) {
+    this.start = start;
   }
 
   /** Intercepts the next call of a command, such as {@code open} or {@code exchange}. */
@@ -155,7 +166,7 @@ public final class FakeRestic {
         yield "";
       }
       case "snapshots" ->
-          snapshots.stream().map(Snapshot::json).collect(Collectors.joining(",", "[", "]"));
+          snapshots.stream().map(it -> it.json(start)).collect(Collectors.joining(",", "[", "]"));
       case "backup" -> {
         String volume = arguments.get(1).replace(ResticOutput.pathOf(""), "");
         // Like a directory that was emptied, a deleted capture yields a snapshot without files.

@@ -462,6 +462,11 @@ public final class NodeDaemon implements NodeLifecycle, AutoCloseable {
   }
 
   @Override
+  public List<DiskUsageView.Disk> disks() {
+    return currentMember().agent().disks();
+  }
+
+  @Override
   public CompletionStage<DiskUsageView> diskUsage() {
     return currentMember().agent().diskUsage();
   }
