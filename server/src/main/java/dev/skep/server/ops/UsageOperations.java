@@ -80,7 +80,10 @@ public final class UsageOperations {
     NodeLifecycle node = authorizer.node(Permission.NODE_READ);
     NodeInfo info = node.info();
     return UsageViews.node(
-        info.node().map(Id::toString).orElse(""), info.host().hostname(), node.usage().latest(), node.disks());
+        info.node().map(Id::toString).orElse(""),
+        info.host().hostname(),
+        node.usage().latest(),
+        node.disks());
   }
 
   /** Returns the last hour's usage of a task on this node. May block. */

@@ -59,6 +59,7 @@ function Details({ feed, backup }) {
   return html`
     <div class="title"><h1>${backup.name}</h1><${Health} health=${backup.health} /></div>
     <${HealthNotice} health=${backup.health} />
+    ${backup.warnings.map((warning) => html`<p class="warning">${warning}</p>`)}
     <${Properties} entries=${[
       ['Repository', html`<code>${spec.repository.url}</code>`],
       ['Saves', targets(backup)],
@@ -68,7 +69,6 @@ function Details({ feed, backup }) {
       ['Last verified', lastSuccess(backup.verification)],
       ['Retention', Object.entries(spec.retention ?? {}).map((rule) => rule.join(' ')).join(', ') || 'all snapshots'],
     ]} />
-    <${Section} title="Warnings" columns=${['Warning']} rows=${backup.warnings.map((warning) => [warning])} />
     <${Section} title="Latest results" columns=${['Target', 'Snapshot', 'Node', 'Status']} rows=${results} />
     <${Section} title="Restores" columns=${['Volume', 'Snapshot', 'Node', 'Started', 'Status']} rows=${restores} />
     <${Section} title="Runs" columns=${['Run', 'Trigger', 'Started', 'Status']} rows=${rows(backup.runs)} />

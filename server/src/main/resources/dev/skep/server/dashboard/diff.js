@@ -13,7 +13,7 @@ export function Diff({ changes }) {
         ({ action, kind, name, replacesTasks, fields, removals = [] }) => html`<li class=${action}>
           <h3><span class="sign">${SIGNS[action]}</span> ${kind} ${name} <small>${action}${action === 'updated' && (replacesTasks ? ' (replaces tasks)' : ' in place')}</small></h3>
           ${removals.map((removal) => html`<p class="warning">Removes ${removal}</p>`)}
-          ${action === 'updated' &&
+          ${action === 'updated' && fields.length > 0 &&
           html`<table>
             <thead class="sr-only"><tr><th>Field</th><th>Before</th><th>After</th></tr></thead>
             <tbody>

@@ -33,6 +33,7 @@ const COLUMNS = [
   },
   {
     title: 'Current commit',
+    optional: true,
     text: ({ current }) => (current ? `${current.commit} ${current.subject}` : ''),
     render: ({ current }) => current && html`<${CommitId} id=${current.commit} /><p class="detail reason"><bdi>${current.subject}</bdi></p>`,
   },

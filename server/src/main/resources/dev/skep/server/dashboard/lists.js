@@ -9,7 +9,7 @@ import { Table } from './table.js';
 import { CpuMeter, DiskMeter, fullestDisk, MemoryMeter, useUsage } from './usage.js';
 
 const NAME = { title: 'Name', text: (row) => row.name };
-export const STACK = { title: 'Stack', text: (row) => row.stack, render: (row) => row.stack && html`<${Link} kind="stack" name=${row.stack} />` };
+export const STACK = { title: 'Stack', optional: true, text: (row) => row.stack, render: (row) => row.stack && html`<${Link} kind="stack" name=${row.stack} />` };
 export const LABELS = { title: 'Labels', optional: true, text: (row) => labelTexts(row.labels).join(' '), render: (row) => html`<${Labels} labels=${row.labels} />` };
 export const HEALTH = {
   title: 'Health',
@@ -31,9 +31,9 @@ export const ageColumn = (title, field) => ({
 /** Lists the services that use an object. `suffix` receives the object and the name of a service. */
 export const usersColumn = (suffix) => ({
   title: 'Used by',
-  text: (row) => row.services.join(' ') || 'unused',
+  text: (row) => row.services.join(' ') || 'no service',
   render: (row) =>
-    row.services.length === 0 ? html`<span class="muted">unused</span>` : html`<${Links} kind="service" names=${row.services} suffix=${(name) => suffix?.(row, name)} />`,
+    row.services.length === 0 ? html`<span class="muted">no service</span>` : html`<${Links} kind="service" names=${row.services} suffix=${(name) => suffix?.(row, name)} />`,
 });
 
 /** A page with one table. `name` is the initial search, and `rows` is undefined until they have loaded. */
@@ -51,7 +51,7 @@ const PORTS = { title: 'Ports', optional: true, text: (row) => publishedPorts(ro
 const STACK_COLUMNS = [
   { ...NAME, render: (stack) => html`<${Link} kind="stack" name=${stack.name} />` },
   HEALTH,
-  numberColumn('Services', (stack) => stack.services),
+  { ...numberColumn('Services', (stack) => stack.services), optional: true },
   TASKS,
   PORTS,
   { ...numberColumn('Revision', (stack) => stack.revision), optional: true },
@@ -78,7 +78,7 @@ const SERVICE_COLUMNS = [
   { ...NAME, render: (service) => html`<${Swatch} hue=${service.hue} /><${Link} kind="service" name=${service.name} />` },
   HEALTH,
   TASKS,
-  { ...STACK, optional: true },
+  STACK,
   { title: 'Mode', optional: true, text: (service) => service.mode },
   { title: 'Image', optional: true, text: (service) => stripDigest(service.image), render: (service) => html`<${Image} name=${service.image} />` },
   PORTS,
@@ -100,7 +100,7 @@ const NODE_COLUMNS = [
   HEALTH,
   { title: 'Role', text: roleOf },
   { title: 'Availability', optional: true, text: (node) => node.availability },
-  numberColumn('Tasks', (node) => node.tasks),
+  { ...numberColumn('Tasks', (node) => node.tasks), optional: true },
   meterColumn('CPU', CpuMeter, (usage) => usage.cpu / usage.cores),
   meterColumn('Memory', MemoryMeter, (usage) => usage.memoryBytes / usage.memoryTotalBytes),
   meterColumn('Disk', DiskMeter, (usage) => fullestDisk(usage)?.usedPercent ?? -1),
@@ -122,7 +122,7 @@ const NETWORK_COLUMNS = [
   STACK,
   { title: 'Driver', optional: true, text: (network) => network.driver },
   { title: 'Subnet', text: (network) => network.pools.map((pool) => pool.subnet).join(', ') },
-  { title: 'Addresses', sortKey: (network) => network.used, render: (network) => network.capacity > 0 && `${network.used} of ${network.capacity.toLocaleString('en')}` },
+  { title: 'Addresses', optional: true, sortKey: (network) => network.used, render: (network) => network.capacity > 0 && `${network.used} of ${network.capacity.toLocaleString('en')}` },
   { title: 'Options', optional: true, text: (network) => ['attachable', 'internal', 'encrypted', 'ipv6'].filter((option) => network[option]).join(', ') },
   LABELS,
   ageColumn('Created', 'createdAt'),

@@ -19,7 +19,7 @@ const OldVersion = () => html`<span class="chip error">old version</span>`;
 
 const columns = (kind) => [
   { title: 'Name', text: (payload) => payload.name, render: (payload) => html`<${Link} kind=${kind} name=${payload.name} />` },
-  { ...STACK, optional: true },
+  STACK,
   usersColumn((payload, service) => payload.outdatedServices.includes(service) && html` <${OldVersion} />`),
   { ...numberColumn('Size', (payload) => payload.sizeBytes, formatBytes), optional: true },
   LABELS,
@@ -84,7 +84,7 @@ const NO_CONTENT = new Uint8Array();
  * Reads bytes from a text field or a file, whichever was changed last. The field of a secret is a masked text area,
  * because a password field would drop line breaks, and the browser would offer to save its value.
  */
-function ContentInput({ kind, content, setContent }) {
+function ContentInput({ kind, content, setContent, autofocus }) {
   const [error, setError] = useState();
   const type = ({ target }) => {
     target.form.elements.file.value = '';
@@ -103,7 +103,7 @@ function ContentInput({ kind, content, setContent }) {
   const size = `${pluralize(content.length, 'byte')}${content.at(-1) === 10 ? ', including a line break at the end' : ''}`;
   return html`
     <${Field} label="Content" hint=${size}>
-      <textarea class=${kind === 'secret' ? 'masked' : ''} rows=${kind === 'secret' ? 3 : 10} onInput=${type}
+      <textarea class=${kind === 'secret' ? 'masked' : ''} rows=${kind === 'secret' ? 3 : 10} autofocus=${autofocus} onInput=${type}
         autocomplete="off" autocapitalize="off" ref=${(field) => field?.setAttribute('spellcheck', 'false')}></textarea>
     <//>
     <${Field} label="Or read it from a file"><input type="file" name="file" onChange=${read} /><//>
@@ -131,6 +131,9 @@ function CreateForm({ feed, kind, onChange, close }) {
   </form>`;
 }
 
+/** The only changed fields are digests of the content, which tell the user nothing. */
+const withoutFields = (report) => ({ ...report, changes: report.changes.map((change) => ({ ...change, fields: [] })) });
+
 /** Previews the update, which includes the services that get the new version, and then applies it. */
 function UpdateForm({ kind, payload, onChange, close }) {
   const [content, setContent] = useState(NO_CONTENT);
@@ -149,10 +152,10 @@ function UpdateForm({ kind, payload, onChange, close }) {
     ${outdatedServices.length > 0 && html`<p class="warning">
       An old version is in use by ${outdatedServices.join(', ')}. To update only the services, enter the current content again.
     </p>`}
-    <${ContentInput} kind=${kind} content=${content} setContent=${setContent} />
+    <${ContentInput} kind=${kind} content=${content} setContent=${setContent} autofocus />
     ${error && html`<${ErrorMessage} error=${error} />`}
     ${changes
-      ? html`<${Diff} changes=${changes} />
+      ? html`<${Diff} changes=${withoutFields(changes)} />
         <${ActionButtons} label=${updated > 0 ? `Update ${kind} and ${pluralize(updated, 'service')}` : `Update ${kind}`} close=${close}
           cli=${command(kind, 'update', payload.name, '-')} action=${(query) => send(false, query).then(onChange)} />`
       : html`<p class="buttons">

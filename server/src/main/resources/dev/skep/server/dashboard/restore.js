@@ -66,7 +66,7 @@ export function RestoreForm({ cluster, volume, backups, onStarted, close }) {
     </div>
     ${choices ? html`<${Snapshots} choices=${choices} id=${id} setId=${setId} />` : html`<${Loading} error=${error} text="Reading the snapshots from the repository…" />`}
     ${snapshot && html`
-      <${Consequences} volume=${volume} snapshot=${snapshot} />
+      <${Consequences} volume=${volume} snapshot=${snapshot} node=${node} />
       <${Field} label=${html`To confirm, enter <b>${volume.name}</b>`}>
         <input name="confirmation" autocomplete="off" value=${confirmation} onInput=${(event) => setConfirmation(event.target.value)} />
       <//>
@@ -83,19 +83,22 @@ const Snapshots = ({ choices, id, setId }) => html`<fieldset>
       <input type="radio" name="snapshot" value=${snapshot.id} checked=${snapshot.id === id} onChange=${() => setId(snapshot.id)} />
       <code>${snapshot.id}</code>
       <span>${formatDateTime(snapshot.time)}</span>
-      <span class="muted"><${Age} time=${snapshot.time} /> ago</span>
+      <span class="muted wide-only"><${Age} time=${snapshot.time} /> ago</span>
       ${snapshot.notes.map((note) => html`<span class="chip pending">${note}</span>`)}
     </label>`)}
   </div>
 </fieldset>`;
 
-function Consequences({ volume, snapshot }) {
+function Consequences({ volume, snapshot, node }) {
   const services = [...new Set(volume.copies.flatMap((copy) => copy.services))];
+  const unavailable = volume.copies.some((copy) => copy.nodeId === volume.nodeId && ['down', 'removed'].includes(copy.nodeState));
+  const target = node || (unavailable ? 'another node' : volume.node);
   return html`<div class="warning error">
     <p>
       <b>The data of ${volume.name}${volume.node && ` on ${volume.node}`} will be replaced</b>${' '}
       with snapshot <code>${snapshot.id}</code>, which lacks everything that was written after ${formatDateTime(snapshot.time)}.
     </p>
+    ${target !== volume.node && html`<p>The volume will be restored on ${target}.</p>`}
     ${services.length > 0 && html`<p>The tasks of ${services.join(', ')} will be stopped, and started again with the restored data.</p>`}
     <p>The previous data stays on its node until you remove it.</p>
     ${!snapshot.consistent && html`<p>The files of this snapshot could change while they were read, so a database in it may be damaged.</p>`}

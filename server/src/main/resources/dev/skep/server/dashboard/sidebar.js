@@ -5,7 +5,7 @@ import { shortName } from './format.js';
 
 /** Lists all services by stack. Serves as navigation and as the color legend for the cluster overview. */
 export function Sidebar({ cluster, route }) {
-  return html`<nav class=${route.view === '' ? 'services' : 'services wide-only'} aria-label="Services">
+  return html`<nav class="services" aria-label="Services">
     ${groupByStack(cluster).map(
       ([stack, services]) => html`
         <section key=${stack}>

@@ -70,15 +70,15 @@ function Revisions({ name, revision, health, editable }) {
   return value && html`<section aria-label="Revisions">
     <h2>Revisions</h2>
     <table class="list">
-      <thead><tr><th>Revision</th><th>Outcome</th><th>Applied</th><th>Applied by</th><th>Changes</th><th><span class="sr-only">Actions</span></th></tr></thead>
+      <thead><tr><th>Revision</th><th>Outcome</th><th class="wide-only">Applied</th><th class="wide-only">Applied by</th><th class="wide-only">Changes</th><th><span class="sr-only">Actions</span></th></tr></thead>
       <tbody>
         ${[...value].reverse().map(
           (each) => html`<tr key=${each.number}>
             <th scope="row">${each.number} ${runningChip(each)}</th>
             <td><${Outcome} outcome=${each.outcome} />${each.message && html`<p class="reason">${each.message}</p>`}</td>
-            <td><${Age} time=${each.appliedAt} /> ago</td>
-            <td>${each.appliedBy}</td>
-            <td class="reason">${each.changes}</td>
+            <td class="wide-only"><${Age} time=${each.appliedAt} /> ago</td>
+            <td class="wide-only">${each.appliedBy}</td>
+            <td class="reason wide-only">${each.changes}</td>
             <td>${each.current ? html`<span class="muted">Latest</span>` : editable && html`<${RollbackButton} name=${name} to=${each.number} converged=${each.outcome === 'Converged'} />`}</td>
           </tr>`,
         )}

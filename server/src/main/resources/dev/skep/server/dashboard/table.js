@@ -30,7 +30,8 @@ export function selectRows(rows, columns, query, sort) {
  * - `sortKey` returns the string or number to sort by.
  * - `render` returns the content of the cell.
  *
- * A column with `optional` set is hidden on narrow screens. One without `text` and `sortKey` cannot be sorted.
+ * A column with `optional` set is hidden on narrow screens, and while no row has any text for it.
+ * One without `text` and `sortKey` cannot be sorted.
  *
  * @param heading the element that is shown next to the search field
  * @param noun the plural name of the rows, such as "services"
@@ -42,6 +43,7 @@ export function Table({ heading, noun, columns, rows, actions, initialQuery = ''
   const [sort, setSort] = useState({ index: 0, descending: false });
   const [showAll, setShowAll] = useState(false);
   const selected = selectRows(rows ?? [], columns, query, sort);
+  const isShown = columns.map((column) => !(column.optional && column.text && rows?.length > 0) || rows.some(column.text));
   const visible = showAll ? selected : selected.slice(0, MAX_VISIBLE_ROWS);
   return html`<section class="table">
     <header>
@@ -52,8 +54,8 @@ export function Table({ heading, noun, columns, rows, actions, initialQuery = ''
     </header>
     <div class="panel">
       <table class="list" aria-label=${noun}>
-        <thead><tr>${columns.map((column, index) => html`<${ColumnHeader} column=${column} index=${index} sort=${sort} setSort=${setSort} />`)}</tr></thead>
-        <tbody>${visible.map((row) => html`<tr key=${row.id}>${columns.map((column, index) => cell(column, index, row))}</tr>`)}</tbody>
+        <thead><tr>${columns.map((column, index) => isShown[index] && html`<${ColumnHeader} column=${column} index=${index} sort=${sort} setSort=${setSort} />`)}</tr></thead>
+        <tbody>${visible.map((row) => html`<tr key=${row.id}>${columns.map((column, index) => isShown[index] && cell(column, index, row))}</tr>`)}</tbody>
       </table>
       ${selected.length === 0 && html`<p class="empty">${!rows ? 'Loading…' : rows.length === 0 ? `No ${noun}.` : `No ${noun} match the search.`}</p>`}
     </div>

@@ -11,13 +11,13 @@ const columns = (cluster) => [
     sortKey: (task) => shortName(task.name, task.stack),
     render: (task) => html`<${Swatch} hue=${cluster.hues.get(task.serviceId)} /><${Link} kind="task" id=${task.id} name=${shortName(task.name, task.stack)} />`,
   },
-  { title: 'Stack', text: (task) => task.stack, render: (task) => task.stack && html`<${Link} kind="stack" name=${task.stack} />` },
+  { title: 'Stack', optional: true, text: (task) => task.stack, render: (task) => task.stack && html`<${Link} kind="stack" name=${task.stack} />` },
   {
     title: 'State',
     text: (task) => `${displayState(task)} ${statusMessage(task)}`,
     render: (task) => html`<${TaskState} task=${task} /><p class="detail">${statusMessage(task)}</p>`,
   },
-  { title: 'Since', sortKey: (task) => -Date.parse(task.since), render: (task) => html`<${Age} time=${task.since} /> ago` },
+  { title: 'Since', optional: true, sortKey: (task) => -Date.parse(task.since), render: (task) => html`<${Age} time=${task.since} /> ago` },
   { title: 'Image', optional: true, text: (task) => stripDigest(task.image), render: (task) => html`<${Image} name=${task.image} />` },
 ];
 

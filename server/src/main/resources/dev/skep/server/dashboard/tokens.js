@@ -26,6 +26,7 @@ const SCOPES = {
 
 const limitsOf = (token) =>
   [
+    token.role !== 'deployer' && 'Whole cluster',
     ...Object.entries(SCOPES).map(([key, [, label]]) => token[key].length > 0 && `${label}: ${token[key].join(', ')}`),
     token.quota && `Quota: ${formatQuota(token.quota)}`,
   ].filter(Boolean);

@@ -229,6 +229,7 @@ class DashboardAdministrationIT {
     browser.confirm();
 
     browser.awaitText("are lost to its services");
+    assertThat(textOf("dialog")).contains("will be restored on another node");
     assertThat(textOf("dialog .command")).endsWith("shop_files --force");
     assertThat(textOf("dialog .primary")).isEqualTo("Restore anyway");
     submit();
@@ -276,6 +277,12 @@ class DashboardAdministrationIT {
   void longImageNameFitsAndNothingIsBlankWhileItLoads() {
     show("services", "web:amd64-0123456789ab");
     assertThat(textOf(".image")).doesNotContain("0123456789abc");
+    for (int width : List.of(390, 1440)) {
+      browser.setViewport(width, 900);
+      browser.await(
+          "the table to fit into " + width,
+          "document.querySelector('.table table').getBoundingClientRect().right < " + width);
+    }
     show("service/shop_db", "Configuration");
     browser.await(
         "a placeholder",

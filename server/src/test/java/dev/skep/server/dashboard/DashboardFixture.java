@@ -2,17 +2,10 @@ package dev.skep.server.dashboard;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.prometheus.metrics.model.registry.PrometheusRegistry;
-import org.jspecify.annotations.Nullable;
-import java.nio.file.Files;
-import dev.skep.api.model.Node;
-import dev.skep.server.InProcessCli;
-import dev.skep.server.leader.runtime.LeaderTaskRunner;
-import dev.skep.server.leader.backup.BackupTask;
-import dev.skep.server.leader.backup.FakeRestic;
 import dev.skep.api.Id;
 import dev.skep.api.model.Access;
 import dev.skep.api.model.Metadata;
+import dev.skep.api.model.Node;
 import dev.skep.api.model.Token;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
@@ -22,11 +15,15 @@ import dev.skep.api.wire.rest.ApplyRequest;
 import dev.skep.api.wire.rest.PayloadView;
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.client.HijackedConnection;
+import dev.skep.server.InProcessCli;
 import dev.skep.server.cluster.membership.InitRequest;
 import dev.skep.server.engineproxy.EngineAddress;
 import dev.skep.server.http.TokenAuthenticator;
 import dev.skep.server.http.UnixListener;
+import dev.skep.server.leader.backup.BackupTask;
+import dev.skep.server.leader.backup.FakeRestic;
 import dev.skep.server.leader.git.GitClient;
+import dev.skep.server.leader.runtime.LeaderTaskRunner;
 import dev.skep.server.leader.volume.FakeVolumeTransfer;
 import dev.skep.server.ops.NodeEndpoints;
 import dev.skep.server.ops.Operations;
@@ -36,6 +33,7 @@ import dev.skep.server.ops.logs.FakeLogsEngine;
 import dev.skep.server.rest.InMemoryManager;
 import dev.skep.server.rest.NativeApi;
 import dev.skep.store.atomix.transport.RejectionLogger;
+import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import io.vertx.core.Handler;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
@@ -45,6 +43,7 @@ import io.vertx.ext.web.Router;
 import io.vertx.ext.web.RoutingContext;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Instant;
@@ -58,6 +57,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A test fixture with an in-memory manager that serves the dashboard, and {@code skep dashboard} as
@@ -182,9 +182,9 @@ final class DashboardFixture implements AutoCloseable {
                         node.id(),
                         node.id().hashCode() & 1,
                         (2L + (node.id().hashCode() & 3)) << 30,
- diskPercent(node) << 30,
- (100 - diskPercent(node)) << 30,
- diskPercent(node)))
+                        diskPercent(node) << 30,
+                        (100 - diskPercent(node)) << 30,
+                        diskPercent(node)))
             .toList();
     context.response().end("{\"nodes\":[" + String.join(",", nodes) + "],\"missing\":[]}");
   }
@@ -241,7 +241,8 @@ final class DashboardFixture implements AutoCloseable {
 
   /** Runs a CLI command that must succeed, and returns its output. Spaces separate arguments. */
   String skep(String arguments) {
-    InProcessCli cli = new InProcessCli(socket.getParent(), Map.of("SKEP_SOCKET", socket.toString()));
+    InProcessCli cli =
+        new InProcessCli(socket.getParent(), Map.of("SKEP_SOCKET", socket.toString()));
     var result = cli.run(arguments.split(" ", -1));
     assertThat(result.exitCode()).as("%s: %s", arguments, result.stderr()).isZero();
     return result.stdout();

@@ -828,6 +828,7 @@ class DashboardIT {
   @Test
   void javaScriptUnitTestsPass() throws IOException {
     String cases = Files.readString(Path.of("src/test/javascript/dashboard.js"));
-    assertThat(browser.evaluate("(async () => {" + cases + "return failures; })()").strings()).isEmpty();
+    assertThat(browser.evaluate("(async () => {" + cases + "return failures; })()").strings())
+        .isEmpty();
   }
 }

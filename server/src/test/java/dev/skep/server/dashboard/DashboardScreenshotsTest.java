@@ -126,6 +126,11 @@ class DashboardScreenshotsTest {
         site:
           image: registry.example.com/docs/site:%s
           x-skep: {routes: [{host: docs.example.com, port: 80, tls: none}]}
+        search:
+          image: registry.example.com/docs/search:3.1
+          volumes: ["index:/data"]
+          x-skep: {standby: {every: 5m}}
+      volumes: {index: {}}
       ---
       apiVersion: skep.dev/v1
       kind: Backup
@@ -147,7 +152,8 @@ class DashboardScreenshotsTest {
       """
       stacks stack/shop services service/shop_api secrets secret/db_password configs
       config/api_config gitsources gitsource/production apply/shop routes networks volumes
-      volume/shop_db-data backups backup/nightly nodes node/prod-mgr-1 events tokens audit
+      volume/shop_db-data volume/docs_index backups backup/nightly nodes node/prod-mgr-1 events
+      tokens audit
       """;
 
   private static final List<Integer> REVIEW_WIDTHS = List.of(1440, 390);
@@ -205,7 +211,9 @@ class DashboardScreenshotsTest {
 
   @Test
   void capturesDocumentationScreenshots() throws IOException {
+    awaitConvergedRevisions(1);
     fixture.apply("shop", SHOP.formatted("2.7.1", 3));
+    awaitConvergedRevisions(2);
     captureCluster();
     captureRollout();
     captureStack();
@@ -219,8 +227,15 @@ class DashboardScreenshotsTest {
     assertThat(browser.consoleMessages()).isEmpty();
   }
 
+  private void awaitConvergedRevisions(int count) {
+    show("stack/shop", 900);
+    browser.await(
+        "the revision to converge",
+        "document.querySelectorAll('[aria-label=Revisions] .ok').length === " + count);
+  }
+
   private void captureCluster() throws IOException {
-    show("", 660);
+    show("", 640);
     browser.awaitText("3/3");
     awaitAllTasksRunning();
     capture("cluster");
@@ -229,7 +244,7 @@ class DashboardScreenshotsTest {
   private void captureRollout() throws IOException {
     fixture.apply("shop", SHOP.formatted("2.8.0", 3));
     writeAccessLogs();
-    show("service/shop_api", 900);
+    show("service/shop_api", 940);
     browser.await(
         "four updated tasks", "document.querySelectorAll('.lane .ok:not(.old)').length === 4");
     browser.awaitText("Rolling update");
@@ -241,7 +256,7 @@ class DashboardScreenshotsTest {
   }
 
   private void captureStack() throws IOException {
-    show("stack/shop", 900);
+    show("stack/shop", 940);
     browser.await("the networks", "document.querySelectorAll('.attachment').length === 6");
     browser.awaitText("Latest");
     browser.await("the events", "document.querySelector('.timeline li')");
@@ -250,7 +265,7 @@ class DashboardScreenshotsTest {
 
   private void captureTerminal() throws IOException {
     TaskView task = runningApiTasks().getFirst();
-    show("task/" + task.id(), 760);
+    show("task/" + task.id(), 800);
     browser.click("Open terminal");
     runInTerminal("head -n 4 /etc/os-release", "VERSION=");
     runInTerminal("id", "uid=");
@@ -261,7 +276,7 @@ class DashboardScreenshotsTest {
   }
 
   private void captureNodeFailure() throws IOException {
-    show("", 940);
+    show("", 980);
     fixture.manager().failNode(lastWorker);
     browser.awaitText("1 down");
     String message =
@@ -299,6 +314,7 @@ class DashboardScreenshotsTest {
     fixture.applySet("platform", PLATFORM);
     fixture.skep("backup run --wait nightly");
     fixture.skep("backup run --wait nightly");
+    fixture.skep("volume restore -d shop_db-data");
     fixture.skep("token create anna --role admin --ttl 30d");
     fixture.skep("token create grafana --role viewer");
     fixture.skep("token create shop-ci --role deployer --stack shop --stack shop-* --ttl 90d");
@@ -310,9 +326,9 @@ class DashboardScreenshotsTest {
     List<String> pages = new ArrayList<>(List.of(PAGES.strip().split("\\s+", -1)));
     pages.addAll(List.of("", "task/" + runningApiTasks().getFirst().id()));
     for (String page : pages) {
-      review(page, page.isEmpty() ? "overview" : page.split("/", -1)[0]);
+      review(page, page.isEmpty() ? "overview" : page.replace('/', '-'));
     }
-    show("services", 700);
+    show("services", 820);
     browser.awaitText("docs_site");
     capture("services");
   }

@@ -704,8 +704,8 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
   @Override
   public List<DiskUsageView.Disk> disks() {
     return List.of(
-                new DiskUsageView.Disk(
-                    "images, containers, volumes, skep data", 4L << 30, 6L << 30, 40, 7));
+        new DiskUsageView.Disk(
+            "images, containers, volumes, skep data", 4L << 30, 6L << 30, 40, 7));
   }
 
   @Override

@@ -1,12 +1,12 @@
 package dev.skep.server.ops.usage;
 
-import dev.skep.api.wire.rest.DiskUsageView;
 import dev.skep.agent.usage.NodeUsage;
 import dev.skep.agent.usage.UsageMeter;
 import dev.skep.agent.usage.UsageSample;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.wire.rest.DiskUsageView;
 import dev.skep.api.wire.rest.TaskUsageView;
 import dev.skep.api.wire.rest.UsageView;
 import java.util.Comparator;
@@ -23,7 +23,8 @@ public final class UsageViews {
   private UsageViews() {}
 
   /** Returns the API view of the local node's resource usage. */
-  public static UsageView.Node node(String id, String name, NodeUsage usage, List<DiskUsageView.Disk> disks) {
+  public static UsageView.Node node(
+      String id, String name, NodeUsage usage, List<DiskUsageView.Disk> disks) {
     return new UsageView.Node(
         id,
         name,

@@ -64,7 +64,8 @@ final class AutoscaleFixture {
               .map(task -> new UsageView.Task(task.id().toString(), cores, 0, null, 0, 0))
               .toList();
       return reachable
-          ? CompletableFuture.completedStage(new UsageView.Node("", "", now, 1, 0, 0, 0, List.of(), tasks))
+          ? CompletableFuture.completedStage(
+              new UsageView.Node("", "", now, 1, 0, 0, 0, List.of(), tasks))
           : CompletableFuture.failedStage(new IllegalStateException("unreachable"));
     }
 

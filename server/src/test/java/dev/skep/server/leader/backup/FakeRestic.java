@@ -53,11 +53,7 @@ public final class FakeRestic {
       {"short_id": "%s", "hostname": "%s", "paths": ["%s"], "tags": ["%s"], "time": "%s"}\
       """
           .formatted(
-              id,
-              host,
-              path,
-              String.join("\", \"", tags),
-              start.plusSeconds(Long.parseLong(id)));
+              id, host, path, String.join("\", \"", tags), start.plusSeconds(Long.parseLong(id)));
     }
   }
 
