@@ -131,7 +131,7 @@ function CreateForm({ feed, kind, onChange, close }) {
   </form>`;
 }
 
-/** The only changed fields are digests of the content, which tell the user nothing. */
+/** The only changed fields are digests of the content, which are of no use in a preview. */
 const withoutFields = (report) => ({ ...report, changes: report.changes.map((change) => ({ ...change, fields: [] })) });
 
 /** Previews the update, which includes the services that get the new version, and then applies it. */

@@ -103,12 +103,16 @@ export function VolumeView({ feed, name }) {
   `;
 }
 
+const namesOf = (backups) => backups.map((backup) => backup.name);
+
 const isActive = (restore) => !['succeeded', 'failed'].includes(restore.phase);
 
 function Details({ feed, volume, backups, reload }) {
   const { name, lastBackup } = volume;
   const [warnings, setWarnings] = useState([]);
-  const covering = backups.filter(({ spec }) => spec.volumes?.some((pattern) => matches(pattern, name))).map((backup) => backup.name);
+  const covering = backups.filter(({ spec }) => spec.volumes?.some((pattern) => matches(pattern, name)));
+  // A backup saves an unbound volume only if it lists its exact name.
+  const saving = covering.filter(({ spec }) => volume.nodeId || spec.volumes.includes(name));
   const restores = backups
     .flatMap((backup) => backup.restores.filter((restore) => restore.volume === name))
     .sort((a, b) => Date.parse(b.startedAt) - Date.parse(a.startedAt));
@@ -122,7 +126,7 @@ function Details({ feed, volume, backups, reload }) {
   };
   // The dialog stays mounted while a restore is active, because its own request can still be waiting for the response.
   const restoreButton = covering.length > 0 && html`<${DialogButton} label="Restore" title=${`Restore volume ${name}`} hidden=${Boolean(active)}>
-    ${(close) => html`<${RestoreForm} cluster=${feed.cluster} volume=${volume} backups=${covering} onStarted=${onStarted} close=${close} />`}
+    ${(close) => html`<${RestoreForm} cluster=${feed.cluster} volume=${volume} backups=${namesOf(covering)} onStarted=${onStarted} close=${close} />`}
   <//>`;
   return html`
     <div class="title">
@@ -132,7 +136,7 @@ function Details({ feed, volume, backups, reload }) {
     ${[activity(volume), ...warnings].filter(Boolean).map((message) => html`<p class="warning">${message}</p>`)}
     <${Properties} entries=${[
       ['Node', volume.nodeId ? html`<${NodeLink} copy=${copies[0]} />` : 'not bound'],
-      ['Backup', covering.length > 0 ? html`<${Links} kind="backup" names=${covering} />` : 'none'],
+      ['Backup', saving.length > 0 ? html`<${Links} kind="backup" names=${namesOf(saving)} />` : 'none'],
       ['Last backup', html`<${LastBackup} snapshot=${lastBackup} />${lastBackup && html` <code class="muted">${lastBackup.id}</code>`}`],
       ['Standby', !volume.standby && 'none'],
       ['Data from before a failover', volume.divergedCopies.length > 0 && html`<${Links} kind="volume" names=${volume.divergedCopies} />`],

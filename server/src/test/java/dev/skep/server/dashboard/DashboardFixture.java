@@ -33,6 +33,7 @@ import dev.skep.server.ops.logs.FakeLogsEngine;
 import dev.skep.server.rest.InMemoryManager;
 import dev.skep.server.rest.NativeApi;
 import dev.skep.store.atomix.transport.RejectionLogger;
+import dev.skep.testbed.process.ExecResult;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import io.vertx.core.Handler;
 import io.vertx.core.Vertx;
@@ -83,6 +84,7 @@ final class DashboardFixture implements AutoCloseable {
   private final FakeLogsEngine containers = new FakeLogsEngine();
   private final FakeExecEngine shells = new FakeExecEngine();
   private final NativeApi api;
+  private final Path directory;
   private final Path socket;
   private final Handler<HttpServerRequest> handler;
   private final AtomicInteger failureTimeouts = new AtomicInteger();
@@ -97,6 +99,7 @@ final class DashboardFixture implements AutoCloseable {
   /** Creates a fixture that initializes the given manager and closes it at the end. */
   DashboardFixture(Path directory, InMemoryManager manager) throws IOException {
     this.manager = manager;
+    this.directory = directory;
     socket = directory.resolve("skep.sock");
     Path engine = directory.resolve("engine.sock");
     Router engineRouter = Router.router(vertx);
@@ -190,7 +193,7 @@ final class DashboardFixture implements AutoCloseable {
   }
 
   private static long diskPercent(Node node) {
-    return 20 + (node.id().hashCode() & 31);
+    return 20L + (node.id().hashCode() & 31);
   }
 
   private void history(RoutingContext context) {
@@ -241,16 +244,15 @@ final class DashboardFixture implements AutoCloseable {
 
   /** Runs a CLI command that must succeed, and returns its output. Spaces separate arguments. */
   String skep(String arguments) {
-    InProcessCli cli =
-        new InProcessCli(socket.getParent(), Map.of("SKEP_SOCKET", socket.toString()));
-    var result = cli.run(arguments.split(" ", -1));
+    InProcessCli cli = new InProcessCli(directory, Map.of("SKEP_SOCKET", socket.toString()));
+    ExecResult result = cli.run(arguments.split(" ", -1));
     assertThat(result.exitCode()).as("%s: %s", arguments, result.stderr()).isZero();
     return result.stdout();
   }
 
   /** Applies manifests of any kind as an apply set. */
   void applySet(String name, String manifests) throws IOException {
-    Files.writeString(socket.resolveSibling(name + ".yml"), manifests);
+    Files.writeString(directory.resolve(name + ".yml"), manifests);
     skep("apply -f %1$s.yml --set %1$s".formatted(name));
   }
 
