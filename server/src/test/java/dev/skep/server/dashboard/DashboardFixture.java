@@ -1,8 +1,11 @@
 package dev.skep.server.dashboard;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.skep.api.Id;
 import dev.skep.api.model.Access;
 import dev.skep.api.model.Metadata;
+import dev.skep.api.model.Node;
 import dev.skep.api.model.Token;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
@@ -13,11 +16,15 @@ import dev.skep.api.wire.rest.PayloadView;
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.client.HijackedConnection;
 import dev.skep.server.cluster.dispatcher.HostPort;
+import dev.skep.server.InProcessCli;
 import dev.skep.server.cluster.membership.InitRequest;
 import dev.skep.server.engineproxy.EngineAddress;
 import dev.skep.server.http.TokenAuthenticator;
 import dev.skep.server.http.UnixListener;
+import dev.skep.server.leader.backup.BackupTask;
+import dev.skep.server.leader.backup.FakeRestic;
 import dev.skep.server.leader.git.GitClient;
+import dev.skep.server.leader.runtime.LeaderTaskRunner;
 import dev.skep.server.leader.volume.FakeVolumeTransfer;
 import dev.skep.server.ops.NodeEndpoints;
 import dev.skep.server.ops.Operations;
@@ -27,6 +34,8 @@ import dev.skep.server.ops.logs.FakeLogsEngine;
 import dev.skep.server.rest.InMemoryManager;
 import dev.skep.server.rest.NativeApi;
 import dev.skep.store.atomix.transport.RejectionLogger;
+import dev.skep.testbed.process.ExecResult;
+import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
 import io.vertx.core.http.HttpServer;
@@ -34,6 +43,7 @@ import io.vertx.ext.web.Router;
 import io.vertx.ext.web.RoutingContext;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Instant;
@@ -47,6 +57,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A test fixture with an in-memory manager that serves the dashboard, and {@code skep dashboard} as
@@ -72,11 +83,13 @@ final class DashboardFixture implements AutoCloseable {
   private final FakeLogsEngine containers = new FakeLogsEngine();
   private final FakeExecEngine shells = new FakeExecEngine();
   private final NativeApi api;
+  private final Path directory;
   private final Path socket;
   private final TokenAuthenticator handler;
   private final AtomicInteger failureTimeouts = new AtomicInteger();
   private final DashboardCommandRunner command;
   private HttpServer server;
+  private @Nullable LeaderTaskRunner backups;
 
   DashboardFixture(Path directory) throws IOException {
     this(directory, new InMemoryManager());
@@ -85,6 +98,7 @@ final class DashboardFixture implements AutoCloseable {
   /** Creates a fixture that initializes the given manager and closes it at the end. */
   DashboardFixture(Path directory, InMemoryManager manager) throws IOException {
     this.manager = manager;
+    this.directory = directory;
     socket = directory.resolve("skep.sock");
     Path engine = directory.resolve("engine.sock");
     Router engineRouter = Router.router(vertx);
@@ -104,7 +118,9 @@ final class DashboardFixture implements AutoCloseable {
         new NodeEndpoints(
             _ -> CompletableFuture.completedStage(shell),
             _ -> CompletableFuture.completedStage(localAddress),
-            Optional.of(shell));
+            Optional.of(shell),
+            manager::volumes,
+            Optional.empty());
     api =
         new NativeApi(
             vertx,
@@ -161,14 +177,22 @@ final class DashboardFixture implements AutoCloseable {
             .nodes()
             .map(node ->
                 """
-                {"node":"%s","cores":4,"cpu":%d.4,"memoryBytes":%d,"memoryTotalBytes":8589934592}\
+                {"node":"%s","cores":4,"cpu":%d.4,"memoryBytes":%d,"memoryTotalBytes":8589934592,\
+                "disks":[{"usedBytes":%d,"freeBytes":%d,"usedPercent":%d}]}\
                 """
                     .formatted(
                         node.id(),
                         node.id().hashCode() & 1,
-                        (2L + (node.id().hashCode() & 3)) << 30))
+                        (2L + (node.id().hashCode() & 3)) << 30,
+                        diskPercent(node) << 30,
+                        (100 - diskPercent(node)) << 30,
+                        diskPercent(node)))
             .toList();
     context.response().end("{\"nodes\":[" + String.join(",", nodes) + "],\"missing\":[]}");
+  }
+
+  private static long diskPercent(Node node) {
+    return 20L + (node.id().hashCode() & 31);
   }
 
   private void history(RoutingContext context) {
@@ -198,6 +222,37 @@ final class DashboardFixture implements AutoCloseable {
   /** Responds to the next requests for the cause of a failure as if the engine had timed out. */
   void timeOutFailureRequests(int count) {
     failureTimeouts.set(count);
+  }
+
+  /** Runs backups and restores on the manager's in-memory volumes, and returns the repository. */
+  FakeRestic startBackups() {
+    FakeRestic restic = new FakeRestic(Instant.now());
+    state().nodes().forEach(node -> restic.install(manager.volumes(node.id())));
+    BackupTask.Manager self =
+        new BackupTask.Manager(
+            InMemoryManager.SELF,
+            InstantSource.system(),
+            _ -> manager.backup().toCompletableFuture().join());
+    backups =
+        new LeaderTaskRunner(
+            manager.cluster(),
+            List.of(new BackupTask(manager::volumes, manager.captures(), self)),
+            new PrometheusRegistry());
+    return restic;
+  }
+
+  /** Runs a CLI command that must succeed, and returns its output. Spaces separate arguments. */
+  String skep(String arguments) {
+    InProcessCli cli = new InProcessCli(directory, Map.of("SKEP_SOCKET", socket.toString()));
+    ExecResult result = cli.run(arguments.split(" ", -1));
+    assertThat(result.exitCode()).as("%s: %s", arguments, result.stderr()).isZero();
+    return result.stdout();
+  }
+
+  /** Applies manifests of any kind as an apply set. */
+  void applySet(String name, String manifests) throws IOException {
+    Files.writeString(directory.resolve(name + ".yml"), manifests);
+    skep("apply -f %1$s.yml --set %1$s".formatted(name));
   }
 
   /** Creates an access token and returns its text. */
@@ -331,6 +386,9 @@ final class DashboardFixture implements AutoCloseable {
 
   @Override
   public void close() throws IOException {
+    if (backups != null) {
+      backups.close();
+    }
     shells.close();
     api.close();
     vertx.close().await();

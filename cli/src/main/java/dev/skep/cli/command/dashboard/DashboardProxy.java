@@ -1,5 +1,6 @@
 package dev.skep.cli.command.dashboard;
 
+import dev.skep.api.wire.rest.AuditRecord;
 import dev.skep.api.value.AccessToken;
 import dev.skep.api.wire.json.JsonReader;
 import dev.skep.cli.client.DaemonAddress;
@@ -280,6 +281,10 @@ final class DashboardProxy implements AutoCloseable {
           .or(() ->
               address instanceof RemoteManager manager ? manager.authorization() : Optional.empty())
           .ifPresent(value -> request.putHeader("Authorization", value));
+      request.removeHeader(AuditRecord.SSH_CLIENT_HEADER);
+      if (address instanceof DaemonAddress.LocalSocket socket && !socket.sshClient().isEmpty()) {
+        request.putHeader(AuditRecord.SSH_CLIENT_HEADER, socket.sshClient());
+      }
       client = vertx.createHttpClient(options);
       return client.request(request);
     }

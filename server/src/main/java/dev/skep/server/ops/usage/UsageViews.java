@@ -6,6 +6,7 @@ import dev.skep.agent.usage.UsageSample;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.wire.rest.DiskUsageView;
 import dev.skep.api.wire.rest.TaskUsageView;
 import dev.skep.api.wire.rest.UsageView;
 import java.util.Comparator;
@@ -22,7 +23,8 @@ public final class UsageViews {
   private UsageViews() {}
 
   /** Returns the API view of the local node's resource usage. */
-  public static UsageView.Node node(String id, String name, NodeUsage usage) {
+  public static UsageView.Node node(
+      String id, String name, NodeUsage usage, List<DiskUsageView.Disk> disks) {
     return new UsageView.Node(
         id,
         name,
@@ -31,6 +33,7 @@ public final class UsageViews {
         rounded(usage.cpu()),
         usage.host().memoryBytes(),
         usage.host().memoryTotalBytes(),
+        disks,
         usage.tasks().entrySet().stream()
             .map(UsageViews::task)
             .sorted(Comparator.comparing(UsageView.Task::task))
