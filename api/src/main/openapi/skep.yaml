@@ -4293,7 +4293,7 @@ components:
     ChangeReport:
       description: The changes that a request applied, or would apply in a dry run.
       type: object
-      required: [stack, set, revision, dryRun, changes, warnings]
+      required: [stack, set, revision, dryRun, changes, warnings, requiresForce]
       properties:
         stack:
           type: string
@@ -4323,6 +4323,9 @@ components:
             - $ref: "#/components/schemas/ChangeReportTasks"
             - type: "null"
           description: The predicted effect on tasks, or null if this was not a dry run.
+        requiresForce:
+          type: boolean
+          description: Whether the changes have a harmful consequence that a request must confirm with `force`.
     ChangeReportTasks:
       description: The predicted effect of a dry run on tasks, assuming that every container starts and no node fails.
       type: object

@@ -1,5 +1,6 @@
 package dev.skep.testbed;
 
+import java.nio.file.Path;
 import dev.skep.testbed.process.TestBedException;
 import java.util.Locale;
 import java.util.stream.Collectors;
@@ -40,6 +41,15 @@ public enum Engines {
   public static Engines configuredOr(Engines defaultValue) {
     String configured = System.getProperty(PROPERTY, "");
     return configured.isEmpty() ? defaultValue : parse(configured);
+  }
+
+  /**
+   * Returns a directory with the latest engine and its libraries, which has the layout of /usr.
+   *
+   * @throws TestBedException if the download fails
+   */
+  public static Path latestFiles(TestBed bed) {
+    return SidPackages.ENGINE.get(Path.of(bed.script("sid.sh")));
   }
 
   static Engines parse(String label) {

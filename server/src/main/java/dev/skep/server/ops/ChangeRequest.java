@@ -249,7 +249,8 @@ record ChangeRequest(
         changes,
         Stream.concat(warnings.stream().map(ManifestProblem::of), warningsOf(admitted).stream())
             .toList(),
-        tasks);
+        tasks,
+        !ImpactReview.harms(admitted).isEmpty());
   }
 
   /** Returns the policy violations and the consequences of an admitted request. */

@@ -113,7 +113,8 @@ public final class StackOperations {
         report.dryRun(),
         report.changes(),
         Stream.concat(report.warnings().stream(), added).toList(),
-        report.tasks());
+        report.tasks(),
+        report.requiresForce());
   }
 
   /** Removes objects that were created from an apply set's manifests. */

@@ -1,5 +1,8 @@
 package dev.skep.server.e2e;
 
+import java.util.stream.IntStream;
+import java.util.function.Supplier;
+import java.util.concurrent.CompletableFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.model.BackupSpec;
@@ -35,6 +38,7 @@ final class SshTestBed implements AutoCloseable {
   static final Path SCRIPTS = Path.of("src/test/package").toAbsolutePath();
   static final Path RELEASE =
       Path.of(System.getProperty("skep.release", "../target/release")).toAbsolutePath();
+  private static final Path PACKAGES = Path.of("..", "target", "packages");
   private static final String CONTAINER = "container";
 
   private final TestBed bed;
@@ -92,11 +96,33 @@ final class SshTestBed implements AutoCloseable {
    * again.
    */
   void reboot(int number) {
-    Host host = bed.host(number);
-    HostProcess container = host.process(CONTAINER).orElseThrow();
     root(number, "systemd-run --no-block systemctl reboot");
-    Wait.until(TIMEOUT, () -> !container.isAlive());
-    assertThat(container.isAlive()).as("%s is still shutting down", host).isFalse();
+    Wait.until(TIMEOUT, () -> !isRunning(bed.host(number)));
+    assertThat(isRunning(bed.host(number))).as("node-%d is still shutting down", number).isFalse();
+    bootAgain(number);
+  }
+
+  /** Runs an operation, and meanwhile boots each host that has shut down. */
+  <T> T whileRebooting(Supplier<T> operation) {
+    CompletableFuture<T> result =
+        CompletableFuture.supplyAsync(operation, task -> Thread.ofPlatform().start(task));
+    Wait.until(
+        TIMEOUT,
+        () -> {
+          IntStream.rangeClosed(1, bed.hosts().size())
+              .filter(number -> !isRunning(bed.host(number)))
+              .forEach(this::bootAgain);
+          return result.isDone();
+        });
+    return result.join();
+  }
+
+  private static boolean isRunning(Host host) {
+    return host.process(CONTAINER).filter(HostProcess::isAlive).isPresent();
+  }
+
+  private void bootAgain(int number) {
+    Host host = bed.host(number);
     // The network namespace belongs to the test bed host, and must not survive the reboot.
     host.killHard();
     host.boot();
@@ -137,6 +163,18 @@ final class SshTestBed implements AutoCloseable {
     ann("docker pull %1$s; docker tag %1$s %2$s; docker push %2$s"
             .formatted(image, bed.images().reference(name)))
         .orThrow();
+  }
+
+  /** Publishes a replacement for {@code postgres:17}. */
+  void mirrorPostgres() {
+    mirror(
+        Objects.requireNonNull(ExampleImages.VOTING.publish(bed, PACKAGES).get("POSTGRES_IMAGE")),
+        "library/postgres:17");
+  }
+
+  /** Copies the files of the latest Docker Engine, relative to /usr, to {@code /test/engine}. */
+  void publishLatestEngine() {
+    local("cp -a \"$1\" \"$0/engine\"", Engines.latestFiles(bed).toString());
   }
 
   /** Runs a script as ann on the laptop. Its standard error is part of the standard output. */
@@ -208,15 +246,12 @@ final class SshTestBed implements AutoCloseable {
    * The laptop also acts as the Git server and as the storage for backups.
    */
   String prepareTutorial() {
-    Path packages = Path.of("..", "target", "packages");
+    mirrorPostgres();
     mirror(
-        Objects.requireNonNull(ExampleImages.VOTING.publish(bed, packages).get("POSTGRES_IMAGE")),
-        "library/postgres:17");
-    mirror(
-        Objects.requireNonNull(ExampleImages.ROUTES.publish(bed, packages).get("PROXY_IMAGE")),
+        Objects.requireNonNull(ExampleImages.ROUTES.publish(bed, PACKAGES).get("PROXY_IMAGE")),
         "library/" + Ingress.Spec.DEFAULTS.image());
     mirror(
-        Objects.requireNonNull(ExampleImages.BACKUP.publish(bed, packages).get("RESTIC_IMAGE")),
+        Objects.requireNonNull(ExampleImages.BACKUP.publish(bed, PACKAGES).get("RESTIC_IMAGE")),
         BackupSpec.DEFAULT_IMAGE);
     root(
         bed.hosts().size(),

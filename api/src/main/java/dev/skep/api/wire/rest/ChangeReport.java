@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param changes the changes in display order, with dependencies before the objects that use them
  * @param warnings warnings about the manifests and about the consequences of the changes
  * @param tasks the predicted effect on tasks, or null if this was not a dry run
+ * @param requiresForce whether the changes have a harmful consequence that a request must confirm
  */
 public record ChangeReport(
     String stack,
@@ -23,7 +24,8 @@ public record ChangeReport(
     boolean dryRun,
     List<ObjectChange> changes,
     List<ManifestProblem> warnings,
-    @Nullable Tasks tasks) {
+    @Nullable Tasks tasks,
+    boolean requiresForce) {
   public ChangeReport {
     stack = Immutable.string(stack);
     set = Immutable.string(set);

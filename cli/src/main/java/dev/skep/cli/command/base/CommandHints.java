@@ -63,6 +63,8 @@ public final class CommandHints {
       cluster swarm | status health | skep status
       cluster swarm | info inspect describe | skep describe cluster
       cluster swarm | ls list nodes | skep node ls
+      node cluster | reboot | skep cluster maintain --reboot
+      cluster | rm delete | skep cluster destroy
       cluster | init | skep cluster create USER@HOST, skep swarm init
       image | prune delete | skep image rm IMAGE
       image | build | skep apply --build

@@ -42,19 +42,31 @@ public final class ContextStore {
    *
    * @param token the access token for {@code https} hosts, if one is stored
    * @param nodes the SSH URLs of the nodes by hostname, for upgrading and uninstalling them
+   * @param cluster the ID of the cluster to which those nodes belong, or empty if it is unknown
    */
   public record Context(
-      String name, List<DaemonHost> hosts, Optional<AccessToken> token, Map<String, String> nodes) {
+      String name, List<DaemonHost> hosts, Optional<AccessToken> token, Map<String, String> nodes, String cluster) {
     public Context {
       hosts = List.copyOf(hosts);
       nodes = Map.copyOf(nodes);
+    }
+
+    /** Creates a context whose cluster is unknown. */
+    public Context(
+        String name, List<DaemonHost> hosts, Optional<AccessToken> token, Map<String, String> nodes) {
+      this(name, hosts, token, nodes, "");
+    }
+
+    /** Returns a copy with the ID of its cluster. */
+    public Context withCluster(String id) {
+      return new Context(name, hosts, token, nodes, id);
     }
 
     /** Returns a copy with the SSH address of a node. The hosts do not change. */
     public Context withAddress(String hostname, DaemonHost.Ssh address) {
       Map<String, String> updated = new HashMap<>(nodes);
       updated.put(hostname, address.url());
-      return new Context(name, hosts, token, updated);
+      return new Context(name, hosts, token, updated, cluster);
     }
 
     /**
@@ -73,7 +85,7 @@ public final class ContextStore {
         }
       }
       List<DaemonHost> result = updated.isEmpty() ? hosts : updated.stream().distinct().toList();
-      return new Context(name, result, token, nodes).withAddress(hostname, address);
+      return new Context(name, result, token, nodes, cluster).withAddress(hostname, address);
     }
 
     /** Returns a copy without a node. The last host is kept, because a context needs one. */
@@ -81,7 +93,7 @@ public final class ContextStore {
       Map<String, String> updated = new HashMap<>(nodes);
       String url = updated.remove(hostname);
       List<DaemonHost> remaining = hosts.stream().filter(host -> !host.url().equals(url)).toList();
-      return new Context(name, remaining.isEmpty() ? hosts : remaining, token, updated);
+      return new Context(name, remaining.isEmpty() ? hosts : remaining, token, updated, cluster);
     }
 
     /** Returns the hosts in the format of {@code SKEP_HOST}. */
@@ -160,7 +172,8 @@ public final class ContextStore {
           name,
           DaemonHost.parseList(json.at("host").text()),
           Optional.of(json.at("token").text()).filter(t -> !t.isEmpty()).map(AccessToken::parse),
-          json.at("nodes").stringMap());
+          json.at("nodes").stringMap(),
+ json.at("cluster").text());
     } catch (IOException e) {
       throw failure("read", file, e);
     } catch (IllegalArgumentException e) {
@@ -194,7 +207,7 @@ public final class ContextStore {
         fileName(context.name()),
         JsonWriter.compact(
             RecordMapper.toTree(
-                Map.of("host", context.urls(), "token", token, "nodes", context.nodes()))));
+                Map.of("host", context.urls(), "token", token, "nodes", context.nodes(), "cluster", context.cluster()))));
   }
 
   /** Selects the context for later commands. */

@@ -10,13 +10,15 @@ import java.util.List;
 import picocli.CommandLine.Command;
 
 /** Implements the {@code skep cluster} commands. */
-@Command(name = "cluster", description = "Create, upgrade, back up or restore a whole cluster")
+@Command(name = "cluster", description = "Create, upgrade, maintain, back up or destroy a whole cluster")
 public final class ClusterCommands extends CommandGroup {
   public ClusterCommands() {
     commands.put("create", ClusterCreateCommand::new);
     commands.put("upgrade", ClusterUpgradeCommand::new);
     commands.put("finalize", Finalize::new);
+    commands.put("maintain", ClusterMaintainCommand::new);
     BackupCommands.addClusterCommands(commands);
+    commands.put("destroy", ClusterDestroyCommand::new);
   }
 
   static ClusterVersionView versions(DaemonClient daemon) {

@@ -1,6 +1,5 @@
 package dev.skep.cli.command.install;
 
-import dev.skep.api.wire.rest.DaemonInfo;
 import dev.skep.api.wire.rest.HealthView;
 import dev.skep.api.wire.rest.NodeView;
 import dev.skep.api.wire.rest.ServiceView;
@@ -30,9 +29,6 @@ import picocli.CommandLine.Parameters;
     name = "upgrade",
     description = "Upgrade the nodes over SSH, one at a time, without restarting containers")
 final class ClusterUpgradeCommand extends ClientCommand {
-  /** Longer than the three seconds after which the leader detects that a daemon has crashed. */
-  private static final Duration STABLE_PERIOD = Duration.ofSeconds(5);
-
   @Mixin private ReleaseOption release = new ReleaseOption();
 
   @Option(
@@ -100,15 +96,7 @@ final class ClusterUpgradeCommand extends ClientCommand {
           .distinct()
           .toList();
     }
-    return selection.stream()
-        .map(argument ->
-            nodes.stream()
-                .filter(node -> node.hostname().equals(argument) || node.id().equals(argument))
-                .findFirst()
-                .map(inventory::sshAddress)
-                .orElseGet(() -> RemoteHost.parse(argument)))
-        .distinct()
-        .toList();
+    return inventory.sshAddresses(selection, nodes);
   }
 
   /**
@@ -125,15 +113,7 @@ final class ClusterUpgradeCommand extends ClientCommand {
   /** Returns the nodes to upgrade with their hosts, in order. */
   private static Map<NodeView, RemoteHost> plan(
       List<NodeView> nodes, RemoteHosts hosts, String version) {
-    for (RemoteHost host : hosts.all()) {
-      if (!host.facts().isMember() || nodes.stream().noneMatch(host.facts()::isHostOf)) {
-        hosts
-            .problems()
-            .add(
-                host.facts().login(),
-                "the host is not a node of this cluster; specify the SSH addresses of the nodes to upgrade");
-      }
-    }
+    hosts.requireNodes(nodes);
     Map<NodeView, RemoteHost> plan = new LinkedHashMap<>();
     for (NodeView node : UpgradeRules.order(nodes, version)) {
       hosts.all().stream()
@@ -164,10 +144,7 @@ final class ClusterUpgradeCommand extends ClientCommand {
     if (selection.isEmpty()) {
       skipped.stream()
           .filter(node -> pending(node, files.version()).isPresent())
-          .forEach(node ->
-              problems.add(
-                  node.hostname(),
-                  "the node's host was not reached; list its SSH address, or list only the other nodes"));
+          .forEach(node -> problems.add(node.hostname(), NodeInventory.NOT_REACHED));
     }
     plan.keySet().stream()
         .findFirst()
@@ -199,15 +176,9 @@ final class ClusterUpgradeCommand extends ClientCommand {
     // The host also unlocks the manager, so that a lost connection does not leave it locked.
     host.run("install_staged", archive.name(), UpgradeRules.isManager(node) ? unlockKey : "");
     // The cluster may still show the node's previous session, so ask the new process first.
+    steps.await(Duration.ZERO, host::daemonProblem);
     steps.await(
-        Duration.ZERO,
-        () ->
-            host.daemonInfo()
-                .map(ClusterUpgradeCommand::startupProblem)
-                .orElse(
-                    Optional.of("skepd does not respond; see 'journalctl -u skepd' on the host")));
-    steps.await(
-        STABLE_PERIOD,
+        ProvisioningSteps.STABLE_PERIOD,
         () ->
             inventory.nodes().stream()
                 .filter(current -> current.id().equals(node.id()))
@@ -222,16 +193,6 @@ final class ClusterUpgradeCommand extends ClientCommand {
                                 .formatted(service.name(), service.health().message()))));
     steps.retry(() -> daemon().delete(plannedRestart));
     host.report("healthy");
-  }
-
-  private static Optional<String> startupProblem(DaemonInfo info) {
-    return info.state().equals("active")
-        ? Optional.empty()
-        : Optional.of(
-            "the state of skepd is '"
-                + info.state()
-                + "'"
-                + (info.error().isEmpty() ? "" : ": " + info.error()));
   }
 
   private Stream<ServiceView> services(String health) {

@@ -99,6 +99,16 @@ record HostFacts(String login, Duration clockOffset, Map<String, List<String>> v
     return daemon().map(DaemonInfo::clusterId).orElse("");
   }
 
+  /** Returns the ID of the cluster for whose destruction skepd was stopped, or an empty string. */
+  String destroyedCluster() {
+    return first("destroyed-cluster");
+  }
+
+  /** Returns a value that changes with each boot of the host. */
+  String boot() {
+    return first("boot");
+  }
+
   /** Returns whether a port, such as {@code 2377/tcp}, is in use. */
   boolean isBound(String port) {
     return all("bound").contains(port);

@@ -89,6 +89,16 @@ record JoinPreflight(
                     node.hostname()));
   }
 
+  /** Returns advice for a user who has not chosen a role, if the cluster lacks a manager. */
+  Optional<String> roleHint() {
+    return nodes.stream().filter(UpgradeRules::isManager).count() == 2
+            && hosts.stream().anyMatch(host -> !host.isMember())
+        ? Optional.of(
+            "warning: the cluster has two managers, so neither can fail; to add a third instead of"
+                + " a worker, use --role manager")
+        : Optional.empty();
+  }
+
   private Optional<String> nameProblem(HostFacts host) {
     String name = host.hostname();
     String rename = "rename the host with 'hostnamectl set-hostname NAME'";

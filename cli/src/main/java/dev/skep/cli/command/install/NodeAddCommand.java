@@ -62,6 +62,9 @@ public final class NodeAddCommand extends ClientCommand {
               preflight,
               _ -> role.equals("manager"));
       provisioner.check(cluster.encryptNetworks());
+      if (requestedRole == null) {
+        preflight.roleHint().ifPresent(invocation()::printNotice);
+      }
       List<ServiceView> services = daemon().list("/services", ServiceView.class);
       preflight.hosts().stream()
           .flatMap(host -> JoinPreflight.publishedPortWarnings(host, services).stream())

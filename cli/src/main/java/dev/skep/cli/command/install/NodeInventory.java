@@ -10,6 +10,9 @@ import java.util.function.UnaryOperator;
 
 /** The nodes of a command's cluster, and their SSH addresses in the command's context. */
 record NodeInventory(ClientCommand command) {
+  static final String NOT_REACHED =
+      "the node's host was not reached; list its SSH address, or list only the other nodes";
+
   /** Returns the nodes, as confirmed by the leader. */
   List<NodeView> nodes() {
     return command.daemon().list("/nodes?fresh=true", NodeView.class);
@@ -32,6 +35,19 @@ record NodeInventory(ClientCommand command) {
         });
   }
 
+  /** Resolves arguments that are node names, node IDs or SSH addresses. */
+  List<DaemonHost.Ssh> sshAddresses(List<String> arguments, List<NodeView> nodes) {
+    return arguments.stream()
+        .map(argument ->
+            nodes.stream()
+                .filter(node -> node.hostname().equals(argument) || node.id().equals(argument))
+                .findFirst()
+                .map(this::sshAddress)
+                .orElseGet(() -> RemoteHost.parse(argument)))
+        .distinct()
+        .toList();
+  }
+
   /** Changes the command's context, if it uses a stored one, and reports changed hosts. */
   void update(UnaryOperator<ContextStore.Context> change) {
     context()
@@ -48,7 +64,8 @@ record NodeInventory(ClientCommand command) {
         });
   }
 
-  private Optional<ContextStore.Context> context() {
+  /** Returns the command's context, or empty if it does not use a stored one. */
+  Optional<ContextStore.Context> context() {
     return command
         .selectedContext()
         .filter(name -> !name.equals(ContextStore.DEFAULT))

@@ -18,6 +18,9 @@ record ProvisioningSteps(Invocation invocation, Waiter waiter) {
   /** Allows for a new manager that must load a large snapshot. */
   static final String DEFAULT_TIMEOUT = "3m";
 
+  /** Longer than the three seconds after which the leader detects that a daemon has crashed. */
+  static final Duration STABLE_PERIOD = Duration.ofSeconds(5);
+
   private static final String CONTINUATION = Waiter.continuation("This step", "skep node ls");
 
   /** Interval at which the reason for a long wait is printed, if it has changed. */
@@ -39,15 +42,23 @@ record ProvisioningSteps(Invocation invocation, Waiter waiter) {
     waiter.await(continuation, new StepCheck(invocation, stableFor, blocker));
   }
 
+  /** Waits for a step after which nothing continues, and returns its result. */
+  <T> T await(WaitCheck<T> check) {
+    waiter.restartTimeout();
+    return waiter.await("", check);
+  }
+
   /** Repeats an idempotent request until a manager accepts or rejects it. */
   void retry(Runnable request) {
-    await(
-        "",
-        Duration.ZERO,
-        () -> {
-          request.run();
-          return Optional.empty();
-        });
+    fetch(() -> {
+      request.run();
+      return true;
+    });
+  }
+
+  /** Like {@link #retry}, but returns the response. */
+  <T> T fetch(Supplier<T> request) {
+    return await(_ -> WaitStatus.done(request.get()));
   }
 
   /** Checks the condition of one step. Its result is the time since which the condition holds. */

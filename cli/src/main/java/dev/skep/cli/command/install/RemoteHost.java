@@ -107,6 +107,18 @@ final class RemoteHost implements AutoCloseable {
     return HostFacts.parseDaemonInfo(run("daemon_info"));
   }
 
+  /** Returns why the daemon is not an active member of its cluster, or empty if it is. */
+  Optional<String> daemonProblem() {
+    Optional<DaemonInfo> info = daemonInfo();
+    if (info.isEmpty()) {
+      return Optional.of("skepd does not respond; see 'journalctl -u skepd' on the host");
+    }
+    return info.filter(it -> !it.state().equals("active"))
+        .map(it ->
+            "the state of skepd is '%s'%s"
+                .formatted(it.state(), it.error().isEmpty() ? "" : ": " + it.error()));
+  }
+
   /** Prints a line of progress. */
   void report(String message) {
     invocation.out().println(facts.hostname() + ": " + message);

@@ -1,5 +1,6 @@
 package dev.skep.cli.command.install;
 
+import dev.skep.api.wire.rest.NodeView;
 import dev.skep.cli.client.DaemonHost;
 import dev.skep.cli.command.base.Invocation;
 import java.util.ArrayList;
@@ -29,7 +30,23 @@ final class RemoteHosts implements AutoCloseable {
       problems.attempt(
           RemoteHost.login(address), () -> hosts.add(new RemoteHost(address, invocation)));
     }
-    interruptNotice = invocation.interrupts().register(() -> invocation.printNotice(INTERRUPTED));
+    interruptNotice = noticeOnInterrupt(invocation);
+  }
+
+  /** Tells a user who interrupts the command how to continue. */
+  static Invocation.InterruptRegistry.Registration noticeOnInterrupt(Invocation invocation) {
+    return invocation.interrupts().register(() -> invocation.printNotice(INTERRUPTED));
+  }
+
+  /** Records a problem for each host that is not one of the nodes. */
+  void requireNodes(List<NodeView> nodes) {
+    for (RemoteHost host : hosts) {
+      if (!host.facts().isMember() || nodes.stream().noneMatch(host.facts()::isHostOf)) {
+        problems.add(
+            host.facts().login(),
+            "the host is not a node of this cluster; specify the SSH addresses of the nodes");
+      }
+    }
   }
 
   /** Returns the hosts whose login succeeded, in the given order. */

@@ -10,6 +10,9 @@ umask 022
 config=/etc/skep/skepd.yml
 unit=/etc/systemd/system/skepd.service
 staging=/var/cache/skep-install
+maintenance_log=/var/log/skep-maintenance.log
+engine_config=/etc/docker/daemon.json
+engine_data=/var/lib/docker
 # Space for an archive, its extracted files, and the Raft log.
 required_mib=600
 # The version in RHEL 9. The package build reads this line, and checks the release against it.
@@ -187,9 +190,22 @@ install_package() { # Installs the package $1 with apt, or $2 with dnf.
   fi
 }
 
+# Installs the engine with live restore, so that its containers keep running when it restarts.
+install_engine() {
+  install_package docker.io moby-engine
+  # Keep existing settings. The engine does not start if a flag of its package also sets the option, or if it has the
+  # option and is a member of a Docker Swarm.
+  if [ -e "$engine_config" ] || [ -e "$engine_data/swarm/docker-state.json" ] || grep -qs live-restore /etc/sysconfig/docker; then
+    return
+  fi
+  mkdir -p "${engine_config%/*}"
+  echo '{"live-restore": true}' > "$engine_config"
+  if systemctl --quiet is-active docker; then start_service reload docker; fi
+}
+
 install_dependencies() {
   # The engine is first, so that nothing has changed if the distribution has no package for it.
-  has_engine || install_package docker.io moby-engine
+  has_engine || install_engine
   has_nftables || install_package libnftables1 nftables
   has_rsync || install_package rsync rsync
   if [ -z "$(setting engine '')" ] && systemctl cat docker.service > /dev/null 2>&1; then
@@ -285,7 +301,7 @@ uninstall() { # With the argument --purge, also deletes the node's data and sett
   if dpkg-query --status skep > /dev/null 2>&1; then apt_get remove "$@" skep; fi
   [ "$(readlink /usr/local/bin/skep)" != /opt/skep/bin/skep ] || rm /usr/local/bin/skep
   rm -rf --one-file-system /opt/skep /opt/skep.next /opt/skep.previous /run/skep $unit $staging
-  [ $# = 0 ] || rm -rf --one-file-system "$data/member" /var/lib/skep ${config%/*}
+  [ $# = 0 ] || rm -rf --one-file-system "$data/member" /var/lib/skep ${config%/*} $maintenance_log
   quietly systemctl daemon-reload
 }
 

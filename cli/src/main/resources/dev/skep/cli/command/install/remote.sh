@@ -40,6 +40,9 @@ facts() { # Prints the KEY=VALUE lines that HostFacts reads. Changes nothing.
   if is_engine_stopped; then echo 'engine-stopped=true'; fi
   if has_previous_files; then echo 'previous-files=true'; fi
   if [ -d "$(setting data-dir /var/lib/skep)/member" ]; then echo 'member=true'; fi
+  echo "destroyed-cluster=$(cat "$(setting data-dir /var/lib/skep)/member/destroyed" 2> /dev/null)"
+  # A container has the boot ID of its host, so add the start time of its first process. See proc_pid_stat(5).
+  echo "boot=$(cut -c -8 /proc/sys/kernel/random/boot_id)-$(sed 's/.*) //' /proc/1/stat | cut -d ' ' -f 20)"
   echo "daemon=$(daemon_info)"
 }
 
@@ -88,6 +91,47 @@ install_staged() { # $1 is the name of the archive, and $2 is the unlock key if 
     skep_with_secret "$2" swarm unlock
   fi
   rm -f "$staging/$1"
+}
+
+lock_maintenance() { # The command of an interrupted run may still be running.
+  exec 8> /run/skep-maintenance.lock
+  flock -w 300 8 || fail "an earlier maintenance command is still running on this host; see $maintenance_log"
+}
+
+# Runs the Base64-encoded shell command $1, and prints the end of its output. The output goes to a file, so that the
+# command survives the loss of the SSH connection. $2 is true if a reboot follows.
+run_command() {
+  lock_maintenance
+  (umask 077 && : > "$maintenance_log")
+  status=0
+  sh -ec "$(echo "$1" | base64 -d)" > "$maintenance_log" 2>&1 3<&- 8>&- || status=$?
+  output=$(tail -n 15 "$maintenance_log" | tail -c 4096)
+  [ $status = 0 ] || fail "the command exited with code $status; its full output is in $maintenance_log on the host
+$output"
+  if [ "$2" != true ] && { [ -e /run/systemd/shutdown/scheduled ] || [ "$(systemctl is-system-running)" = stopping ]; }; then
+    fail 'the command has requested a shutdown; to reboot the hosts one at a time, use --reboot instead'
+  fi
+  printf '%s\n' "$output"
+}
+
+schedule_reboot() { # The delay lets the response reach the CLI.
+  lock_maintenance
+  lock
+  quietly systemd-run --on-active=1 --timer-property=AccuracySec=100ms systemctl reboot
+}
+
+named_volumes() { # Prints nothing if the engine is unavailable. An anonymous volume has a name of 64 hexadecimal digits.
+  is_engine_stopped && return
+  timeout 20 docker --host "$(setting engine unix:///var/run/docker.sock)" volume ls --quiet 2> /dev/null |
+    grep -vE '^[0-9a-f]{64}$' || true
+}
+
+stop_for_purge() { # Records the cluster ID $1, because a stopped daemon cannot report it to a repeated command.
+  member=$(setting data-dir /var/lib/skep)/member
+  [ -d "$member" ] || return 0
+  lock
+  echo "$1" > "$member/destroyed"
+  if systemctl cat skepd > /dev/null 2>&1; then quietly systemctl stop skepd; fi
 }
 
 purge() {

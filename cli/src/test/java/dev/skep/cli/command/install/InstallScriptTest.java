@@ -104,15 +104,38 @@ class InstallScriptTest {
     assertThat(result.exitCode()).isOne();
   }
 
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '`',
+      textBlock =
+          """
+          true                                        | {"live-restore": true}
+          echo '{}' > daemon.json                     | {}
+          mkdir swarm; touch swarm/docker-state.json  | none
+          """)
+  void newEngineGetsLiveRestoreUnlessItHasSettingsOrASwarm(String difference, String settings)
+      throws Exception {
+    Result result =
+        run(
+            "engine_config=$PWD/daemon.json engine_data=$PWD; install_package() { true; }; "
+                + difference
+                + "; install_engine; cat daemon.json 2> /dev/null || echo none");
+
+    assertThat(result.output().strip()).isEqualTo(settings);
+  }
+
   private Result install(String difference) throws IOException, InterruptedException {
+    return run(difference + "\ninstall_release root");
+  }
+
+  private Result run(String commands) throws IOException, InterruptedException {
     try (InputStream script =
         Objects.requireNonNull(RemoteHost.class.getResourceAsStream("install.sh"))) {
       Files.copy(script, directory.resolve("install.sh"));
     }
-    String commands =
-        "skep_functions_only=1; . ./install.sh\n" + HOST + difference + "\ninstall_release root";
     Process shell =
-        new ProcessBuilder("sh", "-c", commands)
+        new ProcessBuilder("sh", "-c", "skep_functions_only=1; . ./install.sh\n" + HOST + commands)
             .directory(directory.toFile())
             .redirectErrorStream(true)
             .start();

@@ -46,6 +46,15 @@ class JoinPreflightTest {
   }
 
   @Test
+  void suggestsThirdManager() {
+    List<NodeView> two = List.of(node("a", "leader", "0.1.0"), node("b", "reachable", "0.1.0"));
+
+    assertThat(new JoinPreflight(List.of(host(1)), "cluster", two, 4789, 7946, "").roleHint())
+        .hasValueSatisfying(hint -> assertThat(hint).contains("--role manager"));
+    assertThat(existing(host(1)).roleHint()).isEmpty();
+  }
+
+  @Test
   void warnsIfAnotherProgramUsesARoutingMeshPort() {
     List<PortView> ports =
         List.of(

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 
 class DiffFormatterTest {
   private static ChangeReport plan(ObjectChange... changes) {
-    return new ChangeReport("shop", "", 7, true, List.of(changes), List.of(), null);
+    return new ChangeReport("shop", "", 7, true, List.of(changes), List.of(), null, false);
   }
 
   private static ObjectChange change(

@@ -94,7 +94,8 @@ public final class GitSourceViews {
                         List.of()))
             .toList(),
         plan.warnings(),
-        plan.tasks());
+        plan.tasks(),
+ plan.requiresForce());
   }
 
   private static boolean isConfidential(String kind) {

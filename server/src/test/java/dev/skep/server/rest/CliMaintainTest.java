@@ -1,0 +1,203 @@
+package dev.skep.server.rest;
+
+import ;
+import java.util.concurrent.CompletableFuture;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.skep.api.model.Node;
+import dev.skep.api.model.Node.Availability;
+import dev.skep.api.model.Task;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests {@code skep cluster maintain} with the manager node-1 and the workers node-2 and node-3. */
+class CliMaintainTest {
+  private static final String LABEL = "dev.skep.maintenance";
+  private static final String REBOOT = "cluster maintain --timeout 1m --reboot node-2 node-3";
+  private static final String RUN = "cluster maintain --timeout 1m node-2 node-3 --run";
+
+  @TempDir private Path directory;
+  private CliFixture cli;
+  private FakeSshHosts hosts;
+
+  @BeforeEach
+  void start() throws IOException {
+    cli = new CliFixture(directory);
+    cli.manager().join("node-3");
+    hosts = new FakeSshHosts(directory, cli.manager());
+    hosts.run(0, "service create --name web --replicas 3 web:1");
+  }
+
+  @AfterEach
+  void stop() {
+    cli.close();
+  }
+
+  private Node node(String name) {
+    return nodes().filter(node -> node.meta().name().equals(name)).findFirst().orElseThrow();
+  }
+
+  private Stream<Node> nodes() {
+    return cli.manager().store().state().nodes();
+  }
+
+  private void assertInService() {
+    assertThat(nodes())
+        .allMatch(node -> node.availability() == Availability.ACTIVE)
+        .allMatch(node -> node.meta().labels().isEmpty());
+  }
+
+  @Test
+  void maintainsOneNodeAtATimeAndSpreadsTheTasksAgain() throws IOException {
+    assertThat(hosts.run(0, REBOOT + " --dry-run")).contains("node-2: will reboot");
+    assertThat(hosts.changes()).isEmpty();
+
+    assertThat(hosts.run(0, REBOOT + " --run", "echo 'one'\necho two"))
+        .containsSubsequence("node-2: draining", "node-2: | two", "node-2: done", "node-3: draining");
+
+    assertThat(hosts.changes())
+        .containsExactly("node-2 run", "node-2 reboot", "node-3 run", "node-3 reboot");
+    assertInService();
+    assertThat(cli.manager().store().state().tasks().filter(Task::shouldRun).map(Task::node))
+        .hasSize(3)
+        .doesNotHaveDuplicates();
+  }
+
+  @Test
+  void keepsTheAvailabilityThatAUserHasSet() {
+    hosts.run(0, "node update --availability pause node-2");
+    hosts.run(0, "node drain node-3");
+
+    hosts.run(0, REBOOT);
+
+    assertThat(node("node-2").availability()).isEqualTo(Availability.PAUSE);
+    assertThat(node("node-3").availability()).isEqualTo(Availability.DRAIN);
+  }
+
+  @Test
+  void stopsAtAFailedCommandAndSkipsFinishedNodesWhenRepeated() throws IOException {
+    Files.createFile(hosts.file("node-3", "broken"));
+    assertThat(hosts.run(1, RUN, "test ! -e broken")).contains("stopped at node-3");
+    assertThat(node("node-3").availability()).isEqualTo(Availability.DRAIN);
+    assertThat(hosts.run(1, "cluster maintain --reboot node-2"))
+        .contains("node-3: its maintenance is unfinished");
+
+    String skipped = "node-2: skipped";
+    assertThat(hosts.run(0, RUN, "true", "--dry-run")).doesNotContain(skipped);
+    assertThat(hosts.run(0, RUN, "test ! -e broken", "--dry-run", "--repeat")).doesNotContain(skipped);
+    hosts.skipTime(Duration.ofDays(2));
+    assertThat(hosts.run(0, RUN, "test ! -e broken", "--dry-run")).doesNotContain(skipped);
+    hosts.skipTime(Duration.ofDays(-2));
+
+    Files.delete(hosts.file("node-3", "broken"));
+    assertThat(hosts.run(0, RUN, "test ! -e broken")).contains(skipped);
+    assertThat(hosts.changes()).containsExactly("node-2 run", "node-3 run", "node-3 run");
+    assertInService();
+  }
+
+  @Test
+  void hostThatReturnsLateIsNotRebootedAgain() throws IOException {
+    Files.createFile(hosts.file("node-2", "fails-to-boot"));
+    assertThat(hosts.run(3, REBOOT)).contains("has not come back", "No route to host");
+    assertThat(hosts.run(1, REBOOT)).contains("--label-rm " + LABEL + " node-2");
+    assertThat(hosts.changes()).containsExactly("node-2 reboot");
+
+    Files.delete(hosts.file("node-2", "unreachable"));
+    hosts.run(0, REBOOT);
+
+    assertThat(hosts.changes()).containsExactly("node-2 reboot", "node-3 reboot");
+    assertInService();
+  }
+
+  @Test
+  void failsIfTheHostDoesNotReboot() throws IOException {
+    Files.createFile(hosts.file("node-2", "ignores-reboot"));
+
+    assertThat(hosts.run(3, REBOOT)).contains("the host has not rebooted");
+    assertThat(hosts.changes()).isEmpty();
+  }
+
+  @Test
+  void pinnedServiceStopsOnlyWithConsentAndRestartsInPlace() throws IOException {
+    hosts.run(0, "node drain node-1");
+    hosts.run(0, "node drain node-3");
+    hosts.run(0, "service create --name db --mount src=data,dst=/data db:1");
+    hosts.run(0, "node update --availability active node-3");
+
+    assertThat(hosts.run(1, REBOOT)).contains("nothing was changed", "db", "--allow-downtime");
+    hosts.run(0, "node update --availability pause node-2");
+    assertThat(hosts.run(1, REBOOT + " --allow-downtime")).contains("the node is paused");
+    assertThat(hosts.changes()).isEmpty();
+
+    hosts.run(0, "node update --availability active node-2");
+    hosts.run(0, REBOOT + " --allow-downtime");
+    assertThat(hosts.run(0, "service ps db --filter desired-state=running"))
+        .containsPattern("node-2 +Running +Running");
+  }
+
+  @Test
+  void blockedDrainPutsTheNodeBack() throws IOException {
+    hosts.run(
+        0,
+        "service create --name edge --replicas 3 --replicas-max-per-node 1 --update-order start-first edge:1");
+
+    assertThat(hosts.run(3, REBOOT)).contains("--allow-downtime", "the host was not changed");
+    assertThat(hosts.changes()).isEmpty();
+    assertInService();
+
+    hosts.run(0, REBOOT + " --allow-downtime");
+  }
+
+  @Test
+  void degradedServiceMustBeIgnoredExplicitly() {
+    hosts.run(0, "service create -d --name lost --constraint node.labels.gpu==yes lost:1");
+    hosts.run(0, "wait service lost --for degraded");
+
+    assertThat(hosts.run(1, REBOOT)).contains("nothing was changed", "--ignore lost");
+    hosts.run(0, REBOOT + " --ignore lost");
+  }
+
+  @Test
+  void onlyManagerRequiresConsent() throws IOException {
+    assertThat(hosts.run(1, "cluster maintain --reboot"))
+        .contains("--allow-quorum-loss", "the reboot would end this command");
+
+    hosts.run(0, "cluster maintain --run true --allow-quorum-loss");
+    assertThat(hosts.changes()).containsExactly("node-2 run", "node-3 run", "node-1 run");
+  }
+
+  @Test
+  void runOfAnotherOperatorContinuesOnlyWithConsent() {
+    String label = LABEL + "=started,2026-01-01T00:00:00Z,bob@laptop:1,digest,active,0";
+    hosts.run(0, "node update --availability drain node-3 --label-add " + label);
+
+    assertThat(hosts.run(1, REBOOT)).contains("bob@laptop:1 is maintaining", "--take-over");
+    assertThat(hosts.run(0, REBOOT + " --take-over"))
+        .containsSubsequence("node-3: done", "node-2: draining");
+    assertInService();
+  }
+
+  @Test
+  void doesNotRebootOnceAnotherOperatorHasStarted() throws IOException {
+    String label = LABEL + "=started,2026-01-01T00:00:00Z,bob@laptop:1,digest,active,0";
+    CompletableFuture<String> run =
+        CompletableFuture.supplyAsync(() ->
+            hosts.run(1, REBOOT + " --run", "touch waiting; until [ -e go ]; do sleep 0.01; done"));
+    try {
+      Polling.until(() -> Files.exists(hosts.file("node-2", "waiting")));
+      hosts.run(0, "node update node-3 --label-add " + label);
+    } finally {
+      Files.createFile(hosts.file("node-2", "go"));
+    }
+
+    assertThat(run.join()).contains("bob@laptop:1 has started");
+    assertThat(hosts.changes()).containsExactly("node-2 run");
+  }
+}
