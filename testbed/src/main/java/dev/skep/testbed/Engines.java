@@ -1,7 +1,7 @@
 package dev.skep.testbed;
 
-import java.nio.file.Path;
 import dev.skep.testbed.process.TestBedException;
+import java.nio.file.Path;
 import java.util.Locale;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;

@@ -56,7 +56,13 @@ class WaitingCommandsTest {
 
   /** The commands that need SSH hosts or a Docker Engine. Their own tests cover their waits. */
   private static final List<String> NEED_HOSTS =
-      List.of("cluster create", "cluster upgrade", "cluster maintain", "node add", "node rm", "import swarm");
+      List.of(
+          "cluster create",
+          "cluster upgrade",
+          "cluster maintain",
+          "node add",
+          "node rm",
+          "import swarm");
 
   private static final String HEALTH = "'health':{'state':'Progressing','reason':'Starting'}";
   private static final String SERVICE =

@@ -75,8 +75,10 @@ class ClusterMaintenanceIT {
         for page in index.html cgi-bin/lookup; do
           until [ -e stop ]; do
             if serves $node; then
-              response=$(request $node $page)
-              if [ "$response" = hello ] || serves $node; then echo "$(date +%T) node-$node $page $response" >> responses; fi
+              start=${EPOCHREALTIME/.} response=$(request $node $page)
+              if [ "$response" = hello ] || serves $node; then
+                echo "$(((${EPOCHREALTIME/.} - start) / 1000)) ms $(date +%T) node-$node $page $response" >> responses
+              fi
             fi
             sleep 0.5
           done &
@@ -116,7 +118,8 @@ class ClusterMaintenanceIT {
   @Test
   @Order(1)
   void onlyTheEngineThatSkepInstalledKeepsItsContainersDuringARestart() {
-    String containers = "docker ps -q | sort | xargs docker inspect -f '{{.Id}} {{.State.StartedAt}}'";
+    String containers =
+        "docker ps -q | sort | xargs docker inspect -f '{{.Id}} {{.State.StartedAt}}'";
     run("skep node rebalance");
     String before = hosts.root(1, containers);
 
@@ -132,8 +135,7 @@ class ClusterMaintenanceIT {
   @Test
   @Order(2)
   void rebootsAllHosts() {
-    String output =
-        underLoad(() -> hosts.whileRebooting(() -> maintain("--reboot")));
+    String output = underLoad(() -> hosts.whileRebooting(() -> maintain("--reboot")));
 
     assertThat(output).contains("switched over to", "unlocking the manager");
     for (int node : NODES) {
@@ -154,6 +156,12 @@ class ClusterMaintenanceIT {
 
   @Test
   @Order(4)
+  void downgradesSkep() {
+    underLoad(() -> run("skep cluster upgrade --release release --allow-downgrade"));
+  }
+
+  @Test
+  @Order(5)
   void upgradesEnginesAfterAFailedCommand() {
     hosts.publishLatestEngine();
     ExecResult failed = hosts.ann("skep cluster maintain --run 'echo no mirror; exit 7'");
@@ -171,7 +179,7 @@ class ClusterMaintenanceIT {
   }
 
   @Test
-  @Order(5)
+  @Order(6)
   void destroysClusterInTwoAttemptsAndKeepsVolumes() {
     assertThat(hosts.ann("skep cluster destroy --confirm staging").exitCode()).isOne();
     hosts.root(2, "echo 'DPkg::Pre-Invoke {\"false\";};' > /etc/apt/apt.conf.d/fail");
@@ -214,11 +222,16 @@ class ClusterMaintenanceIT {
       run("touch stop");
       load.join().orThrow();
     }
-    run("wc -l responses rows");
+    run(
+        "wc -l responses rows; for page in index lookup; do grep $page responses | sort -n | tail -n 3; done");
     assertThat(hosts.ann("cat rows").text().lines())
         .doesNotHaveDuplicates()
         .isSubsetOf(
-            hosts.ann("skep exec app_web psql -qAt -c 'select id from visits'").text().lines().toList());
+            hosts
+                .ann("skep exec app_web psql -qAt -c 'select id from visits'")
+                .text()
+                .lines()
+                .toList());
     assertThat(run("grep -v ' hello$' responses || true")).isEmpty();
     return output;
   }

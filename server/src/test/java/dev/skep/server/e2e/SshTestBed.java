@@ -1,8 +1,5 @@
 package dev.skep.server.e2e;
 
-import java.util.stream.IntStream;
-import java.util.function.Supplier;
-import java.util.concurrent.CompletableFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.model.BackupSpec;
@@ -21,6 +18,9 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
 
 /**
  * Debian hosts that have only systemd, sshd and a Docker Engine, and a laptop with the CLI. Each is

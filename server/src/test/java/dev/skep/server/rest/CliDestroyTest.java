@@ -39,7 +39,7 @@ class CliDestroyTest {
     hosts.run(0, "service create --name db --mount src=rows,dst=/data db:1");
 
     assertThat(hosts.runWithInput("prod\n", 0, "cluster destroy"))
-        .containsPattern("(?s)data-of-node-2 +node-2 .*rows +node-. +bound.*type 'prod'");
+        .containsPattern("(?s)data-of-node-2 +node-2 .*rows +node-1 .*type 'prod'");
 
     assertThat(hosts.changes())
         .map(change -> change.split(" ", -1)[1])

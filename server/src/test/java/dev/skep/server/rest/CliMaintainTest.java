@@ -1,7 +1,5 @@
 package dev.skep.server.rest;
 
-import ;
-import java.util.concurrent.CompletableFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.model.Node;
@@ -11,13 +9,16 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests {@code skep cluster maintain} with the manager node-1 and the workers node-2 and node-3. */
+/**
+ * Tests {@code skep cluster maintain} with the manager node-1 and the workers node-2 and node-3.
+ */
 class CliMaintainTest {
   private static final String LABEL = "dev.skep.maintenance";
   private static final String REBOOT = "cluster maintain --timeout 1m --reboot node-2 node-3";
@@ -60,7 +61,8 @@ class CliMaintainTest {
     assertThat(hosts.changes()).isEmpty();
 
     assertThat(hosts.run(0, REBOOT + " --run", "echo 'one'\necho two"))
-        .containsSubsequence("node-2: draining", "node-2: | two", "node-2: done", "node-3: draining");
+        .containsSubsequence(
+            "node-2: draining", "node-2: | two", "node-2: done", "node-3: draining");
 
     assertThat(hosts.changes())
         .containsExactly("node-2 run", "node-2 reboot", "node-3 run", "node-3 reboot");
@@ -91,7 +93,8 @@ class CliMaintainTest {
 
     String skipped = "node-2: skipped";
     assertThat(hosts.run(0, RUN, "true", "--dry-run")).doesNotContain(skipped);
-    assertThat(hosts.run(0, RUN, "test ! -e broken", "--dry-run", "--repeat")).doesNotContain(skipped);
+    assertThat(hosts.run(0, RUN, "test ! -e broken", "--dry-run", "--repeat"))
+        .doesNotContain(skipped);
     hosts.skipTime(Duration.ofDays(2));
     assertThat(hosts.run(0, RUN, "test ! -e broken", "--dry-run")).doesNotContain(skipped);
     hosts.skipTime(Duration.ofDays(-2));

@@ -103,9 +103,7 @@ final class FakeSshHosts {
             },
             _ -> () -> {});
     String[] arguments =
-        Stream.concat(
-                Stream.of(line.split(" ", -1)),
-                Stream.of(moreArguments))
+        Stream.concat(Stream.of(line.split(" ", -1)), Stream.of(moreArguments))
             .toArray(String[]::new);
     assertThat(RootCommand.run(invocation, arguments)).as(output::toString).isEqualTo(exitCode);
     return output.toString(UTF_8);

@@ -45,7 +45,11 @@ public final class ContextStore {
    * @param cluster the ID of the cluster to which those nodes belong, or empty if it is unknown
    */
   public record Context(
-      String name, List<DaemonHost> hosts, Optional<AccessToken> token, Map<String, String> nodes, String cluster) {
+      String name,
+      List<DaemonHost> hosts,
+      Optional<AccessToken> token,
+      Map<String, String> nodes,
+      String cluster) {
     public Context {
       hosts = List.copyOf(hosts);
       nodes = Map.copyOf(nodes);
@@ -53,7 +57,10 @@ public final class ContextStore {
 
     /** Creates a context whose cluster is unknown. */
     public Context(
-        String name, List<DaemonHost> hosts, Optional<AccessToken> token, Map<String, String> nodes) {
+        String name,
+        List<DaemonHost> hosts,
+        Optional<AccessToken> token,
+        Map<String, String> nodes) {
       this(name, hosts, token, nodes, "");
     }
 
@@ -173,7 +180,7 @@ public final class ContextStore {
           DaemonHost.parseList(json.at("host").text()),
           Optional.of(json.at("token").text()).filter(t -> !t.isEmpty()).map(AccessToken::parse),
           json.at("nodes").stringMap(),
- json.at("cluster").text());
+          json.at("cluster").text());
     } catch (IOException e) {
       throw failure("read", file, e);
     } catch (IllegalArgumentException e) {
@@ -207,7 +214,15 @@ public final class ContextStore {
         fileName(context.name()),
         JsonWriter.compact(
             RecordMapper.toTree(
-                Map.of("host", context.urls(), "token", token, "nodes", context.nodes(), "cluster", context.cluster()))));
+                Map.of(
+                    "host",
+                    context.urls(),
+                    "token",
+                    token,
+                    "nodes",
+                    context.nodes(),
+                    "cluster",
+                    context.cluster()))));
   }
 
   /** Selects the context for later commands. */

@@ -10,7 +10,9 @@ import java.util.List;
 import picocli.CommandLine.Command;
 
 /** Implements the {@code skep cluster} commands. */
-@Command(name = "cluster", description = "Create, upgrade, maintain, back up or destroy a whole cluster")
+@Command(
+    name = "cluster",
+    description = "Create, upgrade, maintain, back up or destroy a whole cluster")
 public final class ClusterCommands extends CommandGroup {
   public ClusterCommands() {
     commands.put("create", ClusterCreateCommand::new);

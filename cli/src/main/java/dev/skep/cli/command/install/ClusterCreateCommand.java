@@ -113,7 +113,10 @@ final class ClusterCreateCommand extends Subcommand implements Callable<Integer>
       hosts.all().stream()
           .skip(1)
           .forEach(host -> provisioner.join(host, role -> joinToken(first, role)));
-      save(provisioner.addTo(context).withCluster(first.daemonInfo().map(DaemonInfo::clusterId).orElse("")));
+      save(
+          provisioner
+              .addTo(context)
+              .withCluster(first.daemonInfo().map(DaemonInfo::clusterId).orElse("")));
       provisioner.verify(
           () -> nodes(first),
           () ->

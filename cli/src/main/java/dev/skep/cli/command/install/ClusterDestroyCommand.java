@@ -33,7 +33,8 @@ import picocli.CommandLine.Option;
  */
 @Command(
     name = "destroy",
-    description = "Uninstall skep from all nodes over SSH, and delete the cluster except its volumes")
+    description =
+        "Uninstall skep from all nodes over SSH, and delete the cluster except its volumes")
 final class ClusterDestroyCommand extends ClientCommand {
   private static final String MANUAL_REMOVAL =
       "run 'apt-get purge skep' or 'sh install.sh --purge' as root on ";
@@ -61,7 +62,7 @@ final class ClusterDestroyCommand extends ClientCommand {
 
   private final NodeInventory inventory = new NodeInventory(this);
 
-  /** What a manager knows. The lists are empty if none responds. */
+  /** The state of the cluster. The lists are empty if no manager responds. */
   private record Cluster(String id, List<NodeView> nodes, List<VolumeView> volumes) {}
 
   @Override
@@ -90,7 +91,8 @@ final class ClusterDestroyCommand extends ClientCommand {
       Map<String, String> urls = new TreeMap<>();
       skipped.forEach(name -> urls.put(name, addressOf(name, context, cluster).url()));
       addresses.forEach((name, address) -> urls.put(name, address.url()));
-      inventory.update(it -> new ContextStore.Context(it.name(), it.hosts(), it.token(), urls, cluster.id));
+      inventory.update(
+          it -> new ContextStore.Context(it.name(), it.hosts(), it.token(), urls, cluster.id));
       // A manager that still ran would replace the tasks of the other nodes, and promote standbys.
       hosts.inParallel(host -> host.run("stop_for_purge", cluster.id));
       hosts.problems().requireNone("skepd was not stopped on all hosts, and nothing was deleted");

@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
@@ -25,10 +26,13 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Implements {@code skep cluster maintain}. It checks the plan that {@link NodeMaintenance} runs. */
+/**
+ * Implements {@code skep cluster maintain}. It checks the plan that {@link NodeMaintenance} runs.
+ */
 @Command(
     name = "maintain",
-    description = "Drain the nodes one at a time, and run a command on them or reboot them over SSH")
+    description =
+        "Drain the nodes one at a time, and run a command on them or reboot them over SSH")
 final class ClusterMaintainCommand extends ClientCommand {
   /** Allows for the firmware tests of a physical server, and for the drain timeout of a job. */
   private static final String DEFAULT_TIMEOUT = "15m";
@@ -102,7 +106,9 @@ final class ClusterMaintainCommand extends ClientCommand {
     try (var _ = RemoteHosts.noticeOnInterrupt(invocation())) {
       selected.forEach(maintenance::takeOver);
       // The leader can change, so the order is determined again for each node.
-      for (Optional<NodeView> node = next(maintenance); node.isPresent(); node = next(maintenance)) {
+      for (Optional<NodeView> node = next(maintenance);
+          node.isPresent();
+          node = next(maintenance)) {
         perform(node.get(), maintenance);
       }
       selected.forEach(maintenance::forget);
@@ -118,7 +124,7 @@ final class ClusterMaintainCommand extends ClientCommand {
   }
 
   private void perform(NodeView node, NodeMaintenance maintenance) {
-    DaemonHost.Ssh address = remaining.remove(node.id());
+    DaemonHost.Ssh address = Objects.requireNonNull(remaining.remove(node.id()));
     inventory.update(context -> context.withAddress(node.hostname(), address));
     HostProblems problems = new HostProblems();
     problems.attempt(node.hostname(), () -> maintenance.perform(node, address));
@@ -178,7 +184,7 @@ final class ClusterMaintainCommand extends ClientCommand {
               .formatted(label.get().operator(), label.get().time()));
     } else if (label.isPresent() && !reached) {
       return Optional.of(
-          ("its maintenance is unfinished, so it must be reachable and listed; to go on without it,"
+          ("its maintenance is unfinished, so it must be reachable and listed; to continue without it,"
                   + " run 'skep node update --label-rm %s %s', and list the other nodes")
               .formatted(MaintenanceLabel.KEY, node.hostname()));
     }
@@ -188,7 +194,10 @@ final class ClusterMaintainCommand extends ClientCommand {
   }
 
   private void checkCluster(
-      List<NodeView> plan, List<NodeView> nodes, NodeMaintenance maintenance, HostProblems problems) {
+      List<NodeView> plan,
+      List<NodeView> nodes,
+      NodeMaintenance maintenance,
+      HostProblems problems) {
     MaintenanceRules rules = maintenance.rules();
     // The remaining checks would fail only because a node is out of service. That node is first,
     // and each later one is checked again at its turn.
@@ -248,7 +257,7 @@ final class ClusterMaintainCommand extends ClientCommand {
         .equals("start-first");
   }
 
-  /** Returns whether an operator is known to have exited, which only its own computer can tell. */
+  /** Returns whether an operator was a process on this computer, and has exited. */
   private static boolean hasEnded(String operator) {
     String prefix = computer();
     if (!operator.startsWith(prefix) || !operator.substring(prefix.length()).matches("\\d{1,18}")) {

@@ -3,7 +3,7 @@ package dev.skep.cli.command.install;
 import dev.skep.api.Id;
 
 /**
- * What {@code skep cluster maintain} does on each host.
+ * The work that {@code skep cluster maintain} performs on each host.
  *
  * @param command the shell command to run as root, or empty for none
  * @param reboot whether to reboot the host after the command

@@ -182,6 +182,7 @@ record MaintenanceRules(boolean allowDowntime, boolean allowQuorumLoss, Set<Stri
   private Stream<String> problem(String kind, String name, String state) {
     return ignored.contains(name)
         ? Stream.empty()
-        : Stream.of("%1$s %2$s %3$s (to continue anyway, add --ignore %2$s)".formatted(kind, name, state));
+        : Stream.of(
+            "%1$s %2$s %3$s (to continue anyway, add --ignore %2$s)".formatted(kind, name, state));
   }
 }

@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  * CliException} or {@link DaemonException} on failure.
  *
  * <p>An unfinished {@link MaintenanceLabel} is also the lock. A command writes its label, and then
- * reads the labels of all nodes from the leader. Of two concurrent commands, at least one therefore
+ * reads the labels of all nodes from the leader. If two commands start together, at least one
  * sees the other's label and stops.
  *
  * @param operator identifies this process in the labels
@@ -140,8 +140,7 @@ record NodeMaintenance(
     requireNone(rules.drainProblem(node, previewDrain(node)));
     List<ServiceView> before = steps.fetch(this::services);
     DrainCheck check =
-        steps.fetch(() ->
-            DrainCheck.beforeDrain(daemon(), node.id(), line -> report(node, line)));
+        steps.fetch(() -> DrainCheck.beforeDrain(daemon(), node.id(), line -> report(node, line)));
     try {
       advance(node, null, label);
       report(node, "draining");
@@ -264,10 +263,7 @@ record NodeMaintenance(
                       .filter(error -> !error.isEmpty())
                       .map(error -> "the Docker Engine is unavailable: " + error));
         });
-    steps.await(
-        "",
-        ProvisioningSteps.STABLE_PERIOD,
-        () -> rules.nodeProblem(current(node)));
+    steps.await("", ProvisioningSteps.STABLE_PERIOD, () -> rules.nodeProblem(current(node)));
   }
 
   /** Unlocks a manager whose daemon has restarted, if the cluster uses autolock. */
@@ -361,7 +357,8 @@ record NodeMaintenance(
   }
 
   private MaintenanceLabel label(Stage stage, String availability, String boot) {
-    return new MaintenanceLabel(stage, command.now(), operator, action.digest(), availability, boot);
+    return new MaintenanceLabel(
+        stage, command.now(), operator, action.digest(), availability, boot);
   }
 
   /** Stores the progress, and restores the availability unless it is null. */
@@ -386,7 +383,8 @@ record NodeMaintenance(
   private ChangeReport patch(
       NodeView node, String query, @Nullable String availability, Map<String, String> labels) {
     return RecordMapper.read(
-        daemon().patch(path(node) + query, new NodeView.Patch(null, availability, labels, List.of())),
+        daemon()
+            .patch(path(node) + query, new NodeView.Patch(null, availability, labels, List.of())),
         ChangeReport.class);
   }
 

@@ -33,7 +33,7 @@ final class RemoteHosts implements AutoCloseable {
     interruptNotice = noticeOnInterrupt(invocation);
   }
 
-  /** Tells a user who interrupts the command how to continue. */
+  /** Prints how to continue if the user interrupts the command. */
   static Invocation.InterruptRegistry.Registration noticeOnInterrupt(Invocation invocation) {
     return invocation.interrupts().register(() -> invocation.printNotice(INTERRUPTED));
   }

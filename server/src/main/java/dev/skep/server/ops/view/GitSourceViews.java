@@ -95,7 +95,7 @@ public final class GitSourceViews {
             .toList(),
         plan.warnings(),
         plan.tasks(),
- plan.requiresForce());
+        plan.requiresForce());
   }
 
   private static boolean isConfidential(String kind) {
