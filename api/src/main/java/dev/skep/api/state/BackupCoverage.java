@@ -1,5 +1,6 @@
 package dev.skep.api.state;
 
+import dev.skep.api.model.VolumeRestore;
 import dev.skep.api.Id;
 import dev.skep.api.model.BackupSpec;
 import dev.skep.api.model.ContainerSpec.Mount;
@@ -162,6 +163,7 @@ public final class BackupCoverage {
         .flatMap(node -> Optional.ofNullable(node.description().volumes()).stream())
         .flatMap(inventory -> inventory.local().stream())
         .filter(name -> spec.covers(name) && !saved.contains(name) && !mounted.contains(name))
+        .filter(name -> VolumeRestore.volumeOfStaging(name).isEmpty())
         .forEach(name ->
             omit(name, "no service has bound it; to save it, add its exact name to 'volumes'"));
     return List.copyOf(warnings.values());

@@ -29,7 +29,7 @@ class BackupCoverageTest {
 
   @Test
   void namesAnUnboundVolumeUnlessAnotherBackupSavesIt() {
-    backups.cluster().hasVolumes("a", "data", "data-old");
+    backups.cluster().hasVolumes("a", "data", "data-old", "data-pre-restore-0a1b2c3d");
     backups.deploy();
     backups.configure(spec -> spec.withVolumes(List.of("data*")));
     assertThat(warnings())
