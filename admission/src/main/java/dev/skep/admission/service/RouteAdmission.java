@@ -1,6 +1,5 @@
 package dev.skep.admission.service;
 
-import java.util.stream.Stream;
 import static dev.skep.admission.decision.RejectedException.attributeTo;
 
 import dev.skep.admission.decision.AdmissionWarning;
@@ -26,6 +25,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Checks routes against the other services, and protects the proxy service and its ports. */
 public final class RouteAdmission {
@@ -118,7 +118,8 @@ public final class RouteAdmission {
           ("node %s%s is not connected, so its proxy keeps the previous routes, restrictions and"
                   + " keys until it returns; if that is not acceptable, power off the host")
               .formatted(
-                  nodes.getFirst(), nodes.size() > 1 ? " (and " + (nodes.size() - 1) + " more)" : "");
+                  nodes.getFirst(),
+                  nodes.size() > 1 ? " (and " + (nodes.size() - 1) + " more)" : "");
       tx.warn(new AdmissionWarning(message, false));
     }
   }

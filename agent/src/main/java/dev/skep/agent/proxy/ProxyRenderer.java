@@ -1,7 +1,5 @@
 package dev.skep.agent.proxy;
 
-import java.util.TreeMap;
-import java.util.Locale;
 import dev.skep.api.Bytes;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.Route;
@@ -16,8 +14,10 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;

@@ -125,7 +125,8 @@ class ProxyRoutingIT {
     for (String path : List.of("/x/../y", "/./x", "/x/%2e%2E", "/100%", "/x%00", "/x;v=a%2Fb")) {
       assertThat(get(proxy, CLIENT, "a.test", path).status()).as(path).isEqualTo(400);
     }
-    for (String path : List.of("/administrator", "/API/x", "/a%2Fb//c;v=1?q=%20/../", "/.hidden/a+b")) {
+    for (String path :
+        List.of("/administrator", "/API/x", "/a%2Fb//c;v=1?q=%20/../", "/.hidden/a+b")) {
       assertThat(get(proxy, CLIENT, "a.test", path).header("uri")).isEqualTo(path);
     }
   }

@@ -115,7 +115,9 @@ record Allocations(StateDraft draft) {
     Optional<LoadBalancer> existing =
         loadBalancers.stream().filter(entry -> entry.node().equals(desired.node())).findFirst();
     @Nullable Cidr standaloneBlock = desired.standaloneBlock();
-    if (existing.map(entry -> entry.withRetained(desired.retained())).equals(Optional.of(desired))) {
+    if (existing
+        .map(entry -> entry.withRetained(desired.retained()))
+        .equals(Optional.of(desired))) {
       loadBalancers.replaceAll(entry -> entry.node().equals(desired.node()) ? desired : entry);
       return null;
     }

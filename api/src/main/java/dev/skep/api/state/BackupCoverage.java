@@ -1,6 +1,5 @@
 package dev.skep.api.state;
 
-import dev.skep.api.model.VolumeRestore;
 import dev.skep.api.Id;
 import dev.skep.api.model.BackupSpec;
 import dev.skep.api.model.ContainerSpec.Mount;
@@ -10,6 +9,7 @@ import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Stack;
 import dev.skep.api.model.Task;
+import dev.skep.api.model.VolumeRestore;
 import java.time.temporal.ChronoUnit;
 import java.util.HashSet;
 import java.util.List;

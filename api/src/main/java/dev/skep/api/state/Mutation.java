@@ -139,8 +139,8 @@ public sealed interface Mutation {
   /**
    * Releases and then allocates per-node load balancer addresses on a network. It has no effect if
    * the network was deleted. An allocation is skipped if the node was deleted or already has one
-   * that differs in more than its retained blocks, and a release is skipped if the node still has tasks on the network. The transaction is
-   * rejected if an address is already in use.
+   * that differs in more than its retained blocks, and a release is skipped if the node still has
+   * tasks on the network. The transaction is rejected if an address is already in use.
    *
    * @param freed the nodes that no longer need a load balancer
    */

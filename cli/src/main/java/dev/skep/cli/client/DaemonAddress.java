@@ -7,7 +7,8 @@ public sealed interface DaemonAddress permits DaemonAddress.LocalSocket, RemoteM
   /**
    * The socket of the local daemon, or the local end of an SSH tunnel.
    *
-   * @param sshClient this computer's IP address as the SSH server sees it, or empty if it is unknown
+   * @param sshClient this computer's IP address as the SSH server sees it, or empty if it is
+   *     unknown
    */
   record LocalSocket(Path path, String sshClient) implements DaemonAddress {}
 }

@@ -1,8 +1,8 @@
 package dev.skep.cli.client;
 
-import dev.skep.api.wire.rest.AuditRecord;
 import dev.skep.api.wire.json.JsonWriter;
 import dev.skep.api.wire.json.Tree;
+import dev.skep.api.wire.rest.AuditRecord;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;

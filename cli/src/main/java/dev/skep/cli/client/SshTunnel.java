@@ -1,7 +1,5 @@
 package dev.skep.cli.client;
 
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import dev.skep.cli.platform.Executables;
 import java.io.BufferedReader;
 import java.io.ByteArrayOutputStream;
@@ -20,6 +18,8 @@ import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
  * An {@code ssh} process that forwards a local Unix socket, or its standard streams, to the socket

@@ -23,7 +23,11 @@ final class UnixChannel extends DaemonChannel {
   private final ByteBuffer buffer = ByteBuffer.allocate(BUFFER_BYTES).limit(0);
 
   private UnixChannel(
-      SocketChannel channel, Selector selector, DaemonAddress.LocalSocket socket, String target, Duration timeout) {
+      SocketChannel channel,
+      Selector selector,
+      DaemonAddress.LocalSocket socket,
+      String target,
+      Duration timeout) {
     this.socket = socket;
     this.target = target;
     this.channel = channel;

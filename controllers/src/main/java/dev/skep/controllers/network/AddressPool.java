@@ -1,6 +1,5 @@
 package dev.skep.controllers.network;
 
-import java.util.List;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.Network.LoadBalancer;
 import dev.skep.api.model.Reason;
@@ -9,6 +8,7 @@ import dev.skep.api.state.index.NetworkUsage;
 import dev.skep.api.value.Cidr;
 import dev.skep.api.value.Ipv4;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
@@ -57,7 +57,8 @@ final class AddressPool {
         status.subnets().stream().mapToLong(Network.Subnet::standaloneCapacity).sum()
             - status.standaloneBlocks().stream().mapToLong(Cidr::size).sum();
     this.avoided = usage;
-    avoid(status.loadBalancers().stream().flatMap(it -> it.retained().stream()).distinct().toList());
+    avoid(
+        status.loadBalancers().stream().flatMap(it -> it.retained().stream()).distinct().toList());
   }
 
   /** Makes the pool allocate from the given blocks only if no other address is free. */
@@ -70,7 +71,10 @@ final class AddressPool {
     return lowestFree(usage).isPresent();
   }
 
-  /** Allocates the lowest free address that is not avoided, or else any. The pool must not be exhausted. */
+  /**
+   * Allocates the lowest free address that is not avoided, or else any. The pool must not be
+   * exhausted.
+   */
   Ipv4 allocate() {
     Ipv4 allocated = lowestFree(avoided).or(() -> lowestFree(usage)).orElseThrow();
     usage = usage.with(allocated);
@@ -102,7 +106,9 @@ final class AddressPool {
   }
 
   private Optional<Ipv4> lowestFree(NetworkUsage taken) {
-    return status.subnets().stream().flatMap(subnet -> lowestFree(taken, subnet).stream()).findFirst();
+    return status.subnets().stream()
+        .flatMap(subnet -> lowestFree(taken, subnet).stream())
+        .findFirst();
   }
 
   private static Optional<Ipv4> lowestFree(NetworkUsage taken, Network.Subnet subnet) {

@@ -49,7 +49,8 @@ public final class AllocationController
               before.meta().version() != after.meta().version();
           case Change.Updated(Node before, Node after) ->
               before.status().isAbsent() != after.status().isAbsent()
-                  || !NetworkCollector.attachments(before).equals(NetworkCollector.attachments(after));
+                  || !NetworkCollector.attachments(before)
+                      .equals(NetworkCollector.attachments(after));
           case Change.Deleted(Service _),
               Change.Created(Network _),
               Change.Updated(Network _, Network _),

@@ -62,6 +62,7 @@ final class RetainedAddresses {
     return ingress.subnets().stream()
         .map(Network.Subnet::range)
         .filter(range -> range.contains(address))
-        .map(range -> Cidr.containing(address, Math.min(Integer.SIZE, range.prefix() + BLOCK_BITS)));
+        .map(
+            range -> Cidr.containing(address, Math.min(Integer.SIZE, range.prefix() + BLOCK_BITS)));
   }
 }

@@ -102,7 +102,9 @@ public record Merge(Dialect dialect) {
   private static Tree inheritRestrictions(Tree route, Tree replaced) {
     Tree result = route;
     for (String key : List.of("basic_auth", "allow")) {
-      if (result instanceof Mapping keys && keys.get(key).isEmpty() && replaced.at(key).isPresent()) {
+      if (result instanceof Mapping keys
+          && keys.get(key).isEmpty()
+          && replaced.at(key).isPresent()) {
         result = keys.with(key, replaced.at(key));
       }
     }

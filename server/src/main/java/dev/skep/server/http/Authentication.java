@@ -1,10 +1,10 @@
 package dev.skep.server.http;
 
-import dev.skep.api.value.HostIp;
-import dev.skep.api.wire.rest.AuditRecord;
 import dev.skep.api.model.Access;
 import dev.skep.api.model.Token;
+import dev.skep.api.value.HostIp;
 import dev.skep.api.wire.codec.ApiCodec;
+import dev.skep.api.wire.rest.AuditRecord;
 import dev.skep.api.wire.rest.ErrorResponse;
 import dev.skep.server.cluster.pki.ClusterTls;
 import dev.skep.server.ops.Authorizer;

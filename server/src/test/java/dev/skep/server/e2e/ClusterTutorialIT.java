@@ -74,7 +74,9 @@ class ClusterTutorialIT {
     hosts.ann("skep stack rm shop").orThrow();
   }
 
-  /** Gives a user a login, an open session and a token, and checks that a runbook ends all three. */
+  /**
+   * Gives a user a login, an open session and a token, and checks that a runbook ends all three.
+   */
   private static void removeAccess(SshTestBed hosts, String user, String page, String variables)
       throws IOException {
     for (int number = 1; number <= SERVERS; number++) {
@@ -106,12 +108,12 @@ class ClusterTutorialIT {
 
   private static void replaceServerOfDatabase(SshTestBed hosts) throws IOException {
     String dead =
-        hosts
-            .ann("skep service ps visits_db -f desired-state=running --format '{{.Node}}'")
-            .text();
+        hosts.ann("skep service ps visits_db -f desired-state=running --format '{{.Node}}'").text();
     hosts.ann("skep backup run --wait nightly").orThrow();
     hosts.powerOff(Integer.parseInt(dead.substring("node-".length())));
-    hosts.ann("until skep status | grep -q 'visits_db.*VolumeUnavailable'; do sleep 2; done").orThrow();
+    hosts
+        .ann("until skep status | grep -q 'visits_db.*VolumeUnavailable'; do sleep 2; done")
+        .orThrow();
 
     run(hosts, "runbooks/server-died.md", "NEW=ann@node-4 DEAD=" + dead);
 

@@ -1,8 +1,8 @@
 package dev.skep.cli.command.dashboard;
 
-import dev.skep.api.wire.rest.AuditRecord;
 import dev.skep.api.value.AccessToken;
 import dev.skep.api.wire.json.JsonReader;
+import dev.skep.api.wire.rest.AuditRecord;
 import dev.skep.cli.client.DaemonAddress;
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.client.DaemonException;

@@ -35,8 +35,8 @@ import org.jspecify.annotations.Nullable;
  * CliException} or {@link DaemonException} on failure.
  *
  * <p>An unfinished {@link MaintenanceLabel} is also the lock. A command writes its label, and then
- * reads the labels of all nodes from the leader. If two commands start together, at least one
- * sees the other's label and stops.
+ * reads the labels of all nodes from the leader. If two commands start together, at least one sees
+ * the other's label and stops.
  *
  * @param operator identifies this process in the labels
  */

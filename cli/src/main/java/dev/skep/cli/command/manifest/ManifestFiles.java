@@ -299,7 +299,8 @@ public final class ManifestFiles {
   /** An override file sets a name to keep its settings away from the project's usual stack. */
   private static void requireNameOfOverride(
       List<Source> sources, Environment variables, String stack) {
-    for (Source override : sources.subList(Math.min(1, sources.size()), sources.size()).reversed()) {
+    for (Source override :
+        sources.subList(Math.min(1, sources.size()), sources.size()).reversed()) {
       Optional<String> declared = StackName.find(override, variables);
       if (declared.isPresent() && !declared.get().equals(stack)) {
         throw CliException.failed(

@@ -1,7 +1,6 @@
 package dev.skep.server.ops.status;
 
 import dev.skep.api.model.BackupSpec;
-import dev.skep.api.value.Kind;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.Service;
@@ -12,6 +11,7 @@ import dev.skep.api.model.Volume;
 import dev.skep.api.state.BackupTargets;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.VolumeUse;
+import dev.skep.api.value.Kind;
 import dev.skep.api.wire.rest.StatusView.Warning;
 import dev.skep.controllers.health.ClusterHealth;
 import java.util.List;

@@ -1,13 +1,11 @@
 package dev.skep.server.ops.status;
 
-import dev.skep.api.state.CertificateNames;
-import java.util.Objects;
-import dev.skep.api.model.Node;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.StandbySpec;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.BackupCoverage;
+import dev.skep.api.state.CertificateNames;
 import dev.skep.api.state.ClusterLimits;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.DivergedCopies;
@@ -24,6 +22,7 @@ import dev.skep.controllers.health.ClusterHealth;
 import dev.skep.controllers.health.StandbyHealth;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import java.util.stream.Stream;
 
 /** Finds the risks that {@code skep status} reports although they make nothing unhealthy. */

@@ -1,6 +1,5 @@
 package dev.skep.server.e2e.chaos;
 
-import java.util.stream.Collectors;
 import static dev.skep.server.e2e.chaos.ChaosCluster.await;
 import static dev.skep.server.e2e.chaos.ChaosCluster.sleep;
 import static dev.skep.server.e2e.chaos.ChaosCluster.write;
@@ -33,6 +32,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import tools.jackson.databind.JsonNode;
 
@@ -114,7 +114,9 @@ public final class Chaos {
     write(report.resolve("timeline.txt"), timeline);
     write(
         report.resolve("footprints.txt"),
-        history.all(Event.Footprint.class).stream().map(it -> it + "\n").collect(Collectors.joining()));
+        history.all(Event.Footprint.class).stream()
+            .map(it -> it + "\n")
+            .collect(Collectors.joining()));
     FootprintCheck.trends(history).forEach(System.out::println);
     if (!violations.isEmpty()) {
       System.out.println("\nTimeline:\n" + timeline + "\nViolations:");

@@ -1,6 +1,5 @@
 package dev.skep.server.e2e.chaos;
 
-import java.util.function.IntUnaryOperator;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.server.e2e.chaos.Check.Violation;
@@ -40,6 +39,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.IntUnaryOperator;
 import org.junit.jupiter.api.Test;
 
 /** Gives each check histories that it must accept, and histories that it must reject. */

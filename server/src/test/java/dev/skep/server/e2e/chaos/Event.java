@@ -222,7 +222,13 @@ sealed interface Event {
    * @param engine the size of the engine's directory without the volumes, in MiB
    */
   record Footprint(
-      Instant start, String node, long memory, long threads, long descriptors, long data, long engine)
+      Instant start,
+      String node,
+      long memory,
+      long threads,
+      long descriptors,
+      long data,
+      long engine)
       implements Event {}
 
   /** The processes and temporary data of transfers that a healthy cluster has not removed. */

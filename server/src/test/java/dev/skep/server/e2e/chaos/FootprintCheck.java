@@ -77,7 +77,8 @@ final class FootprintCheck implements Check {
     Instant from = samples.getFirst().start().plus(part.multipliedBy(index));
     return samples.stream()
         .filter(sample -> sample.node().equals(node))
-        .filter(sample -> !sample.start().isBefore(from) && sample.start().isBefore(from.plus(part)))
+        .filter(
+            sample -> !sample.start().isBefore(from) && sample.start().isBefore(from.plus(part)))
         .toList();
   }
 

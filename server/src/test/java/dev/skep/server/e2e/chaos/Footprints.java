@@ -40,7 +40,13 @@ final class Footprints implements AutoCloseable {
             + host.exec("sh", "-c", DISK, host.disk().toString()).stdout();
     long[] values = output.lines().mapToLong(Long::parseLong).toArray();
     return new Footprint(
-        start, host.name(), values[0] / 1024, values[1], values[2], values[3] / 1024, values[4] / 1024);
+        start,
+        host.name(),
+        values[0] / 1024,
+        values[1],
+        values[2],
+        values[3] / 1024,
+        values[4] / 1024);
   }
 
   @Override

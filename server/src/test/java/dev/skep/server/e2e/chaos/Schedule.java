@@ -20,7 +20,8 @@ final class Schedule {
   static final Duration ROUND = Duration.ofSeconds(50);
 
   /** The number of steps of each kind in a round. */
-  private record Mix(int faults, int actions, int transfers, int standbys, int routeFaults, int changes) {}
+  private record Mix(
+      int faults, int actions, int transfers, int standbys, int routeFaults, int changes) {}
 
   /** The first round has only faults and actions, because a single round must stay short. */
   private static final Mix FIRST_ROUND = new Mix(6, 4, 0, 0, 0, 0);

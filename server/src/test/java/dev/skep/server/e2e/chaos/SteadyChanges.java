@@ -13,8 +13,10 @@ final class SteadyChanges {
   static final List<Operation> ALL =
       List.of(
           Operation.of("switchover", SteadyChanges::switchOver, Resource.JOURNAL),
-          Operation.of("push", (workload, _, _) -> workload.pushes().pushAndRemove(), Resource.PUSHES),
-          Operation.of("crash", (workload, host, _) -> RouteFaults.kill(workload, host, Workload.WEB)),
+          Operation.of(
+              "push", (workload, _, _) -> workload.pushes().pushAndRemove(), Resource.PUSHES),
+          Operation.of(
+              "crash", (workload, host, _) -> RouteFaults.kill(workload, host, Workload.WEB)),
           Operation.of("debug", SteadyChanges::debug));
 
   private SteadyChanges() {}

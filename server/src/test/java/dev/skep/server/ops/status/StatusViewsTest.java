@@ -1,24 +1,23 @@
 package dev.skep.server.ops.status;
 
-import dev.skep.api.model.RouteCertificate;
-import dev.skep.api.model.Ingress;
-import java.util.function.UnaryOperator;
-import dev.skep.api.model.Volume;
-import dev.skep.api.model.Token;
-import dev.skep.api.model.TaskSpec;
-import dev.skep.api.model.StackExpiry;
-import dev.skep.api.model.Stack;
-import dev.skep.api.model.Secret;
-import dev.skep.api.model.ScheduledBackup;
-import dev.skep.api.model.Resource;
-import dev.skep.api.model.Metadata;
-import dev.skep.api.model.ContainerSpec.Mount;
-import dev.skep.api.model.BackupSpec;
-import dev.skep.api.model.Access;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.skep.api.model.Access;
+import dev.skep.api.model.BackupSpec;
+import dev.skep.api.model.ContainerSpec.Mount;
+import dev.skep.api.model.Ingress;
+import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.Resource;
+import dev.skep.api.model.RouteCertificate;
+import dev.skep.api.model.ScheduledBackup;
+import dev.skep.api.model.Secret;
 import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.Stack;
+import dev.skep.api.model.StackExpiry;
+import dev.skep.api.model.TaskSpec;
+import dev.skep.api.model.Token;
+import dev.skep.api.model.Volume;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
@@ -38,6 +37,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -262,7 +262,8 @@ class StatusViewsTest {
   void warnsAboutAFailedCertificateThatNoRouteUsesYet() {
     Ingress.Spec defaults = Ingress.Spec.DEFAULTS;
     var dns =
-        new Ingress.DnsChallenge("rfc2136", List.of("*.example.com"), Map.of(), Map.of(), List.of(), "lego");
+        new Ingress.DnsChallenge(
+            "rfc2136", List.of("*.example.com"), Map.of(), Map.of(), List.of(), "lego");
     var failure = new RouteCertificate.Failure("source", "DnsFailed", "bad key", 1, NOW);
     put(
         "ingress",
@@ -270,7 +271,8 @@ class StatusViewsTest {
         new RouteCertificate(named("dns:*.example.com"), null, null, failure));
 
     assertThat(warnings())
-        .containsExactly("CertificateFailed: cannot obtain a certificate for *.example.com: bad key");
+        .containsExactly(
+            "CertificateFailed: cannot obtain a certificate for *.example.com: bad key");
   }
 
   @Test
