@@ -247,7 +247,8 @@ final class ClusterDestroyCommand extends ClientCommand {
           .forEach(volume -> kept.put(List.of(volume, host.facts().hostname()), "-"));
     }
     for (VolumeView volume : cluster.volumes) {
-      volume.copies().forEach(copy -> kept.put(List.of(volume.name(), copy.node()), copy.status()));
+      // A standby copy has another name on its engine.
+      volume.copies().stream().filter(copy -> !copy.status().equals("standby")).forEach(copy -> kept.put(List.of(volume.name(), copy.node()), copy.status()));
     }
     TextTable table = TextTable.of("VOLUME", "NODE", "STATUS");
     kept.forEach((key, status) -> table.addRow(key.getFirst(), key.getLast(), status));

@@ -1,5 +1,7 @@
 package dev.skep.cli.command.install;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+import java.util.Base64;
 import dev.skep.api.wire.rest.ChangeReport;
 import dev.skep.api.wire.rest.NodeView;
 import dev.skep.api.wire.rest.ServiceView;
@@ -47,30 +49,17 @@ final class ClusterMaintainCommand extends ClientCommand {
   private boolean reboot;
 
   @Option(
-      names = "--allow-downtime",
-      description = "Stop the services that cannot leave a node until the node is back")
-  private boolean allowDowntime;
-
-  @Option(
       names = "--allow-quorum-loss",
       description = "Maintain the managers of a cluster that has fewer than three")
   private boolean allowQuorumLoss;
 
-  @Option(
-      names = "--ignore",
-      paramLabel = "NAME",
-      description = "Service, volume, backup or node that need not be healthy or idle (repeatable)")
-  private List<String> ignored = new ArrayList<>();
-
   @Option(names = "--repeat", description = "Also repeat the steps that a stopped run has finished")
   private boolean repeat;
-
-  @Option(names = "--take-over", description = "Continue a run that another computer has started")
-  private boolean takeOver;
 
   @Option(names = "--dry-run", description = "Only check the hosts and show the plan")
   private boolean dryRun;
 
+  @Mixin private MaintenanceOptions options = new MaintenanceOptions();
   @Mixin private TimeoutOption timeout = new TimeoutOption(DEFAULT_TIMEOUT);
 
   @Parameters(
@@ -91,13 +80,14 @@ final class ClusterMaintainCommand extends ClientCommand {
     }
     // Only administrators can read the key, so this checks the role before any login.
     daemon().get("/swarm/unlock-key");
+    MaintenanceAction action =
+        new MaintenanceAction(
+            command.strip(),
+            command.isBlank() ? Optional.empty() : Optional.of((_, host) -> runCommand(host)),
+            reboot,
+            repeat);
     NodeMaintenance maintenance =
-        new NodeMaintenance(
-            this,
-            new ProvisioningSteps(invocation(), timeout.waiter(invocation())),
-            new MaintenanceRules(allowDowntime, allowQuorumLoss, Set.copyOf(ignored)),
-            new MaintenanceAction(command.strip(), reboot, repeat),
-            computer() + ProcessHandle.current().pid());
+        options.create(this, timeout.waiter(invocation()), action, allowQuorumLoss);
     List<NodeView> selected = check(inventory.nodes(), maintenance);
     if (dryRun) {
       println(HostProblems.DRY_RUN_PASSED);
@@ -115,6 +105,14 @@ final class ClusterMaintainCommand extends ClientCommand {
     }
     println("The maintenance is complete.");
     return ok();
+  }
+
+  private void runCommand(RemoteHost host) {
+    host.report("running the command");
+    String encoded = Base64.getEncoder().encodeToString(command.getBytes(UTF_8));
+    host.run("run_command", encoded, String.valueOf(reboot))
+        .lines()
+        .forEach(line -> host.report("| " + line));
   }
 
   private Optional<NodeView> next(NodeMaintenance maintenance) {
@@ -146,6 +144,7 @@ final class ClusterMaintainCommand extends ClientCommand {
       for (NodeView node : MaintenanceRules.order(nodes)) {
         Optional<RemoteHost> host =
             hosts.all().stream().filter(it -> it.facts().isHostOf(node)).findFirst();
+        options.operatorProblem(node).ifPresent(it -> problems.add(node.hostname(), it));
         selectionProblem(node, host.isPresent()).ifPresent(it -> problems.add(node.hostname(), it));
         if (host.isPresent()) {
           selected.add(node);
@@ -170,19 +169,14 @@ final class ClusterMaintainCommand extends ClientCommand {
   private String describePlan(NodeView node, NodeMaintenance maintenance) {
     if (!remaining.containsKey(node.id())) {
       return "skipped, because an earlier run has finished it; to include it, add --repeat";
+    } else if (maintenance.hasReached(node, Stage.CHANGED)) {
+      return "will continue where an earlier run stopped";
     }
-    return maintenance.hasReached(node, Stage.CHANGED)
-        ? "will continue where an earlier run stopped"
-        : "will " + maintenance.action().describe();
+    return command.isBlank() ? "will reboot" : "will run the command" + (reboot ? " and reboot" : "");
   }
 
   private Optional<String> selectionProblem(NodeView node, boolean reached) {
-    Optional<MaintenanceLabel> label = MaintenanceLabel.unfinished(node);
-    if (label.isPresent() && !takeOver && !hasEnded(label.get().operator())) {
-      return Optional.of(
-          "%s is maintaining the node (last step at %s); if that command has ended, add --take-over"
-              .formatted(label.get().operator(), label.get().time()));
-    } else if (label.isPresent() && !reached) {
+    if (MaintenanceLabel.unfinished(node).isPresent() && !reached) {
       return Optional.of(
           ("its maintenance is unfinished, so it must be reachable and listed; to continue without it,"
                   + " run 'skep node update --label-rm %s %s', and list the other nodes")
@@ -199,11 +193,8 @@ final class ClusterMaintainCommand extends ClientCommand {
       NodeMaintenance maintenance,
       HostProblems problems) {
     MaintenanceRules rules = maintenance.rules();
-    // The remaining checks would fail only because a node is out of service. That node is first,
-    // and each later one is checked again at its turn.
-    boolean resumes = plan.stream().anyMatch(it -> MaintenanceLabel.unfinished(it).isPresent());
+    // A failed node is first, and each later one is checked again at its turn.
     boolean repairs = plan.stream().anyMatch(it -> UpgradeRules.unavailability(it).isPresent());
-    List<ChangeReport> previews = new ArrayList<>();
     for (NodeView node : plan) {
       Consumer<String> report = problem -> problems.add(node.hostname(), problem);
       rules.redundancyProblem(node, nodes).ifPresent(report);
@@ -214,69 +205,8 @@ final class ClusterMaintainCommand extends ClientCommand {
         report.accept(
             "the reboot would end this command; run it on another computer, or list only the other nodes");
       }
-      if (!resumes) {
-        previews.add(maintenance.previewDrain(node));
-        rules.drainProblem(node, previews.getLast()).ifPresent(report);
-      }
     }
-    if (!resumes) {
-      List<ServiceView> services = maintenance.services();
-      rules.degraded(services).forEach(problem -> problems.add("cluster", problem));
-      warnAboutSingleReplicas(services, previews);
-    }
+    maintenance.checkDrains(plan, problems);
   }
 
-  private void warnAboutSingleReplicas(List<ServiceView> services, List<ChangeReport> previews) {
-    Set<String> affected = new TreeSet<>();
-    previews.stream()
-        .flatMap(preview -> Optional.ofNullable(preview.tasks()).stream())
-        .flatMap(tasks -> tasks.changes().stream())
-        .forEach(change -> affected.add(change.service()));
-    List<String> names =
-        services.stream()
-            .filter(it -> affected.contains(it.name()) && it.mode().equals("replicated"))
-            .filter(it -> it.desired() == 1 && !startsFirst(it))
-            .map(ServiceView::name)
-            .toList();
-    if (!names.isEmpty()) {
-      invocation()
-          .printNotice(
-              "warning: these services are interrupted, because their only replica stops first: "
-                  + String.join(", ", names));
-    }
-  }
-
-  private boolean startsFirst(ServiceView service) {
-    return daemon()
-        .get(DaemonClient.servicePath(service.id()), ServiceView.Detail.class)
-        .swarm()
-        .at("Spec")
-        .at("UpdateConfig")
-        .at("Order")
-        .text()
-        .equals("start-first");
-  }
-
-  /** Returns whether an operator was a process on this computer, and has exited. */
-  private static boolean hasEnded(String operator) {
-    String prefix = computer();
-    if (!operator.startsWith(prefix) || !operator.substring(prefix.length()).matches("\\d{1,18}")) {
-      return false;
-    }
-    return ProcessHandle.of(Long.parseLong(operator.substring(prefix.length())))
-        .filter(process -> !process.equals(ProcessHandle.current()))
-        .isEmpty();
-  }
-
-  /** Returns {@code USER@HOST:}, without the characters that would break a label. */
-  private static String computer() {
-    String host;
-    try {
-      host = InetAddress.getLocalHost().getHostName();
-    } catch (UnknownHostException _) {
-      // Two computers without a name must not pass for the same one.
-      host = UUID.randomUUID().toString();
-    }
-    return (System.getProperty("user.name") + "@" + host).replaceAll("[^\\w.@-]", "_") + ":";
-  }
 }

@@ -27,7 +27,7 @@ import picocli.CommandLine.Parameters;
 /** Implements {@code skep cluster upgrade}. */
 @Command(
     name = "upgrade",
-    description = "Upgrade the nodes over SSH, one at a time, without restarting containers")
+    description = "Upgrade the nodes over SSH, one at a time, by default without restarting containers")
 final class ClusterUpgradeCommand extends ClientCommand {
   @Mixin private ReleaseOption release = new ReleaseOption();
 
@@ -35,6 +35,13 @@ final class ClusterUpgradeCommand extends ClientCommand {
       names = "--allow-downgrade",
       description = "Allow a release that is older than the installed one")
   private boolean allowDowngrade;
+
+  @Option(
+      names = "--drain",
+      description = "Drain each node first, so that no container waits for DNS while skepd restarts")
+  private boolean drain;
+
+  @Mixin private MaintenanceOptions drainOptions = new MaintenanceOptions();
 
   @Option(names = "--dry-run", description = "Only check the hosts and show the plan")
   private boolean dryRun;
@@ -51,12 +58,27 @@ final class ClusterUpgradeCommand extends ClientCommand {
 
   @Override
   public Integer call() {
+    if (!drain && drainOptions.isSet()) {
+      throw CliException.usage("--allow-downtime, --ignore and --take-over require --drain");
+    }
     ReleaseFiles files = release.read(invocation());
     // Only administrators can read the key, so this also checks the role.
     String unlockKey = daemon().get("/swarm/unlock-key", UnlockKeyView.class).key();
     List<NodeView> nodes = inventory.nodes();
     try (RemoteHosts hosts = new RemoteHosts(addresses(nodes, files.version()), invocation())) {
       Map<NodeView, RemoteHost> plan = plan(nodes, hosts, files.version());
+      MaintenanceAction action =
+          new MaintenanceAction(
+              "upgrade to " + files.version(),
+              Optional.of(
+                  (node, host) -> upgrade(node, host, files.archiveFor(host.facts()), unlockKey)),
+              false,
+              false);
+      NodeMaintenance maintenance =
+          drainOptions.create(this, timeout.waiter(invocation()), action, true);
+      if (drain) {
+        checkDrains(List.copyOf(plan.keySet()), maintenance, hosts.problems());
+      }
       check(plan, nodes, files, hosts.problems());
       plan.forEach((node, host) ->
           host.report(
@@ -72,13 +94,23 @@ final class ClusterUpgradeCommand extends ClientCommand {
         }
       });
       hosts.problems().requireNone("the release cannot be installed, and no node was changed");
+      if (drain) {
+        plan.keySet().forEach(maintenance::takeOver);
+      }
       plan.forEach((node, host) -> {
         inventory.update(context -> context.withAddress(node.hostname(), host.address()));
         hosts
             .problems()
             .attempt(
                 node.hostname(),
-                () -> upgrade(node, host, files.archiveFor(host.facts()), unlockKey));
+                () -> {
+                  if (drain) {
+                    maintenance.perform(node, host.address());
+                    maintenance.forget(node);
+                  } else {
+                    upgrade(node, host, files.archiveFor(host.facts()), unlockKey);
+                  }
+                });
         hosts
             .problems()
             .requireNone("the upgrade stopped, and the remaining nodes were not changed");
@@ -91,7 +123,7 @@ final class ClusterUpgradeCommand extends ClientCommand {
   private List<DaemonHost.Ssh> addresses(List<NodeView> nodes, String version) {
     if (selection.isEmpty()) {
       return nodes.stream()
-          .filter(node -> pending(node, version).isPresent())
+          .filter(node -> needsUpgrade(node, version))
           .map(inventory::sshAddress)
           .distinct()
           .toList();
@@ -110,14 +142,27 @@ final class ClusterUpgradeCommand extends ClientCommand {
                 .map(running -> "node " + node.hostname() + " runs skep " + running));
   }
 
+  /** A node that an earlier run has drained is not finished, even if it has the new version. */
+  private boolean needsUpgrade(NodeView node, String version) {
+    return pending(node, version).isPresent()
+        || (drain && MaintenanceLabel.unfinished(node).isPresent());
+  }
+
+  private void checkDrains(List<NodeView> plan, NodeMaintenance maintenance, HostProblems problems) {
+    for (NodeView node : plan) {
+      drainOptions.operatorProblem(node).ifPresent(it -> problems.add(node.hostname(), it));
+    }
+    maintenance.checkDrains(plan, problems);
+  }
+
   /** Returns the nodes to upgrade with their hosts, in order. */
-  private static Map<NodeView, RemoteHost> plan(
+  private Map<NodeView, RemoteHost> plan(
       List<NodeView> nodes, RemoteHosts hosts, String version) {
     hosts.requireNodes(nodes);
     Map<NodeView, RemoteHost> plan = new LinkedHashMap<>();
     for (NodeView node : UpgradeRules.order(nodes, version)) {
       hosts.all().stream()
-          .filter(host -> pending(node, version).isPresent() && host.facts().isHostOf(node))
+          .filter(host -> needsUpgrade(node, version) && host.facts().isHostOf(node))
           .findFirst()
           .ifPresent(host -> plan.put(node, host));
     }
@@ -143,7 +188,7 @@ final class ClusterUpgradeCommand extends ClientCommand {
     });
     if (selection.isEmpty()) {
       skipped.stream()
-          .filter(node -> pending(node, files.version()).isPresent())
+          .filter(node -> needsUpgrade(node, files.version()))
           .forEach(node -> problems.add(node.hostname(), NodeInventory.NOT_REACHED));
     }
     plan.keySet().stream()

@@ -1,28 +1,25 @@
 package dev.skep.cli.command.install;
 
 import dev.skep.api.Id;
+import java.util.Optional;
+import java.util.function.BiConsumer;
+import dev.skep.api.wire.rest.NodeView;
 
 /**
- * The work that {@code skep cluster maintain} performs on each host.
+ * The work to perform on each drained host.
  *
- * @param command the shell command to run as root, or empty for none
- * @param reboot whether to reboot the host after the command
+ * @param name identifies the change, so that a repeated run can recognize its own progress
+ * @param change changes the host of a node, or is empty if the host only reboots
+ * @param reboot whether to reboot the host after the change
  * @param repeat whether to disregard the progress of an earlier run
  */
-record MaintenanceAction(String command, boolean reboot, boolean repeat) {
+record MaintenanceAction(
+    String name, Optional<BiConsumer<NodeView, RemoteHost>> change, boolean reboot, boolean repeat) {
   private static final int DIGEST_LENGTH = 8;
 
-  /** Identifies the action without revealing the command, which can contain a secret. */
+  /** Identifies the action without revealing its name, which can be a command with a secret. */
   String digest() {
-    String id = Id.derive(new Id(0, 0), reboot + " " + command).toString();
+    String id = Id.derive(new Id(0, 0), reboot + " " + name).toString();
     return id.substring(id.length() - DIGEST_LENGTH);
-  }
-
-  /** Returns the steps as a phrase that follows "will". */
-  String describe() {
-    if (command.isEmpty()) {
-      return "reboot";
-    }
-    return reboot ? "run the command and reboot" : "run the command";
   }
 }

@@ -1,5 +1,8 @@
 package dev.skep.cli.command.install;
 
+import java.util.TreeSet;
+import java.util.Set;
+import java.util.ArrayList;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.skep.api.wire.json.RecordMapper;
@@ -31,7 +34,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The steps of {@code skep cluster maintain} for one node at a time. All methods throw {@link
+ * Drains a node, changes its host, and puts it back into service. All methods throw {@link
  * CliException} or {@link DaemonException} on failure.
  *
  * <p>An unfinished {@link MaintenanceLabel} is also the lock. A command writes its label, and then
@@ -57,8 +60,57 @@ record NodeMaintenance(
             .isPresent();
   }
 
-  /** Returns the predicted effect of draining a node. */
-  ChangeReport previewDrain(NodeView node) {
+  /**
+   * Records why the nodes cannot be drained. After a run has stopped, a check could fail only because
+   * its node is out of service, so each node is then checked only at its turn.
+   */
+  void checkDrains(List<NodeView> plan, HostProblems problems) {
+    if (plan.stream().anyMatch(node -> MaintenanceLabel.unfinished(node).isPresent())) {
+      return;
+    }
+    List<ChangeReport> previews = new ArrayList<>();
+    for (NodeView node : plan) {
+      previews.add(previewDrain(node));
+      rules.drainProblem(node, previews.getLast()).ifPresent(it -> problems.add(node.hostname(), it));
+    }
+    List<ServiceView> services = services();
+    rules.degraded(services).forEach(problem -> problems.add("cluster", problem));
+    warnAboutSingleReplicas(services, previews);
+  }
+
+  private void warnAboutSingleReplicas(List<ServiceView> services, List<ChangeReport> previews) {
+    Set<String> affected = new TreeSet<>();
+    previews.stream()
+        .flatMap(preview -> Optional.ofNullable(preview.tasks()).stream())
+        .flatMap(tasks -> tasks.changes().stream())
+        .forEach(change -> affected.add(change.service()));
+    List<String> names =
+        services.stream()
+            .filter(it -> affected.contains(it.name()) && it.mode().equals("replicated"))
+            .filter(it -> it.desired() == 1 && !startsFirst(it))
+            .map(ServiceView::name)
+            .toList();
+    if (!names.isEmpty()) {
+      command.invocation()
+          .printNotice(
+              "warning: these services are interrupted, because their only replica stops first: "
+                  + String.join(", ", names));
+    }
+  }
+
+  private boolean startsFirst(ServiceView service) {
+    return daemon()
+        .get(DaemonClient.servicePath(service.id()), ServiceView.Detail.class)
+        .swarm()
+        .at("Spec")
+        .at("UpdateConfig")
+        .at("Order")
+        .text()
+        .equals("start-first");
+  }
+
+
+  private ChangeReport previewDrain(NodeView node) {
     return steps.fetch(() -> patch(node, "?dryRun=true&force=true", "drain", Map.of()));
   }
 
@@ -107,11 +159,7 @@ record NodeMaintenance(
       if (!changed || needsReboot) {
         drain(node, label(changed ? Stage.CHANGED : Stage.STARTED, availability, boot));
         if (!changed) {
-          runCommand(node, host);
-          if (!action.command().isEmpty()) {
-            // The command may have restarted a manager that the next write needs.
-            unlock(host, unlockKey);
-          }
+          change(node, host, unlockKey);
           advance(node, null, label(Stage.CHANGED, availability, boot));
         }
       }
@@ -194,16 +242,12 @@ record NodeMaintenance(
     });
   }
 
-  private void runCommand(NodeView node, RemoteHost host) {
-    if (!action.command().isEmpty()) {
+  private void change(NodeView node, RemoteHost host, String unlockKey) {
+    if (action.change().isPresent()) {
       awaitSafeRestart(node);
-      host.report("running the command");
-      host.run(
-              "run_command",
-              Base64.getEncoder().encodeToString(action.command().getBytes(UTF_8)),
-              String.valueOf(action.reboot()))
-          .lines()
-          .forEach(line -> host.report("| " + line));
+      action.change().get().accept(node, host);
+      // The change may have restarted a manager that the next write needs.
+      unlock(host, unlockKey);
     }
   }
 
@@ -407,7 +451,7 @@ record NodeMaintenance(
     return new NodeInventory(command).nodes();
   }
 
-  List<ServiceView> services() {
+  private List<ServiceView> services() {
     return daemon().list("/services?fresh=true", ServiceView.class);
   }
 
