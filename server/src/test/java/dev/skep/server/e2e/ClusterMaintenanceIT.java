@@ -125,10 +125,12 @@ class ClusterMaintenanceIT {
     String before = hosts.root(1, containers);
 
     // The engine is also the resolver of its containers, so their lookups fail meanwhile.
-    underLoad("index.html", () -> {
-      hosts.root(1, "systemctl restart docker");
-      return run("skep wait node; skep wait service");
-    });
+    underLoad(
+        "index.html",
+        () -> {
+          hosts.root(1, "systemctl restart docker");
+          return run("skep wait node; skep wait service");
+        });
 
     assertThat(hosts.root(1, containers)).isEqualTo(before);
     assertThat(hosts.root(2, "docker info -f '{{.LiveRestoreEnabled}}'")).isEqualTo("false");
@@ -156,11 +158,13 @@ class ClusterMaintenanceIT {
     assertThat(failed.stdout()).contains("exited with code 7", "no mirror");
     assertThat(run("skep node ls --format '{{.Availability}}'")).containsOnlyOnce("Drain");
 
-    underLoad(ALL_PAGES, () ->
-        maintain(
-            "--run 'systemctl stop docker.socket docker containerd;"
-                + " cp -a --remove-destination /test/engine/. /usr/;"
-                + " systemctl daemon-reload; systemctl start docker'"));
+    underLoad(
+        ALL_PAGES,
+        () ->
+            maintain(
+                "--run 'systemctl stop docker.socket docker containerd;"
+                    + " cp -a --remove-destination /test/engine/. /usr/;"
+                    + " systemctl daemon-reload; systemctl start docker'"));
 
     assertThat(run("skep node ls --format '{{.Availability}} {{.EngineVersion}}'").lines())
         .allMatch(line -> line.startsWith("Active") && !line.contains("20.10"));
@@ -210,7 +214,8 @@ class ClusterMaintenanceIT {
   /** Checks that no request fails and no acknowledged row is lost, and returns the output. */
   private static String underLoad(String pages, Supplier<String> operation) {
     run("rm -f stop; : > responses; : > rows; : > progress");
-    CompletableFuture<ExecResult> load = CompletableFuture.supplyAsync(() -> hosts.ann("pages='" + pages + "'\n" + LOAD));
+    CompletableFuture<ExecResult> load =
+        CompletableFuture.supplyAsync(() -> hosts.ann("pages='" + pages + "'\n" + LOAD));
     String output;
     try {
       run("until [ -s responses ] && [ -s rows ]; do sleep 0.1; done");

@@ -248,7 +248,9 @@ final class ClusterDestroyCommand extends ClientCommand {
     }
     for (VolumeView volume : cluster.volumes) {
       // A standby copy has another name on its engine.
-      volume.copies().stream().filter(copy -> !copy.status().equals("standby")).forEach(copy -> kept.put(List.of(volume.name(), copy.node()), copy.status()));
+      volume.copies().stream()
+          .filter(copy -> !copy.status().equals("standby"))
+          .forEach(copy -> kept.put(List.of(volume.name(), copy.node()), copy.status()));
     }
     TextTable table = TextTable.of("VOLUME", "NODE", "STATUS");
     kept.forEach((key, status) -> table.addRow(key.getFirst(), key.getLast(), status));

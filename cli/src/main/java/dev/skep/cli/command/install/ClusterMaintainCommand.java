@@ -1,27 +1,20 @@
 package dev.skep.cli.command.install;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
-import java.util.Base64;
-import dev.skep.api.wire.rest.ChangeReport;
+
 import dev.skep.api.wire.rest.NodeView;
-import dev.skep.api.wire.rest.ServiceView;
-import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.client.DaemonHost;
 import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ClientCommand;
 import dev.skep.cli.command.base.TimeoutOption;
 import dev.skep.cli.command.install.MaintenanceLabel.Stage;
-import java.net.InetAddress;
-import java.net.UnknownHostException;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
-import java.util.TreeSet;
-import java.util.UUID;
 import java.util.function.Consumer;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -172,7 +165,9 @@ final class ClusterMaintainCommand extends ClientCommand {
     } else if (maintenance.hasReached(node, Stage.CHANGED)) {
       return "will continue where an earlier run stopped";
     }
-    return command.isBlank() ? "will reboot" : "will run the command" + (reboot ? " and reboot" : "");
+    return command.isBlank()
+        ? "will reboot"
+        : "will run the command" + (reboot ? " and reboot" : "");
   }
 
   private Optional<String> selectionProblem(NodeView node, boolean reached) {
@@ -208,5 +203,4 @@ final class ClusterMaintainCommand extends ClientCommand {
     }
     maintenance.checkDrains(plan, problems);
   }
-
 }

@@ -27,7 +27,8 @@ import picocli.CommandLine.Parameters;
 /** Implements {@code skep cluster upgrade}. */
 @Command(
     name = "upgrade",
-    description = "Upgrade the nodes over SSH, one at a time, by default without restarting containers")
+    description =
+        "Upgrade the nodes over SSH, one at a time, by default without restarting containers")
 final class ClusterUpgradeCommand extends ClientCommand {
   @Mixin private ReleaseOption release = new ReleaseOption();
 
@@ -38,7 +39,8 @@ final class ClusterUpgradeCommand extends ClientCommand {
 
   @Option(
       names = "--drain",
-      description = "Drain each node first, so that no container waits for DNS while skepd restarts")
+      description =
+          "Drain each node first, so that no container waits for DNS while skepd restarts")
   private boolean drain;
 
   @Mixin private MaintenanceOptions drainOptions = new MaintenanceOptions();
@@ -148,7 +150,8 @@ final class ClusterUpgradeCommand extends ClientCommand {
         || (drain && MaintenanceLabel.unfinished(node).isPresent());
   }
 
-  private void checkDrains(List<NodeView> plan, NodeMaintenance maintenance, HostProblems problems) {
+  private void checkDrains(
+      List<NodeView> plan, NodeMaintenance maintenance, HostProblems problems) {
     for (NodeView node : plan) {
       drainOptions.operatorProblem(node).ifPresent(it -> problems.add(node.hostname(), it));
     }
@@ -156,8 +159,7 @@ final class ClusterUpgradeCommand extends ClientCommand {
   }
 
   /** Returns the nodes to upgrade with their hosts, in order. */
-  private Map<NodeView, RemoteHost> plan(
-      List<NodeView> nodes, RemoteHosts hosts, String version) {
+  private Map<NodeView, RemoteHost> plan(List<NodeView> nodes, RemoteHosts hosts, String version) {
     hosts.requireNodes(nodes);
     Map<NodeView, RemoteHost> plan = new LinkedHashMap<>();
     for (NodeView node : UpgradeRules.order(nodes, version)) {

@@ -1,9 +1,9 @@
 package dev.skep.cli.command.install;
 
 import dev.skep.api.Id;
+import dev.skep.api.wire.rest.NodeView;
 import java.util.Optional;
 import java.util.function.BiConsumer;
-import dev.skep.api.wire.rest.NodeView;
 
 /**
  * The work to perform on each drained host.
@@ -14,7 +14,10 @@ import dev.skep.api.wire.rest.NodeView;
  * @param repeat whether to disregard the progress of an earlier run
  */
 record MaintenanceAction(
-    String name, Optional<BiConsumer<NodeView, RemoteHost>> change, boolean reboot, boolean repeat) {
+    String name,
+    Optional<BiConsumer<NodeView, RemoteHost>> change,
+    boolean reboot,
+    boolean repeat) {
   private static final int DIGEST_LENGTH = 8;
 
   /** Identifies the action without revealing its name, which can be a command with a secret. */

@@ -1,10 +1,5 @@
 package dev.skep.cli.command.install;
 
-import java.util.TreeSet;
-import java.util.Set;
-import java.util.ArrayList;
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import dev.skep.api.wire.json.RecordMapper;
 import dev.skep.api.wire.rest.BackupView;
 import dev.skep.api.wire.rest.ChangeReport;
@@ -27,10 +22,12 @@ import dev.skep.cli.progress.WaitCheck;
 import dev.skep.cli.progress.WaitStatus;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.Base64;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,8 +35,8 @@ import org.jspecify.annotations.Nullable;
  * CliException} or {@link DaemonException} on failure.
  *
  * <p>An unfinished {@link MaintenanceLabel} is also the lock. A command writes its label, and then
- * reads the labels of all nodes from the leader. If two commands start together, at least one
- * sees the other's label and stops.
+ * reads the labels of all nodes from the leader. If two commands start together, at least one sees
+ * the other's label and stops.
  *
  * @param operator identifies this process in the labels
  */
@@ -61,8 +58,8 @@ record NodeMaintenance(
   }
 
   /**
-   * Records why the nodes cannot be drained. After a run has stopped, a check could fail only because
-   * its node is out of service, so each node is then checked only at its turn.
+   * Records why the nodes cannot be drained. After a run has stopped, a check could fail only
+   * because its node is out of service, so each node is then checked only at its turn.
    */
   void checkDrains(List<NodeView> plan, HostProblems problems) {
     if (plan.stream().anyMatch(node -> MaintenanceLabel.unfinished(node).isPresent())) {
@@ -71,7 +68,9 @@ record NodeMaintenance(
     List<ChangeReport> previews = new ArrayList<>();
     for (NodeView node : plan) {
       previews.add(previewDrain(node));
-      rules.drainProblem(node, previews.getLast()).ifPresent(it -> problems.add(node.hostname(), it));
+      rules
+          .drainProblem(node, previews.getLast())
+          .ifPresent(it -> problems.add(node.hostname(), it));
     }
     List<ServiceView> services = services();
     rules.degraded(services).forEach(problem -> problems.add("cluster", problem));
@@ -91,7 +90,8 @@ record NodeMaintenance(
             .map(ServiceView::name)
             .toList();
     if (!names.isEmpty()) {
-      command.invocation()
+      command
+          .invocation()
           .printNotice(
               "warning: these services are interrupted, because their only replica stops first: "
                   + String.join(", ", names));
@@ -108,7 +108,6 @@ record NodeMaintenance(
         .text()
         .equals("start-first");
   }
-
 
   private ChangeReport previewDrain(NodeView node) {
     return steps.fetch(() -> patch(node, "?dryRun=true&force=true", "drain", Map.of()));
