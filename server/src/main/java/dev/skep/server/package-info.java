@@ -3,6 +3,7 @@
  *
  * <ol>
  *   <li>{@code daemon}: settings and wiring.
+ *   <li>{@code gateway}: the HTTPS port of the dashboard, with its sessions.
  *   <li>{@code rest}, {@code dockerapi}, {@code dashboard}, {@code prometheus}: independent
  *       adapters that parse a request, call an operation and render the result.
  *   <li>{@code http}: the local listener, authentication and event streams.

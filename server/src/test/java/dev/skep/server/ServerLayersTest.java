@@ -37,6 +37,7 @@ class ServerLayersTest {
   private static final List<List<String>> LAYERS =
       List.of(
           List.of("daemon"),
+          List.of("gateway"),
           ADAPTERS,
           List.of("http"),
           List.of("ops"),

@@ -44,7 +44,7 @@ class CertificateSimulationTest implements FeatureSimulation {
   void routedHostsGetAndKeepValidCertificatesDespiteFaults() {
     checkSeeds(
         0,
-        6,
+        10,
         "renewed",
         "new source",
         "continued",

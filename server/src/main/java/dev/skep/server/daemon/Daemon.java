@@ -19,7 +19,7 @@ import dev.skep.server.cluster.membership.lifecycle.NodeDaemon;
 import dev.skep.server.cluster.membership.manager.HandshakeLimitingTransport;
 import dev.skep.server.cluster.tunnel.NodeTunnels;
 import dev.skep.server.dashboard.DashboardFiles;
-import dev.skep.server.dashboard.DashboardServer;
+import dev.skep.server.gateway.DashboardServer;
 import dev.skep.server.dockerapi.DockerApi;
 import dev.skep.server.engineproxy.EngineAddress;
 import dev.skep.server.engineproxy.NodeSockets;

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 /** Serves the dashboard page at {@code /} and its assets under {@code /dashboard}. */
 public final class DashboardFiles {
   /** Matches the path of an asset, whose name is the group {@code file}. */
-  static final Pattern ASSET_PATH = Pattern.compile("/dashboard/(?<file>[a-z-]+\\.(css|js|svg))");
+  public static final Pattern ASSET_PATH = Pattern.compile("/dashboard/(?<file>[a-z-]+\\.(css|js|svg))");
 
   /** Resource path of the upstream standalone bundle of Preact and htm. */
   private static final String PREACT_BUNDLE =
@@ -58,7 +58,7 @@ public final class DashboardFiles {
   }
 
   /** Responds with a file, or with status 404. */
-  void send(HttpServerRequest request, String name) {
+  public void send(HttpServerRequest request, String name) {
     HttpServerResponse response = request.response();
     @Nullable Asset file = files.computeIfAbsent(name, DashboardFiles::read);
     if (file == null) {

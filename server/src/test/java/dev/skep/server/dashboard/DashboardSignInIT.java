@@ -1,5 +1,6 @@
 package dev.skep.server.dashboard;
 
+import dev.skep.server.gateway.DashboardServer;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.model.Access;

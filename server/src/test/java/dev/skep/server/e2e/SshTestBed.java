@@ -133,7 +133,7 @@ final class SshTestBed implements AutoCloseable {
   /** Stops a host without a shutdown. */
   void powerOff(int number) {
     Host host = bed.host(number);
-    // This kills the container's processes at once, and removes its cgroups.
+    // This kills the container's processes immediately, and removes its cgroups.
     host.process(CONTAINER).orElseThrow().terminate();
     Wait.until(TIMEOUT, () -> host.process(CONTAINER).filter(HostProcess::isAlive).isEmpty());
     host.killHard();

@@ -1,4 +1,4 @@
-package dev.skep.server.dashboard;
+package dev.skep.server.gateway;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

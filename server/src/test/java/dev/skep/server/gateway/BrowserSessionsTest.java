@@ -1,9 +1,9 @@
-package dev.skep.server.dashboard;
+package dev.skep.server.gateway;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.value.AccessToken;
-import dev.skep.server.dashboard.BrowserSessions.Session;
+import dev.skep.server.gateway.BrowserSessions.Session;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.netty.handler.flow.FlowControlHandler;
 import java.security.SecureRandom;

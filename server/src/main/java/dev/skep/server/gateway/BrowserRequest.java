@@ -1,4 +1,4 @@
-package dev.skep.server.dashboard;
+package dev.skep.server.gateway;
 
 import io.vertx.core.MultiMap;
 import java.util.List;

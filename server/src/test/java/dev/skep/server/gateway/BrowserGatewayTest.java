@@ -1,4 +1,4 @@
-package dev.skep.server.dashboard;
+package dev.skep.server.gateway;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -10,7 +10,7 @@ import dev.skep.api.state.Transaction;
 import dev.skep.api.value.AccessToken;
 import dev.skep.server.RawHttp;
 import dev.skep.server.cluster.membership.InitRequest;
-import dev.skep.server.dashboard.BrowserSessions.Session;
+import dev.skep.server.gateway.BrowserSessions.Session;
 import dev.skep.server.http.TokenAuthenticator;
 import dev.skep.server.rest.InMemoryManager;
 import dev.skep.store.atomix.transport.RejectionLogger;

@@ -1,5 +1,6 @@
-package dev.skep.server.dashboard;
+package dev.skep.server.gateway;
 
+import dev.skep.server.dashboard.DashboardFiles;
 import dev.skep.api.value.AccessToken;
 import dev.skep.api.wire.codec.ApiCodec;
 import dev.skep.api.wire.rest.AuditRecord;
@@ -9,7 +10,7 @@ import dev.skep.server.audit.AuditRules;
 import dev.skep.server.cluster.pki.UserCredential;
 import dev.skep.server.cluster.pki.UserRequests;
 import dev.skep.server.cluster.tunnel.ConnectionGuard;
-import dev.skep.server.dashboard.BrowserSessions.Session;
+import dev.skep.server.gateway.BrowserSessions.Session;
 import dev.skep.server.http.Authentication;
 import dev.skep.server.http.HttpExchanges;
 import dev.skep.server.http.TokenAuthenticator;

@@ -1,4 +1,4 @@
-package dev.skep.server.dashboard;
+package dev.skep.server.gateway;
 
 import dev.skep.api.Id;
 import dev.skep.api.value.AccessToken;

@@ -1,4 +1,4 @@
-package dev.skep.server.dashboard;
+package dev.skep.server.gateway;
 
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.DashboardSpec;
