@@ -50,8 +50,7 @@ class AttachableNetworksTest {
     return Objects.requireNonNull(fixture.state().network(Samples.id("net")).orElseThrow().status())
         .loadBalancers()
         .stream()
-        .map(LoadBalancer::toString)
-        .map(text -> text.replaceAll(".*address=([0-9.]+), standaloneBlock=(.*)]", "$1 $2"))
+        .map(balancer -> balancer.address() + " " + balancer.standaloneBlock())
         .sorted()
         .toList();
   }

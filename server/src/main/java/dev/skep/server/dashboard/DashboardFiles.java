@@ -18,7 +18,8 @@ import org.jspecify.annotations.Nullable;
 /** Serves the dashboard page at {@code /} and its assets under {@code /dashboard}. */
 public final class DashboardFiles {
   /** Matches the path of an asset, whose name is the group {@code file}. */
-  public static final Pattern ASSET_PATH = Pattern.compile("/dashboard/(?<file>[a-z-]+\\.(css|js|svg))");
+  public static final Pattern ASSET_PATH =
+      Pattern.compile("/dashboard/(?<file>[a-z-]+\\.(css|js|svg))");
 
   /** Resource path of the upstream standalone bundle of Preact and htm. */
   private static final String PREACT_BUNDLE =

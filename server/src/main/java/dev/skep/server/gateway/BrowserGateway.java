@@ -1,6 +1,5 @@
 package dev.skep.server.gateway;
 
-import dev.skep.server.dashboard.DashboardFiles;
 import dev.skep.api.value.AccessToken;
 import dev.skep.api.wire.codec.ApiCodec;
 import dev.skep.api.wire.rest.AuditRecord;
@@ -10,6 +9,7 @@ import dev.skep.server.audit.AuditRules;
 import dev.skep.server.cluster.pki.UserCredential;
 import dev.skep.server.cluster.pki.UserRequests;
 import dev.skep.server.cluster.tunnel.ConnectionGuard;
+import dev.skep.server.dashboard.DashboardFiles;
 import dev.skep.server.gateway.BrowserSessions.Session;
 import dev.skep.server.http.Authentication;
 import dev.skep.server.http.HttpExchanges;

@@ -1,6 +1,5 @@
 package dev.skep.server.dashboard;
 
-import dev.skep.server.gateway.DashboardServer;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.Id;
@@ -20,6 +19,7 @@ import dev.skep.server.InProcessCli;
 import dev.skep.server.cluster.dispatcher.HostPort;
 import dev.skep.server.cluster.membership.InitRequest;
 import dev.skep.server.engineproxy.EngineAddress;
+import dev.skep.server.gateway.DashboardServer;
 import dev.skep.server.http.TokenAuthenticator;
 import dev.skep.server.http.UnixListener;
 import dev.skep.server.leader.backup.BackupTask;

@@ -1,6 +1,5 @@
 package dev.skep.server.dashboard;
 
-import dev.skep.server.gateway.DashboardServer;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.model.Access;
@@ -11,6 +10,7 @@ import dev.skep.api.state.Mutation;
 import dev.skep.api.value.TaskState;
 import dev.skep.server.cluster.dispatcher.HostPort;
 import dev.skep.server.cluster.membership.enrollment.MemberAddresses;
+import dev.skep.server.gateway.DashboardServer;
 import dev.skep.testbed.process.Prerequisites;
 import java.io.IOException;
 import java.nio.file.Path;
