@@ -35,8 +35,7 @@ final class ProxyRenderer {
   /**
    * The built-in HTTP client is never used. Without verification, it does not load the system's CA
    * certificates, which takes most of the time of a reload. The single retry keeps a request that
-   * crashes its task from crashing all tasks. The default memory cache of a thread holds too few of
-   * these large buffers, so that each request would allocate some.
+   * crashes its task from crashing all tasks.
    */
   private static final String GLOBAL =
       """
@@ -50,7 +49,6 @@ final class ProxyRenderer {
         tune.bufsize 37888
         tune.maxrewrite 4096
         tune.http.maxhdr 500
-        tune.memory.hot-size 2097152
         httpclient.ssl.verify none
         ssl-default-bind-options ssl-min-ver TLSv1.2
         ssl-load-extra-files none
