@@ -117,6 +117,8 @@ class ClusterTutorialIT {
 
     run(hosts, "runbooks/server-died.md", "NEW=ann@node-4 DEAD=" + dead);
 
-    assertThat(hosts.ann("curl -fsS node-4:8080").text()).isEqualTo("Visit 5");
+    // The tutorial made four visits. PostgreSQL skips numbers of a sequence after a recovery.
+    String visit = hosts.ann("curl -fsS node-4:8080").text();
+    assertThat(Integer.parseInt(visit.substring("Visit ".length()))).isGreaterThan(4);
   }
 }
