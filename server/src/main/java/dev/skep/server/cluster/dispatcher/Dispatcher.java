@@ -251,8 +251,8 @@ public final class Dispatcher implements AutoCloseable {
       case Change.Deleted(Task task) -> mark(task.node(), task);
       case Change.Updated(Task before, Task after) -> {
         if (AssignmentView.changesAssignment(before, after)) {
-          mark(before.node(), after);
-          mark(after.node(), after);
+          // If a node were marked twice, an update between the two marks would be sent twice.
+          Stream.of(before.node(), after.node()).distinct().forEach(node -> mark(node, after));
         }
       }
       case Change.Updated(Service before, Service after)
