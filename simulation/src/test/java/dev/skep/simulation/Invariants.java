@@ -37,6 +37,7 @@ final class Invariants {
             new JobInvariant(),
             new InterruptionInvariant(),
             new AllocationInvariant(),
+            new RetainedAddressInvariant(),
             new SingletonInvariant(eventQueue),
             new RollingUpdateInvariant(),
             new UpdateAvailabilityInvariant(),

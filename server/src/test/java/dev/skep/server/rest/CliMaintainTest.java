@@ -106,6 +106,27 @@ class CliMaintainTest {
   }
 
   @Test
+  void upgradeDrainsEachNodeAndContinuesAfterAFailedInstallation() throws IOException {
+    String emptyChecksum = "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855";
+    Files.createFile(directory.resolve("skep_0.1.1_amd64.deb"));
+    Files.writeString(directory.resolve("SHA256SUMS"), emptyChecksum + "  skep_0.1.1_amd64.deb\n");
+    String upgrade = "cluster upgrade --drain --timeout 1m";
+    Files.createFile(hosts.file("node-3", "fails-to-install"));
+
+    assertThat(hosts.run(1, upgrade)).containsSubsequence("node-3: draining", "node-3: installing");
+    assertThat(node("node-3").availability()).isEqualTo(Availability.DRAIN);
+    assertThat(cli.manager().store().state().tasksOnNode(node("node-3").id()))
+        .noneMatch(Task::shouldRun);
+
+    Files.delete(hosts.file("node-3", "fails-to-install"));
+    hosts.run(0, upgrade);
+
+    assertThat(hosts.changes())
+        .containsExactly("node-1 install", "node-2 install", "node-3 install");
+    assertInService();
+  }
+
+  @Test
   void hostThatReturnsLateIsNotRebootedAgain() throws IOException {
     Files.createFile(hosts.file("node-2", "fails-to-boot"));
     assertThat(hosts.run(3, REBOOT)).contains("has not come back", "No route to host");

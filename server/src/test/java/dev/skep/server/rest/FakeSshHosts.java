@@ -1,5 +1,6 @@
 package dev.skep.server.rest;
 
+import java.io.UncheckedIOException;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -80,6 +81,19 @@ final class FakeSshHosts {
     now.updateAndGet(time -> time.plus(duration));
   }
 
+  private void reportInstalledVersion(Node node) {
+    Path file = file(node.meta().name(), "version");
+    if (Files.exists(file)) {
+      try {
+        String version = Files.readString(file).strip();
+        manager.changeSession(
+            node.id(), it -> it.withDescription(it.description().withSkepVersion(version)));
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+    }
+  }
+
   /** Runs a command line that has no quoted words, and returns all its output. */
   String run(int exitCode, String line, String... moreArguments) {
     return runWithInput("", exitCode, line, moreArguments);
@@ -100,6 +114,7 @@ final class FakeSshHosts {
             _ -> {
               skipTime(POLL_TIME);
               manager.skipTime(POLL_TIME);
+              manager.store().state().nodes().forEach(this::reportInstalledVersion);
             },
             _ -> () -> {});
     String[] arguments =
