@@ -28,6 +28,7 @@ import dev.skep.manifests.normalize.CanonicalForm;
 import dev.skep.manifests.normalize.InlineFiles;
 import dev.skep.manifests.normalize.ProjectMounts;
 import dev.skep.manifests.normalize.RequiredInputs;
+import dev.skep.manifests.support.FeatureCheck;
 import dev.skep.manifests.support.SupportCheck;
 import dev.skep.manifests.tree.Dialect;
 import dev.skep.manifests.tree.Fields;
@@ -57,7 +58,7 @@ public final class ManifestReader {
   private final InputRecorder recorder;
   private final InlineFiles files;
   private final Dialect dialect;
-  private final Problems problems = new Problems();
+  private final Problems problems;
 
   private ManifestReader(
       List<? extends InputFile> parts,
@@ -66,6 +67,7 @@ public final class ManifestReader {
       ReadOptions options) {
     this.parts = List.copyOf(parts);
     this.options = options;
+    problems = new Problems(options.features() == FeatureCheck.ENABLED);
     recorder = new InputRecorder(environment, files);
     this.files = new InlineFiles(recorder);
     dialect = options.dialect();

@@ -72,13 +72,13 @@ final class ServicePorts {
       if (published > MAX_PORTS) {
         throw new InvalidValueException("a stack can publish at most " + MAX_PORTS + " ports");
       }
-      boolean ignoresAddress = !dialect.followsDockerCompose();
+      boolean ignoresAddress = dialect.decodesLikeDockerCli();
       if (ignoresAddress && !HostIp.canonical(spec.address()).isEmpty()) {
-        problems.warning(
+        problems.errorIfDeployed(
             scalar.position(),
-            ("host address %s is ignored, as in docker stack; the port is published on all addresses"
-                    + " of each node, so use 'skep apply' without --strict to keep a"
-                    + " port on a loopback address")
+            ("strict mode ignores host address %s, as docker stack does, so the port would be open"
+                    + " to other hosts; remove the address, or omit --strict to keep a port on a"
+                    + " loopback address")
                 .formatted(spec.address()));
       }
       Scalar address = Scalar.text(scalar.position(), ignoresAddress ? HostIp.ALL : spec.address());

@@ -23,7 +23,22 @@ public final class Problems {
   private final List<Problem> collected = new ArrayList<>();
   private final Set<Position> errorPositions = new HashSet<>();
   private final Set<String> reportedWarnings = new HashSet<>();
+  private final boolean deploys;
   private boolean overflowed = false;
+
+  /** Creates a collector for files that are not being deployed. */
+  public Problems() {
+    this(false);
+  }
+
+  /**
+   * Creates a collector.
+   *
+   * @param deploys whether the files must be suitable for a deployment
+   */
+  public Problems(boolean deploys) {
+    this.deploys = deploys;
+  }
 
   /** Adds an error, which causes the manifest to be rejected. */
   public void error(Position at, String message) {
@@ -35,6 +50,15 @@ public final class Problems {
   /** Adds a warning: the manifest is valid, but it may not do what the user intends. */
   public void warning(Position at, String message) {
     addWarning(new Problem(Severity.WARNING, at.file(), at.line(), at.column(), message));
+  }
+
+  /** Adds an error if the files must be suitable for a deployment, and otherwise a warning. */
+  public void errorIfDeployed(Position at, String message) {
+    if (deploys) {
+      error(at, message);
+    } else {
+      warning(at, message);
+    }
   }
 
   /** Adds a warning that becomes an error when images are built. */

@@ -59,8 +59,8 @@ import java.util.stream.Stream;
  * the client's validation.
  *
  * @param comparesFiles whether to warn if a stack was last applied from other files
- * @param followsSwarm whether the files are read as {@code docker stack} reads them, which ignores
- *     the address of a port
+ * @param followsSwarm whether the files were written for {@code docker stack}, where a port cannot
+ *     have an address
  */
 record ApplyOperation(
     ChangeRequest change,
@@ -292,7 +292,7 @@ record ApplyOperation(
     AdmittedRequest admitted = ApplySetAdmission.apply(state, request, desired, contents, options);
     if (followsSwarm) {
       return OpenedPortWarnings.addTo(
-          state, admitted, "write the address in the file, and run 'skep apply' without --strict");
+          state, admitted, "write the address in the file, and do not use --strict");
     }
     return comparesFiles
         ? FileListWarnings.addTo(state, admitted, options.set().isPresent())

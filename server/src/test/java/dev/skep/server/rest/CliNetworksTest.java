@@ -242,14 +242,14 @@ class CliNetworksTest {
 
   @Test
   void swarmModesOpenALoopbackPortOnlyWithForce() throws IOException {
-    String file = writeService("a.yml", "ports: ['127.0.0.1:81:80']");
-    String renumbered = writeService("b.yml", "ports: ['127.0.0.1:82:80']");
-    cli.write("renamed.yml", "services: {pg: {image: db:1, ports: ['127.0.0.1:81:80']}}");
-    cli.runOk("apply", "-f", file, "--stack", "s");
+    String file = writeService("a.yml", "ports: ['81:80']");
+    String renumbered = writeService("b.yml", "ports: ['82:80']");
+    cli.write("renamed.yml", "services: {pg: {image: db:1, ports: ['81:80']}}");
+    cli.runOk("apply", "-f", writeService("c.yml", "ports: ['127.0.0.1:81:80']"), "--stack", "s");
 
     for (String other : List.of(file, renumbered, "renamed.yml")) {
       assertThat(error("stack", "deploy", "--prune", "-c", other, "s"))
-          .contains("published only on 127.0.0.1", "'skep apply' without --strict", "--force");
+          .contains("published only on 127.0.0.1", "write the address in the file", "--force");
     }
     assertThat(error("apply", "--strict", "-f", file, "--stack", "s")).contains("--force");
     assertThat(cli.skep("service", "ls").out()).doesNotContain("*:");
@@ -302,11 +302,21 @@ class CliNetworksTest {
   }
 
   @Test
-  void stackDeployIgnoresTheAddressWithAWarningAsSwarmDoes() throws IOException {
-    String file = writeService("swarm.yml", "ports: ['127.0.0.1:80:80']");
+  void stackDeployKeepsALoopbackAddressAndRejectsOthers() throws IOException {
+    cli.runOk("stack", "deploy", "-c", writeService("a.yml", "ports: ['127.0.0.1:80:80']"), "s");
+    String other = writeService("b.yml", "ports: ['192.168.1.5:81:80']");
 
-    assertThat(cli.skep("stack", "deploy", "-c", file, "s").err())
-        .contains("host address 127.0.0.1 is ignored");
-    assertThat(cli.skep("service", "ls").out()).contains("*:80->80/tcp");
+    assertThat(error("stack", "deploy", "-c", other, "t")).contains("only on '192.168.1.5'");
+    assertThat(cli.skep("service", "ls").out()).contains("127.0.0.1:80->80").doesNotContain("*:");
+  }
+
+  @Test
+  void strictModeValidatesAHostAddressButDoesNotDeployIt() throws IOException {
+    String file = writeService("a.yml", "ports: ['127.0.0.1:80:80']");
+
+    assertThat(cli.skep("validate", "--strict", "-f", file, "--stack", "s").code()).isZero();
+    assertThat(error("apply", "--strict", "-f", file, "--stack", "s"))
+        .contains("a.yml:4:", "host address 127.0.0.1", "omit --strict");
+    assertThat(state().services()).isEmpty();
   }
 }
