@@ -33,7 +33,8 @@ final class FieldNameNormalizer {
           Nameservers NanoCPUs \
           Networks NoCopy NoNewPrivileges NodeCertExpiry NonRecursive OS OomScoreAdj OpenStdin \
           Options Orchestration Order Parallelism Pids Placement Platforms Ports Preferences \
-          Privileges Profile Propagation Protocol PreserveClientIP PublishMode PublishedPort Raft ReadOnly Registry \
+          Privileges Profile Propagation Protocol PreserveClientIP PublishMode PublishedPort Raft ReadOnly \
+          ReadOnlyForceRecursive Registry \
           RemoteAddrs Replicas Replicated ReplicatedJob Reservations Resources RestartPolicy Retries \
           Role RollbackConfig Runtime SELinuxContext Scope Search Seccomp SecretID SecretName Secrets \
           SigningCACert SigningCAKey SizeBytes SnapshotInterval Soft Source Spec Spread \

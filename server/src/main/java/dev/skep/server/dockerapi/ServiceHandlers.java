@@ -265,7 +265,7 @@ final class ServiceHandlers {
 
   /**
    * Rejects unsupported options that cannot be ignored, because the container would not work
-   * correctly without them.
+   * correctly without them, or would have more access to the host.
    */
   private static void rejectUnsupported(Mapping task) {
     if (task.mappingOrEmpty("ContainerSpec")
@@ -273,6 +273,16 @@ final class ServiceHandlers {
         .at("CredentialSpec")
         .isPresent()) {
       throw DockerException.unsupported("not supported: CredentialSpec (Windows only)");
+    }
+    for (Mapping mount : task.mappingOrEmpty("ContainerSpec").mappings("Mounts")) {
+      for (String option : List.of("NonRecursive", "ReadOnlyForceRecursive")) {
+        if (mount.at("BindOptions").at(option).isTrue()) {
+          throw DockerException.unsupported(
+              ("not supported: %s (bind-recursive) on the mount at %s; remove the option, and mount"
+                      + " a directory without submounts")
+                  .formatted(option, mount.text("Target")));
+        }
+      }
     }
     if (task.mappings("Networks").stream().anyMatch(it -> it.at("DriverOpts").isPresent())) {
       throw DockerException.unsupported("not supported: DriverOpts on service networks");

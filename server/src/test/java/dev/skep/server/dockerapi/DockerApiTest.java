@@ -335,6 +335,8 @@ class DockerApiTest {
       strings = {
         "{\"ContainerSpec\":{\"Image\":\"a:1\"},\"Resources\":{\"Reservations\":{\"GenericResources\":[{\"NamedResourceSpec\":{\"Kind\":\"gpu\",\"Value\":\"a\"}}]}}}",
         "{\"ContainerSpec\":{\"Image\":\"a:1\",\"Privileges\":{\"CredentialSpec\":{\"Config\":\"c\"}}}}",
+        "{\"ContainerSpec\":{\"Image\":\"a:1\",\"Mounts\":[{\"Source\":\"/a\",\"Target\":\"/a\",\"BindOptions\":{\"NonRecursive\":true}}]}}",
+        "{\"ContainerSpec\":{\"Image\":\"a:1\",\"Mounts\":[{\"Source\":\"/a\",\"Target\":\"/a\",\"ReadOnly\":true,\"bindoptions\":{\"readonlyforcerecursive\":true}}]}}",
         "{\"ContainerSpec\":{\"Image\":\"a:1\"},\"Networks\":[{\"Target\":\"a\",\"DriverOpts\":{\"a\":\"b\"}}]}"
       })
   void rejectsUnsupportedFieldsInsteadOfDroppingThem(String task) {
