@@ -2310,6 +2310,10 @@ paths:
           required: true
           description: The name of the token.
           schema: { type: string }
+        - name: force
+          in: query
+          description: Revoke the token even if tokens that it created stay valid, instead of failing with `force-required`.
+          schema: { type: boolean, default: false }
       responses:
         "200":
           description: The token was revoked.

@@ -1,5 +1,6 @@
 package dev.skep.admission.token;
 
+import dev.skep.admission.decision.AdmissionWarning;
 import dev.skep.admission.decision.AdmittedRequest;
 import dev.skep.admission.decision.ObjectChange;
 import dev.skep.admission.decision.ObjectLookup;
@@ -14,9 +15,15 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.NameRules;
+import dev.skep.api.wire.rest.AuditRecord;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
 
 /** Creates and revokes access tokens. */
 public final class TokenAdmission {
@@ -73,13 +80,50 @@ public final class TokenAdmission {
 
   /**
    * Revokes the token with the given name. ID prefixes are not accepted, because a mistyped name
-   * could then revoke another token.
+   * could then revoke another token. The request requires force if it leaves valid tokens that this
+   * one created, because only the user knows whether they must keep working.
    */
   public static AdmittedRequest revoke(ClusterState state, Request request, String name) {
     Token token = find(state, name).orElseThrow(() -> ObjectLookup.notFound(Kind.TOKEN, name));
     TransactionBuilder tx = new TransactionBuilder(request, "token revoke");
     delete(tx.event(token, "TokenRevoked", "revoked"), token);
+    List<String> remaining =
+        descendants(state, token).stream()
+            .filter(other -> !other.isExpired(request.receivedAt()))
+            .map(other -> other.meta().name())
+            .toList();
+    if (!remaining.isEmpty()) {
+      String message =
+          ("the tokens that %1$s created would stay valid; to revoke them too, run 'skep token revoke"
+                  + " %2$s %1$s'")
+              .formatted(name, String.join(" ", remaining));
+      tx.warn(new AdmissionWarning(message, true));
+    }
     return tx.build();
+  }
+
+  /** Returns the tokens that a token created directly or indirectly, each before its creator. */
+  private static List<Token> descendants(ClusterState state, Token root) {
+    List<Token> others =
+        state
+            .resources(Kind.TOKEN)
+            .map(Token.class::cast)
+            .filter(token -> !token.id().equals(root.id()))
+            .sorted(Comparator.comparing(token -> token.meta().name()))
+            .collect(Collectors.toCollection(ArrayList::new));
+    List<Token> found = new ArrayList<>(List.of(root));
+    for (int i = 0; i < found.size(); i++) {
+      Metadata creator = found.get(i).meta();
+      String principal = AuditRecord.TOKEN_PREFIX + creator.name();
+      // An older token was created by an earlier token with the same name.
+      Predicate<Token> isChild =
+          token ->
+              token.createdBy().equals(principal)
+                  && !token.meta().createdAt().isBefore(creator.createdAt());
+      others.stream().filter(isChild).forEach(found::add);
+      others.removeIf(isChild);
+    }
+    return found.subList(1, found.size()).reversed();
   }
 
   /**

@@ -4,7 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.admission.AdmissionFixture;
 import dev.skep.admission.AdmissionFixture.Operation;
+import dev.skep.admission.decision.AdmissionWarning;
 import dev.skep.admission.decision.Rejection;
+import dev.skep.admission.decision.Request;
 import dev.skep.api.model.Access;
 import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Token;
@@ -87,6 +89,32 @@ class TokenAdmissionTest {
             .toList());
 
     assertThat(fixture.rejection(create("ci")).message()).contains("at most 1000 tokens");
+  }
+
+  @Test
+  void revocationRequiresForceWhileTokensThatItCreatedAreValid() {
+    fixture.request(createdBy("carol", "by-earlier-carol", Duration.ZERO));
+    fixture.request(create("carol", Access.ADMIN, Duration.ZERO));
+    fixture.request(createdBy("carol", "expired", Duration.ofSeconds(2)));
+    fixture.request(createdBy("expired", "ops", Duration.ZERO));
+    fixture.request(createdBy("ops", "ci", Duration.ZERO));
+
+    assertThat(fixture.evaluate(revoke("carol")).warnings())
+        .singleElement()
+        .matches(AdmissionWarning::requiresForce)
+        .matches(warning -> warning.message().contains("'skep token revoke ci ops carol'"));
+    for (String name : List.of("ci", "ops", "carol")) {
+      assertThat(fixture.evaluate(revoke(name)).warnings()).isEmpty();
+      fixture.request(revoke(name));
+    }
+  }
+
+  private static Operation createdBy(String creator, String name, Duration ttl) {
+    return (state, request) ->
+        create(name, Access.ADMIN, ttl)
+            .apply(
+                state,
+                new Request(request.transaction(), request.receivedAt(), "token:" + creator));
   }
 
   @Test

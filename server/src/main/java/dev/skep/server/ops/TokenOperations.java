@@ -86,12 +86,17 @@ public final class TokenOperations {
     }
   }
 
-  /** Revokes the token with the given name, including its client certificate. */
-  public CompletionStage<?> revoke(String name) {
+  /**
+   * Revokes the token with the given name, including its client certificate.
+   *
+   * @param force whether to revoke it even if tokens that it created stay valid
+   */
+  public CompletionStage<?> revoke(String name, boolean force) {
     Authorizer.require(authorizer.principal(), Permission.CLUSTER_CREDENTIALS);
     return authorizer
         .change()
-        .submit((state, request) -> TokenAdmission.revoke(state, request, name));
+        .withForce(force)
+        .submitConfirmed((state, request) -> TokenAdmission.revoke(state, request, name));
   }
 
   private static Access accessOf(TokenView.CreateRequest body) {

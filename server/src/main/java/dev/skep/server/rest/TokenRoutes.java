@@ -23,6 +23,11 @@ final class TokenRoutes {
         new Command(
             DELETE,
             "/tokens/{name}",
-            context -> context.ops().tokens().revoke(context.name()).thenApply(_ -> Map.of())));
+            context ->
+                context
+                    .ops()
+                    .tokens()
+                    .revoke(context.name(), context.force())
+                    .thenApply(_ -> Map.of())));
   }
 }

@@ -61,7 +61,7 @@ const RevokeButton = ({ name, own, reload }) => html`<${DialogButton} label="Rev
   ${(close) => html`
     <p>The token will stop working immediately, and its connections will be closed.</p>
     ${own && html`<p class="warning">You are signed in with this token, so your session will end.</p>`}
-    <${ActionButtons} label="Revoke" destructive cli=${command('token', 'revoke', name)} close=${close} action=${() => del(path`/tokens/${name}`).then(reload)} />
+    <${ActionButtons} label="Revoke" destructive cli=${command('token', 'revoke', name)} close=${close} action=${(query) => del(path`/tokens/${name}` + query).then(reload)} />
   `}
 <//>`;
 

@@ -271,6 +271,19 @@ class CliRemoteStreamsTest {
   }
 
   @Test
+  void revokesTheCreatorOfATokenOnlyWithForce() {
+    new InProcessCli(directory, environment)
+        .run("token", "create", "ci", "--role=viewer")
+        .orThrow();
+
+    assertThat(cli.skep("token", "revoke", "ann").err())
+        .contains("'skep token revoke ci ann'", "Nothing was changed", "--force");
+    cli.runOk("token", "revoke", "--force", "ann");
+
+    assertThat(cli.runOk("token", "ls", "--format", "{{.name}}")).isEqualTo("ci\n");
+  }
+
+  @Test
   void topShowsTheUsageFromTheManagerThatResponds() {
     first.close().await();
 

@@ -5,11 +5,13 @@ import dev.skep.api.wire.rest.TokenView;
 import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ClientCommand;
 import dev.skep.cli.command.base.CommandGroup;
+import dev.skep.cli.command.base.ForceOption;
 import dev.skep.cli.command.list.ListCommand;
 import dev.skep.cli.command.list.Listing;
 import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** Implements the {@code skep token} commands. */
@@ -32,6 +34,11 @@ public final class TokenCommands extends CommandGroup {
 
   @Command(name = "revoke", description = "Revoke access tokens and close their connections")
   static final class Revoke extends ClientCommand {
+    @Option(
+        names = "--force",
+        description = "Revoke a token even if the tokens that it created stay valid")
+    private boolean force;
+
     @Parameters(
         paramLabel = "NAME",
         arity = "1..*",
@@ -45,7 +52,7 @@ public final class TokenCommands extends CommandGroup {
           argument -> {
             String name =
                 AccessToken.redact(argument).equals(argument) ? argument : nameOf(argument);
-            daemon().delete(Listing.TOKENS.path(name));
+            daemon().delete(ForceOption.addTo(Listing.TOKENS.path(name), force));
             println(name);
           });
     }
