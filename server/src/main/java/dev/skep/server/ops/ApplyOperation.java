@@ -81,7 +81,7 @@ record ApplyOperation(
     }
     ReadResult.Accepted accepted =
         prepare(change, read(change, files), Dialect.of(files.strict(), files.stackDeploy()));
-    RouteSecretCheck.check(accepted, Set.of());
+    RouteSecretCheck.check(change, accepted, Set.of());
     boolean isSet = !change.set().isEmpty();
     ApplyOptions options =
         new ApplyOptions(

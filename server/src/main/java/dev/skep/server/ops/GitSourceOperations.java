@@ -227,7 +227,7 @@ public final class GitSourceOperations {
           gitRef.isEmpty() || authorizer.principal().access().isAdmin()
               ? Set.of()
               : editedSecrets(manifests, read(cluster, source, spec.ref()));
-      RouteSecretCheck.check(accepted, edited);
+      RouteSecretCheck.check(change, accepted, edited);
       accepted = maskSecrets(accepted, edited);
       Set<ObjectName> transferred =
           new SourceDirectory(cluster, git)

@@ -128,7 +128,7 @@ public final class ManifestSynchronizer implements SourceSynchronizer {
     ChangeRequest change =
         ChangeRequest.of(cluster, source, sync.commit().id()).withForce(sync.attempt().isForced());
     ReadResult.Accepted accepted = ApplyOperation.prepare(change, manifests);
-    RouteSecretCheck.check(accepted, Set.of());
+    RouteSecretCheck.check(change, accepted, Set.of());
     String digest = digest(accepted);
     if (sync.repeatsLatest(digest)) {
       Futures.await(cluster.submit(GitSource.EVENT_SOURCE, sync::unchanged));

@@ -7,8 +7,10 @@ import dev.skep.api.intent.DesiredObjects;
 import dev.skep.api.intent.DesiredPayload;
 import dev.skep.api.intent.DesiredStack;
 import dev.skep.api.intent.Problem;
+import dev.skep.api.model.Access;
 import dev.skep.api.model.ContainerSpec.FileReference;
 import dev.skep.api.model.Route;
+import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Stack;
 import dev.skep.api.state.ClusterState;
@@ -32,18 +34,23 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks the certificates and password files of routes, if the request contains their secrets.
- * Problems with other secrets are reported as conditions of the route.
+ * Checks the certificates of routes, and the password files that the request contains. Problems
+ * that it cannot check are reported as conditions of the route.
  */
 final class RouteSecretCheck {
+  private final ChangeRequest change;
   private final ReadResult.Accepted manifests;
+  private final Set<String> skipped;
   private final Map<String, DesiredPayload> secrets = new HashMap<>();
   private final Set<String> checkedHosts = new HashSet<>();
   private final Set<String> checkedPasswordFiles = new HashSet<>();
   private final List<Problem> errors = new ArrayList<>();
 
-  private RouteSecretCheck(ReadResult.Accepted manifests) {
+  private RouteSecretCheck(
+      ChangeRequest change, ReadResult.Accepted manifests, Set<String> skipped) {
+    this.change = change;
     this.manifests = manifests;
+    this.skipped = skipped;
   }
 
   /**
@@ -52,8 +59,8 @@ final class RouteSecretCheck {
    * @param skipped the names of the secrets about which the response must reveal nothing
    * @throws OperationException if a secret is invalid
    */
-  static void check(ReadResult.Accepted manifests, Set<String> skipped) {
-    new RouteSecretCheck(manifests).checkAll(skipped);
+  static void check(ChangeRequest change, ReadResult.Accepted manifests, Set<String> skipped) {
+    new RouteSecretCheck(change, manifests, skipped).checkAll();
   }
 
   /** Checks the standalone secrets of manifests against the routes of the other stacks. */
@@ -92,10 +99,11 @@ final class RouteSecretCheck {
         .activeServices()
         .filter(service -> stacks.test(Stack.nameIn(service.meta().labels())))
         .flatMap(service -> state.spec(service.id()).orElseThrow().routes().stream())
-        .forEach(route -> checkDeployed(route, changes, content));
+        .forEach(route -> checkDeployed(change, route, changes, content));
   }
 
   private static void checkDeployed(
+      ChangeRequest change,
       Route route,
       Predicate<FileReference> changes,
       Function<FileReference, DesiredPayload> content) {
@@ -109,13 +117,44 @@ final class RouteSecretCheck {
       }
       if (chain != null && key != null && (changes.test(chain) || changes.test(key))) {
         hint = "; to replace a certificate and its key together, apply both in one command";
-        UserCertificateCheck.check(content.apply(chain), content.apply(key), route.host());
+        checkPair(change, route.host(), content.apply(chain), content.apply(key));
       }
     } catch (IllegalArgumentException e) {
       throw Rejection.invalid(
           "route %s cannot use the new content: %s%s"
               .formatted(route.name(), e.getMessage(), hint));
     }
+  }
+
+  /**
+   * Checks a certificate and its key. A pair that the host has in a retained revision is accepted,
+   * so that its expiry blocks neither an unrelated change nor a return to earlier files.
+   */
+  private static void checkPair(
+      ChangeRequest change, String host, DesiredPayload chain, DesiredPayload key) {
+    ClusterState state = change.cluster().store().state();
+    try {
+      // The certificate classes are loaded only by this call.
+      UserCertificateCheck.check(chain, key, host, state.time());
+    } catch (IllegalArgumentException e) {
+      if (state
+          .resources(Kind.SERVICE_REVISION)
+          .flatMap(revision -> ((ServiceRevision) revision).spec().routes().stream())
+          .noneMatch(route ->
+              route.host().equals(host)
+                  && hasContent(change, route.tlsCertificate(), chain)
+                  && hasContent(change, route.tlsKey(), key))) {
+        throw e;
+      }
+    }
+  }
+
+  private static boolean hasContent(
+      ChangeRequest change, @Nullable FileReference file, DesiredPayload secret) {
+    return file != null
+        && file.digest()
+            .equals(
+                new PayloadStaging(change).digest(Kind.SECRET, secret.name(), secret.content()));
   }
 
   private static DesiredPayload stored(
@@ -127,7 +166,7 @@ final class RouteSecretCheck {
     return new DesiredPayload(file.name(), Map.of(), false, change.cluster().decrypt(version));
   }
 
-  private void checkAll(Set<String> skipped) {
+  private void checkAll() {
     DesiredObjects objects = manifests.state();
     Stream.concat(
             objects.secrets().stream(),
@@ -150,14 +189,13 @@ final class RouteSecretCheck {
 
   private void checkCertificate(ServiceSpec service, int index) {
     Route route = service.routes().get(index);
-    DesiredPayload chain = find(route.tlsCertificate());
-    DesiredPayload key = find(route.tlsKey());
+    DesiredPayload chain = findOrRead(route.tlsCertificate());
+    DesiredPayload key = findOrRead(route.tlsKey());
     if (chain == null || key == null || !checkedHosts.add(route.host())) {
       return;
     }
     try {
-      // The certificate classes are loaded only by this call.
-      UserCertificateCheck.check(chain, key, route.host());
+      checkPair(change, route.host(), chain, key);
     } catch (IllegalArgumentException e) {
       report(service, index, "tls_certificate", "route " + route.name() + ": " + e.getMessage());
     }
@@ -178,6 +216,21 @@ final class RouteSecretCheck {
 
   private @Nullable DesiredPayload find(@Nullable FileReference secret) {
     return secret == null ? null : secrets.get(secret.name());
+  }
+
+  /** Also finds an external secret, if the requester may use it, because errors reveal content. */
+  private @Nullable DesiredPayload findOrRead(@Nullable FileReference secret) {
+    if (secret == null || secrets.containsKey(secret.name()) || skipped.contains(secret.name())) {
+      return find(secret);
+    }
+    Access access = change.principal().access();
+    return ObjectLookup.findByName(change.cluster().store().state(), Kind.SECRET, secret.name())
+        .filter(found ->
+            access.has(Access.Grant.EXTERNAL_SECRETS)
+                || access.manages(Stack.nameIn(found.meta().labels())))
+        .flatMap(_ -> change.cluster().readSecret(secret.name()))
+        .map(content -> new DesiredPayload(secret.name(), Map.of(), false, content))
+        .orElse(null);
   }
 
   private void report(ServiceSpec service, int index, String key, String message) {

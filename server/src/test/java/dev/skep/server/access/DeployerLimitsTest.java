@@ -91,6 +91,16 @@ class DeployerLimitsTest {
     assertThat(before).containsAll(versions());
   }
 
+  @Test
+  void certificateCheckDoesNotReadTheSecretOfAnotherStack() {
+    String file =
+        compose(
+            "x-skep: {routes: [{host: shop.test, tls_certificate: billing_key, tls_key: billing_key}]}",
+            "secrets: {billing_key: {external: true}}");
+
+    assertDenied(SHOP_DEPLOYER, APPLY, AccessFixture.files(file, true), "'external-secrets'");
+  }
+
   private List<String> versions() {
     return Stream.of(Kind.SERVICE_REVISION, Kind.NETWORK, Kind.SECRET, Kind.CONFIG, Kind.SET)
         .flatMap(cluster.state()::resources)

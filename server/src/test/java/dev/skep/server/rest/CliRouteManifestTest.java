@@ -110,22 +110,58 @@ class CliRouteManifestTest {
   }
 
   @Test
-  void validityDatesDoNotBlockApply() throws IOException {
-    for (int days : new int[] {-100, 0, 100}) {
-      TestCertificate shop =
-          TestCertificate.of("shop.test", Instant.now().plus(Duration.ofDays(days)));
-      writeCertificate(shop.pem(), shop.keyPem());
+  void expiredCertificateIsRejectedButAFutureOneIsStored() throws IOException {
+    writeCertificateFromDay(-100);
+    assertRejected("stack.yml:8:46", "the certificate expired at");
 
-      cli.runOk("apply", "-f", "stack.yml");
-    }
+    writeCertificateFromDay(100);
+    cli.runOk("apply", "-f", "stack.yml");
   }
 
   @Test
-  void certificateWithExternalKeyIsNotChecked() throws IOException {
-    writeCertificate(TestCertificate.of("shop.test").pem(), "canary");
+  void secretUpdateRejectsAnExpiredCertificate() throws IOException {
+    TestCertificate valid = writeCertificateFromDay(0);
+    cli.write("stack.yml", OWN_CERTIFICATE.replace("tls_key: key", "tls_key: chain"));
+    cli.write("chain", valid.pem() + valid.keyPem());
+    cli.runOk("apply", "-f", "stack.yml");
+    TestCertificate old = TestCertificate.of("shop.test", Instant.EPOCH);
+    cli.write("chain", old.pem() + old.keyPem());
+
+    assertThat(cli.skep("secret", "update", "shop_chain", "chain").err())
+        .contains("the certificate expired at");
+  }
+
+  @Test
+  void certificateThatExpiredAfterItsDeploymentBlocksNoApplyOrRollback() throws IOException {
+    TestCertificate first = writeCertificateFromDay(-89);
+    cli.runOk("apply", "-f", "stack.yml");
+    cli.manager().skipTime(Duration.ofDays(2));
+    cli.runOk("network", "create", "advances-the-time");
+
+    cli.write("stack.yml", OWN_CERTIFICATE.replace("web:1", "web:2"));
+    cli.runOk("apply", "-f", "stack.yml");
+    writeCertificateFromDay(0);
+    cli.runOk("apply", "-f", "stack.yml");
+    cli.runOk("stack", "rollback", "--to", "2", "shop");
+    cli.runOk("apply", "-f", "stack.yml");
+    // A Git source applies the earlier files after a revert.
+    writeCertificate(first.pem(), first.keyPem());
+    cli.runOk("apply", "-f", "stack.yml");
+
+    writeCertificateFromDay(-89);
+    assertThat(cli.skep("apply", "-f", "stack.yml").err()).contains("the certificate expired at");
+  }
+
+  @Test
+  void certificateIsCheckedAgainstAnExternalKey() throws IOException {
+    TestCertificate shop = TestCertificate.of("shop.test");
+    writeCertificate(shop.pem(), TestCertificate.of("shop.test").keyPem());
     cli.runOk("secret", "create", "key", "key");
     cli.write("stack.yml", OWN_CERTIFICATE.replace("file: ./key", "external: true"));
+    assertRejected("stack.yml:8:46", "the private key does not belong");
 
+    cli.write("key", shop.keyPem());
+    cli.runOk("secret", "update", "key", "key");
     cli.runOk("apply", "-f", "stack.yml");
   }
 
@@ -139,6 +175,14 @@ class CliRouteManifestTest {
     assertRejected("stack.yml:8:", "not a valid password file: line 1");
     cli.write("users", valid);
     cli.runOk("apply", "-f", "stack.yml");
+  }
+
+  /** Writes a certificate that is valid for 90 days, starting on a day relative to today. */
+  private TestCertificate writeCertificateFromDay(int day) throws IOException {
+    TestCertificate shop =
+        TestCertificate.of("shop.test", Instant.now().plus(Duration.ofDays(day)));
+    writeCertificate(shop.pem(), shop.keyPem());
+    return shop;
   }
 
   private void writeCertificate(String chain, String key) throws IOException {

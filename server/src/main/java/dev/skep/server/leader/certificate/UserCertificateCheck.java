@@ -6,6 +6,7 @@ import dev.skep.api.model.DashboardSpec;
 import java.nio.charset.StandardCharsets;
 import java.security.PrivateKey;
 import java.security.cert.X509Certificate;
+import java.time.Instant;
 import java.util.List;
 import java.util.function.Supplier;
 
@@ -14,12 +15,13 @@ public final class UserCertificateCheck {
   private UserCertificateCheck() {}
 
   /**
-   * Checks that the proxy can serve a certificate for a host. The validity period is not checked,
-   * because an expired certificate must not block unrelated changes to its stack.
+   * Checks that the proxy can serve a certificate for a host, and that it has not expired. Its
+   * validity period may begin in the future.
    *
    * @throws IllegalArgumentException if a secret is invalid; the message never contains the key
    */
-  public static void check(DesiredPayload chainSecret, DesiredPayload keySecret, String host) {
+  public static void check(
+      DesiredPayload chainSecret, DesiredPayload keySecret, String host, Instant now) {
     List<X509Certificate> chain =
         checked(
             "'tls_certificate' is invalid",
@@ -30,6 +32,11 @@ public final class UserCertificateCheck {
     checked(
         "'tls_certificate' and 'tls_key' cannot be used",
         () -> ServerCertificate.validate(chain, key, host));
+    Instant expiry = chain.getFirst().getNotAfter().toInstant();
+    if (!expiry.isAfter(now)) {
+      throw new IllegalArgumentException(
+          "the certificate expired at " + expiry + "; use a current certificate");
+    }
   }
 
   /**
