@@ -2641,6 +2641,11 @@ paths:
       operationId: registryLogin
       summary: Store credentials for a registry
       description: Stores or replaces the credentials that the cluster uses for all images from a registry.
+      parameters:
+        - name: force
+          in: query
+          description: Skip the manager's login to the registry, whose failure is reported as `force-required`.
+          schema: { type: boolean, default: false }
       requestBody:
         required: true
         content:

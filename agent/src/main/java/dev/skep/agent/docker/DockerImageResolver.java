@@ -11,8 +11,11 @@ import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.api.Bytes;
 import dev.skep.api.value.ImageName;
 import dev.skep.api.value.RegistryName;
+import dev.skep.api.wire.docker.RegistryAuth;
+import java.io.ByteArrayInputStream;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeoutException;
@@ -24,6 +27,12 @@ public final class DockerImageResolver implements ImageResolver {
   private static final String NO_PLATFORM = "unknown";
 
   private static final int HTTP_TOO_MANY_REQUESTS = 429;
+
+  /** Timeout for a login. It exceeds the 15 s after which the engine reports a silent registry. */
+  private static final Duration LOGIN_TIMEOUT = Duration.ofSeconds(20);
+
+  /** Maximum size of the response to a login, which contains at most one token. */
+  private static final int MAX_LOGIN_RESPONSE_BYTES = 1024 * 1024;
 
   private final DockerEngine engine;
 
@@ -66,6 +75,13 @@ public final class DockerImageResolver implements ImageResolver {
       }
       throw new RuntimeFailure.Unavailable(e.message(), e);
     }
+  }
+
+  @Override
+  public void verifyLogin(RegistryName registry, RegistryAuth credentials) throws RuntimeFailure {
+    byte[] json = Base64.getUrlDecoder().decode(credentials.toHeader(registry));
+    engine.send(
+        "POST", "/auth", new ByteArrayInputStream(json), LOGIN_TIMEOUT, MAX_LOGIN_RESPONSE_BYTES);
   }
 
   /** The distribution inspect response, for which docker-java has no command. */

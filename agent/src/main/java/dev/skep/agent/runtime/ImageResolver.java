@@ -2,6 +2,8 @@ package dev.skep.agent.runtime;
 
 import dev.skep.api.Bytes;
 import dev.skep.api.value.ImageName;
+import dev.skep.api.value.RegistryName;
+import dev.skep.api.wire.docker.RegistryAuth;
 import java.util.List;
 import java.util.Optional;
 
@@ -59,6 +61,13 @@ public interface ImageResolver extends AutoCloseable {
     return RegistryCredentials.<RemoteImage, RuntimeException>tryEach(
         credentials, header -> resolveRemote(image, header));
   }
+
+  /**
+   * Logs in to a registry, without storing the credentials.
+   *
+   * @throws RuntimeFailure if the registry rejects the credentials or does not respond
+   */
+  void verifyLogin(RegistryName registry, RegistryAuth credentials) throws RuntimeFailure;
 
   /** Looks up an image on this host. Returns empty if it is not present. */
   Optional<LocalImage> findLocal(String image) throws RuntimeFailure;

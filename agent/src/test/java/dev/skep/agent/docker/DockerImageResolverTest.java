@@ -8,6 +8,8 @@ import dev.skep.agent.runtime.ImageResolver.Origin;
 import dev.skep.agent.runtime.ImageResolver.RemoteImage;
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.api.value.ImageName;
+import dev.skep.api.value.RegistryName;
+import dev.skep.api.wire.docker.RegistryAuth;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -105,6 +107,17 @@ class DockerImageResolverTest {
     assertThat(images.findLocal("mine:1"))
         .as("the digest belongs to a different repository")
         .contains(new LocalImage("", "linux/amd64", Origin.BUILT));
+  }
+
+  @Test
+  void loginFailsWithTheEnginesError() throws RuntimeFailure {
+    RegistryAuth credentials = RegistryAuth.of("ann", "hunter2");
+    fake.stub("/auth", 200, "{\"Status\":\"Login Succeeded\"}");
+    images.verifyLogin(RegistryName.DOCKER_HUB, credentials);
+
+    fake.stub("/auth", 401, "{\"message\":\"incorrect username or password\"}");
+    assertThatThrownBy(() -> images.verifyLogin(RegistryName.DOCKER_HUB, credentials))
+        .hasMessage("incorrect username or password");
   }
 
   @ParameterizedTest(name = "status {0}: {1}")

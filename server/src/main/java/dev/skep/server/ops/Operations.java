@@ -84,7 +84,7 @@ public record Operations(
           new ServiceOperations(authorizer, images, rollbackImages),
           new RebalanceOperations(authorizer),
           new StackOperations(authorizer, images, rollbackImages, logs),
-          new ResourceOperations(authorizer),
+          new ResourceOperations(authorizer, images),
           volumes,
           new DrainOperations(authorizer, volumes, transfer),
           new ImageOperations(authorizer, endpoints.images(), imageLimits, clock),

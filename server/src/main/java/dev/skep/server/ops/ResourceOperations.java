@@ -1,6 +1,7 @@
 package dev.skep.server.ops;
 
 import dev.skep.admission.decision.ObjectLookup;
+import dev.skep.admission.decision.RejectedException;
 import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.network.NetworkAdmission;
 import dev.skep.admission.payload.NewPayload;
@@ -21,18 +22,22 @@ import dev.skep.api.wire.rest.PayloadView;
 import dev.skep.api.wire.rest.RegistryView;
 import dev.skep.server.cluster.store.AdmissionFunction;
 import dev.skep.server.cluster.store.RequestLogins;
+import dev.skep.server.ops.images.ImageLookup;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
 /** Changes the resources that services use: networks, secrets, configs and registry logins. */
 public final class ResourceOperations {
   private final Authorizer authorizer;
+  private final ImageLookup images;
 
-  ResourceOperations(Authorizer authorizer) {
+  ResourceOperations(Authorizer authorizer, ImageLookup images) {
     this.authorizer = authorizer;
+    this.images = images;
   }
 
   /** Creates a cluster network. */
@@ -172,12 +177,28 @@ public final class ResourceOperations {
             });
   }
 
-  /** Stores the credentials for a registry in the cluster. */
-  public CompletionStage<ChangeReport> logIn(RegistryView.Login login) {
+  /**
+   * Verifies the credentials for a registry through this manager's engine, and stores them.
+   *
+   * @param force whether to store them without verification
+   */
+  public CompletionStage<ChangeReport> logIn(RegistryView.Login login, boolean force) {
     ChangeRequest change = authorizer.change();
     RegistryName registry = registry(login.registry());
-    return RequestLogins.of(List.of(login))
-        .stage(change.cluster(), change.actor(), change.principal().access())
+    RequestLogins logins = RequestLogins.of(List.of(login));
+    return logins
+        .find(registry)
+        .filter(_ -> !force)
+        .map(credentials -> images.findLoginProblem(registry, credentials))
+        .orElseGet(() -> CompletableFuture.completedStage(Optional.empty()))
+        .thenCompose(problem -> {
+          if (problem.isPresent()) {
+            throw new RejectedException(
+                new Rejection.ForceRequired(
+                    "the manager cannot log in to %s: %s".formatted(registry, problem.get())));
+          }
+          return logins.stage(change.cluster(), change.actor(), change.principal().access());
+        })
         .thenCompose(staged ->
             change.commit(
                 (state, request) -> RegistryAdmission.login(state, request, registry, staged)));

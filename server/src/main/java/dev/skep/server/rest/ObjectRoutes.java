@@ -87,7 +87,11 @@ final class ObjectRoutes {
         new Command(
             POST,
             "/registries",
-            context -> context.ops().resources().logIn(context.body(RegistryView.Login.class))),
+            context ->
+                context
+                    .ops()
+                    .resources()
+                    .logIn(context.body(RegistryView.Login.class), context.force())),
         new Command(
             DELETE,
             "/registries/{ref}",

@@ -2,8 +2,12 @@ package dev.skep.server.rest;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.skep.server.ops.images.DigestResolver;
+import dev.skep.server.ops.images.FakeImageResolver;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.InstantSource;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -42,6 +46,28 @@ class CliRegistriesTest {
     assertThat(cli.skep("registry", "login").err())
         .contains("no Docker credentials found for docker.io");
     assertThat(cli.skep("registry", "login", "-u", "ann").code()).isEqualTo(2);
+  }
+
+  @Test
+  void storesCredentialsThatCannotBeVerifiedOnlyWithForce() throws IOException {
+    FakeImageResolver registry = new FakeImageResolver();
+    Path other = Files.createDirectory(directory.resolve("verified"));
+    try (DigestResolver images = new DigestResolver(registry, InstantSource.system());
+        CliFixture verified = new CliFixture(other, images)) {
+      // ann:wrong
+      verified.write("config.json", "{\"auths\": {\"reg:5000\": {\"auth\": \"YW5uOndyb25n\"}}}");
+      assertThat(verified.skep("registry", "login", "reg:5000").err())
+          .contains("cannot log in to reg:5000: 401 Unauthorized");
+      assertThat(verified.runOk("registry", "ls", "-q")).isEmpty();
+
+      verified.write("config.json", Files.readString(directory.resolve("config.json")));
+      verified.runOk("registry", "login", "reg:5000");
+
+      registry.setUnreachable(true);
+      assertThat(verified.skep("registry", "login", "reg:5000").err())
+          .contains("no route to host", "--force");
+      verified.runOk("registry", "login", "--force", "reg:5000");
+    }
   }
 
   @Test

@@ -8,6 +8,7 @@ import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ClientCommand;
 import dev.skep.cli.command.base.CommandGroup;
+import dev.skep.cli.command.base.ForceOption;
 import dev.skep.cli.command.list.ListCommand;
 import dev.skep.cli.command.list.Listing;
 import java.io.IOException;
@@ -56,6 +57,9 @@ public final class RegistryCommands extends CommandGroup {
         description = "Read the password from standard input (requires --username)")
     private boolean password;
 
+    @Option(names = "--force", description = "Store the credentials without verifying them")
+    private boolean force;
+
     @Parameters(
         paramLabel = "SERVER",
         arity = "0..1",
@@ -80,7 +84,7 @@ public final class RegistryCommands extends CommandGroup {
                               + registry
                               + " on this machine: run 'docker login', or use --username and"
                               + " --password-stdin"));
-      daemon().post("/registries", login, ChangeReport.class);
+      daemon().post(ForceOption.addTo("/registries", force), login, ChangeReport.class);
       println("Stored credentials for " + registry + " for all nodes");
       return ok();
     }

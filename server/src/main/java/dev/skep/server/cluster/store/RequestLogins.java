@@ -15,6 +15,7 @@ import dev.skep.api.value.RegistryLogin;
 import dev.skep.api.value.RegistryName;
 import dev.skep.api.wire.docker.RegistryAuth;
 import dev.skep.api.wire.rest.RegistryView;
+import java.nio.charset.StandardCharsets;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -67,6 +68,13 @@ public final class RequestLogins {
       throw Rejection.invalid(
           "invalid X-Registry-Auth header: the credentials for " + registry + " are malformed");
     }
+  }
+
+  /** Returns the credentials for a registry, or empty if the request has no password for it. */
+  public Optional<RegistryAuth> find(RegistryName registry) {
+    return Optional.ofNullable(credentials.get(registry))
+        .map(header ->
+            RegistryAuth.fromHeader(new String(header.toArray(), StandardCharsets.US_ASCII)));
   }
 
   /**

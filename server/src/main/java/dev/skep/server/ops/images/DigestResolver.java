@@ -12,6 +12,7 @@ import dev.skep.api.util.FairSemaphore;
 import dev.skep.api.value.ImageName;
 import dev.skep.api.value.PushedImage;
 import dev.skep.api.value.RegistryName;
+import dev.skep.api.wire.docker.RegistryAuth;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.LinkedHashSet;
@@ -98,6 +99,21 @@ public final class DigestResolver implements ImageLookup {
               return new ImagePinning(mode, found);
             },
             executor);
+  }
+
+  @Override
+  public CompletionStage<Optional<String>> findLoginProblem(
+      RegistryName registry, RegistryAuth credentials) {
+    return CompletableFuture.supplyAsync(
+        () -> {
+          try {
+            source.verifyLogin(registry, credentials);
+            return Optional.empty();
+          } catch (RuntimeFailure e) {
+            return Optional.of(e.message());
+          }
+        },
+        executor);
   }
 
   private ResolvedImage findWithPermit(

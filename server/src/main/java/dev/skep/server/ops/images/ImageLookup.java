@@ -4,7 +4,10 @@ import dev.skep.admission.images.ImagePinning;
 import dev.skep.admission.images.ResolveImageMode;
 import dev.skep.agent.runtime.RegistryCredentials;
 import dev.skep.api.value.ImageName;
+import dev.skep.api.value.RegistryName;
+import dev.skep.api.wire.docker.RegistryAuth;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -28,6 +31,15 @@ public interface ImageLookup extends AutoCloseable {
       Set<String> images,
       ResolveImageMode mode,
       Function<ImageName, List<RegistryCredentials>> logins);
+
+  /**
+   * Logs in to a registry, and returns the error if that fails. The stage completes within a
+   * bounded time. A lookup without an engine accepts all credentials.
+   */
+  default CompletionStage<Optional<String>> findLoginProblem(
+      RegistryName registry, RegistryAuth credentials) {
+    return CompletableFuture.completedStage(Optional.empty());
+  }
 
   @Override
   default void close() {}

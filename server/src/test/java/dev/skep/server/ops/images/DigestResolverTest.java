@@ -8,6 +8,8 @@ import dev.skep.agent.runtime.ImageResolver;
 import dev.skep.agent.runtime.ImageResolver.Origin;
 import dev.skep.agent.runtime.RegistryCredentials;
 import dev.skep.api.Bytes;
+import dev.skep.api.value.RegistryName;
+import dev.skep.api.wire.docker.RegistryAuth;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -141,6 +143,9 @@ class DigestResolverTest {
             }
             return new RemoteImage("", List.of());
           }
+
+          @Override
+          public void verifyLogin(RegistryName registry, RegistryAuth credentials) {}
 
           @Override
           public Optional<LocalImage> findLocal(String image) {

@@ -4,6 +4,8 @@ import dev.skep.agent.runtime.ImageResolver;
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.api.Bytes;
 import dev.skep.api.value.ImageName;
+import dev.skep.api.value.RegistryName;
+import dev.skep.api.wire.docker.RegistryAuth;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -50,6 +52,16 @@ public final class FakeImageResolver implements ImageResolver {
       throw new RuntimeFailure.Rejected("manifest unknown");
     }
     return found;
+  }
+
+  /** Accepts only the password {@code hunter2}. */
+  @Override
+  public void verifyLogin(RegistryName name, RegistryAuth credentials) throws RuntimeFailure {
+    if (unreachable) {
+      throw new RuntimeFailure.Unavailable("no route to host");
+    } else if (!credentials.password().equals("hunter2")) {
+      throw new RuntimeFailure.Rejected("401 Unauthorized");
+    }
   }
 
   @Override
