@@ -165,6 +165,19 @@ public final class CertificatePlanner {
         && !settingsOf(planned, name).toList().equals(settingsOf(state, name).toList());
   }
 
+  /**
+   * Returns whether a certificate's settings have changed since its order failed. The next order
+   * then begins immediately, and a failure of that order restarts the backoff.
+   */
+  public static boolean mayBeFixed(ClusterState state, String name) {
+    RouteCertificate record = state.certificate(name).orElse(null);
+    return record != null
+        && record.failure() != null
+        && CertificateSource.isAcme(record.failure().source())
+        && !record.failure().reason().equals(Failure.RATE_LIMITED)
+        && settingsOf(state, name).anyMatch(it -> it.meta().version() > record.meta().version());
+  }
+
   /** Returns the current and future steps of a certificate, in order of precedence. */
   private List<Step> stepsOf(String name) {
     String source = CertificateSource.of(state, name).orElse(null);
@@ -224,11 +237,7 @@ public final class CertificatePlanner {
     Failure failure = record.failure();
     Issued issued = record.issued();
     if (failure != null) {
-      boolean mayBeFixed =
-          issuer == Route.Issuer.ACME
-              && !failure.reason().equals(Failure.RATE_LIMITED)
-              && settingsOf(state, record.meta().name())
-                  .anyMatch(it -> it.meta().version() > record.meta().version());
+      boolean mayBeFixed = mayBeFixed(state, record.meta().name());
       return mayBeFixed ? IMMEDIATELY : failure.retryAt();
     } else if (record.order() != null || issued == null || !issued.source().equals(source)) {
       return IMMEDIATELY;

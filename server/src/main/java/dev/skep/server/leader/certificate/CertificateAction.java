@@ -138,8 +138,9 @@ final class CertificateAction {
   }
 
   private void fail(CertificateProblem problem) throws InterruptedException {
-    Failure failure =
-        problem.toFailure(attempt.source(), attempt.failure(), attempt.issued(), now());
+    Optional<Failure> previous =
+        attempt.failure().filter(_ -> !CertificatePlanner.mayBeFixed(planned, attempt.name()));
+    Failure failure = problem.toFailure(attempt.source(), previous, attempt.issued(), now());
     submit((state, request) ->
         CertificatePlanner.isOutdated(failure, attempt.name(), planned, state)
             ? new TransactionBuilder(request, RouteCertificate.EVENT_SOURCE).build()

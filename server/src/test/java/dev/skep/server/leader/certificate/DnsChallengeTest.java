@@ -28,6 +28,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
@@ -90,6 +91,22 @@ class DnsChallengeTest implements ContainerRunner {
         .hasSize(4)
         .allSatisfy(run -> assertThat(run.command().toString()).doesNotContain(TOKEN))
         .allSatisfy(run -> assertThat(run.environment().toString()).doesNotContain(key));
+  }
+
+  @Test
+  void changedSecretRestartsTheBackoff() {
+    leader.secret("token", "first");
+    configure();
+    Failure first = awaitFailure("DnsProviderFailed");
+    leader.advanceTo(Objects.requireNonNull(first.retryAt()));
+    Failure second = awaitFailureAfter(first);
+    assertThat(second.rejections()).isEqualTo(2);
+
+    leader.secret("token", "second");
+
+    Failure next = awaitFailureAfter(second);
+    assertThat(next.rejections()).isOne();
+    assertThat(next.retryAt()).isBefore(second.retryAt());
   }
 
   @Test
@@ -170,6 +187,15 @@ class DnsChallengeTest implements ContainerRunner {
             .certificate(NAME)
             .map(RouteCertificate::failure)
             .filter(failure -> failure.reason().equals(reason)));
+  }
+
+  private Failure awaitFailureAfter(Failure previous) {
+    return leader.awaitValue(() ->
+        leader
+            .state()
+            .certificate(NAME)
+            .map(RouteCertificate::failure)
+            .filter(failure -> !failure.equals(previous)));
   }
 
   private Issued awaitSuccessorOf(String chain) {
