@@ -7,6 +7,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.skep.api.value.AccessToken;
 import dev.skep.cli.Skep;
 import dev.skep.cli.client.DaemonClient;
+import dev.skep.cli.client.DaemonHost;
+import dev.skep.cli.client.DaemonTarget;
 import dev.skep.cli.command.base.CliException;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpServer;
@@ -19,9 +21,13 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Semaphore;
@@ -39,6 +45,17 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class DashboardProxyTest {
   private static final String UPGRADE = "Connection: Upgrade\r\nUpgrade: websocket\r\n";
+  private static final String FORGED_SSH_CLIENT =
+      "Skep-Ssh-Client: 10.9.9.8\r\nskep-ssh-client: 10.9.9.9\r\n";
+
+  /** Imitates the forwarding of a socket with a symbolic link. */
+  private static final String FORWARDING_SSH =
+      """
+      #!/bin/sh
+      while [ "$1" != -L ]; do shift; done
+      ln -s "${2#*:}" "${2%:*}"
+      SSH_CLIENT='10.1.2.3 40000 22' exec sh -c "$5"
+      """;
 
   private volatile Instant now = Instant.parse("2026-01-01T00:00:00Z");
   private final Vertx vertx = Vertx.vertx();
@@ -49,7 +66,7 @@ class DashboardProxyTest {
   private final Path socket;
   private final HttpServer daemon;
   private final DashboardProxy proxy;
-  private final int port;
+  private int port;
 
   DashboardProxyTest(@TempDir Path directory) throws IOException {
     socket = directory.resolve("skep.sock");
@@ -181,6 +198,40 @@ class DashboardProxyTest {
     assertThat(received.getFirst().headers().entries())
         .map(header -> header.getKey() + ": " + header.getValue())
         .containsExactlyInAnyOrder("Host: skepd", "Connection: close", "Accept: a/b");
+  }
+
+  @Test
+  void browserCannotClaimAnSshClientAddress() throws IOException {
+    exchange(head("GET /skep/v1/nodes", FORGED_SSH_CLIENT));
+
+    assertThat(received.getFirst().headers().getAll("Skep-Ssh-Client")).isEmpty();
+  }
+
+  @Test
+  void sendsTheAddressThatTheSshServerSees() throws IOException {
+    Path home = Objects.requireNonNull(socket.getParent());
+    Path ssh = Files.writeString(home.resolve("ssh"), FORWARDING_SSH);
+    Files.setPosixFilePermissions(ssh, PosixFilePermissions.fromString("rwx------"));
+    DaemonClient overSsh =
+        new DaemonClient(
+            new DaemonTarget(
+                DaemonHost.parseList("ssh://node" + socket),
+                Optional.empty(),
+                Map.of("PATH", home + ":/usr/bin:/bin", "TMPDIR", home.toString())));
+    BrowserRequestFilter filter = new BrowserRequestFilter(sessions, "skep-0", "skep-1");
+
+    try (DashboardProxy remote = new DashboardProxy(filter, overSsh, () -> now)) {
+      port = remote.listen(0);
+      exchange(head("GET /skep/v1/nodes", ""));
+      exchange(head("GET /skep/v1/nodes", FORGED_SSH_CLIENT));
+    } finally {
+      overSsh.disconnect();
+    }
+
+    assertThat(received)
+        .filteredOn(request -> request.path().endsWith("/nodes"))
+        .map(request -> request.headers().getAll("Skep-Ssh-Client"))
+        .containsExactly(List.of("10.1.2.3"), List.of("10.1.2.3"));
   }
 
   @Test
