@@ -2310,6 +2310,10 @@ paths:
           required: true
           description: The name of the token.
           schema: { type: string }
+        - name: force
+          in: query
+          description: Revoke the token even if tokens that it created stay valid, instead of failing with `force-required`.
+          schema: { type: boolean, default: false }
       responses:
         "200":
           description: The token was revoked.
@@ -2637,6 +2641,11 @@ paths:
       operationId: registryLogin
       summary: Store credentials for a registry
       description: Stores or replaces the credentials that the cluster uses for all images from a registry.
+      parameters:
+        - name: force
+          in: query
+          description: Skip the manager's login to the registry, whose failure is reported as `force-required`.
+          schema: { type: boolean, default: false }
       requestBody:
         required: true
         content:
