@@ -58,6 +58,7 @@ public final class RestoreAdmission {
    *   <li>The previous managers become workers. They are presumed lost, so their tasks are replaced
    *       after the usual grace period.
    *   <li>The workers keep their tasks until they reconnect or the timeout expires.
+   *   <li>Each node may have volumes that the backup does not list, until it reconnects.
    *   <li>The previous node of the new manager's host is removed, and passes on its labels.
    *   <li>Volume moves, backup runs and volume restores are canceled.
    *   <li>Expiring stacks start their lifetime again, and no existing volume is deleted with them.
@@ -143,14 +144,19 @@ public final class RestoreAdmission {
     apply((current, step) -> {
       TransactionBuilder tx = new TransactionBuilder(step, OPERATION);
       for (Node node : current.nodesById()) {
-        if (!node.isDown()) {
-          Node.Status unknown = new Node.Status(Node.State.UNKNOWN, "", node.status().address());
-          Node.Status status =
-              node.role() == Node.Role.WORKER
-                  ? unknown.withMessage(message).withReconnectBy(deadline)
-                  : unknown;
-          tx.mutate(new Mutation.ReportNode(node.id(), status));
+        Node.Status unknown = new Node.Status(Node.State.UNKNOWN, message, node.status().address());
+        Node.Status status;
+        if (node.isDown()) {
+          status = node.status().withReconnectBy(step.receivedAt());
+        } else if (node.role() == Node.Role.MANAGER) {
+          status =
+              unknown
+                  .withMessage("the node was a manager before the cluster was restored")
+                  .withReconnectBy(step.receivedAt());
+        } else {
+          status = unknown.withReconnectBy(deadline);
         }
+        tx.mutate(new Mutation.ReportNode(node.id(), status));
       }
       return tx.build();
     });

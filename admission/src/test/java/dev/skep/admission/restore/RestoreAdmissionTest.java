@@ -80,13 +80,15 @@ class RestoreAdmissionTest {
   }
 
   @Test
-  void onlyWorkersThatWereUpAreAwaited() {
+  void allNodesMustReconnectButOnlyWorkersThatWereUpGetTime() {
     ClusterState state = restoreOn("new", "10.0.0.9");
 
     assertThat(node(state, "w1").status().reconnectBy()).isEqualTo(now.plus(TIMEOUT));
     assertThat(node(state, "w1").status().message()).contains("skep swarm reconnect 10.0.0.9:2377");
     assertThat(node(state, "w2").isDown()).isTrue();
-    assertThat(node(state, "m1").status().reconnectBy()).isNull();
+    assertThat(node(state, "w2").status().reconnectBy()).isEqualTo(now);
+    assertThat(node(state, "m1").status().reconnectBy()).isEqualTo(now);
+    assertThat(node(state, "new").status().reconnectBy()).isNull();
     assertThat(state.nodes().filter(Node::acceptsTasks)).isEmpty();
   }
 

@@ -68,10 +68,11 @@ public record Node(
   }
 
   /**
-   * Returns whether the node has not connected since a restore, so that its tasks are unconfirmed.
+   * Returns whether the node has neither connected nor been marked down since a restore, so that
+   * its tasks are unconfirmed.
    */
   public boolean isAwaited() {
-    return status.reconnectBy() != null;
+    return status.reconnectBy() != null && !isDown();
   }
 
   /** Returns the node's network problems, or none if it is down, because they are then stale. */
@@ -162,7 +163,8 @@ public record Node(
    * @param downTimes the commit times at which the node recently went down, oldest first and at
    *     most {@link #MAX_DOWN_TIMES}; they are assigned at commit
    * @param reconnectBy the time until which the node is not marked down although it has no session,
-   *     because the cluster was restored from a backup; null if the node is not awaited
+   *     because the cluster was restored from a backup. It remains set until the node is ready,
+   *     because its stored volumes are as old as the backup until then. Otherwise null.
    * @param arrivedAt the commit time at which the node joined or returned after being down; null if
    *     it is down or {@linkplain Cluster.Spec#autoRebalance automatic rebalancing} was off
    * @param clockSkewed whether the message reports that the node's clock differs from the cluster's

@@ -122,8 +122,7 @@ public final class VolumeRecovery {
    */
   public static Optional<Node> findAwaitedNode(ClusterState state, Id boundNode) {
     return state.nodesById().stream()
-        .filter(node ->
-            node.status().reconnectBy() != null && !node.isDown() && !node.id().equals(boundNode))
+        .filter(node -> node.isAwaited() && !node.id().equals(boundNode))
         .findFirst();
   }
 

@@ -232,7 +232,10 @@ public final class NodeAvailabilityController
     return Plan.of(
         List.of(
             new Mutation.ReportNode(
-                node.id(), status.withDeparture(departure(node, observation, now))),
+                node.id(),
+                status
+                    .withDeparture(departure(node, observation, now))
+                    .withReconnectBy(node.status().reconnectBy())),
             event(node, "NodeShuttingDown", SHUTTING_DOWN)));
   }
 
@@ -275,6 +278,7 @@ public final class NodeAvailabilityController
                     node.status().heldUntil(),
                     List.of())
                 .withDeparture(departure(node, observation, now));
+    status = status.withReconnectBy(node.status().reconnectBy());
     List<Mutation> mutations = new ArrayList<>();
     if (!node.status().equalsIgnoringHistory(status)) {
       mutations.add(new Mutation.ReportNode(node.id(), status));
@@ -489,7 +493,8 @@ public final class NodeAvailabilityController
     Node.Status previous = node.status();
     @Nullable Instant heldUntil = state == Node.State.DOWN ? null : previous.heldUntil();
     Node.Status status =
-        new Node.Status(state, message, previous.address(), heldUntil, List.of())
+        new Node.Status(
+                state, message, previous.address(), heldUntil, List.of(), previous.reconnectBy())
             .withDeparture(
                 state == Node.State.DOWN ? departureWhileDown(node) : previous.departure());
     return Plan.of(

@@ -67,7 +67,7 @@ final class VolumePlacement {
         }
         Optional<Node> awaited = VolumeRecovery.findAwaitedNode(state, volume.node());
         if (awaited.isPresent()) {
-          return new Blocked(VolumeWaitReasons.unconfirmed(volume, awaited.get()));
+          return new Blocked(VolumeWaitReasons.unconfirmed(volume.name(), awaited.get()));
         }
         located.put(use.name(), node.orElseThrow());
       } else if (boundInPass.containsKey(use.name())) {
@@ -121,6 +121,13 @@ final class VolumePlacement {
         located.put(name, holders.getFirst());
       } else if (holders.size() > 1) {
         ambiguous.put(name, holders);
+      } else {
+        // A node that is down may have created the volume after the backup.
+        for (Node node : state.nodesById()) {
+          if (node.status().reconnectBy() != null) {
+            return Optional.of(new Blocked(VolumeWaitReasons.unconfirmed(name, node)));
+          }
+        }
       }
     }
     for (Map.Entry<String, List<Node>> copies : ambiguous.entrySet()) {

@@ -89,8 +89,8 @@ public final class VolumeWaitReasons {
         .causedBy(options.is(ReasonCode.VOLUME_RESTORABLE) ? List.of(options) : List.of());
   }
 
-  static Reason unconfirmed(Volume volume, Node awaited) {
-    return ReasonCode.VOLUME_UNCONFIRMED.of(volume.name(), awaited.meta().name());
+  static Reason unconfirmed(String volume, Node awaited) {
+    return ReasonCode.VOLUME_UNCONFIRMED.of(volume, awaited.meta().name());
   }
 
   static Reason differentNodes(String volume, Node node, String other, Node otherNode) {

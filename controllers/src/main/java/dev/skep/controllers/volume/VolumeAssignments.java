@@ -69,7 +69,7 @@ public final class VolumeAssignments {
           !before.revision().equals(after.revision()) || before.isRemoving() != after.isRemoving();
       case Change.Updated(Node before, Node after) ->
           !Objects.equals(before.description().volumes(), after.description().volumes())
-              || (isAwaited(before) != isAwaited(after));
+              || (before.isAwaited() != after.isAwaited());
       case Change.Updated(ScheduledBackup before, ScheduledBackup after) ->
           !before.restores().equals(after.restores())
               || !before.running().isEmpty()
@@ -80,10 +80,6 @@ public final class VolumeAssignments {
             case null, default -> false;
           };
     };
-  }
-
-  private static boolean isAwaited(Node node) {
-    return node.status().reconnectBy() != null && !node.isDown();
   }
 
   private List<AssignedVolume> all() {

@@ -118,6 +118,9 @@ class NodeAvailabilityControllerTest {
     fixture.advanceTime(ONE_MILLI).reconcile(AVAILABILITY, NODE_A);
 
     assertThat(status(fixture).state()).isEqualTo(Node.State.DOWN);
+    assertThat(fixture.node("a").status().reconnectBy())
+        .as("its volumes are still unknown")
+        .isNotNull();
   }
 
   @Test

@@ -19,6 +19,7 @@ import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
+import dev.skep.api.value.Kind;
 import dev.skep.api.value.TaskState;
 import dev.skep.api.wire.agent.AssignedVolume;
 import dev.skep.controllers.ClusterFixture;
@@ -249,15 +250,22 @@ class VolumeSchedulingTest {
   }
 
   @Test
-  void newVolumeWaitsForWorkersThatAreAwaitedAfterARestore() {
+  void newVolumeWaitsAfterARestoreUntilEachNodeHasReconnectedOrIsRemoved() {
     Node.Status awaited =
         new Node.Status(Node.State.UNKNOWN, "", "10.0.0.2").withReconnectBy(Instant.MAX);
     fixture.apply(new Mutation.ReportNode(Samples.id("b"), awaited));
-    fixture.service("db", 1, volume("data"));
+    cluster.hasVolumes("c", "queue");
+    fixture.service("db", 1, volume("data")).service("mq", 1, volume("queue"));
     cluster.settle();
     assertThat(cluster.waitReason("db")).contains("may exist on node b");
 
-    fixture.node("b", Node.State.DOWN);
+    fixture.apply(new Mutation.ReportNode(Samples.id("b"), awaited.withState(Node.State.DOWN)));
+    cluster.settle();
+    assertThat(cluster.running("db")).isEmpty();
+    assertThat(cluster.waitReason("db")).contains("node b may have", "skep node rm --force b");
+    assertThat(cluster.running("mq")).containsExactly("1@c");
+
+    fixture.apply(new Mutation.Delete(Kind.NODE, Samples.id("b")));
     cluster.settle();
     assertThat(cluster.running("db")).hasSize(1);
   }

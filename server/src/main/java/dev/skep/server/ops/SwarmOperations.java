@@ -22,6 +22,7 @@ import dev.skep.server.cluster.store.ClusterAccess;
 import dev.skep.server.ops.view.InfoViews;
 import dev.skep.server.ops.view.NodeViews;
 import java.security.SecureRandom;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -125,11 +126,16 @@ public final class SwarmOperations {
                     .store()
                     .state()
                     .nodes()
-                    .filter(other -> other.status().reconnectBy() != null)
+                    .filter(
+                        other -> hasTimeToReconnect(other, node.cluster().store().state().time()))
                     .map(other -> other.meta().name())
                     .sorted()
                     .toList(),
                 backup.cluster().unlockKey() != null));
+  }
+
+  private static boolean hasTimeToReconnect(Node node, Instant now) {
+    return Optional.ofNullable(node.status().reconnectBy()).filter(now::isBefore).isPresent();
   }
 
   /**

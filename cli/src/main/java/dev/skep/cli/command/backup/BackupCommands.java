@@ -285,6 +285,7 @@ public final class BackupCommands extends CommandGroup {
       }
       println("Changes made after the backup are lost.");
       println("Revoke any tokens and remove any nodes that you revoked or removed since then.");
+      println("Before you deploy, join any nodes again that you added since then.");
     }
   }
 }
