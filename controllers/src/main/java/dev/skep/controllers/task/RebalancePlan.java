@@ -1,6 +1,7 @@
 package dev.skep.controllers.task;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.ContainerSpec.Mount;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
@@ -9,6 +10,7 @@ import dev.skep.api.model.ServiceSpec.Mode;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.UpdateStatus;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.UnmountedVolumes;
 import dev.skep.controllers.placement.MoveTargets;
 import dev.skep.controllers.slots.DependencyGate;
 import dev.skep.controllers.slots.RolloutAttempts;
@@ -67,7 +69,21 @@ public record RebalancePlan(List<Move> moves, List<String> skipped) {
     } else if (!DependencyGate.of(state, service, revision).isOpen()) {
       return Optional.of("the service is waiting for its dependencies");
     }
-    return Optional.empty();
+    return findAnonymousVolume(state, service, spec)
+        .map(
+            "a move would lose the data in the anonymous volume %s; if it is disposable, mount a tmpfs there"
+                ::formatted);
+  }
+
+  /** Returns the path of an anonymous volume that the service or its image declares. */
+  private static Optional<String> findAnonymousVolume(
+      ClusterState state, Service service, ServiceSpec spec) {
+    return spec.task().container().mounts().stream()
+        .filter(mount -> mount.type() == Mount.Type.VOLUME && mount.source().isEmpty())
+        .filter(mount -> !mount.readOnly())
+        .map(Mount::target)
+        .findFirst()
+        .or(() -> UnmountedVolumes.of(state, service.id(), spec).stream().findFirst());
   }
 
   private static boolean hasOutdatedTask(ClusterState state, Service service, ServiceSpec spec) {

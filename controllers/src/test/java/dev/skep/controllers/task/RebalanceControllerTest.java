@@ -3,6 +3,7 @@ package dev.skep.controllers.task;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.ContainerSpec.Mount;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.RebalanceStatus;
 import dev.skep.api.model.ServiceSpec;
@@ -15,6 +16,7 @@ import dev.skep.api.state.Revision;
 import dev.skep.api.state.Samples;
 import dev.skep.api.state.SpecModifier;
 import dev.skep.api.state.Transaction;
+import dev.skep.api.value.ContainerId;
 import dev.skep.api.value.TaskState;
 import dev.skep.api.wire.codec.StoreCodec;
 import dev.skep.controllers.ClusterFixture;
@@ -276,6 +278,37 @@ class RebalanceControllerTest {
     assertThat(targets()).isEmpty();
     assertThat(preview().skipped())
         .containsExactly("the service uses a local volume or a writable bind mount");
+  }
+
+  @Test
+  void tasksWithAnonymousVolumesAreNotMoved() {
+    runOnFirstNode(3, SpecModifier.mount(Mount.of(Mount.Type.VOLUME, "", "/data", false)));
+    assertThat(targets()).isEmpty();
+    assertThat(preview().skipped()).singleElement().asString().contains("anonymous volume /data");
+  }
+
+  private void declareImageVolume(String path) {
+    Task.ContainerStatus container =
+        new Task.ContainerStatus(ContainerId.of("c".repeat(64)), 1, 0, null, List.of(path));
+    for (Task task : fixture.state().tasks().toList()) {
+      fixture.apply(
+          new Mutation.ReportTask(task.id(), task.node(), task.status().withContainer(container)));
+    }
+  }
+
+  @Test
+  void tasksWithVolumesOfTheirImageAreNotMoved() {
+    runOnFirstNode(3);
+    declareImageVolume("/data");
+    assertThat(targets()).isEmpty();
+    assertThat(preview().skipped()).singleElement().asString().contains("anonymous volume /data");
+  }
+
+  @Test
+  void tmpfsInPlaceOfAVolumeOfTheImageAllowsMoves() {
+    runOnFirstNode(3, SpecModifier.mount(Mount.of(Mount.Type.TMPFS, "", "/data", false)));
+    declareImageVolume("/data0");
+    assertThat(targets()).containsExactly("n2", "n3");
   }
 
   @Test
