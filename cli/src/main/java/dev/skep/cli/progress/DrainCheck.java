@@ -38,6 +38,11 @@ public final class DrainCheck implements WaitCheck<NodeView> {
   private List<DrainProgress> progress = List.of();
   private @Nullable Instant lastChange;
 
+  /** The time since which no task has been moving, or null if one is. */
+  private @Nullable Instant finishedSince;
+
+  private boolean requiresReplacements;
+
   private DrainCheck(DaemonClient daemon, String node, Consumer<String> output) {
     this.daemon = daemon;
     this.node = node;
@@ -62,6 +67,15 @@ public final class DrainCheck implements WaitCheck<NodeView> {
     return check;
   }
 
+  /**
+   * Sets whether the check fails if the replacement of a stopped task cannot run, and returns this
+   * object. By default, such a task is only one of the {@link #warnings}.
+   */
+  public DrainCheck requireReplacements(boolean required) {
+    requiresReplacements = required;
+    return this;
+  }
+
   @Override
   public WaitStatus<NodeView> poll(Instant now) {
     NodeView view = node();
@@ -75,11 +89,12 @@ public final class DrainCheck implements WaitCheck<NodeView> {
     }
     if (progress.stream().allMatch(DrainProgress::isFinished)) {
       return switchovers.failures().isEmpty()
-          ? WaitStatus.done(view)
+          ? checkReplacements(view, now)
           : WaitStatus.failed(
               "node %s is drained, but a switchover has failed\n  %s"
                   .formatted(node, String.join("\n  ", switchovers.failures())));
     }
+    finishedSince = null;
     if (isBlocked() && !now.isBefore(lastChange.plus(StabilityTracker.IDLE_TIMEOUT))) {
       return new WaitStatus.Failed<>(
           describe("cannot be drained until the replacements of its tasks are scheduled"), true);
@@ -87,9 +102,28 @@ public final class DrainCheck implements WaitCheck<NodeView> {
     return WaitStatus.pending(describe("is not drained yet"));
   }
 
+  /** A replacement can wait briefly, for example for a lease, or start at its second attempt. */
+  private WaitStatus<NodeView> checkReplacements(NodeView view, Instant now) {
+    if (!requiresReplacements || lines(DrainProgress.State.STRANDED).isEmpty()) {
+      return WaitStatus.done(view);
+    }
+    if (finishedSince == null) {
+      finishedSince = now;
+    }
+    String problem =
+        ("the tasks of node %1$s have stopped, but some of their replacements have not started;"
+                + " make a suitable node available, or run 'skep node update --availability active"
+                + " %1$s'. To accept this when you drain a node, add --force.")
+            .formatted(node);
+    return now.isBefore(finishedSince.plus(StabilityTracker.IDLE_TIMEOUT))
+        ? WaitStatus.pending(problem)
+        : WaitStatus.failed(problem);
+  }
+
   @Override
   public void onOutage() {
     lastChange = null;
+    finishedSince = null;
   }
 
   /**
@@ -97,7 +131,9 @@ public final class DrainCheck implements WaitCheck<NodeView> {
    * the last poll.
    */
   public List<String> warnings() {
-    return lines(DrainProgress.State.STRANDED);
+    return Stream.of(DrainProgress.State.STRANDED, DrainProgress.State.INTERRUPTED)
+        .flatMap(state -> lines(state).stream())
+        .toList();
   }
 
   /** Fetches the progress, and prints what has changed. */

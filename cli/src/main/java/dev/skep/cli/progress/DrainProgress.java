@@ -26,15 +26,17 @@ record DrainProgress(String task, State state, String detail) {
     MOVING,
     /** The task keeps running because its replacement cannot be scheduled. */
     BLOCKED,
-    /** The task has left the node, but its work is unfinished or its replacement cannot run. */
+    /** The task has left the node, but its replacement cannot be scheduled or has failed. */
     STRANDED,
+    /** The task has left the node before it finished its one-time work. */
+    INTERRUPTED,
     /** The task has left the node, and its replacement is running if it has one. */
     DONE
   }
 
   /** Returns whether the task no longer delays the drain. */
   boolean isFinished() {
-    return state == State.DONE || state == State.STRANDED;
+    return state == State.DONE || state == State.STRANDED || state == State.INTERRUPTED;
   }
 
   /** Returns the line to show to the user. */
@@ -76,11 +78,13 @@ record DrainProgress(String task, State state, String detail) {
     if (old.isPresent() && !nodeIsDown) {
       return new DrainProgress(original.name(), State.MOVING, "stopping");
     }
-    if (wasFinishing) {
+    if (wasFinishing && next.filter(DrainProgress::isUnschedulable).isEmpty()) {
       String retry = next.isEmpty() ? "not retried" : "retried";
-      return new DrainProgress(original.name(), State.STRANDED, "did not finish, and is " + retry);
+      return new DrainProgress(
+          original.name(), State.INTERRUPTED, "did not finish, and is " + retry);
     }
-    return afterStop(original.name(), old.isPresent() ? "node is down" : "stopped", next, failure);
+    String outcome = wasFinishing ? "did not finish" : old.isPresent() ? "node is down" : "stopped";
+    return afterStop(original.name(), outcome, next, failure);
   }
 
   private static DrainProgress whileRunning(

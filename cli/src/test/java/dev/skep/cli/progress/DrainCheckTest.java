@@ -34,6 +34,7 @@ class DrainCheckTest {
   private final SimulatedWaits waits = new SimulatedWaits();
   private final List<String> lines = new ArrayList<>();
   private List<String> warnings = List.of();
+  private boolean requiresReplacements = true;
 
   @BeforeEach
   void start() throws IOException {
@@ -69,7 +70,9 @@ class DrainCheckTest {
    */
   private String await(String... polls) {
     Deque<String> remaining = new ArrayDeque<>(List.of(polls));
-    DrainCheck check = DrainCheck.beforeDrain(new DaemonClient(daemon.socket()), "a", lines::add);
+    DrainCheck check =
+        DrainCheck.beforeDrain(new DaemonClient(daemon.socket()), "a", lines::add)
+            .requireReplacements(requiresReplacements);
     String error =
         waits.await(
             Duration.ofSeconds(20),
@@ -129,7 +132,28 @@ class DrainCheckTest {
   }
 
   @Test
-  void warnsIfStoppedTaskHasUnschedulableReplacement() {
+  void failsBeforeTimeoutIfStoppedTaskHasUnschedulableReplacement() {
+    assertThat(await(STOPPED + "," + PENDING))
+        .startsWith("the tasks of node a have stopped")
+        .contains("--availability active a", "--force");
+    assertThat(warnings).singleElement().asString().contains("no suitable node");
+  }
+
+  @Test
+  void failsIfRetryOfJobIsUnschedulable() {
+    daemon.json("GET /tasks?node=a", 200, "[" + FINISHING + "]");
+    assertThat(await(FINISHING, STOPPED + "," + PENDING)).contains("have not started");
+  }
+
+  @Test
+  void replacementCanWaitBriefly() {
+    assertThat(await(STOPPED + "," + PENDING, STOPPED + "," + MOVED)).isEmpty();
+    assertThat(warnings).isEmpty();
+  }
+
+  @Test
+  void onlyWarnsIfUnschedulableReplacementIsAccepted() {
+    requiresReplacements = false;
     String error = await(STOPPED + "," + PENDING);
     assertThat(error).isEmpty();
     assertThat(warnings)

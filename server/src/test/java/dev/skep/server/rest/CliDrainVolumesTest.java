@@ -23,6 +23,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests {@code skep node drain}, from the CLI to in-memory volumes. Initially, node-1 runs {@code
@@ -235,6 +237,18 @@ class CliDrainVolumesTest {
     Polling.until(() -> state().tasks().filter(Task::shouldRun).count() == 1);
     run(0, DRAIN);
     assertThat(running()).containsExactly("mq@node-2");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"node drain node-2", "node update --availability drain --wait node-2"})
+  void drainFailsIfAReplacementCannotRun(String drain) {
+    run(0, "service create -d --name=web --replicas=2 --replicas-max-per-node=1 web:1");
+    awaitRunning("db@node-1", "mq@node-1", "web@node-1", "web@node-2");
+
+    CliResult result = run(3, drain + " --timeout=1s");
+
+    assertThat(result.out()).doesNotContain("Node node-2 is drained");
+    assertThat(result.err()).contains("replacements have not started", "--force");
   }
 
   @Test

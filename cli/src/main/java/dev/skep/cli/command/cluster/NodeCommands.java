@@ -183,7 +183,7 @@ public final class NodeCommands extends CommandGroup {
       }
       DrainCheck check = DrainCheck.beforeDrain(clusterClient(), node, this::println);
       update();
-      waitOptions.awaitDrain(this, check, node);
+      waitOptions.awaitDrain(this, check.requireReplacements(!force.isSet()), node);
       return ok();
     }
 

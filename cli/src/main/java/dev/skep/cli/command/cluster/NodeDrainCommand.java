@@ -73,7 +73,7 @@ final class NodeDrainCommand extends ClientCommand {
     } else {
       DrainCheck check = DrainCheck.beforeDrain(clusterClient(), node, this::println);
       setToDrain();
-      waitOptions.awaitDrain(this, check, node);
+      waitOptions.awaitDrain(this, check.requireReplacements(!force.isSet()), node);
     }
     return ok();
   }
@@ -108,7 +108,7 @@ final class NodeDrainCommand extends ClientCommand {
     } catch (CliException e) {
       throw new CliException(e.code(), e.getMessage() + "\n" + resume);
     }
-    waitOptions.awaitDrain(this, check, plan.node());
+    waitOptions.awaitDrain(this, check.requireReplacements(!force.isSet()), plan.node());
   }
 
   /** Requests steps until the node is set to drain, and returns the check of its other tasks. */
