@@ -50,8 +50,7 @@ public final class BackupCoverage {
   public static List<String> warnings(ClusterState state, ScheduledBackup backup) {
     List<BackupSpec> backups = state.backups().map(ScheduledBackup::spec).toList();
     return Stream.of(
-            findFailedCapture(state, backup, false).stream(),
-            findFailedCapture(state, backup, true).stream(),
+            findLongStop(state, backup).stream(),
             findLocalRepository(state, backup).stream(),
             findDeferredRetention(backup).stream(),
             findAddedTargets(state, backup).stream(),
@@ -88,17 +87,14 @@ public final class BackupCoverage {
   }
 
   /** Without a capture, a snapshot is consistent only if its service stayed stopped. */
-  private static Optional<String> findFailedCapture(
-      ClusterState state, ScheduledBackup backup, boolean consistent) {
+  private static Optional<String> findLongStop(ClusterState state, ScheduledBackup backup) {
     List<SavedSnapshot> snapshots =
         BackupTargets.lastSnapshots(state, backup).stream()
-            .filter(it -> !it.captureError().isEmpty() && it.consistent() == consistent)
+            .filter(it -> !it.captureError().isEmpty() && it.consistent())
             .toList();
     String others = snapshots.size() > 1 ? " (and " + (snapshots.size() - 1) + " more)" : "";
     String message =
-        consistent
-            ? "the tasks of volume %s%s stayed stopped until restic had read it, because the capture failed: %s; fix the cause, or accept the downtime with 'x-skep.backup.capture: false'"
-            : "the latest snapshot of volume %s%s is not consistent, because the capture failed: %s; fix the cause, set 'x-skep.backup.stop', or accept such snapshots with 'x-skep.backup.capture: false'";
+        "the tasks of volume %s%s stayed stopped until restic had read it, because the capture failed: %s; fix the cause, or accept the downtime with 'x-skep.backup.capture: false'";
     return snapshots.stream()
         .findFirst()
         .map(it -> message.formatted(it.target(), others, it.captureError()));

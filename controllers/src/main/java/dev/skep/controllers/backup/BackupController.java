@@ -8,6 +8,7 @@ import dev.skep.api.model.JobSpec;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
+import dev.skep.api.model.SavedSnapshot;
 import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.ScheduledBackup.Result;
 import dev.skep.api.model.Verification;
@@ -210,6 +211,7 @@ public final class BackupController implements Controller<Id, BackupController.V
             && backup.unpruned().isEmpty();
     Optional<String> error =
         summarize(backup.results(), Result::target, Result::error)
+            .or(() -> summarize(backup.results(), Result::target, BackupController::inconsistency))
             .or(() -> BackupTargets.findExcess(state, backup.spec()));
     @Nullable Run run = finish(backup, backup.running().orElseThrow(), done, error, now);
     if (run == null) {
@@ -230,6 +232,18 @@ public final class BackupController implements Controller<Id, BackupController.V
     String saved = Strings.pluralize(backup.results().size(), "snapshot");
     events.add(event(backup, "BackupSucceeded", "run " + run.number() + " saved " + saved));
     return after.withLastSuccess(now);
+  }
+
+  /**
+   * Returns the error of a snapshot that should have been consistent, or an empty string. The
+   * snapshot is kept, because it is better than none.
+   */
+  private static String inconsistency(Result result) {
+    @Nullable SavedSnapshot snapshot = result.snapshot();
+    return snapshot == null || snapshot.consistent() || snapshot.captureError().isEmpty()
+        ? ""
+        : "the snapshot is not consistent, because the capture failed: %s; fix the cause, set 'x-skep.backup.stop', or accept such snapshots with 'x-skep.backup.capture: false'"
+            .formatted(snapshot.captureError());
   }
 
   private ScheduledBackup finishVerificationIfOver(

@@ -265,14 +265,15 @@ class CliVolumeBackupTest {
   }
 
   @Test
-  void failedCaptureIsReportedByTheRunTheStatusAndARestore() throws IOException {
+  void failedCaptureFailsTheRunAndKeepsTheSnapshot() throws IOException {
     deploy(COMMAND);
     failCaptures();
-    String warning = "volume " + name + " is not consistent, because the capture failed: no room";
+    String failure = name + ": the snapshot is not consistent, because the capture failed: no room";
 
-    assertThat(error(0, "backup", "run", "--wait", name)).contains(warning);
+    assertThat(error(3, "backup", "run", "--wait", name)).contains(failure);
 
-    assertThat(cli.skep("status").out()).contains(warning);
+    assertThat(backup().lastSuccess()).isNull();
+    assertThat(cli.skep("status").out()).contains("BackupFailed", failure);
     assertThat(cli.runOk("backup", "snapshots", name)).contains("complete, not consistent");
     assertThat(error(0, "volume", "restore", name)).contains("is not consistent");
 
