@@ -60,7 +60,7 @@ import java.util.stream.Stream;
  *
  * @param comparesFiles whether to warn if a stack was last applied from other files
  * @param followsSwarm whether the files are read as {@code docker stack} reads them, which ignores
- *     the address of a port
+ *     the address of a port and accepts a missing external volume
  */
 record ApplyOperation(
     ChangeRequest change,
@@ -256,12 +256,7 @@ record ApplyOperation(
       ImagePinning pinning,
       Function<List<Problem>, UnaryOperator<AdmissionFunction>> bookkeeping) {
     List<Problem> warnings =
-        Stream.of(
-                accepted.problems(),
-                pinning.warnings(),
-                MissingVolumeWarnings.of(change.cluster().store().state(), accepted.state()))
-            .flatMap(List::stream)
-            .toList();
+        Stream.concat(accepted.problems().stream(), pinning.warnings().stream()).toList();
     ChangeRequest located =
         change
             .withLocator(violation -> accepted.positionOf(violation.service(), violation.path()))
@@ -289,7 +284,12 @@ record ApplyOperation(
 
   private AdmittedRequest admit(
       ClusterState state, Request request, DesiredObjects desired, StagedPayloads contents) {
-    AdmittedRequest admitted = ApplySetAdmission.apply(state, request, desired, contents, options);
+    AdmittedRequest admitted =
+        MissingVolumeWarnings.addTo(
+            state,
+            desired,
+            ApplySetAdmission.apply(state, request, desired, contents, options),
+            !followsSwarm);
     if (followsSwarm) {
       return OpenedPortWarnings.addTo(
           state, admitted, "write the address in the file, and run 'skep apply' without --strict");

@@ -97,6 +97,7 @@ class ComposeComparisonIT {
     createExternalVolume();
     Map<String, String> expected = observeCompose();
     createExternalVolume();
+    cluster.await("the volume", () -> skep("volume", "ls").stdout().contains("existing"));
     compare(project.name(), expected, observeSkep());
 
     runAsJobs();
@@ -194,7 +195,8 @@ class ComposeComparisonIT {
     }
     removeProject();
 
-    apply();
+    assertThat(skep(project.apply()).stderr()).contains("external volume missing", "--force");
+    apply("--force");
     Map<String, String> actual = new TreeMap<>();
     for (String service : services.keySet()) {
       cluster.await(service + " to start or fail", () -> !outcomeOf(service).isEmpty());

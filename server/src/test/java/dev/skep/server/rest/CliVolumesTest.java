@@ -166,20 +166,43 @@ class CliVolumesTest {
     assertThat(manager.volumes(SELF).get("data")).isEqualTo(ROWS);
   }
 
-  @Test
-  void applyWarnsOnlyAboutExternalVolumesThatNoNodeHas() throws IOException {
+  private void writeExternalVolumes() throws IOException {
     cli.write(
         "stack.yml",
         """
-        name: shop
         volumes: {data: {external: true}, dtaa: {external: true}, fresh: }
         services: {web: {image: "web:1", volumes: ["data:/a", "dtaa:/b", "fresh:/c"]}}
         """);
-    Polling.until(() -> state().nodes().allMatch(node -> node.description().volumes() != null));
+  }
 
-    assertThat(exitsWith(0, "apply", "-f", "stack.yml"))
+  @Test
+  void externalVolumeThatNoNodeHasRequiresForceOnce() throws IOException {
+    writeExternalVolumes();
+
+    assertThat(exitsWith(1, "apply", "-f", "stack.yml", "-s", "shop"))
         .containsOnlyOnce("no node reports the external volume")
-        .contains("volume dtaa, so tasks start with an empty one");
+        .contains("volume dtaa, so tasks would start with an empty one", "--force");
+    assertThat(state().serviceByName("shop_web")).isEmpty();
+
+    exitsWith(0, "apply", "-f", "stack.yml", "-s", "shop", "--force");
+    exitsWith(0, "apply", "-f", "stack.yml", "-s", "shop");
+  }
+
+  @Test
+  void externalVolumeIsAcceptedOnceItsNodeHasReportedIt() throws IOException {
+    writeExternalVolumes();
+    manager.volumes(SELF).put("dtaa", ROWS);
+    Polling.until(() -> node(SELF).description().hasLocalVolume("dtaa"));
+
+    assertThat(exitsWith(0, "apply", "-f", "stack.yml", "-s", "shop")).doesNotContain("external");
+  }
+
+  @Test
+  void stackDeployOnlyWarnsAboutAMissingExternalVolume() throws IOException {
+    writeExternalVolumes();
+
+    assertThat(exitsWith(0, "stack", "deploy", "-c", "stack.yml", "shop"))
+        .contains("no node reports the external volume dtaa");
   }
 
   @Test
