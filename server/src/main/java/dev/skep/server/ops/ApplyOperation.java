@@ -60,7 +60,7 @@ import java.util.stream.Stream;
  *
  * @param comparesFiles whether to warn if a stack was last applied from other files
  * @param followsSwarm whether the files were written for {@code docker stack}, where a port cannot
- *     have an address
+ *     have an address and an external volume can be missing
  */
 record ApplyOperation(
     ChangeRequest change,
@@ -256,12 +256,7 @@ record ApplyOperation(
       ImagePinning pinning,
       Function<List<Problem>, UnaryOperator<AdmissionFunction>> bookkeeping) {
     List<Problem> warnings =
-        Stream.of(
-                accepted.problems(),
-                pinning.warnings(),
-                MissingVolumeWarnings.of(change.cluster().store().state(), accepted.state()))
-            .flatMap(List::stream)
-            .toList();
+        Stream.concat(accepted.problems().stream(), pinning.warnings().stream()).toList();
     ChangeRequest located =
         change
             .withLocator(violation -> accepted.positionOf(violation.service(), violation.path()))
@@ -289,7 +284,12 @@ record ApplyOperation(
 
   private AdmittedRequest admit(
       ClusterState state, Request request, DesiredObjects desired, StagedPayloads contents) {
-    AdmittedRequest admitted = ApplySetAdmission.apply(state, request, desired, contents, options);
+    AdmittedRequest admitted =
+        MissingVolumeWarnings.addTo(
+            state,
+            desired,
+            ApplySetAdmission.apply(state, request, desired, contents, options),
+            !followsSwarm);
     if (followsSwarm) {
       return OpenedPortWarnings.addTo(
           state, admitted, "write the address in the file, and do not use --strict");
