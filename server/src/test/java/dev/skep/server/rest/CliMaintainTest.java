@@ -180,6 +180,19 @@ class CliMaintainTest {
   }
 
   @Test
+  void doesNotStopAllReplicasOfAServiceThatCannotBeRebalanced() throws IOException {
+    hosts.run(0, "node drain node-1");
+    hosts.run(0, "service create --name wiki --replicas 2 --mount dst=/cache wiki:1");
+
+    assertThat(hosts.run(1, REBOOT)).contains("all replicas of service wiki", "start-first");
+    assertThat(hosts.changes()).containsExactly("node-2 reboot");
+
+    hosts.run(0, "service update --update-order start-first wiki");
+    hosts.run(0, REBOOT);
+    assertThat(hosts.changes()).containsExactly("node-2 reboot", "node-3 reboot");
+  }
+
+  @Test
   void degradedServiceMustBeIgnoredExplicitly() {
     hosts.run(0, "service create -d --name lost --constraint node.labels.gpu==yes lost:1");
     hosts.run(0, "wait service lost --for degraded");

@@ -2,6 +2,7 @@ package dev.skep.cli.command.install;
 
 import dev.skep.api.wire.rest.BackupView;
 import dev.skep.api.wire.rest.ChangeReport;
+import dev.skep.api.wire.rest.ChangeReport.TaskChange;
 import dev.skep.api.wire.rest.HealthView;
 import dev.skep.api.wire.rest.NodeView;
 import dev.skep.api.wire.rest.ServiceView;
@@ -10,8 +11,10 @@ import dev.skep.api.wire.rest.VolumeView;
 import dev.skep.cli.text.NaturalOrder;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -79,6 +82,27 @@ record MaintenanceRules(boolean allowDowntime, boolean allowQuorumLoss, Set<Stri
                         "",
                         "a service would stop:\n",
                         "To stop it until its node is back, add --allow-downtime.")));
+  }
+
+  /**
+   * Returns a service whose replicas a drain would all stop before it moves them. A rebalance
+   * spreads most services beforehand, but not those that keep data in their containers.
+   */
+  Optional<String> interruptedService(
+      ChangeReport preview, List<ServiceView> services, Predicate<ServiceView> startsFirst) {
+    Map<String, Long> moves =
+        Stream.ofNullable(preview.tasks())
+            .flatMap(tasks -> tasks.changes().stream())
+            .filter(change -> change.action().equals("move"))
+            .collect(Collectors.groupingBy(TaskChange::service, Collectors.counting()));
+    return checked(services)
+        .filter(it -> !allowDowntime && it.running() > 1)
+        .filter(it -> moves.getOrDefault(it.name(), 0L) >= it.running() && !startsFirst.test(it))
+        .findFirst()
+        .map(it ->
+            ("all replicas of service %s run on this node, and would stop together; give it the"
+                    + " update order start-first, or add --allow-downtime")
+                .formatted(it.name()));
   }
 
   /** Returns a service that ran before a drain, and has no running task after it. */

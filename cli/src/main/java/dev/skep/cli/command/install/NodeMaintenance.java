@@ -184,8 +184,10 @@ record NodeMaintenance(
 
   /** Drains a node. If that fails and the host is still unchanged, the node is put back. */
   private void drain(NodeView node, MaintenanceLabel label) {
-    requireNone(rules.drainProblem(node, previewDrain(node)));
+    ChangeReport preview = previewDrain(node);
+    requireNone(rules.drainProblem(node, preview));
     List<ServiceView> before = steps.fetch(this::services);
+    requireNone(steps.fetch(() -> rules.interruptedService(preview, before, this::startsFirst)));
     DrainCheck check =
         steps.fetch(() -> DrainCheck.beforeDrain(daemon(), node.id(), line -> report(node, line)));
     try {
