@@ -1,16 +1,17 @@
 package dev.skep.server.daemon;
 
 import java.time.Duration;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * Triggers a full garbage collection when the daemon becomes idle after a busy period. The JVM
- * returns memory to the operating system only after a full collection, and normally runs one only
- * when the heap is full. An idle daemon would otherwise keep its peak heap size for weeks. The
- * resulting GC pause is no longer than the pauses during the busy period. Not thread-safe.
+ * Triggers a full garbage collection when the daemon becomes idle after a busy period, or when its
+ * heap has grown while it stays busy. The serial collector frees old objects and returns memory to
+ * the operating system only in a full collection. It would otherwise let the heap grow to its
+ * maximum size, a quarter of the host's memory, before it runs one. Not thread-safe.
  */
 final class HeapTrimmer {
-  /** Interval between calls to {@link #trimIfIdle}. */
+  /** Interval between calls to {@link #trimIfDue}. */
   static final Duration CHECK_INTERVAL = Duration.ofSeconds(10);
 
   /**
@@ -25,41 +26,59 @@ final class HeapTrimmer {
    */
   private static final int WORK_PER_COLLECTION = 10;
 
+  /** The factor by which the heap of a busy daemon may grow between two collections. */
+  private static final double MAX_GROWTH = 1.5;
+
   private final Supplier<Duration> cpuTime;
+  private final LongSupplier heapBytes;
   private final Runnable collect;
   private Duration lastCpuTime = Duration.ZERO;
   private Duration busyTime = Duration.ZERO;
   private Duration lastCost = Duration.ZERO;
 
+  /** The smallest size of the heap since the previous collection. */
+  private long trimmedBytes;
+
   /**
    * @param cpuTime supplies the total CPU time used by the process
+   * @param heapBytes supplies the current size of the heap, including its free space
    * @param collect runs a full garbage collection
    */
-  HeapTrimmer(Supplier<Duration> cpuTime, Runnable collect) {
+  HeapTrimmer(Supplier<Duration> cpuTime, LongSupplier heapBytes, Runnable collect) {
     this.cpuTime = cpuTime;
+    this.heapBytes = heapBytes;
+    this.trimmedBytes = heapBytes.getAsLong();
     this.collect = collect;
   }
 
   static HeapTrimmer forCurrentProcess() {
     return new HeapTrimmer(
-        () -> ProcessHandle.current().info().totalCpuDuration().orElse(Duration.ZERO), System::gc);
+        () -> ProcessHandle.current().info().totalCpuDuration().orElse(Duration.ZERO),
+        Runtime.getRuntime()::totalMemory,
+        System::gc);
   }
 
   /**
-   * Runs a collection if the daemon was idle during the last interval and has done enough work
-   * since the previous collection.
+   * Runs a collection if the daemon was idle during the last interval or its heap has grown, and it
+   * has done enough work since the previous collection.
    */
-  void trimIfIdle() {
+  void trimIfDue() {
     Duration now = cpuTime.get();
     Duration used = now.minus(lastCpuTime);
     lastCpuTime = now;
-    if (used.compareTo(BUSY_THRESHOLD) >= 0) {
+    boolean idle = used.compareTo(BUSY_THRESHOLD) < 0;
+    long bytes = heapBytes.getAsLong();
+    trimmedBytes = Math.min(trimmedBytes, bytes);
+    boolean grown = bytes > trimmedBytes * MAX_GROWTH;
+    if (!idle || grown) {
       busyTime = busyTime.plus(used);
-    } else if (busyTime.compareTo(lastCost.multipliedBy(WORK_PER_COLLECTION)) > 0) {
+    }
+    if ((idle || grown) && busyTime.compareTo(lastCost.multipliedBy(WORK_PER_COLLECTION)) > 0) {
       collect.run();
       lastCpuTime = cpuTime.get();
       lastCost = lastCpuTime.minus(now);
       busyTime = Duration.ZERO;
+      trimmedBytes = heapBytes.getAsLong();
     }
   }
 }

@@ -139,7 +139,7 @@ public final class Skepd {
     HeapTrimmer heap = HeapTrimmer.forCurrentProcess();
     try {
       while (!stopped.await(HeapTrimmer.CHECK_INTERVAL.toMillis(), TimeUnit.MILLISECONDS)) {
-        heap.trimIfIdle();
+        heap.trimIfDue();
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

@@ -10,6 +10,8 @@ import org.junit.jupiter.api.Test;
 class HeapTrimmerTest {
   private long millis;
   private int period;
+  private long heapBytes = 100;
+  private long growthPerPeriod;
 
   /**
    * Returns the zero-based indexes of the periods after which the heap trimmer triggers a garbage
@@ -20,13 +22,16 @@ class HeapTrimmerTest {
     HeapTrimmer trimmer =
         new HeapTrimmer(
             () -> Duration.ofMillis(millis),
+            () -> heapBytes,
             () -> {
               millis += cost;
+              heapBytes = 100;
               collected.add(period);
             });
     for (period = 0; period < periods.length; period++) {
       millis += periods[period];
-      trimmer.trimIfIdle();
+      heapBytes += growthPerPeriod;
+      trimmer.trimIfDue();
     }
     return collected;
   }
@@ -34,6 +39,27 @@ class HeapTrimmerTest {
   @Test
   void collectsGarbageOnceAfterEachBusyPeriod() {
     assertThat(collections(50, 2000, 2000, 100, 100, 100, 900, 100, 100)).containsExactly(2, 6);
+  }
+
+  @Test
+  void collectsWhenTheHeapGrowsWithoutAnIdlePeriod() {
+    growthPerPeriod = 20;
+
+    assertThat(collections(50, 900, 900, 900, 900, 900, 900, 900)).containsExactly(2, 5);
+  }
+
+  @Test
+  void collectsWhenTheHeapGrowsUnderConstantLightLoad() {
+    growthPerPeriod = 20;
+
+    assertThat(collections(20, 300, 300, 300, 300, 300, 300, 300)).containsExactly(2, 5);
+  }
+
+  @Test
+  void growthDoesNotRaiseTheOverheadOfCollections() {
+    growthPerPeriod = 60;
+
+    assertThat(collections(400, 900, 900, 900, 900, 900, 900, 900)).containsExactly(0, 5);
   }
 
   @Test
