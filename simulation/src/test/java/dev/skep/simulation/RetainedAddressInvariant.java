@@ -1,15 +1,15 @@
 package dev.skep.simulation;
 
-import dev.skep.api.value.Cidr;
-import java.util.List;
 import dev.skep.api.Id;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.value.Cidr;
 import dev.skep.api.value.Ipv4;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -43,7 +43,9 @@ final class RetainedAddressInvariant implements Invariant {
             });
         case Change.Updated(Task before, Task after)
             when before.addresses().isEmpty() && !after.addresses().isEmpty() ->
-            commit.planned().ifPresent(planned -> checkAllocation(after, planned.baseState(), commit.after()));
+            commit
+                .planned()
+                .ifPresent(planned -> checkAllocation(after, planned.baseState(), commit.after()));
         default -> {}
       }
     }
@@ -53,7 +55,7 @@ final class RetainedAddressInvariant implements Invariant {
     expected.forEach((node, owners) -> {
       if (planned.node(node).filter(it -> it.status().isAbsent()).isPresent()
           && ingressAddresses(planned, task).anyMatch(owners::containsKey)
- && freeAddresses(planned).anyMatch(freeAddresses(after).toList()::contains)) {
+          && freeAddresses(planned).anyMatch(freeAddresses(after).toList()::contains)) {
         throw new InvariantViolation(
             "the ingress addresses that an absent node knows are not reused",
             TraceFormatter.describe(task) + " got one of " + owners + " of node " + node);
@@ -62,9 +64,7 @@ final class RetainedAddressInvariant implements Invariant {
   }
 
   private static Optional<Network.Status> ingress(ClusterState state) {
-    return state
-        .networkByName(Network.INGRESS)
-        .map(Network::status);
+    return state.networkByName(Network.INGRESS).map(Network::status);
   }
 
   /** Returns the ingress addresses that are neither allocated nor retained. */
