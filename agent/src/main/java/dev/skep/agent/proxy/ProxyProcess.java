@@ -75,6 +75,10 @@ final class ProxyProcess {
       stats = stats(worker);
       List<String> remaining = commands(worker, stats, servers);
       if (!remaining.isEmpty()) {
+        // After a stop signal, the master still lists its worker process as the current one.
+        if (!worker.stopping() && socket.send(worker, "show info").contains("\nStopping: 1")) {
+          return sync(new WorkerProcess(worker.pid(), true), servers);
+        }
         throw new IOException("'" + remaining.getFirst() + "' had no effect");
       }
     }

@@ -116,7 +116,10 @@ final class ProxyReconciler {
         drained &= !active.contains(task);
       } catch (IOException e) {
         drained = false;
-        problems.add(describe(e));
+        // A proxy that is being stopped can exit at any point of an update.
+        if (active.contains(task)) {
+          problems.add(describe(e));
+        }
       }
     }
     return drained;

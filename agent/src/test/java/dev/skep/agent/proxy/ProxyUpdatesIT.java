@@ -17,6 +17,7 @@ import dev.skep.api.model.Route;
 import dev.skep.api.wire.agent.ProxyConfig;
 import dev.skep.api.wire.agent.SessionMessage;
 import dev.skep.api.wire.agent.SessionMessage.ProxyUpdate;
+import dev.skep.testbed.process.Command;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.HashSet;
@@ -75,6 +76,25 @@ class ProxyUpdatesIT {
       waitUntil(() -> proxy.log().contains("Server deleted"));
       assertThat(proxy.traffic().reloads()).isZero();
       assertThat(proxy.manager().conditions()).isEmpty();
+    }
+  }
+
+  @Test
+  void stoppingProxyFollowsTheTasksWithoutReportingAProblem() throws IOException {
+    try (LocalProxy proxy = new LocalProxy(directory)) {
+      proxy.start(new ProxyUpdate(routes(proxy, 0), List.of()), SERVING, STARTING);
+      try (ProxyConnection open = connect(proxy)) {
+        assertThat(open.get(HOST, "/").header("task")).isEqualTo("1");
+        String master = String.valueOf(proxy.pid(LocalProxy.TASK.id()).orElseThrow());
+        Command.of("kill", "-USR1", master).run().orThrow();
+        waitUntil(() -> proxy.log().contains("Proxy routes stopped"));
+
+        proxy.setTasks(DRAINING, SERVING);
+        waitUntil(proxy::isConfirmed);
+
+        assertThat(proxy.manager().conditions()).isEmpty();
+        assertThat(open.get(HOST, "/").header("task")).isEqualTo("2");
+      }
     }
   }
 
