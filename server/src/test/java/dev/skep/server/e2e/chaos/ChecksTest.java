@@ -313,6 +313,21 @@ class ChecksTest {
   }
 
   @Test
+  void onlyTheDrainedNodeMayRefuseRequests() {
+    events.add(new Disturbance(at(0), at(60), "drain (node-1, 60 s)"));
+    sampleStatus(0, 60);
+    for (String node : List.of("node-1", "node-2")) {
+      assertThat(violations()).isEmpty();
+      for (int second = 1; second < 50; second += 2) {
+        events.add(
+            new Request(at(second), at(second), "web through " + node, Request.Outcome.FAILED, ""));
+      }
+    }
+
+    assertViolation("OutageIsReportedCheck", "web through node-2");
+  }
+
+  @Test
   void successEndsAnOutage() {
     sampleStatus(0, 60);
     sendRequests(0, 24, Request.Outcome.TIMED_OUT);

@@ -16,9 +16,9 @@ final class Footprints implements AutoCloseable {
   private static final String PROCESS =
       "cd /proc/$0; awk '/^(VmRSS|Threads):/ { print $2 }' status; ls fd | wc -l";
 
-  /** The engine's volumes are omitted, because the workload's data grows and moves. */
+  /** Volumes and pushed images are omitted, because the workload's data grows and moves. */
   private static final String DISK =
-      "cd \"$0\"; du -skx skep | cut -f1; du -skx --exclude=docker/volumes docker | cut -f1";
+      "cd \"$0\"; du -skx --exclude=skep/images skep | cut -f1; du -skx --exclude=docker/volumes docker | cut -f1";
 
   private final ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor();
 
