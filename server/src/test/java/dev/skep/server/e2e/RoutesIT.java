@@ -256,16 +256,17 @@ public class RoutesIT {
               routes:
                 - nowhere.example.com:8000
                 - closed.internal:7000
-                - {host: own.example.com, port: 8000, tls_certificate: certificate, tls_key: key}
         """;
+    String mismatch =
+        "        - {host: own.example.com, port: 8000, tls_certificate: certificate, tls_key: key}\n";
 
     Path directory = cluster.host(1).directory();
     routes.skep("secret", "create", "certificate", directory + "/own.crt").orThrow();
     routes.skep("secret", "create", "key", directory + "/other.key").orThrow();
+    assertThat(routes.apply("bad", stack + mismatch).stderr()).contains("does not belong");
     routes.apply("bad", stack).orThrow();
     awaitProblem("nowhere.example.com", "failed \\(CertificateFailed\\).*does not resolve.*");
     awaitProblem("closed.internal", "failed \\(PortClosed\\).*port 7000.*8000.*");
-    awaitProblem("own.example.com", "failed \\(CertificateFailed\\).*does not belong.*");
     assertThat(routes.acme().orders()).isEqualTo(orders);
 
     routes.acme().close();
