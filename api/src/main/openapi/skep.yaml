@@ -2310,16 +2310,12 @@ paths:
           required: true
           description: The name of the token.
           schema: { type: string }
-        - name: force
-          in: query
-          description: Revoke the token even if tokens that it created stay valid, instead of failing with `force-required`.
-          schema: { type: boolean, default: false }
       responses:
         "200":
           description: The token was revoked.
           content:
             application/json:
-              schema: { type: object }
+              schema: { $ref: "#/components/schemas/TokenViewRevocation" }
         default: { $ref: "#/components/responses/Error" }
   /audit:
     get:
@@ -5509,6 +5505,14 @@ components:
         certificate:
           type: boolean
           description: Whether to also create a client certificate.
+    TokenViewRevocation:
+      type: object
+      description: The result of a revocation.
+      properties:
+        descendants:
+          description: The names of the valid tokens that the revoked token created, directly or through other tokens.
+          type: array
+          items: { type: string }
     TokenViewCredentials:
       description: The credentials of a new token. They cannot be retrieved again.
       type: object

@@ -1,6 +1,5 @@
 package dev.skep.admission.token;
 
-import dev.skep.admission.decision.AdmissionWarning;
 import dev.skep.admission.decision.AdmittedRequest;
 import dev.skep.admission.decision.ObjectChange;
 import dev.skep.admission.decision.ObjectLookup;
@@ -17,6 +16,7 @@ import dev.skep.api.value.Kind;
 import dev.skep.api.value.NameRules;
 import dev.skep.api.wire.rest.AuditRecord;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -80,29 +80,29 @@ public final class TokenAdmission {
 
   /**
    * Revokes the token with the given name. ID prefixes are not accepted, because a mistyped name
-   * could then revoke another token. The request requires force if it leaves valid tokens that this
-   * one created, because only the user knows whether they must keep working.
+   * could then revoke another token.
    */
   public static AdmittedRequest revoke(ClusterState state, Request request, String name) {
     Token token = find(state, name).orElseThrow(() -> ObjectLookup.notFound(Kind.TOKEN, name));
     TransactionBuilder tx = new TransactionBuilder(request, "token revoke");
     delete(tx.event(token, "TokenRevoked", "revoked"), token);
-    List<String> remaining =
-        descendants(state, token).stream()
-            .filter(other -> !other.isExpired(request.receivedAt()))
-            .map(other -> other.meta().name())
-            .toList();
-    if (!remaining.isEmpty()) {
-      String message =
-          ("the tokens that %1$s created would stay valid; to revoke them too, run 'skep token revoke"
-                  + " %2$s %1$s'")
-              .formatted(name, String.join(" ", remaining));
-      tx.warn(new AdmissionWarning(message, true));
-    }
     return tx.build();
   }
 
-  /** Returns the tokens that a token created directly or indirectly, each before its creator. */
+  /**
+   * Returns the names of the valid tokens that a token created directly or indirectly, each before
+   * its creator. Revoking the creator does not revoke them, because only the user knows whether
+   * they must keep working.
+   *
+   * @param creator the token, which the state does not have to contain
+   */
+  public static List<String> validDescendants(ClusterState state, Token creator, Instant now) {
+    return descendants(state, creator).stream()
+        .filter(token -> !token.isExpired(now))
+        .map(token -> token.meta().name())
+        .toList();
+  }
+
   private static List<Token> descendants(ClusterState state, Token root) {
     List<Token> others =
         state
@@ -135,7 +135,8 @@ public final class TokenAdmission {
     tx.reportChange(token, ObjectChange.Action.REMOVED);
   }
 
-  private static Optional<Token> find(ClusterState state, String name) {
+  /** Returns the token with exactly the given name, even if it has expired. */
+  public static Optional<Token> find(ClusterState state, String name) {
     return ObjectLookup.findByName(state, Kind.TOKEN, name).map(Token.class::cast);
   }
 }

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.admission.AdmissionFixture;
 import dev.skep.admission.AdmissionFixture.Operation;
-import dev.skep.admission.decision.AdmissionWarning;
 import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.decision.Request;
 import dev.skep.api.model.Access;
@@ -92,21 +91,20 @@ class TokenAdmissionTest {
   }
 
   @Test
-  void revocationRequiresForceWhileTokensThatItCreatedAreValid() {
+  void listsTheValidTokensThatARevokedTokenCreated() {
     fixture.request(createdBy("carol", "by-earlier-carol", Duration.ZERO));
     fixture.request(create("carol", Access.ADMIN, Duration.ZERO));
     fixture.request(createdBy("carol", "expired", Duration.ofSeconds(2)));
     fixture.request(createdBy("expired", "ops", Duration.ZERO));
     fixture.request(createdBy("ops", "ci", Duration.ZERO));
 
-    assertThat(fixture.evaluate(revoke("carol")).warnings())
-        .singleElement()
-        .matches(AdmissionWarning::requiresForce)
-        .matches(warning -> warning.message().contains("'skep token revoke ci ops carol'"));
-    for (String name : List.of("ci", "ops", "carol")) {
-      assertThat(fixture.evaluate(revoke(name)).warnings()).isEmpty();
-      fixture.request(revoke(name));
-    }
+    Token carol = TokenAdmission.find(fixture.state(), "carol").orElseThrow();
+
+    fixture.request(revoke("carol"));
+
+    Instant later = carol.meta().createdAt().plus(Duration.ofHours(1));
+    assertThat(TokenAdmission.validDescendants(fixture.state(), carol, later))
+        .containsExactly("ci", "ops");
   }
 
   private static Operation createdBy(String creator, String name, Duration ttl) {

@@ -212,6 +212,11 @@ public final class DaemonClient {
     return requests.json("DELETE", path, null);
   }
 
+  /** Sends a DELETE request and maps the response to a record. */
+  public <T extends Record> T delete(String path, Class<T> type) {
+    return RecordMapper.read(delete(path), type);
+  }
+
   /** Opens a stream of server-sent events. */
   public EventStream events(String path) {
     return requests.retryWhileLoading(() -> new EventStream(open("GET", path)));

@@ -18,10 +18,13 @@ import dev.skep.server.cluster.pki.UserCertificate;
 import dev.skep.server.ops.view.QuotaViews;
 import java.security.SecureRandom;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -87,16 +90,24 @@ public final class TokenOperations {
   }
 
   /**
-   * Revokes the token with the given name, including its client certificate.
-   *
-   * @param force whether to revoke it even if tokens that it created stay valid
+   * Revokes the token with the given name, including its client certificate. The result is computed
+   * after the commit, so it includes a token that was created during the revocation.
    */
-  public CompletionStage<?> revoke(String name, boolean force) {
+  public CompletionStage<TokenView.Revocation> revoke(String name) {
     Authorizer.require(authorizer.principal(), Permission.CLUSTER_CREDENTIALS);
+    AtomicReference<Optional<Token>> revoked = new AtomicReference<>(Optional.empty());
     return authorizer
         .change()
-        .withForce(force)
-        .submitConfirmed((state, request) -> TokenAdmission.revoke(state, request, name));
+        .submit((state, request) -> {
+          revoked.set(TokenAdmission.find(state, name));
+          return TokenAdmission.revoke(state, request, name);
+        })
+        .thenApply(result ->
+            new TokenView.Revocation(
+                TokenAdmission.validDescendants(
+                    result.committed().state(),
+                    Objects.requireNonNull(revoked.get()).orElseThrow(),
+                    Instant.now())));
   }
 
   private static Access accessOf(TokenView.CreateRequest body) {

@@ -7,7 +7,6 @@ import dev.skep.api.wire.rest.TokenView;
 import dev.skep.server.rest.ApiRoute.Command;
 import dev.skep.server.rest.ApiRoute.Read;
 import java.util.List;
-import java.util.Map;
 
 /** API routes for access tokens. */
 final class TokenRoutes {
@@ -21,13 +20,6 @@ final class TokenRoutes {
             "/tokens",
             context -> context.ops().tokens().create(context.body(TokenView.CreateRequest.class))),
         new Command(
-            DELETE,
-            "/tokens/{name}",
-            context ->
-                context
-                    .ops()
-                    .tokens()
-                    .revoke(context.name(), context.force())
-                    .thenApply(_ -> Map.of())));
+            DELETE, "/tokens/{name}", context -> context.ops().tokens().revoke(context.name())));
   }
 }

@@ -36,7 +36,9 @@ function expiry({ expiresAt }) {
   return Date.parse(expiresAt) > Date.now() ? html`in <${Remaining} time=${expiresAt} />` : html`<span class="chip error">expired</span>`;
 }
 
-const columns = (identity, reload) => [
+const createdBy = (creator, tokens) => tokens.filter((token) => token !== creator && token.createdBy === `token:${creator.name}`).map((token) => token.name);
+
+const columns = (identity, tokens, reload) => [
   { title: 'Name', text: (token) => token.name, render: (token) => html`${token.name}${token.certificate && html`<p class="detail">with a client certificate</p>`}` },
   { title: 'Role', text: (token) => token.role },
   { title: 'Scope', optional: true, text: (token) => limitsOf(token).join(' '), render: (token) => limitsOf(token).map((line, i) => html`<p class=${i > 0 ? 'detail' : ''}>${line}</p>`) },
@@ -48,20 +50,21 @@ const columns = (identity, reload) => [
     render: (token) => html`<${Age} time=${token.createdAt} /> ago${token.createdBy && html`<p class="detail">by ${token.createdBy}</p>`}`,
   },
   { title: 'Expires', sortKey: (token) => (token.expiresAt ? Date.parse(token.expiresAt) : Number.MAX_SAFE_INTEGER), render: expiry },
-  { title: 'Actions', render: (token) => html`<${RevokeButton} name=${token.name} own=${identity.name === `token:${token.name}`} reload=${reload} />` },
+  { title: 'Actions', render: (token) => html`<${RevokeButton} name=${token.name} own=${identity.name === `token:${token.name}`} created=${createdBy(token, tokens)} reload=${reload} />` },
 ];
 
 export function TokensView({ feed, name }) {
   const { value, error, reload } = useObjects(feed, 'token');
   const create = html`<${DialogButton} label="Create token">${(close) => html`<${CreateForm} reload=${reload} close=${close} />`}<//>`;
-  return html`<${ListPage} title="Tokens" name=${name} columns=${columns(feed.identity, reload)} rows=${value} error=${error} actions=${create} />`;
+  return html`<${ListPage} title="Tokens" name=${name} columns=${columns(feed.identity, value, reload)} rows=${value} error=${error} actions=${create} />`;
 }
 
-const RevokeButton = ({ name, own, reload }) => html`<${DialogButton} label="Revoke" title=${`Revoke token ${name}`}>
+const RevokeButton = ({ name, own, created, reload }) => html`<${DialogButton} label="Revoke" title=${`Revoke token ${name}`}>
   ${(close) => html`
     <p>The token will stop working immediately, and its connections will be closed.</p>
+    ${created.length > 0 && html`<p class="warning">The tokens that it created stay valid until you revoke them too: ${created.join(', ')}.</p>`}
     ${own && html`<p class="warning">You are signed in with this token, so your session will end.</p>`}
-    <${ActionButtons} label="Revoke" destructive cli=${command('token', 'revoke', name)} close=${close} action=${(query) => del(path`/tokens/${name}` + query).then(reload)} />
+    <${ActionButtons} label="Revoke" destructive cli=${command('token', 'revoke', name)} close=${close} action=${() => del(path`/tokens/${name}`).then(reload)} />
   `}
 <//>`;
 

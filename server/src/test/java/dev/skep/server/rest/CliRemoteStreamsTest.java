@@ -55,6 +55,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests the long-running commands over TLS with a token. Two listeners for one in-memory manager
@@ -271,16 +273,28 @@ class CliRemoteStreamsTest {
   }
 
   @Test
-  void revokesTheCreatorOfATokenOnlyWithForce() {
+  void revokesTheCreatorOfATokenAndFailsWhileThatTokenIsValid() {
+    createTokenAsAnn();
+
+    var result = cli.skep("token", "revoke", "ann");
+
+    assertThat(result.code()).isEqualTo(1);
+    assertThat(result.err()).contains("still valid", "'skep token revoke ci'");
+    assertThat(cli.runOk("token", "ls", "--format", "{{.name}}")).isEqualTo("ci\n");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"ci", "--keep-created"})
+  void revocationSucceedsIfTheCreatedTokenIsRevokedOrKept(String argument) {
+    createTokenAsAnn();
+
+    cli.runOk("token", "revoke", "ann", argument);
+  }
+
+  private void createTokenAsAnn() {
     new InProcessCli(directory, environment)
         .run("token", "create", "ci", "--role=viewer")
         .orThrow();
-
-    assertThat(cli.skep("token", "revoke", "ann").err())
-        .contains("'skep token revoke ci ann'", "Nothing was changed", "--force");
-    cli.runOk("token", "revoke", "--force", "ann");
-
-    assertThat(cli.runOk("token", "ls", "--format", "{{.name}}")).isEqualTo("ci\n");
   }
 
   @Test

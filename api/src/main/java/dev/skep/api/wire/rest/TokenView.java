@@ -66,6 +66,19 @@ public record TokenView(
   }
 
   /**
+   * The result of a revocation.
+   *
+   * @param descendants the names of the valid tokens that the revoked token created, directly or
+   *     through other tokens
+   */
+  public record Revocation(List<String> descendants) {
+
+    public Revocation {
+      descendants = Immutable.list(descendants);
+    }
+  }
+
+  /**
    * The credentials of a new token. They cannot be retrieved again.
    *
    * @param token the bearer token

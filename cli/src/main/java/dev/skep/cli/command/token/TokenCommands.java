@@ -5,11 +5,12 @@ import dev.skep.api.wire.rest.TokenView;
 import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ClientCommand;
 import dev.skep.cli.command.base.CommandGroup;
-import dev.skep.cli.command.base.ForceOption;
 import dev.skep.cli.command.list.ListCommand;
 import dev.skep.cli.command.list.Listing;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -35,9 +36,9 @@ public final class TokenCommands extends CommandGroup {
   @Command(name = "revoke", description = "Revoke access tokens and close their connections")
   static final class Revoke extends ClientCommand {
     @Option(
-        names = "--force",
-        description = "Revoke a token even if the tokens that it created stay valid")
-    private boolean force;
+        names = "--keep-created",
+        description = "Succeed even if tokens that a revoked token created stay valid")
+    private boolean keepCreated;
 
     @Parameters(
         paramLabel = "NAME",
@@ -47,14 +48,26 @@ public final class TokenCommands extends CommandGroup {
 
     @Override
     public Integer call() {
-      return forEachArgument(
-          names,
-          argument -> {
-            String name =
-                AccessToken.redact(argument).equals(argument) ? argument : nameOf(argument);
-            daemon().delete(ForceOption.addTo(Listing.TOKENS.path(name), force));
-            println(name);
-          });
+      Set<String> remaining = new LinkedHashSet<>();
+      int exitCode =
+          forEachArgument(
+              names,
+              argument -> {
+                String name =
+                    AccessToken.redact(argument).equals(argument) ? argument : nameOf(argument);
+                remaining.addAll(
+                    daemon()
+                        .delete(Listing.TOKENS.path(name), TokenView.Revocation.class)
+                        .descendants());
+                remaining.remove(name);
+                println(name);
+              });
+      if (!keepCreated && !remaining.isEmpty()) {
+        throw CliException.failed(
+            "the revoked tokens created tokens that are still valid; if you do not trust them, run"
+                + " 'skep token revoke %s'".formatted(String.join(" ", remaining)));
+      }
+      return exitCode;
     }
 
     /** Finds a token by its ID, so that the secret is not part of a request. */
