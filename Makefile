@@ -42,7 +42,7 @@ ENGINE_TESTS = -Dskep.test.excluded=corpus,scenario,release,guest -Dskep.soak=tr
 # compilation competes with the simulation, so these options limit inlining.
 LONG_SIMULATION = '-Dskep.test.effort=-Xmn200m -XX:MaxInlineLevel=7 -XX:FreqInlineSize=120 -XX:InlineSmallCode=700 -XX:LoopUnrollLimit=0 -XX:-PartialPeelLoop'
 
-SOAK_PARTS = soak-kill soak-power soak-damage soak-damage-stale soak-engine-installed soak-engine-newest \
+SOAK_PARTS = soak-unit soak-kill soak-power soak-damage soak-damage-stale soak-engine-installed soak-engine-newest \
   soak-scenarios soak-pressure soak-compose soak-moves soak-failovers-ext4 soak-failovers-xfs soak-replication soak-chaos soak-endurance soak-ipvs soak-package soak-install soak-guest soak-simulation soak-fuzz mutations
 
 .PHONY: help build test lint lint-javascript e2e chaos test-one golden test-engine test-corpus test-arm64 coverage lint-workflows simulate soak soak-parts \
@@ -67,8 +67,8 @@ lint-javascript: ## Run ESLint on the dashboard and its tests
 	  src/main/resources src/test/javascript src/dist
 
 e2e: require-root ## Run the integration tests with real hosts, Docker Engines, and disks, and one chaos round (needs root)
-	@$(INTEGRATION_TESTS) $(TEST_TIMEOUT) -T 2
-	@$(JDK) && server/src/dist/assemble && $(CHAOS) target/dist/skep $(E2E_SEED) 0 target
+	@$(INTEGRATION_TESTS) $(TEST_TIMEOUT) -T 2 '-Dskep.dist.output=$(abspath target/dist)'
+	@$(JDK) && $(CHAOS) target/dist/skep $(E2E_SEED) 0 target
 
 chaos: require-root $(if $(DIST),build,dist) ## Run all features together under random faults (MINUTES=10; SEED=N repeats a schedule; FAVOR=a,b favors faults, transfer, standby, or routes; DIST=DIR tests another build)
 	@$(JDK) && $(CHAOS) '$(or $(DIST),target/dist/skep)' "$(SEED)" '$(MINUTES)' target '$(FAVOR)'
@@ -121,8 +121,11 @@ soak: require-root ## Run the mutation tests and the following parts, each but s
 soak-parts:
 	@echo $(SOAK_PARTS)
 
+soak-unit: ## Run the unit tests that are too slow for `make test`
+	@$(UNIT_TESTS) $(WITH_SOAK) -pl server -am -Dgroups=soak
+
 soak-kill: ## Kill and freeze managers while clients write (ROUNDS=200)
-	@$(INTEGRATION_TESTS) -pl store-atomix -am -Dit.test=KillRoundsIT -Dskep.kill.rounds=$(ROUNDS)
+	@$(INTEGRATION_TESTS) $(WITH_SOAK) -pl store-atomix -am -Dit.test=KillRoundsIT,FaultsIT -Dskep.kill.rounds=$(ROUNDS)
 
 soak-power: require-root ## Cut the power of all managers 100 times
 	@$(INTEGRATION_TESTS) $(WITH_SOAK) -pl store-atomix -am -Dit.test=PowerLossIT -Dskep.power.rounds=100

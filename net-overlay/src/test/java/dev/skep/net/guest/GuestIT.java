@@ -33,13 +33,9 @@ class GuestIT {
           "dev.skep.net.overlay.PublishedFlowsIT",
           "dev.skep.net.overlay.NetworkSupportIT#reportsNoProblemsAndRemovesProbeDevices");
 
-  /** The default test selection, which gives the best coverage in about a minute. */
+  /** The default test selection, which is small because emulation is slow. */
   private static final List<String> DEFAULT_TESTS =
-      List.of(
-          IPVS,
-          ANY_KERNEL + "#drainingBackendKeepsConnectionsAndGetsNoNewOnes",
-          ANY_KERNEL + "#publishedPortIsReachableOnEveryAddressOfEveryHost",
-          ANY_KERNEL + "#connectionsToDeadBackendFailImmediately");
+      List.of(IPVS, ANY_KERNEL + "#publishedPortIsReachableOnEveryAddressOfEveryHost");
 
   /** Timeout for the guest run, long enough for a heavily loaded machine. */
   private static final Duration TIMEOUT = Duration.ofMinutes(10);

@@ -27,9 +27,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Unpacks, copies and runs the release tarball. The tarball is assembled from the current build
- * unless {@code -Dskep.tarball} specifies one. Every program runs in a mount namespace that hides
- * the directory in which the tarball was built, so the test requires root.
+ * Unpacks, copies and runs the release tarball. The tarball is assembled from the current build, in
+ * the directory {@code -Dskep.dist.output} if later steps need it. Every program runs in a mount
+ * namespace that hides the directory in which the tarball was built, so the test requires root.
  */
 class DistributionIT {
   /**
@@ -52,13 +52,10 @@ class DistributionIT {
 
   @BeforeAll
   static void unpack() throws Exception {
-    String tarball = System.getProperty("skep.tarball", "");
-    if (tarball.isEmpty()) {
-      Path assembled = files.resolve("assembled");
-      run(List.of("src/dist/assemble", assembled.toString()));
-      tarball = assembled.resolve("skep.tar.gz").toString();
-    }
-    buildDirectory = Path.of(tarball).toRealPath().resolveSibling("skep");
+    Path assembled = Path.of(System.getProperty("skep.dist.output", files + "/assembled"));
+    run(List.of("src/dist/assemble", assembled.toString()));
+    String tarball = assembled.resolve("skep.tar.gz").toString();
+    buildDirectory = assembled.toRealPath().resolve("skep");
     Path parent = Files.createDirectory(files.resolve("install path"));
     run(List.of("tar", "-xzf", tarball, "-C", parent.toString()));
     unpacked = Files.createSymbolicLink(files.resolve("current"), parent.resolve("skep"));

@@ -10,6 +10,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs {@link GitOpsScenario} with the current build. The SSH server requires root. */
+@Tag("soak")
 class GitOpsIT {
   @TempDir private Path directory;
 
@@ -19,7 +20,6 @@ class GitOpsIT {
   }
 
   @Test
-  @Tag("soak")
   void appliesEachCommitOnceWhenLeaderIsKilled() throws IOException {
     runScenario(3);
   }

@@ -185,6 +185,7 @@ class SkepdIT {
   }
 
   @Test
+  @Tag("soak")
   void appliesThousandsOfServicesInOneRequest() throws Exception {
     SkepdProcess daemon = launch("a");
     eventually().until(daemon::isReady);

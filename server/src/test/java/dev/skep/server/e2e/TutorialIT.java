@@ -12,9 +12,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Runs the commands of the tutorial and the README on a host with a real Docker Engine, and
@@ -26,9 +26,20 @@ class TutorialIT {
 
   private static final Path PACKAGES = Path.of("..", "target", "packages");
 
-  @ParameterizedTest
-  @ValueSource(strings = {"docs/getting-started.md", "README.md"})
-  void commandsProduceTheDocumentedOutput(String page, @TempDir Path directory) throws IOException {
+  @TempDir private Path directory;
+
+  @Test
+  void readmeCommandsProduceTheDocumentedOutput() throws IOException {
+    run("README.md");
+  }
+
+  @Test
+  @Tag("soak")
+  void tutorialCommandsProduceTheDocumentedOutput() throws IOException {
+    run("docs/getting-started.md");
+  }
+
+  private void run(String page) throws IOException {
     Prerequisites.requireRoot("a test bed");
     Prerequisites.ensureForTutorial();
     TestBed bed =

@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -52,6 +53,7 @@ class FaultsIT {
   }
 
   @Test
+  @Tag("soak")
   void killedLeaderIsReplacedWithinSeconds() throws Exception {
     int rounds = Integer.getInteger("skep.failover.rounds", 3);
     List<Long> millis = new ArrayList<>();
@@ -86,6 +88,7 @@ class FaultsIT {
    * conditional on its term.
    */
   @Test
+  @Tag("soak")
   void leaderSeesAllAcknowledgedWritesAfterManagerIsKilled() throws Exception {
     try (ManagerCluster cluster = new ManagerCluster(directory, 3, "-Xmx256m")) {
       for (int round = 0; round < 4; round++) {
@@ -138,6 +141,7 @@ class FaultsIT {
   }
 
   @Test
+  @Tag("soak")
   void reportsFrozenManagersAsSlowAndKilledOnesAsMissing() throws Exception {
     try (ManagerCluster cluster = new ManagerCluster(directory, 2, "-Xmx256m")) {
       putWithRetry(cluster, "before");

@@ -30,7 +30,7 @@ class KillRoundsIT {
 
   @Test
   void acknowledgedWritesSurviveEveryKill() throws Exception {
-    int rounds = Integer.getInteger("skep.kill.rounds", 5);
+    int rounds = Integer.getInteger("skep.kill.rounds", 3);
     long seed = Long.getLong("skep.kill.seed", System.nanoTime());
     Random random = new Random(seed);
     long start = System.nanoTime();

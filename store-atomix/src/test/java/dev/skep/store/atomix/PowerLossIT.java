@@ -51,7 +51,7 @@ class PowerLossIT {
 
   @Test
   void acknowledgedWritesSurvivePowerLoss() throws Exception {
-    int rounds = Integer.getInteger("skep.power.rounds", 3);
+    int rounds = Integer.getInteger("skep.power.rounds", 2);
     for (int done = 0; done < rounds; done += ROUNDS_PER_CLUSTER) {
       List<Disks.Format> formats = FORMATS.get(done / ROUNDS_PER_CLUSTER % FORMATS.size());
       int next = Math.min(rounds - done, ROUNDS_PER_CLUSTER);

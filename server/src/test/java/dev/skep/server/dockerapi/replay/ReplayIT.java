@@ -25,8 +25,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Runs the real docker CLI against skep and checks that the results match those captured from a
- * real engine. {@code -Dskep.soak=true} adds the captures that took longer than a second and those
- * that involve a loss of quorum.
+ * real engine. By default, only the fast captures of the first part are replayed. {@code
+ * -Dskep.soak=true} replays all of them.
  */
 class ReplayIT {
   private static final boolean SOAK = Boolean.getBoolean("skep.soak");
@@ -47,6 +47,7 @@ class ReplayIT {
   private static final List<String> PARTS =
       List.of("noswarm-info", "network-create-overlay", "node-demote-again");
 
+  private static final int PARALLEL_PARTS = SOAK ? 2 : 1;
   private static final int HOSTS = 3;
 
   @TempDir static Path directory;
@@ -65,7 +66,8 @@ class ReplayIT {
     captures = Capture.readAll();
     bed =
         Optional.of(
-            ReplayTestBed.start(directory.resolve("b"), 2 * HOSTS, SkepdCommand.commandLine()));
+            ReplayTestBed.start(
+                directory.resolve("b"), PARALLEL_PARTS * HOSTS, SkepdCommand.commandLine()));
   }
 
   @AfterAll
@@ -80,7 +82,7 @@ class ReplayIT {
     List<ReplayRunner> completed = new ArrayList<>();
     try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
       List<Future<ReplayRunner>> parts = new ArrayList<>();
-      for (int part = 0; part < 2; part++) {
+      for (int part = 0; part < PARALLEL_PARTS; part++) {
         parts.add(threads.submit(part(part, part * HOSTS)));
       }
       for (Future<ReplayRunner> part : parts) {
