@@ -170,7 +170,7 @@ class DatabaseIT {
     try {
       ExecResult move = skep(home, "volume", "move", VOLUME, target.name());
 
-      assertThat(move.stderr()).containsPattern("no space left on device|enough free disk space");
+      assertThat(move.stderr()).contains("the copy needs", "free space there");
       checkRowsAndAddOne();
       cluster().await("the incomplete copy to be deleted", () -> volumesOf(target).isBlank());
     } finally {

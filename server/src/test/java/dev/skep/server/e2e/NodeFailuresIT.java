@@ -29,6 +29,7 @@ class NodeFailuresIT {
   @RegisterExtension static final RealClusterExtension CLUSTER = RealClusterExtension.of(2);
 
   private static final String SERVICE = "app_each";
+  private static final String REPLICATED = "app_one";
 
   @TempDir static Path files;
 
@@ -54,9 +55,12 @@ class NodeFailuresIT {
             """
             services:
               each:
-                image: %s
+                image: %1$s
                 volumes: [/scratch]
                 deploy: {mode: global}
+              one:
+                image: %1$s
+                deploy: {placement: {constraints: [node.role == worker]}}
             """
                 .formatted(cluster().image("skep/pause:1")));
     skep(manager(), "apply", "-f", stack.toString(), "--stack", "app", "--wait").orThrow();
@@ -67,7 +71,11 @@ class NodeFailuresIT {
     cluster().await("both nodes to be ready", () -> countNodes(manager(), "Ready") == 2);
     cluster()
         .await(
-            "both tasks to run", () -> skep(manager(), "service", "ls").stdout().contains("2/2"));
+            "all tasks to run",
+            () -> {
+              String services = skep(manager(), "service", "ls").stdout();
+              return services.contains("2/2") && services.contains("1/1");
+            });
   }
 
   private static void awaitMessage(String message) {
@@ -102,23 +110,25 @@ class NodeFailuresIT {
 
   @Test
   @Order(3)
-  void nodeWithoutEngineIsMarkedDownAndLosesItsTasks() {
-    List<String> before = containers(worker(), SERVICE);
+  void nodeWithoutEngineIsMarkedDownAndKeepsOnlyItsGlobalTask() {
+    List<String> global = containers(worker(), SERVICE);
+    List<String> replicated = containers(worker(), REPLICATED);
 
     worker().killEngine();
 
     awaitMessage("Down");
     assertThat(countNodes(manager(), "engine unavailable")).isOne();
     worker().restartEngine();
-    awaitNewContainer(before);
+    awaitNewContainer(REPLICATED, replicated);
+    assertThat(containers(worker(), SERVICE)).isEqualTo(global);
   }
 
-  private static void awaitNewContainer(List<String> before) {
+  private static void awaitNewContainer(String service, List<String> before) {
     cluster()
         .await(
             "a new container to replace " + before,
             () -> {
-              List<String> now = containers(worker(), SERVICE);
+              List<String> now = containers(worker(), service);
               return now.size() == 1 && !before.contains(now.getFirst());
             });
   }
@@ -140,7 +150,7 @@ class NodeFailuresIT {
 
     skep(worker(), "swarm", "join", "--token", token, manager().address() + ":2377").orThrow();
 
-    awaitNewContainer(before);
+    awaitNewContainer(SERVICE, before);
     String ofOldNode = "--filter=label=dev.skep.node=" + oldNode;
     assertThat(worker().docker("ps", "-aq", ofOldNode).orThrow().text()).isEmpty();
     assertThat(worker().docker("network", "ls", "-q", ofOldNode).orThrow().text()).isEmpty();
