@@ -20,7 +20,14 @@ final class RsyncErrors implements Predicate<String> {
   /** ENOENT, ENXIO, ENOTDIR, EISDIR, ELOOP, and ENODATA: the file was replaced or truncated. */
   private static final Set<String> RACE_ERRORS = Set.of("2", "6", "20", "21", "40", "61");
 
+  /**
+   * The target's rsync exits with this message if the source found a file but not its directory,
+   * which a task was deleting and creating again.
+   */
+  private static final String MISSING_PARENT = "ABORTING due to invalid path from sender";
+
   private final boolean live;
+  private volatile boolean abandoned;
   private volatile boolean systemError;
 
   RsyncErrors(boolean live) {
@@ -30,6 +37,10 @@ final class RsyncErrors implements Predicate<String> {
   /** Records a line of the error output, and returns whether it helps to explain a failure. */
   @Override
   public boolean test(String line) {
+    if (live && line.startsWith(MISSING_PARENT)) {
+      abandoned = true;
+      return false;
+    }
     Matcher error = SYSTEM_ERROR.matcher(line);
     // A broken pipe is the result of the peer's failure.
     if (!error.matches() || error.group(1).equals("32")) {
@@ -50,8 +61,14 @@ final class RsyncErrors implements Predicate<String> {
     return systemError;
   }
 
+  /** Returns whether a changing directory ended a live run early, so any file can be incomplete. */
+  boolean isAbandoned() {
+    return abandoned;
+  }
+
   /** Returns whether the run has failed, after all lines have been recorded. */
   boolean isFailure(int exitCode) {
-    return systemError || (exitCode != 0 && !(live && PARTIAL_TRANSFER.contains(exitCode)));
+    return systemError
+        || (exitCode != 0 && !abandoned && !(live && PARTIAL_TRANSFER.contains(exitCode)));
   }
 }

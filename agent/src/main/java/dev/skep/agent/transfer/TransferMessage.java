@@ -86,8 +86,11 @@ public sealed interface TransferMessage {
   /**
    * Sent after a batch by the target and then by the source, if its rsync has succeeded. The source
    * then sends a stream with the checksums of the batch.
+   *
+   * @param abandoned whether the target's rsync gave up because a directory changed during a live
+   *     pass. The source then ignores the exit code of its own rsync.
    */
-  record BatchDone() implements TransferMessage {}
+  record BatchDone(boolean abandoned) implements TransferMessage {}
 
   /**
    * Sent by a node to the manager. The target reports only {@code checkedBytes}.

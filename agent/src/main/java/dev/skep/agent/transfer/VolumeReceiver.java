@@ -232,6 +232,7 @@ final class VolumeReceiver {
           patch(largeFiles);
         }
         receive(
+            plan,
             new Batch(
                 (kind & PassPlan.LINKED) != 0,
                 (kind & PassPlan.SPARSE) != 0,
@@ -290,7 +291,7 @@ final class VolumeReceiver {
     }
   }
 
-  private void receive(Batch batch) throws IOException, InterruptedException {
+  private void receive(PassPlan plan, Batch batch) throws IOException, InterruptedException {
     link.send(batch);
     try (InputStream names = Files.newInputStream(state.resolve(BATCH))) {
       link.sendStream(names);
@@ -309,10 +310,18 @@ final class VolumeReceiver {
         throw rsync.failure("receive the files");
       }
       // Any other failure is more likely caused by the source, which then reports it.
-      link.send(new BatchDone());
+      link.send(new BatchDone(errors.isAbandoned()));
       link.receive(BatchDone.class);
       if (failed) {
         throw rsync.failure("receive the files");
+      }
+    }
+    if (errors.isAbandoned()) {
+      // The checksums do not cover metadata, so the next pass must copy the whole batch again.
+      try (NulLines names = new NulLines(state.resolve(BATCH))) {
+        for (String name = names.next(); name != null; name = names.next()) {
+          plan.reject(name);
+        }
       }
     }
   }

@@ -66,7 +66,7 @@ final class VolumeSender {
     link.send(listing);
     sandbox.list(link::sendStream);
     // The stream ends before the exit codes are known.
-    link.send(new BatchDone());
+    link.send(new BatchDone(false));
     // The shell opens this file for a background command.
     Files.createFile(Files.createDirectory(sandbox.root().resolve("dev")).resolve("null"));
     while (true) {
@@ -125,11 +125,11 @@ final class VolumeSender {
             line -> !isOnlyProgress(line, batch) && errors.test(line))) {
       int code = Rsync.exchange(rsync, link);
       // A failure of the target makes this side fail too, so the target reports first.
-      link.receive(BatchDone.class);
-      if (errors.isFailure(code)) {
+      boolean abandoned = link.receive(BatchDone.class).abandoned();
+      if (abandoned && request.live() ? errors.hasSystemError() : errors.isFailure(code)) {
         throw rsync.failure("copy the files");
       }
-      link.send(new BatchDone());
+      link.send(new BatchDone(false));
     }
   }
 

@@ -429,6 +429,9 @@ class RsyncTransferIT {
                     for i in range(50): open('d/e/%d' % i, 'w').write('x' * 9999)
                     for i in range(50): os.truncate('d/e/%d' % i, 1)
                     shutil.rmtree('d'); os.symlink('/usr', 'd'); os.unlink('d')
+                    # rsync can find such a file, but not its directory.
+                    for i in range(500):
+                        os.mkdir('f'); os.mkfifo('f/g'); os.unlink('f/g'); os.rmdir('f')
                 """)
             .directory(original.toFile())
             .start();
