@@ -28,9 +28,6 @@ class PlantedBugsTest {
   /** Comma-separated names of the bugs to test, or empty to test all of them. */
   private static final String SELECTED_BUGS = System.getProperty("skep.mutations.bugs", "");
 
-  /** Minimum number of seeds for which enabling the optimizing JIT compiler pays off. */
-  private static final int MANY_SEEDS = 500;
-
   /** Timeout per bug, because a bug can also make the simulation run forever. */
   private static final long TIMEOUT_MINUTES = 20;
 
@@ -93,21 +90,31 @@ class PlantedBugsTest {
   }
 
   /**
-   * Runs {@link FailingSeedSearch} in a separate process with the mutated class first on the class
-   * path, and returns its output.
+   * Tries the recorded seed, and then searches. The optimizing JIT compiler pays off only in a
+   * search.
    */
   private String searchForFailure(PlantedBug bug) throws IOException, InterruptedException {
     Path classes = compile(bug);
+    String found = search(bug, classes, 0, "-XX:TieredStopAtLevel=1");
+    return found.isEmpty() ? search(bug, classes, SEEDS, "-Xmn200m") : found;
+  }
+
+  /**
+   * Runs {@link FailingSeedSearch} in a separate process with the mutated class first on the class
+   * path, and returns its output.
+   */
+  private static String search(PlantedBug bug, Path classes, int seeds, String jvmOption)
+      throws IOException, InterruptedException {
     Process process =
         new ProcessBuilder(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                SEEDS < MANY_SEEDS ? "-XX:TieredStopAtLevel=1" : "-Xmn200m",
+                jvmOption,
                 "-XX:+UseSerialGC",
                 "-Xmx1g",
                 "-cp",
                 classes + File.pathSeparator + System.getProperty("java.class.path"),
                 FailingSeedSearch.class.getName(),
-                String.valueOf(SEEDS),
+                String.valueOf(seeds),
                 String.valueOf(bug.seed()),
                 bug.simulation())
             .redirectError(ProcessBuilder.Redirect.INHERIT)
