@@ -1,5 +1,7 @@
 package dev.skep.agent.transfer;
 
+import java.util.HashSet;
+import java.util.Set;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.skep.agent.runtime.ControlGroup;
@@ -26,6 +28,7 @@ import org.slf4j.LoggerFactory;
  */
 final class Freezer {
   private static final Duration POLL_INTERVAL = Duration.ofMillis(1);
+  private static final Duration FIRST_RETRY_DELAY = Duration.ofMillis(50);
   private static final Duration CANCELLATION_INTERVAL = Duration.ofMillis(100);
 
   private static final Logger LOG = LoggerFactory.getLogger(Freezer.class);
@@ -151,6 +154,7 @@ final class Freezer {
     private final String limitedBy;
     private final @Nullable ThawProcess guard;
     private final long start = System.nanoTime();
+    private final Set<String> frozenThreads = new HashSet<>();
     private volatile boolean ended;
     private Duration length = Duration.ZERO;
 
@@ -174,6 +178,8 @@ final class Freezer {
 
     /** Freezes the writers, and waits for that. A repeat adds the processes of a later exec. */
     void freeze() throws IOException, InterruptedException {
+      Duration retryDelay = FIRST_RETRY_DELAY;
+      Duration retryAt = elapsed().plus(retryDelay);
       while (true) {
         requireUninterrupted();
         boolean frozen = true;
@@ -181,7 +187,18 @@ final class Freezer {
           frozen &= group.collect() && group.isFrozen();
         }
         if (frozen) {
+          for (PauseGroup group : groups) {
+            frozenThreads.addAll(group.threads());
+          }
           return;
+        }
+        if (elapsed().compareTo(retryAt) >= 0) {
+          for (PauseGroup group : groups) {
+            group.retry(frozenThreads);
+          }
+          // A thread that waits for a slow disk needs time instead.
+          retryDelay = retryDelay.multipliedBy(2);
+          retryAt = elapsed().plus(retryDelay);
         }
         Thread.sleep(POLL_INTERVAL);
       }

@@ -1,5 +1,6 @@
 package dev.skep.agent.transfer;
 
+import java.util.Set;
 import dev.skep.agent.runtime.ControlGroup;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -153,6 +154,27 @@ record PauseGroup(Path directory) {
         || hasExited();
   }
 
+  /** Returns the IDs of the group's threads. */
+  List<String> threads() throws IOException {
+    return read(threadsOf(directory));
+  }
+
+  private Path threadsOf(Path group) {
+    return group.resolve(isUnified() ? "cgroup.threads" : "tasks");
+  }
+
+  /**
+   * Moves threads back to the parent, so that the next {@link #collect} freezes them again. The
+   * freezer of cgroup v1 can fail to freeze a thread that waits in vfork(2) for a frozen child.
+   *
+   * @param frozen the threads that must stay frozen
+   */
+  void retry(Set<String> frozen) throws IOException {
+    if (!isUnified()) {
+      moveAll(threads().stream().filter(id -> !frozen.contains(id)).toList(), threadsOf(parent()));
+    }
+  }
+
   /** Returns whether nothing has thawed or removed the group since it was created. */
   boolean isIntact() throws IOException {
     return read(directory.resolve(isUnified() ? V2_STATE : "freezer.self_freezing")).contains("1")
@@ -199,15 +221,16 @@ record PauseGroup(Path directory) {
 
   /** Returns whether there was nothing to move. The ID of any thread moves its whole process. */
   private boolean move(Path from, Path to) throws IOException {
-    Path threads = from.resolve(isUnified() ? "cgroup.threads" : "tasks");
+    Path threads = threadsOf(from);
     if (read(threads).isEmpty()) {
       return true;
     }
-    moveAll(read(from.resolve(PROCESSES)), to);
-    moveAll(read(threads), to);
+    moveAll(read(from.resolve(PROCESSES)), to.resolve(PROCESSES));
+    moveAll(read(threads), to.resolve(PROCESSES));
     return false;
   }
 
+  /** Writes IDs to the list of processes or threads of a cgroup. */
   private static void moveAll(List<String> ids, Path to) throws IOException {
     for (String id : ids) {
       // The kernel lists a process of another PID namespace as 0, which would move this process.
@@ -215,7 +238,7 @@ record PauseGroup(Path directory) {
         throw new IOException("skepd must run in the PID namespace of the Docker Engine");
       }
       try {
-        write(to.resolve(PROCESSES), id);
+        write(to, id);
       } catch (IOException e) {
         if (Files.exists(Path.of("/proc", id)) && Files.exists(to)) {
           throw new IOException("cannot move process %s to %s: %s".formatted(id, to, e), e);

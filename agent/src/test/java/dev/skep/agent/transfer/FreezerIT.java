@@ -91,6 +91,17 @@ class FreezerIT {
 
   @Test
   @Tag("soak")
+  void freezesAShellThatIsStartingAProgram() throws Exception {
+    container.remove();
+    container = new TestContainer(hierarchy, directory, "while :; do /bin/true; done");
+
+    for (int round = 0; round < 100; round++) {
+      freeze(Duration.ofSeconds(20)).close();
+    }
+  }
+
+  @Test
+  @Tag("soak")
   void containerThatAUserHasPausedStaysPaused() throws Exception {
     container.setPaused(true);
 
