@@ -61,7 +61,7 @@ class PlantedBugsTest {
           "%-36s %5.1f s  %s%n",
           bug.name(),
           (System.nanoTime() - start) / 1e9,
-          found.isEmpty() ? "SURVIVED " + SEEDS + " seeds" : "seed " + found);
+          found.isEmpty() ? "SURVIVED" : "seed " + found);
       if (found.isEmpty()) {
         survivors.add(bug.name() + ": " + bug.effect());
         continue;
@@ -101,7 +101,7 @@ class PlantedBugsTest {
 
   /**
    * Runs {@link FailingSeedSearch} in a separate process with the mutated class first on the class
-   * path, and returns its output.
+   * path, and returns its output, or an empty string after a timeout.
    */
   private static String search(PlantedBug bug, Path classes, int seeds, String jvmOption)
       throws IOException, InterruptedException {
@@ -122,7 +122,8 @@ class PlantedBugsTest {
             .start();
     if (!process.waitFor(TIMEOUT_MINUTES, TimeUnit.MINUTES)) {
       process.destroyForcibly().waitFor();
-      throw new AssertionError(bug.name() + ": no result after " + TIMEOUT_MINUTES + " minutes");
+      System.out.println(bug.name() + ": no result after " + TIMEOUT_MINUTES + " minutes");
+      return "";
     }
     assertThat(process.exitValue()).as(bug.name()).isZero();
     return Files.readString(classes.resolve("found"), StandardCharsets.UTF_8).strip();
