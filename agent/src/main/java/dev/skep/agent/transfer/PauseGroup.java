@@ -1,6 +1,5 @@
 package dev.skep.agent.transfer;
 
-import java.util.Set;
 import dev.skep.agent.runtime.ControlGroup;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -13,6 +12,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 
