@@ -88,7 +88,7 @@ public sealed interface TransferMessage {
    * then sends a stream with the checksums of the batch.
    *
    * @param abandoned whether the target's rsync gave up because a directory changed during a live
-   *     pass. The source then ignores the exit code of its own rsync.
+   *     pass. The source then ignores the exit code of its rsync.
    */
   record BatchDone(boolean abandoned) implements TransferMessage {}
 
