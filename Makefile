@@ -32,7 +32,9 @@ E2E_SEED = 102615
 JDK = .mvn/ensure-tools $(firstword $(MVN)) && export JAVA_HOME="$$(.mvn/find-jdk)"
 MAVEN = $(JDK) && $(MVN) $(MVN_FLAGS)
 UNIT_TESTS = $(MAVEN) -Dsurefire.failIfNoSpecifiedTests=false test
-INTEGRATION_TESTS = $(MAVEN) -Pit -Dskep.unit.skip=true -Dfailsafe.failIfNoSpecifiedTests=false verify
+# Failsafe would report the failure of an earlier run for a module that has no selected tests.
+INTEGRATION_TESTS = rm -f */target/failsafe-reports/failsafe-summary.xml && \
+  $(MAVEN) -Pit -Dskep.unit.skip=true -Dfailsafe.failIfNoSpecifiedTests=false verify
 TEST_TIMEOUT = -Dskep.test.timeout=1800 -Djunit.jupiter.execution.timeout.threaddump.enabled=true
 WITH_SOAK = -Dskep.test.excluded=corpus -Dskep.soak=true
 ENGINE_TESTS = -Dskep.test.excluded=corpus,scenario,release,guest -Dskep.soak=true -pl agent,server -am \
