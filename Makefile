@@ -117,7 +117,7 @@ simulate: ## Run the simulations (SEEDS=200 FROM=0; TEST=NAME selects one; SEEDS
 mutations: ## Check that the simulation detects each injected bug (BUGS=a,b selects bugs; RECORD=1 saves the seeds)
 	@$(UNIT_TESTS) $(WITH_SOAK) -q -pl simulation -am -Dtest=PlantedBugsTest -Dskep.mutations.bugs=$(BUGS) -Dskep.mutations.record=$(RECORD)
 
-soak: require-root ## Run the mutation tests and the following parts, each but soak-endurance sized for at most 45 minutes on two idle cores
+soak: require-root ## Run the mutation tests and the following parts, each but soak-endurance sized for at most an hour on two idle cores
 	@$(MAKE) --keep-going --jobs=1 $(SOAK_PARTS)
 
 soak-parts:
