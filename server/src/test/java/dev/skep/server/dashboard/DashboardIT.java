@@ -616,7 +616,11 @@ class DashboardIT {
             .until(() -> bed.state().volumeByName("guarded_data"), Optional::isPresent)
             .orElseThrow();
     Node other =
-        bed.state().nodes().filter(it -> !it.id().equals(volume.node())).findFirst().orElseThrow();
+        bed.state()
+            .nodes()
+            .filter(it -> !it.id().equals(volume.node()) && !it.isDown())
+            .findFirst()
+            .orElseThrow();
     Standby.Copy copy = new Standby.Copy(other.id(), other.meta().name(), "copy");
     Instant captured = Instant.now().minus(Duration.ofMinutes(150));
     Standby.Round round = new Standby.Round(copy, volume.id(), captured, Duration.ofMillis(40), 1);
