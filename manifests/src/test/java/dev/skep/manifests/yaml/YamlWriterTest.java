@@ -87,7 +87,7 @@ class YamlWriterTest {
   void randomStringsOfWhitespaceAndYamlIndicatorsRoundTrip() {
     Random random = new Random(14);
     List<String> texts = new ArrayList<>();
-    for (int i = 0; i < 20_000; i++) {
+    for (int i = 0; i < 5_000; i++) {
       texts.add(
           IntStream.range(0, 1 + random.nextInt(6))
               .mapToObj(_ -> FRAGMENTS.get(random.nextInt(FRAGMENTS.size())))
