@@ -1,5 +1,9 @@
 package dev.skep.server.dashboard;
 
+import dev.skep.api.state.Mutation;
+import dev.skep.api.model.Metadata;
+import java.util.Map;
+import java.security.SecureRandom;
 import static dev.skep.server.rest.InMemoryManager.SELF;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -237,6 +241,11 @@ class DashboardAdministrationIT {
     browser.discardConsoleMessages("Failed to load resource");
   }
 
+  private static void commitCopy(Token token, String name, String createdBy) {
+    Metadata meta = Metadata.of(Id.random(new SecureRandom()), name, Map.of());
+    bed.commit(new Mutation.Put(token.withMeta(meta).withAccess(Access.VIEWER).withCreatedBy(createdBy)));
+  }
+
   @Test
   void tokenIsShownOnceAndItsRevocationIsAudited() throws IOException {
     show("tokens", "Create token");
@@ -261,9 +270,15 @@ class DashboardAdministrationIT {
     assertThat(text).startsWith("SKEPTKN-");
     assertThat(token.expiresAt()).isAfter(Instant.now().plus(Duration.ofDays(89)));
 
-    fill("[aria-label='Search tokens']", "pipeline");
+    commitCopy(token, "child", "token:pipeline");
+    commitCopy(token, "grandchild", "token:child");
+
+    show("tokens", "grandchild");
+    fill("[aria-label='Search tokens']", "pipeline deployer");
+    browser.await("one token", "document.querySelectorAll('tbody tr').length === 1");
     browser.click("Revoke");
     browser.awaitText("skep token revoke pipeline");
+    browser.awaitText("stay valid until you revoke them too: child, grandchild.");
     submit();
     show("audit", "POST /skep/v1/tokens");
     fill("[name=search]", "tokens/pipeline");
