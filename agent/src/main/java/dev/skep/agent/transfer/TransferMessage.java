@@ -1,5 +1,6 @@
 package dev.skep.agent.transfer;
 
+import dev.skep.api.value.Immutable;
 import dev.skep.api.Id;
 import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.value.CapturePurpose;
@@ -89,8 +90,15 @@ public sealed interface TransferMessage {
    *
    * @param abandoned whether the target's rsync gave up because a directory changed during a live
    *     pass. The source then ignores the exit code of its rsync.
+   * @param errors the error output of the target's rsync if it has failed, or an empty string
    */
-  record BatchDone(boolean abandoned) implements TransferMessage {}
+  record BatchDone(boolean abandoned, String errors) implements TransferMessage {
+    static final BatchDone SUCCESS = new BatchDone(false, "");
+
+    public BatchDone {
+      errors = Immutable.string(errors);
+    }
+  }
 
   /**
    * Sent by a node to the manager. The target reports only {@code checkedBytes}.

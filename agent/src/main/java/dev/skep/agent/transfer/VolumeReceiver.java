@@ -23,8 +23,6 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** The target's side of a pass. It decides which files are copied, and keeps the checkpoint. */
 final class VolumeReceiver {
@@ -45,8 +43,6 @@ final class VolumeReceiver {
   private static final String CHECKSUMS = "checksums";
   private static final String NEXT_CHECKPOINT = "checkpoint.next";
   private static final String CHECKPOINT = "checkpoint";
-
-  private static final Logger LOG = LoggerFactory.getLogger(VolumeReceiver.class);
 
   private final TransferLink link;
   private final Sandbox sandbox;
@@ -302,15 +298,13 @@ final class VolumeReceiver {
     try (ChildProcess rsync = sandbox.start(Rsync.server(sandbox.programs(), batch), errors)) {
       boolean failed = errors.isFailure(Rsync.exchange(rsync, link));
       if (failed) {
-        // The source's error ends the pass first, and may only say that this side has exited.
-        LOG.warn("volume transfer: {}", rsync.failure("receive the files").getMessage());
         disk.require(0);
       }
       if (errors.hasSystemError()) {
         throw rsync.failure("receive the files");
       }
       // Any other failure is more likely caused by the source, which then reports it.
-      link.send(new BatchDone(errors.isAbandoned()));
+      link.send(new BatchDone(errors.isAbandoned(), failed ? rsync.errors() : ""));
       link.receive(BatchDone.class);
       if (failed) {
         throw rsync.failure("receive the files");

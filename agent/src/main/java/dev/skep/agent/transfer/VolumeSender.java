@@ -66,7 +66,7 @@ final class VolumeSender {
     link.send(listing);
     sandbox.list(link::sendStream);
     // The stream ends before the exit codes are known.
-    link.send(new BatchDone(false));
+    link.send(BatchDone.SUCCESS);
     // The shell opens this file for a background command.
     Files.createFile(Files.createDirectory(sandbox.root().resolve("dev")).resolve("null"));
     while (true) {
@@ -125,11 +125,14 @@ final class VolumeSender {
             line -> !isOnlyProgress(line, batch) && errors.test(line))) {
       int code = Rsync.exchange(rsync, link);
       // A failure of the target makes this side fail too, so the target reports first.
-      boolean abandoned = link.receive(BatchDone.class).abandoned();
-      if (abandoned && request.live() ? errors.hasSystemError() : errors.isFailure(code)) {
-        throw rsync.failure("copy the files");
+      BatchDone target = link.receive(BatchDone.class);
+      if (target.abandoned() && request.live() ? errors.hasSystemError() : errors.isFailure(code)) {
+        IOException failure = rsync.failure("copy the files");
+        throw target.errors().isEmpty()
+            ? failure
+            : new IOException(failure.getMessage() + "; on the target: " + target.errors());
       }
-      link.send(new BatchDone(false));
+      link.send(BatchDone.SUCCESS);
     }
   }
 

@@ -1,5 +1,6 @@
 package dev.skep.agent.transfer;
 
+import java.util.Set;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -97,6 +98,19 @@ class FreezerIT {
 
     for (int round = 0; round < 100; round++) {
       freeze(Duration.ofSeconds(20)).close();
+    }
+  }
+
+  @Test
+  void retryKeepsTheThreadsOfAnEarlierFreezeFrozen() throws Exception {
+    try (Freezer.Pause _ = freeze(LONG)) {
+      PauseGroup group = new PauseGroup(container.group().resolve("skep-pause"));
+      List<String> frozen = group.threads();
+
+      group.retry(Set.copyOf(frozen));
+
+      assertThat(group.threads()).isNotEmpty().isEqualTo(frozen);
+      assertFrozen();
     }
   }
 

@@ -1,9 +1,9 @@
 package dev.skep.server.leader.volume;
 
-import static dev.skep.server.leader.volume.RsyncTransferIT.DESCRIBE;
-import static dev.skep.server.leader.volume.RsyncTransferIT.MUTATE;
-import static dev.skep.server.leader.volume.RsyncTransferIT.python;
-import static dev.skep.server.leader.volume.RsyncTransferIT.shell;
+import static dev.skep.server.leader.volume.FileScripts.DESCRIBE;
+import static dev.skep.server.leader.volume.FileScripts.MUTATE;
+import static dev.skep.server.leader.volume.FileScripts.python;
+import static dev.skep.server.leader.volume.FileScripts.shell;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
