@@ -114,6 +114,8 @@ class FaultsIT {
   }
 
   private void writeOnFollowerThenOnLeader(ManagerCluster cluster, String key) {
+    // The start of the managers must not count toward the timeout.
+    cluster.leader();
     ManagerCluster.await(
         "a write by the leader",
         TIMEOUT_SECONDS,
