@@ -45,13 +45,13 @@ ENGINE_TESTS = -Dskep.test.excluded=corpus,scenario,release,guest -Dskep.soak=tr
 LONG_SIMULATION = '-Dskep.test.effort=-Xmn200m -XX:MaxInlineLevel=7 -XX:FreqInlineSize=120 -XX:InlineSmallCode=700 -XX:LoopUnrollLimit=0 -XX:-PartialPeelLoop'
 
 SOAK_PARTS = soak-unit soak-kill soak-power soak-damage soak-damage-stale soak-engine-installed soak-engine-newest \
-  soak-scenarios soak-pressure soak-compose soak-moves soak-failovers-ext4 soak-failovers-xfs soak-replication soak-chaos soak-endurance soak-ipvs soak-package soak-install soak-guest soak-simulation soak-fuzz mutations
+  soak-scenarios soak-pressure soak-compose soak-moves soak-failovers-ext4 soak-failovers-xfs soak-replication soak-chaos soak-endurance soak-ipvs soak-package soak-install soak-guest soak-simulation soak-simulation-features soak-fuzz mutations
 
 .PHONY: help build test lint lint-javascript e2e chaos test-one golden test-engine test-corpus test-arm64 coverage lint-workflows simulate soak soak-parts \
   $(SOAK_PARTS) bench dist packages demo demo-down format clean require-root
 
 help: ## List the available targets
-	@awk -F':.*## ' '/^[a-z0-9-]+:.*## / { printf "  %-22s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
+	@awk -F':.*## ' '/^[a-z0-9-]+:.*## / { printf "  %-25s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
 build: ## Compile and package all modules without running tests
 	@$(MAVEN) -T 1C -DskipTests package
@@ -183,8 +183,11 @@ soak-install: require-root packages ## Create, upgrade, reboot, and shrink a clu
 soak-guest: require-root packages ## Install the deb in a virtual machine with Debian's kernel, join it to a cluster, and reboot it
 	@$(INTEGRATION_TESTS) $(WITH_SOAK) -pl server -am -Dit.test=GuestHostIT '-Dskep.dist=$(abspath target/dist/skep)'
 
-soak-simulation: ## Run the simulations with 10,000 seeds
-	@$(MAKE) simulate SEEDS=10000
+soak-simulation: ## Run the simulations of the control plane and the disks with 10,000 seeds
+	@$(MAKE) simulate SEEDS=10000 TEST=SimulationTest,DiskSimulationTest
+
+soak-simulation-features: ## Run the simulation of each feature with 500 seeds
+	@$(MAKE) simulate SEEDS=500 'TEST=*SimulationTest,!SimulationTest,!DiskSimulationTest'
 
 soak-fuzz: ## Fuzz each decoder of untrusted input with Jazzer (FUZZ_SECONDS=90 per decoder; TEST=NAME selects one)
 	@$(UNIT_TESTS) -pl cli,server -am -Dgroups=fuzz '-Dtest=$(or $(TEST),*FuzzTest)' -Dskep.fuzz.seconds=$(FUZZ_SECONDS)

@@ -55,6 +55,12 @@ class GitSyncSimulationTest implements FeatureSimulation {
     checkSeed(187);
   }
 
+  @Test
+  void requestedSyncResumesAPausedUpdateAndCorrectsItsReplicas() {
+    checkSeed(402);
+    checkSeed(459);
+  }
+
   @Override
   public Set<String> run(SimWorld world) {
     Scenario scenario = new Scenario(world);

@@ -114,7 +114,8 @@ final class RollingUpdateInvariant implements Invariant {
           after,
           !earlier.equals(later)
               && later.update().equals(earlier.update())
-              && later.rollback().equals(earlier.rollback()));
+              && later.rollback().equals(earlier.rollback())
+              && !isResumedOnRequest(after, commit));
     }
     boolean isRollback =
         after.update() != null
@@ -123,6 +124,16 @@ final class RollingUpdateInvariant implements Invariant {
     if (isPaused(before) || isRollback || !sameTaskConfig) {
       updates.remove(after.id());
     }
+  }
+
+  /** A retry, such as {@code skep git sync}, can also correct the number of replicas. */
+  private static boolean isResumedOnRequest(Service service, Commit commit) {
+    return commit
+        .after()
+        .events()
+        .filter(event -> event.revision() == commit.after().revision().value())
+        .anyMatch(
+            event -> event.object().equals(service.id()) && event.reason().equals("UpdateResumed"));
   }
 
   private static boolean isUnfinished(Service service) {
@@ -137,8 +148,8 @@ final class RollingUpdateInvariant implements Invariant {
    * Checks that scaling during an update neither resumes a paused update nor changes the rollback
    * target.
    *
-   * @param staysPaused whether the change leaves the update policy untouched, so that a paused
-   *     update must stay paused
+   * @param staysPaused whether the change is no retry and leaves the update policy untouched, so
+   *     that a paused update must stay paused
    */
   private static void checkUpdateUnaffected(Service before, Service after, boolean staysPaused) {
     boolean isRollback = after.update() != null && after.update().isRollback();
