@@ -42,7 +42,7 @@ final class LocalVolumes {
 
   /**
    * Returns the inventory. A copy is listed only when it is complete and flushed to disk, because
-   * the manager then switches the tasks to it.
+   * the manager then switches the tasks to it. Markers without a copy are deleted.
    */
   VolumeInventory inventory() throws RuntimeFailure {
     VolumeListing listing = engine.get("/volumes", "", VolumeListing.class);
@@ -71,6 +71,7 @@ final class LocalVolumes {
         flush(volume);
       }
     }
+    listing.orphanedMarkers().forEach(this::removeMarker);
     incomplete = unfinished;
     flushed = copies;
     return VolumeInventory.of(local, nonLocal)
@@ -78,6 +79,18 @@ final class LocalVolumes {
         .withOptionDigests(digests)
         .withIncomplete(unfinishedIds)
         .withOwners(owners);
+  }
+
+  /**
+   * A manager deletes a copy before its marker, and can fail in between. The marker of a copy that
+   * is being created is safe, because the engine keeps a volume to which a container refers.
+   */
+  private void removeMarker(String name) {
+    try {
+      engine.run(docker -> docker.removeVolumeCmd(EnginePaths.segment(name)));
+    } catch (RuntimeFailure e) {
+      LOG.debug("cannot delete volume {}: {}", name, e.message());
+    }
   }
 
   /** Returns an inventory that lists one volume if it is local and complete. */

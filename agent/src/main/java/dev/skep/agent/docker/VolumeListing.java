@@ -1,5 +1,6 @@
 package dev.skep.agent.docker;
 
+import dev.skep.agent.runtime.VolumeStore;
 import static dev.skep.agent.docker.EngineModel.orEmpty;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
@@ -108,6 +109,17 @@ record VolumeListing(
         .filter(volume -> !volume.copy().isEmpty() && names.contains(markerOf(volume.copy())))
         .map(Entry::name)
         .collect(Collectors.toSet());
+  }
+
+  /** Returns the names of the markers whose copies do not exist. */
+  List<String> orphanedMarkers() {
+    Set<String> used =
+        all().stream().map(volume -> markerOf(volume.copy())).collect(Collectors.toSet());
+    return all().stream()
+        .map(Entry::name)
+        .filter(name -> name.startsWith(MARKER_PREFIX) && !used.contains(name))
+        .filter(name -> !name.startsWith(VolumeStore.PARKED_PREFIX))
+        .toList();
   }
 
   private static void requireNames(List<Entry> volumes) {

@@ -14,6 +14,12 @@ import java.util.Optional;
  */
 public interface VolumeStore extends AutoCloseable {
   /**
+   * Begins the name of the volume that has the files of a handover while no volume has their name.
+   * Nodes do not report such a volume, as with the marker of an incomplete copy.
+   */
+  String PARKED_PREFIX = "skep-incomplete-previous-";
+
+  /**
    * The disk usage of a volume.
    *
    * @param name the volume's name

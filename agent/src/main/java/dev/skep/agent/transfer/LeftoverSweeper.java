@@ -1,5 +1,6 @@
 package dev.skep.agent.transfer;
 
+import dev.skep.agent.runtime.VolumeStore;
 import dev.skep.agent.runtime.RuntimeFailure;
 import java.io.IOException;
 import java.nio.file.DirectoryIteratorException;
@@ -84,7 +85,7 @@ final class LeftoverSweeper implements Runnable {
   }
 
   private static boolean isParked(Path directory) {
-    return String.valueOf(directory.getFileName()).startsWith(VolumeHandover.PARKED_PREFIX);
+    return String.valueOf(directory.getFileName()).startsWith(VolumeStore.PARKED_PREFIX);
   }
 
   private void delete(Path directory) throws IOException, RuntimeFailure, InterruptedException {

@@ -27,12 +27,6 @@ import org.jspecify.annotations.Nullable;
  * crash at any point.
  */
 record VolumeHandover(VolumeStore store) {
-  /**
-   * Begins the name of the volume that has the files while no volume has their name. Nodes do not
-   * report such a volume, as with the marker of an incomplete copy.
-   */
-  static final String PARKED_PREFIX = "skep-incomplete-previous-";
-
   /** The label of a parked volume that has the name to which its files return. */
   static final String PARKED_LABEL = "dev.skep.parked";
 
@@ -107,10 +101,10 @@ record VolumeHandover(VolumeStore store) {
   void createFromPrevious(String name, String copy, long generation, @Nullable Labeler labeler)
       throws IOException, RuntimeFailure, InterruptedException {
     Optional<StoredVolume> previous = findComplete(name);
-    if (previous.isPresent() && !hasGivenFiles(previous.get(), PARKED_PREFIX + copy)) {
-      park(previous.get(), PARKED_PREFIX + copy, generation, labeler);
+    if (previous.isPresent() && !hasGivenFiles(previous.get(), VolumeStore.PARKED_PREFIX + copy)) {
+      park(previous.get(), VolumeStore.PARKED_PREFIX + copy, generation, labeler);
     }
-    unpark(PARKED_PREFIX + copy);
+    unpark(VolumeStore.PARKED_PREFIX + copy);
     if (findCopy(name, copy).isEmpty()) {
       throw notFound(name);
     }
@@ -170,7 +164,7 @@ record VolumeHandover(VolumeStore store) {
       giveFiles(previous.get(), parked);
       store.removeIfUnchanged(previous.get());
     }
-    String copy = parkedName.substring(PARKED_PREFIX.length());
+    String copy = parkedName.substring(VolumeStore.PARKED_PREFIX.length());
     if (store.inspect(name).isEmpty()) {
       Map<String, String> labels = new HashMap<>(parked.labels());
       labels.remove(PARKED_LABEL);

@@ -1,5 +1,7 @@
 package dev.skep.agent.docker;
 
+import com.github.dockerjava.api.model.MountType;
+import dev.skep.agent.runtime.VolumeStore;
 import static dev.skep.agent.Tasks.file;
 import static dev.skep.agent.Tasks.fullAssignment;
 import static dev.skep.agent.Tasks.incrementalAssignment;
@@ -258,6 +260,34 @@ class DockerRuntimeHostIT {
 
       assertThat(agent.protect(Set.of(), Instant.now().plus(VolumeGuard.HELPER_TIMEOUT))).isTrue();
       assertThat(manager.list()).isEmpty();
+    }
+  }
+
+  @Test
+  void agentDeletesOnlyTheMarkerThatAnInterruptedDeletionHasLeft() throws Exception {
+    String parked = VolumeStore.PARKED_PREFIX + "c1";
+    try (DockerEngine client =
+        new DockerEngine("unix://" + engine.socket(), DockerEngine.Timeouts.defaults())) {
+      // The copy c3 is being created, and c4 was deleted.
+      engine.docker("volume", "create", "--label", VolumeListing.COPY_LABEL + "=c2", "partial");
+      for (String name : List.of(parked, "skep-incomplete-c2", "skep-incomplete-c4")) {
+        engine.docker("volume", "create", name).orThrow();
+      }
+      PauseContainers helpers = new PauseContainers(client);
+      String helper =
+          helpers.create(
+              PauseContainers.Role.COPY,
+              List.of(new com.github.dockerjava.api.model.Mount().withType(MountType.VOLUME).withSource("skep-incomplete-c3").withTarget("/marker")),
+              Map.of());
+
+      new LocalVolumes(client).inventory();
+
+      helpers.remove(helper);
+      assertThat(engine.docker("volume", "ls", "-q", "-f", "name=skep-incomplete").text().lines())
+          .containsExactlyInAnyOrder(parked, "skep-incomplete-c2", "skep-incomplete-c3");
+    } finally {
+      engine.docker(
+          "volume", "rm", "-f", parked, "partial", "skep-incomplete-c2", "skep-incomplete-c3");
     }
   }
 

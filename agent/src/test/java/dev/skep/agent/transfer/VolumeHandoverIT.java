@@ -164,7 +164,7 @@ class VolumeHandoverIT {
 
   @Test
   void parkedFilesWaitForAVolumeThatAUserHasCreatedInTheirPlace() throws Exception {
-    String parked = VolumeHandover.PARKED_PREFIX + "c1";
+    String parked = VolumeStore.PARKED_PREFIX + "c1";
     store.createProtected(template(parked, Map.of(VolumeHandover.PARKED_LABEL, "data")));
     Files.writeString(path(parked).resolve("file"), "rows");
     docker("volume", "create", "data");
@@ -269,8 +269,8 @@ class VolumeHandoverIT {
   void leftoversAreDeletedBySecondSweepAfterTheCopyIsBound(@TempDir Path run) throws Exception {
     store.createCopy(template("data", Map.of()), "c1");
     store.createProtected(
-        template(VolumeHandover.PARKED_PREFIX + "c1", Map.of(VolumeHandover.PARKED_LABEL, "data")));
-    String similar = VolumeHandover.PARKED_PREFIX + "stack_data";
+        template(VolumeStore.PARKED_PREFIX + "c1", Map.of(VolumeHandover.PARKED_LABEL, "data")));
+    String similar = VolumeStore.PARKED_PREFIX + "stack_data";
     store.createProtected(template(similar, Map.of()));
     Path data = path("data");
     Path sibling = data.resolveSibling(RoundStore.SIBLING);
