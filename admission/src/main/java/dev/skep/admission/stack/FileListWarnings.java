@@ -1,5 +1,13 @@
 package dev.skep.admission.stack;
 
+import java.util.stream.Stream;
+import java.util.stream.Collectors;
+import java.util.Set;
+import dev.skep.api.model.ServiceSpec.PublishedPort;
+import dev.skep.api.model.ServiceRevision;
+import dev.skep.api.model.Service;
+import dev.skep.api.value.Kind;
+import dev.skep.admission.decision.ObjectChange;
 import dev.skep.admission.decision.AdmissionWarning;
 import dev.skep.admission.decision.AdmittedRequest;
 import dev.skep.api.model.Stack;
@@ -10,7 +18,11 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.IntStream;
 
-/** Warns if other files than last time change a stack, which usually means a forgotten flag. */
+/**
+ * Warns if other files than last time change a stack, which usually means a forgotten flag or
+ * another project with the same name. Force is required if a file is omitted and the apply removes
+ * a service or publishes a port, or if it replaces all of several services.
+ */
 public final class FileListWarnings {
   private FileListWarnings() {}
 
@@ -25,14 +37,58 @@ public final class FileListWarnings {
     List<AdmissionWarning> warnings = new ArrayList<>(admitted.warnings());
     for (Mutation mutation : admitted.transaction().mutations()) {
       if (mutation instanceof Mutation.Put(Stack stack)) {
+        String name = stack.meta().name();
+        List<Service> services = StackServices.of(state, name);
+        List<String> removed = removedOf(services, admitted);
+        List<String> harms =
+            Stream.concat(
+                    removed.stream().map("remove service "::concat),
+                    newPorts(state, name, admitted))
+                .toList();
         state
-            .stackByName(stack.meta().name())
+            .stackByName(name)
             .flatMap(FileListWarnings::lastWithFiles)
-            .flatMap(last -> compare(stack, last, applySet))
-            .ifPresent(message -> warnings.add(new AdmissionWarning(message, false)));
+            .flatMap(last -> compare(stack, last, applySet, harms))
+            .ifPresent(warnings::add);
+        if (removed.size() > 1 && removed.size() == services.size() && !applySet) {
+          warnings.add(
+              new AdmissionWarning(
+                  "the files define none of the services of stack %s, so %s would be removed; for another project, choose a name with --stack"
+                      .formatted(name, String.join(", ", removed)),
+                  true));
+        }
       }
     }
     return admitted.withWarnings(warnings);
+  }
+
+  private static List<String> removedOf(List<Service> services, AdmittedRequest admitted) {
+    Set<String> removed =
+        admitted.changes().stream()
+            .filter(it -> it.kind() == Kind.SERVICE && it.action() == ObjectChange.Action.REMOVED)
+            .map(ObjectChange::name)
+            .collect(Collectors.toSet());
+    return services.stream().map(it -> it.meta().name()).filter(removed::contains).toList();
+  }
+
+  /** Describes the ports that the stack's services begin to publish on all addresses. */
+  private static Stream<String> newPorts(
+      ClusterState state, String stack, AdmittedRequest admitted) {
+    List<String> ports = new ArrayList<>();
+    for (Mutation mutation : admitted.transaction().mutations()) {
+      if (mutation instanceof Mutation.Put(ServiceRevision next)
+          && stack.equals(Stack.nameIn(next.spec().labels()))) {
+        List<PublishedPort> current =
+            state.spec(next.service()).map(spec -> spec.endpoint().ports()).orElse(List.of());
+        next.spec().endpoint().ports().stream()
+            .filter(port -> port.hostIp().isEmpty() && !current.contains(port))
+            .map(port ->
+                "publish container port %d/%s of service %s"
+                    .formatted(port.target(), port.protocol().wireName(), next.spec().name()))
+            .forEach(ports::add);
+      }
+    }
+    return ports.stream();
   }
 
   /** Skips the revisions whose files are unknown, such as those from the dashboard's editor. */
@@ -40,7 +96,8 @@ public final class FileListWarnings {
     return stack.revisions().reversed().stream().filter(it -> !it.files().isEmpty()).findFirst();
   }
 
-  private static Optional<String> compare(Stack stack, Stack.Revision last, boolean applySet) {
+  private static Optional<AdmissionWarning> compare(
+      Stack stack, Stack.Revision last, boolean applySet, List<String> harms) {
     List<String> before = last.files();
     List<String> after = stack.current().map(Stack.Revision::files).orElse(List.of());
     List<String> missing =
@@ -54,16 +111,20 @@ public final class FileListWarnings {
     if (same || after.isEmpty()) {
       return Optional.empty();
     }
-    return Optional.of(
-        "stack %s was last applied from %s (revision %d), but now from %s%s; check -f, --env-file and --stack"
+    boolean omitsFile = !missing.isEmpty() && missing.size() < before.size();
+    // A file that was renamed or moved is not forgotten.
+    boolean harmful =
+        omitsFile && after.size() + missing.size() == before.size() && !harms.isEmpty();
+    String message =
+        "stack %s was last applied from %s (revision %d), but now from %s%s%s; check -f, --env-file and --stack"
             .formatted(
                 stack.meta().name(),
                 String.join(", ", before),
                 last.number(),
                 String.join(", ", after),
-                missing.isEmpty() || missing.size() == before.size()
-                    ? ""
-                    : ", without " + String.join(", ", missing)));
+                omitsFile ? ", without " + String.join(", ", missing) : "",
+                harmful ? ", which would " + String.join(", ", harms) : "");
+    return Optional.of(new AdmissionWarning(message, harmful));
   }
 
   /** Names are relative to the working directory of their apply, so one can be longer. */

@@ -1,5 +1,6 @@
 package dev.skep.server.rest;
 
+import org.junit.jupiter.params.provider.CsvSource;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.server.rest.CliFixture.CliResult;
@@ -262,6 +263,44 @@ class CliPlansTest {
         .doesNotContain("port 81/");
     assertThat(cli.runOk("apply", "--force", "-f", "compose.yml"))
         .contains("removes route app.test");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          services: {web: {ports: !override []}} | publish container port 80/tcp of service app_web
+          services: {worker: {image: worker}}    | remove service app_worker
+          """)
+  void forgottenFileRequiresForceToPublishAPortOrRemoveAService(String prod, String harm)
+      throws IOException {
+    cli.write("compose.yml", "name: app\nservices: {web: {image: web, ports: ['81:80']}}\n");
+    cli.write("prod.yml", prod);
+    cli.runOk("apply", "-f", "compose.yml", "-f", "prod.yml");
+
+    CliResult refused = cli.skep("apply", "-f", "compose.yml");
+
+    assertThat(refused.code()).isNotZero();
+    assertThat(refused.err()).contains("without prod.yml, which would " + harm + ";", "--force");
+    assertThat(cli.skep("diff", "-f", "compose.yml", "-f", "prod.yml").code()).isZero();
+    cli.runOk("apply", "--force", "-f", "compose.yml");
+  }
+
+  @Test
+  void anotherProjectWithTheSameNameRequiresForceToReplaceAStack() throws IOException {
+    cli.write("compose.yml", "name: app\nservices: {web: {image: web}, db: {image: db}}\n");
+    cli.runOk("apply", "-f", "compose.yml");
+    cli.write("compose.yml", "name: app\nservices: {wiki: {image: wiki}}\n");
+
+    CliResult refused = cli.skep("apply", "-f", "compose.yml");
+
+    assertThat(refused.code()).isNotZero();
+    assertThat(refused.err()).contains("app_db, app_web would be removed", "--stack", "--force");
+    cli.runOk("apply", "--force", "-f", "compose.yml");
+    // A single service can be renamed.
+    cli.write("compose.yml", "name: app\nservices: {docs: {image: wiki}}\n");
+    cli.runOk("apply", "-f", "compose.yml");
   }
 
   @Test

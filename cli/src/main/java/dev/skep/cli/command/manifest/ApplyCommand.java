@@ -61,8 +61,9 @@ public final class ApplyCommand extends ClientCommand {
   @Option(
       names = "--force",
       description =
-          "Apply even if a running service is left without an eligible node, --strict opens a"
-              + " private port, or --prune removes every stack of the apply set")
+          "Apply even if a running service is left without an eligible node, an omitted file or"
+              + " --strict opens a port, an omitted file removes a service, or all services or"
+              + " stacks are removed")
   private boolean force;
 
   @Option(
