@@ -1,5 +1,6 @@
 package dev.skep.server.rest;
 
+import dev.skep.api.model.Event;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.model.Node;
@@ -105,11 +106,39 @@ class CliMaintainTest {
     assertInService();
   }
 
-  @Test
-  void upgradeDrainsEachNodeAndContinuesAfterAFailedInstallation() throws IOException {
+  private void writeRelease() throws IOException {
     String emptyChecksum = "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855";
     Files.createFile(directory.resolve("skep_0.1.1_amd64.deb"));
     Files.writeString(directory.resolve("SHA256SUMS"), emptyChecksum + "  skep_0.1.1_amd64.deb\n");
+  }
+
+  @Test
+  void upgradeWithoutADrainExcludesMaintenance() throws IOException {
+    writeRelease();
+    String upgrade = "cluster upgrade --timeout 1m";
+    Files.createFile(hosts.file("node-2", "fails-to-boot"));
+    hosts.run(3, REBOOT);
+    Files.delete(hosts.file("node-2", "unreachable"));
+
+    assertThat(hosts.run(1, upgrade)).contains("has not finished its maintenance");
+    assertThat(hosts.changes()).containsExactly("node-2 reboot");
+
+    hosts.run(0, REBOOT);
+    Files.createFile(hosts.file("node-3", "fails-to-install"));
+    hosts.run(1, upgrade);
+    assertInService();
+    Files.delete(hosts.file("node-3", "fails-to-install"));
+    hosts.run(0, upgrade);
+
+    assertInService();
+    assertThat(cli.manager().store().state().events().map(Event::text))
+        .as("the label that makes a concurrent maintenance stop")
+        .anyMatch(text -> text.matches(".*" + LABEL + ".*started,[^,]+,[^,]+,\\w+,,(?!\\w).*"));
+  }
+
+  @Test
+  void upgradeDrainsEachNodeAndContinuesAfterAFailedInstallation() throws IOException {
+    writeRelease();
     String upgrade = "cluster upgrade --drain --timeout 1m";
     Files.createFile(hosts.file("node-3", "fails-to-install"));
 

@@ -60,8 +60,8 @@ final class ClusterUpgradeCommand extends ClientCommand {
 
   @Override
   public Integer call() {
-    if (!drain && drainOptions.isSet()) {
-      throw CliException.usage("--allow-downtime, --ignore and --take-over require --drain");
+    if (!drain && drainOptions.affectsDrain()) {
+      throw CliException.usage("--allow-downtime and --ignore require --drain");
     }
     ReleaseFiles files = release.read(invocation());
     // Only administrators can read the key, so this also checks the role.
@@ -71,7 +71,7 @@ final class ClusterUpgradeCommand extends ClientCommand {
       Map<NodeView, RemoteHost> plan = plan(nodes, hosts, files.version());
       MaintenanceAction action =
           new MaintenanceAction(
-              "upgrade to " + files.version(),
+              drain ? "upgrade to " + files.version() : "upgrade",
               Optional.of(
                   (node, host) -> upgrade(node, host, files.archiveFor(host.facts()), unlockKey)),
               false,
@@ -80,6 +80,8 @@ final class ClusterUpgradeCommand extends ClientCommand {
           drainOptions.create(this, timeout.waiter(invocation()), action, true);
       if (drain) {
         checkDrains(List.copyOf(plan.keySet()), maintenance, hosts.problems());
+      } else {
+        checkLabels(nodes, action, hosts.problems());
       }
       check(plan, nodes, files, hosts.problems());
       plan.forEach((node, host) ->
@@ -98,6 +100,13 @@ final class ClusterUpgradeCommand extends ClientCommand {
       hosts.problems().requireNone("the release cannot be installed, and no node was changed");
       if (drain) {
         plan.keySet().forEach(maintenance::takeOver);
+      } else {
+        for (NodeView node : nodes) {
+          if (MaintenanceLabel.unfinished(node).isPresent()) {
+            maintenance.takeOver(node);
+            maintenance.steps().retry(() -> maintenance.release(node));
+          }
+        }
       }
       plan.forEach((node, host) -> {
         inventory.update(context -> context.withAddress(node.hostname(), host.address()));
@@ -110,7 +119,8 @@ final class ClusterUpgradeCommand extends ClientCommand {
                     maintenance.perform(node, host.address());
                     maintenance.forget(node);
                   } else {
-                    upgrade(node, host, files.archiveFor(host.facts()), unlockKey);
+                    maintenance.performUndrained(
+                        node, () -> upgrade(node, host, files.archiveFor(host.facts()), unlockKey));
                   }
                 });
         hosts
@@ -156,6 +166,21 @@ final class ClusterUpgradeCommand extends ClientCommand {
       drainOptions.operatorProblem(node).ifPresent(it -> problems.add(node.hostname(), it));
     }
     maintenance.checkDrains(plan, problems);
+  }
+
+  /** The label of another kind of run has the availability that its node must get back. */
+  private void checkLabels(List<NodeView> nodes, MaintenanceAction action, HostProblems problems) {
+    for (NodeView node : nodes) {
+      MaintenanceLabel.unfinished(node)
+          .flatMap(label ->
+              label.action().equals(action.digest())
+                  ? drainOptions.operatorProblem(node)
+                  : Optional.of(
+                      ("%s has not finished its maintenance; wait for that command or repeat it, or run"
+                              + " 'skep node update --label-rm %s %s'")
+                          .formatted(label.operator(), MaintenanceLabel.KEY, node.hostname())))
+          .ifPresent(problem -> problems.add(node.hostname(), problem));
+    }
   }
 
   /** Returns the nodes to upgrade with their hosts, in order. */

@@ -12,7 +12,7 @@ import java.util.Set;
 import java.util.UUID;
 import picocli.CommandLine.Option;
 
-/** The options that {@code cluster maintain} and {@code cluster upgrade --drain} share. */
+/** The options that {@code cluster maintain} and {@code cluster upgrade} share. */
 final class MaintenanceOptions {
   @Option(
       names = "--allow-downtime",
@@ -28,9 +28,9 @@ final class MaintenanceOptions {
   @Option(names = "--take-over", description = "Continue a run that another computer has started")
   private boolean takeOver;
 
-  /** Returns whether the user has set any of the options. */
-  boolean isSet() {
-    return allowDowntime || takeOver || !ignored.isEmpty();
+  /** Returns whether the user has set an option that has an effect only on a drain. */
+  boolean affectsDrain() {
+    return allowDowntime || !ignored.isEmpty();
   }
 
   /** Returns the steps of a maintenance whose operator is this process. */

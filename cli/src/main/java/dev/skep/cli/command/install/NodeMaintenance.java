@@ -131,6 +131,30 @@ record NodeMaintenance(
     });
   }
 
+  /** Changes a node without a drain, while no other command can maintain any node. */
+  void performUndrained(NodeView node, Runnable change) {
+    try {
+      advance(node, null, label(Stage.STARTED, "", ""));
+      steps.fetch(() -> requireExclusive(node));
+      change.run();
+    } catch (CliException | DaemonException e) {
+      try {
+        release(node);
+      } catch (CliException | DaemonException _) {
+        // The next run releases the node.
+      }
+      throw e;
+    }
+    steps.retry(() -> release(node));
+  }
+
+  /** Removes a node's label if this command is its operator. */
+  void release(NodeView node) {
+    if (MaintenanceLabel.unfinished(current(node)).filter(this::isOwn).isPresent()) {
+      removeLabel(node, null);
+    }
+  }
+
   /** Maintains a node, and returns when the cluster is ready for the next one. */
   void perform(NodeView planned, DaemonHost.Ssh address) {
     if (MaintenanceLabel.unfinished(planned).isEmpty()) {
