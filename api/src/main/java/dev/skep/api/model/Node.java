@@ -39,6 +39,9 @@ public record Node(
     @Nullable Manager standby,
     boolean restarting)
     implements Resource, NodeBuilder.With {
+  /** The label in which {@code skep cluster maintain} and {@code upgrade} store their progress. */
+  public static final String MAINTENANCE_LABEL = "dev.skep.maintenance";
+
   /**
    * Returns the address that receives container traffic from other nodes, or an empty string if the
    * node has never connected.

@@ -1,5 +1,6 @@
 package dev.skep.cli.command.install;
 
+import dev.skep.api.model.Node;
 import dev.skep.api.wire.rest.NodeView;
 import java.time.Duration;
 import java.time.Instant;
@@ -20,7 +21,7 @@ import java.util.Optional;
  */
 record MaintenanceLabel(
     Stage stage, Instant time, String operator, String action, String availability, String boot) {
-  static final String KEY = "dev.skep.maintenance";
+  static final String KEY = Node.MAINTENANCE_LABEL;
 
   /** An old run must not make a later one, such as next month's reboot, skip a node. */
   static final Duration MAX_AGE = Duration.ofHours(24);

@@ -34,6 +34,7 @@ final class ChecklistWarnings {
         state.backups().map(ScheduledBackup::spec).filter(ChecklistWarnings::isScheduled).toList();
     return Stream.of(
             managerCount(state),
+            unfinishedMaintenance(state),
             unsavedVolumes(state, scheduled),
             unsavedSecrets(state, scheduled),
             untestedBackups(state),
@@ -76,6 +77,23 @@ final class ChecklistWarnings {
                     workers.isEmpty()
                         ? "skep node add --role manager HOST"
                         : "skep node promote " + workers.getFirst())));
+  }
+
+  /** The command runs on another computer, so the cluster cannot tell whether it has stopped. */
+  private static Stream<Warning> unfinishedMaintenance(ClusterState state) {
+    return state
+        .nodes()
+        .filter(node -> node.availability() == Node.Availability.DRAIN)
+        .filter(node -> node.meta().labels().containsKey(Node.MAINTENANCE_LABEL))
+        .map(node -> node.meta().name())
+        .sorted()
+        .limit(1)
+        .map(name ->
+            new Warning(
+                "MaintenanceUnfinished",
+                ("node %s is drained for maintenance; if 'skep cluster maintain' or 'skep cluster"
+                        + " upgrade --drain' has stopped, run the same command again")
+                    .formatted(name)));
   }
 
   /** A standby copy does not count, because it cannot undo a mistake. */

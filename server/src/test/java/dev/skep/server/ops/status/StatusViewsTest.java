@@ -292,6 +292,18 @@ class StatusViewsTest {
         .doesNotContain("ann");
   }
 
+  @Test
+  void warnsAboutANodeThatAMaintenanceHasLeftDrained() {
+    Node drained = Samples.node("c").withAvailability(Node.Availability.DRAIN);
+    put("by hand", drained);
+    assertThat(warnings()).isEmpty();
+
+    Map<String, String> labels = Map.of(Node.MAINTENANCE_LABEL, "changed");
+    put("maintenance", drained.withMeta(drained.meta().withLabels(labels)));
+
+    assertThat(warnings()).singleElement().asString().startsWith("MaintenanceUnfinished: node c");
+  }
+
   private void demote(String name) {
     Node worker = Samples.node(name).withRole(Node.Role.WORKER).withManager(null);
     commit("demote " + name, List.of(new Mutation.Put(worker)));
