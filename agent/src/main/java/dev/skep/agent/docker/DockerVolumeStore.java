@@ -1,5 +1,7 @@
 package dev.skep.agent.docker;
 
+import static java.net.HttpURLConnection.HTTP_CONFLICT;
+import java.time.Duration;
 import static dev.skep.agent.docker.EngineModel.orEmpty;
 import static java.net.HttpURLConnection.HTTP_NOT_FOUND;
 
@@ -37,6 +39,11 @@ import org.jspecify.annotations.Nullable;
 public final class DockerVolumeStore implements VolumeStore {
   private static final String MOUNT_POINT = "/volume";
   private static final int MAX_STAMP_ARCHIVE_BYTES = 16 * 1024;
+
+  /** The delays between the attempts add up to less than {@link VolumeGuard#HELPER_TIMEOUT}. */
+  private static final int MAX_REMOVAL_ATTEMPTS = 8;
+
+  private static final Duration FIRST_REMOVAL_DELAY = Duration.ofMillis(100);
 
   private final DockerEngine engine;
   private final PauseContainers helpers;
@@ -229,9 +236,12 @@ public final class DockerVolumeStore implements VolumeStore {
           removeWithContainers(volume.get(), containers);
           return;
         } catch (RuntimeFailure.Rejected e) {
-          // The agent may have started a new guard before it saw the marker.
-          if (attempt == PauseContainers.MAX_ATTEMPTS) {
+          // The agent may have started a new guard before it saw the marker. A guard also keeps
+          // the volume while the engine is creating or removing it, and then cannot be removed.
+          if (attempt == MAX_REMOVAL_ATTEMPTS) {
             throw e;
+          } else if (EngineApiException.statusOf(e) == HTTP_CONFLICT) {
+            sleep(FIRST_REMOVAL_DELAY.multipliedBy(1L << (attempt - 1)));
           }
         }
       }
@@ -239,6 +249,15 @@ public final class DockerVolumeStore implements VolumeStore {
       if (marker != null) {
         helpers.remove(marker);
       }
+    }
+  }
+
+  private static void sleep(Duration delay) throws RuntimeFailure {
+    try {
+      Thread.sleep(delay);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new RuntimeFailure.Unavailable("the removal of a volume was interrupted", e);
     }
   }
 

@@ -1,5 +1,8 @@
 package dev.skep.agent.docker;
 
+import static org.awaitility.Awaitility.await;
+import java.util.concurrent.FutureTask;
+import java.time.Duration;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -87,6 +90,24 @@ class DockerVolumeStoreTest {
         .stub("/helper/json", 200, "{\"State\":{\"Status\":\"created\"}}");
 
     assertThat(store.stamp("data")).isEmpty();
+  }
+
+  @Test
+  void removalWaitsForAGuardThatTheEngineIsStillCreatingOrRemoving() throws Exception {
+    engine
+        .stub("/containers/json", 200, "[]")
+        .stub("DELETE /v1.44/volumes/data", 409, "{\"message\":\"volume is in use\"}");
+    FutureTask<Void> removal =
+        new FutureTask<>(() -> {
+          store.remove("data");
+          return null;
+        });
+    Thread.startVirtualThread(removal);
+    await().during(Duration.ofSeconds(2)).until(() -> !removal.isDone());
+
+    engine.stub("DELETE /v1.44/volumes/data", 204, "");
+
+    removal.get();
   }
 
   /** The list is outdated if the disk is full, or if a prune has begun to remove the container. */
