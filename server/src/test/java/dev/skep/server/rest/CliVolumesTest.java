@@ -548,6 +548,12 @@ class CliVolumesTest {
     assertThat(error("volume", "move", "data", "node-2"))
         .contains("node node-2, which does not match node.hostname");
     assertThat(state().volumeByName("data").orElseThrow().move()).isNull();
+
+    cli.runOk("service", "scale", "-d", "db=0");
+    Polling.until(() -> state().tasks().noneMatch(Task::shouldRun));
+
+    assertThat(error("volume", "move", "data", "node-2"))
+        .contains("service db could not start again", "node.hostname", "--force");
   }
 
   @Test
