@@ -1,22 +1,22 @@
 package dev.skep.admission.stack;
 
-import java.util.stream.Stream;
-import java.util.stream.Collectors;
-import java.util.Set;
-import dev.skep.api.model.ServiceSpec.PublishedPort;
-import dev.skep.api.model.ServiceRevision;
-import dev.skep.api.model.Service;
-import dev.skep.api.value.Kind;
-import dev.skep.admission.decision.ObjectChange;
 import dev.skep.admission.decision.AdmissionWarning;
 import dev.skep.admission.decision.AdmittedRequest;
+import dev.skep.admission.decision.ObjectChange;
+import dev.skep.api.model.Service;
+import dev.skep.api.model.ServiceRevision;
+import dev.skep.api.model.ServiceSpec.PublishedPort;
 import dev.skep.api.model.Stack;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
+import dev.skep.api.value.Kind;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * Warns if other files than last time change a stack, which usually means a forgotten flag or

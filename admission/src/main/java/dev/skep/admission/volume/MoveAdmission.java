@@ -1,6 +1,5 @@
 package dev.skep.admission.volume;
 
-import dev.skep.controllers.placement.Constraint;
 import dev.skep.admission.decision.AdmissionWarning;
 import dev.skep.admission.decision.AdmittedRequest;
 import dev.skep.admission.decision.ObjectLookup;
@@ -23,6 +22,7 @@ import dev.skep.api.state.Switchovers;
 import dev.skep.api.state.VolumeMoves;
 import dev.skep.api.state.VolumeRecovery;
 import dev.skep.api.state.VolumeUse;
+import dev.skep.controllers.placement.Constraint;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;

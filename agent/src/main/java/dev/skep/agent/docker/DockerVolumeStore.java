@@ -1,8 +1,7 @@
 package dev.skep.agent.docker;
 
-import static java.net.HttpURLConnection.HTTP_CONFLICT;
-import java.time.Duration;
 import static dev.skep.agent.docker.EngineModel.orEmpty;
+import static java.net.HttpURLConnection.HTTP_CONFLICT;
 import static java.net.HttpURLConnection.HTTP_NOT_FOUND;
 
 import com.github.dockerjava.api.model.Container;
@@ -20,6 +19,7 @@ import dev.skep.api.value.StoredVolume;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

@@ -1,10 +1,10 @@
 package dev.skep.agent.docker;
 
-import dev.skep.agent.runtime.VolumeStore;
 import static dev.skep.agent.docker.EngineModel.orEmpty;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
 import dev.skep.agent.runtime.RuntimeFailure;
+import dev.skep.agent.runtime.VolumeStore;
 import dev.skep.api.model.Volume;
 import dev.skep.api.validation.engine.VolumeOptions;
 import java.util.Collection;

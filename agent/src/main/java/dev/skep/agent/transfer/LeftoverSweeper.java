@@ -1,7 +1,7 @@
 package dev.skep.agent.transfer;
 
-import dev.skep.agent.runtime.VolumeStore;
 import dev.skep.agent.runtime.RuntimeFailure;
+import dev.skep.agent.runtime.VolumeStore;
 import java.io.IOException;
 import java.nio.file.DirectoryIteratorException;
 import java.nio.file.DirectoryStream;

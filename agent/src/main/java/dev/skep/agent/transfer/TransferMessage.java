@@ -1,9 +1,9 @@
 package dev.skep.agent.transfer;
 
-import dev.skep.api.value.Immutable;
 import dev.skep.api.Id;
 import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.value.CapturePurpose;
+import dev.skep.api.value.Immutable;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;

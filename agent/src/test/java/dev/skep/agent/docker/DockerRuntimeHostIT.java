@@ -1,7 +1,5 @@
 package dev.skep.agent.docker;
 
-import com.github.dockerjava.api.model.MountType;
-import dev.skep.agent.runtime.VolumeStore;
 import static dev.skep.agent.Tasks.file;
 import static dev.skep.agent.Tasks.fullAssignment;
 import static dev.skep.agent.Tasks.incrementalAssignment;
@@ -10,10 +8,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import com.github.dockerjava.api.model.MountType;
 import dev.skep.agent.AssignmentCache;
 import dev.skep.agent.Tasks;
 import dev.skep.agent.runtime.ContainerRunner;
 import dev.skep.agent.runtime.RuntimeFailure;
+import dev.skep.agent.runtime.VolumeStore;
 import dev.skep.api.Bytes;
 import dev.skep.api.model.ContainerSpec.Mount;
 import dev.skep.api.model.ContainerSpecBuilder;
@@ -277,7 +277,11 @@ class DockerRuntimeHostIT {
       String helper =
           helpers.create(
               PauseContainers.Role.COPY,
-              List.of(new com.github.dockerjava.api.model.Mount().withType(MountType.VOLUME).withSource("skep-incomplete-c3").withTarget("/marker")),
+              List.of(
+                  new com.github.dockerjava.api.model.Mount()
+                      .withType(MountType.VOLUME)
+                      .withSource("skep-incomplete-c3")
+                      .withTarget("/marker")),
               Map.of());
 
       new LocalVolumes(client).inventory();

@@ -1,11 +1,9 @@
 package dev.skep.agent.docker;
 
-import static org.awaitility.Awaitility.await;
-import java.util.concurrent.FutureTask;
-import java.time.Duration;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.api.Id;
@@ -13,8 +11,10 @@ import dev.skep.api.model.VolumeStamp;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Set;
+import java.util.concurrent.FutureTask;
 import org.apache.commons.compress.archivers.tar.TarArchiveEntry;
 import org.apache.commons.compress.archivers.tar.TarArchiveOutputStream;
 import org.junit.jupiter.api.AfterEach;

@@ -1,25 +1,25 @@
 package dev.skep.server.dashboard;
 
-import dev.skep.api.state.Mutation;
-import dev.skep.api.model.Metadata;
-import java.util.Map;
-import java.security.SecureRandom;
 import static dev.skep.server.rest.InMemoryManager.SELF;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Access;
+import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Token;
 import dev.skep.api.model.Volume;
+import dev.skep.api.state.Mutation;
 import dev.skep.api.value.Kind;
 import dev.skep.server.leader.backup.FakeRestic;
 import dev.skep.server.leader.volume.FakeVolumeStore;
 import dev.skep.testbed.process.Prerequisites;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
 import org.awaitility.Awaitility;
@@ -243,7 +243,8 @@ class DashboardAdministrationIT {
 
   private static void commitCopy(Token token, String name, String createdBy) {
     Metadata meta = Metadata.of(Id.random(new SecureRandom()), name, Map.of());
-    bed.commit(new Mutation.Put(token.withMeta(meta).withAccess(Access.VIEWER).withCreatedBy(createdBy)));
+    bed.commit(
+        new Mutation.Put(token.withMeta(meta).withAccess(Access.VIEWER).withCreatedBy(createdBy)));
   }
 
   @Test

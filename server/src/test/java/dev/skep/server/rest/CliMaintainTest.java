@@ -1,8 +1,8 @@
 package dev.skep.server.rest;
 
-import dev.skep.api.model.Event;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.skep.api.model.Event;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Node.Availability;
 import dev.skep.api.model.Task;
