@@ -1,5 +1,6 @@
 package dev.skep.admission.service;
 
+import dev.skep.api.model.ServiceRevision;
 import dev.skep.admission.decision.AdmissionWarning;
 import dev.skep.admission.decision.ObjectChange;
 import dev.skep.admission.decision.TransactionBuilder;
@@ -35,6 +36,21 @@ public final class PayloadRollout {
     this.state = state;
     this.tx = tx;
     payloads.forEach(payload -> this.payloads.put(payload.id(), payload));
+  }
+
+  /** Warns if a rollback returns a service to a version of a secret that is no longer current. */
+  public static void warnAboutEarlierSecrets(ClusterState state, TransactionBuilder tx) {
+    for (ServiceRevision next : tx.written(ServiceRevision.class).toList()) {
+      next.spec().secrets().stream()
+          .filter(file ->
+              tx.find(state, Kind.SECRET, file.name()).orElse(null) instanceof Payload secret
+                  && !secret.versions().getLast().digest().equals(file.digest()))
+          .map(file ->
+              "service %s gets an earlier version of secret %s; to give it the current one, run 'skep secret update' again"
+                  .formatted(next.spec().name(), file.name()))
+          .distinct()
+          .forEach(message -> tx.warn(new AdmissionWarning(message, false)));
+    }
   }
 
   /**

@@ -258,6 +258,7 @@ public final class ServiceAdmission {
         replacesTasks && !previous.isTriggeredJob(),
         FieldDiff.changed(state, service, previous, null));
     tx.reportRemovals(Removals.ofUpdate(state, current, previous));
+    PayloadRollout.warnAboutEarlierSecrets(state, tx);
     if (!previous.hasSameTaskConfigExceptConstraints(current)) {
       ForcedUpdates.restartDependents(state, tx, service);
     }

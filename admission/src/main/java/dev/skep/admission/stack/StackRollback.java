@@ -1,5 +1,6 @@
 package dev.skep.admission.stack;
 
+import dev.skep.admission.service.PayloadRollout;
 import dev.skep.admission.decision.AdmissionWarning;
 import dev.skep.admission.decision.RejectedException;
 import dev.skep.admission.decision.Rejection;
@@ -58,7 +59,7 @@ record StackRollback(
     new StackTransition(state, tx, desired, true, true, target.files())
         .rollBackTo(target, contents);
     warnAboutJobs();
-    warnAboutSharedSecrets();
+    PayloadRollout.warnAboutEarlierSecrets(state, tx);
     if (!tx.changesNothing()) {
       state.gitSourceOf(stack).ifPresent(this::warnAboutSource);
     }
@@ -75,21 +76,6 @@ record StackRollback(
             "job %s runs again as revision %d defines it; the effects of later runs are not undone"
                 .formatted(next.spec().name(), target.number()))
         .forEach(message -> tx.warn(new AdmissionWarning(message, false)));
-  }
-
-  /** A shared secret keeps its current version, but the services return to their earlier one. */
-  private void warnAboutSharedSecrets() {
-    for (ServiceRevision next : tx.written(ServiceRevision.class).toList()) {
-      next.spec().secrets().stream()
-          .filter(file ->
-              tx.find(state, Kind.SECRET, file.name()).orElse(null) instanceof Payload secret
-                  && !secret.versions().getLast().digest().equals(file.digest()))
-          .map(file ->
-              "service %s gets an earlier version of secret %s; to give it the current one, run 'skep secret update' again"
-                  .formatted(next.spec().name(), file.name()))
-          .distinct()
-          .forEach(message -> tx.warn(new AdmissionWarning(message, false)));
-    }
   }
 
   /** Self-healing would undo the rollback within seconds, unless the latest commit has failed. */

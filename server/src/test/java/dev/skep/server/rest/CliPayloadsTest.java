@@ -226,6 +226,17 @@ class CliPayloadsTest {
   }
 
   @Test
+  void serviceRollbackWarnsAboutAnEarlierSecret() throws IOException {
+    cli.runOk("secret", "create", "key", "key.txt");
+    cli.runOk("service", "create", "-d", "--name=web", "--secret=key", "web:1");
+    cli.write("key.txt", "swordfish");
+    cli.runOk("secret", "update", "-d", "key", "key.txt");
+
+    assertThat(cli.skep("service", "rollback", "-d", "web").err())
+        .contains("web gets an earlier version of secret key");
+  }
+
+  @Test
   void applyWarnsAboutAnUnprunedServiceThatKeepsTheEarlierValue() throws IOException {
     String file =
         "name: shop\nservices: {%s: {image: db, secrets: [key]}}\nsecrets: {key: {file: key.txt}}";
