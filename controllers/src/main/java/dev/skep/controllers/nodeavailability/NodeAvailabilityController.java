@@ -1,5 +1,6 @@
 package dev.skep.controllers.nodeavailability;
 
+import dev.skep.api.state.Transaction.Precondition;
 import dev.skep.api.Id;
 import dev.skep.api.model.DiskPressure;
 import dev.skep.api.model.Node;
@@ -294,6 +295,14 @@ public final class NodeAvailabilityController
   }
 
   private Plan planReady(Node node, NodeObservation observation, Instant now) {
+    // An upgrade that has failed leaves its announcement, which any later update would renew.
+    if (node.restarting() && !now.isBefore(node.meta().updatedAt().plus(PLANNED_RESTART_GRACE))) {
+      return Plan.of(
+          List.of(Precondition.unchanged(node)),
+          List.of(
+              new Mutation.Put(node.withRestarting(false)),
+              event(node, "NodeUpdated", "planned restart expired")));
+    }
     List<Mutation> mutations = new ArrayList<>();
     Node.Description description = withLastKnownReports(observation.description(), node);
     if (!node.description().equals(description)) {

@@ -213,6 +213,19 @@ class NodeGracePeriodsTest {
   }
 
   @Test
+  void restartThatNeverHappensDoesNotDelayALaterFailure() {
+    fixture.put(fixture.node("a").withRestarting(true));
+    heartbeatAt(299, "");
+    assertThat(fixture.node("a").restarting()).isTrue();
+    heartbeatAt(300, "");
+
+    // The leader updates a manager that has become unreachable.
+    fixture.put(fixture.node("a"));
+
+    assertThat(stateAt(320)).isEqualTo(Node.State.DOWN);
+  }
+
+  @Test
   void restartThatTheNodeAnnouncesChangesNothingIfItIsQuick() {
     Node.Status before = fixture.node("a").status();
     announce(Kind.RESTART);
