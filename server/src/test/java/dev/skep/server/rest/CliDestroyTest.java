@@ -1,5 +1,12 @@
 package dev.skep.server.rest;
 
+import dev.skep.api.state.Mutation;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.model.Volume;
+import dev.skep.api.model.Standby;
+import dev.skep.api.model.Node;
+import java.time.Instant;
+import java.time.Duration;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -39,12 +46,34 @@ class CliDestroyTest {
     hosts.run(0, "service create --name db --mount src=rows,dst=/data db:1");
 
     assertThat(hosts.runWithInput("prod\n", 0, "cluster destroy"))
+        .doesNotContain("skep-incomplete")
         .containsPattern("(?s)data-of-node-2 +node-2 .*rows +node-1 .*type 'prod'");
 
     assertThat(hosts.changes())
         .map(change -> change.split(" ", -1)[1])
         .containsExactly("stop", "stop", "purge", "purge");
     assertThat(hosts.contexts().names()).containsExactly("default");
+  }
+
+  @Test
+  void namesStandbyCopies() throws IOException {
+    cli.write(
+        "s.yml",
+        """
+        name: app
+        services: {db: {image: db, volumes: ["rows:/data"], x-skep: {standby: {every: 1m}}}}
+        volumes: {rows: {}}
+        """);
+    cli.runOk("apply", "-f", "s.yml", "--wait");
+    ClusterState state = cli.manager().store().state();
+    Volume volume = state.volumeByName("app_rows").orElseThrow();
+    Node other = state.nodes().filter(it -> !it.id().equals(volume.node())).findAny().orElseThrow();
+    Standby.Copy copy = new Standby.Copy(other.id(), other.meta().name(), "copy");
+    Standby.Round round = new Standby.Round(copy, volume.id(), Instant.now(), Duration.ZERO, 1);
+    cli.manager().commit(new Mutation.Put(volume.withStandby(new Standby(copy, round, null, 0))));
+
+    assertThat(hosts.run(0, "cluster destroy --dry-run"))
+        .containsPattern("app_rows +" + other.meta().name() + " +standby");
   }
 
   @Test

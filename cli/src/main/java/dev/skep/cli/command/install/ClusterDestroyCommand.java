@@ -244,12 +244,13 @@ final class ClusterDestroyCommand extends ClientCommand {
     for (RemoteHost host : hosts.all()) {
       host.run("named_volumes")
           .lines()
+          // These empty volumes only mark a copy as incomplete.
+          .filter(volume -> !volume.matches("skep-incomplete-(?!previous-).*"))
           .forEach(volume -> kept.put(List.of(volume, host.facts().hostname()), "-"));
     }
     for (VolumeView volume : cluster.volumes) {
-      // A standby copy has another name on its engine.
-      volume.copies().stream()
-          .filter(copy -> !copy.status().equals("standby"))
+      volume
+          .copies()
           .forEach(copy -> kept.put(List.of(volume.name(), copy.node()), copy.status()));
     }
     TextTable table = TextTable.of("VOLUME", "NODE", "STATUS");
