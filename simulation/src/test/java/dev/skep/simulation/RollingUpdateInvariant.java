@@ -148,8 +148,8 @@ final class RollingUpdateInvariant implements Invariant {
    * Checks that scaling during an update neither resumes a paused update nor changes the rollback
    * target.
    *
-   * @param staysPaused whether the change is no retry and leaves the update policy untouched, so
-   *     that a paused update must stay paused
+   * @param staysPaused whether the change is not a retry and keeps the update policy, so that a
+   *     paused update must stay paused
    */
   private static void checkUpdateUnaffected(Service before, Service after, boolean staysPaused) {
     boolean isRollback = after.update() != null && after.update().isRollback();

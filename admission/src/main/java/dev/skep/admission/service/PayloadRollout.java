@@ -1,6 +1,5 @@
 package dev.skep.admission.service;
 
-import dev.skep.api.model.ServiceRevision;
 import dev.skep.admission.decision.AdmissionWarning;
 import dev.skep.admission.decision.ObjectChange;
 import dev.skep.admission.decision.TransactionBuilder;
@@ -10,6 +9,7 @@ import dev.skep.api.Id;
 import dev.skep.api.model.ContainerSpec.FileReference;
 import dev.skep.api.model.Payload;
 import dev.skep.api.model.Service;
+import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Stack;
 import dev.skep.api.model.Task;

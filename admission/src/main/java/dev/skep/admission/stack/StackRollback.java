@@ -1,17 +1,16 @@
 package dev.skep.admission.stack;
 
-import dev.skep.admission.service.PayloadRollout;
 import dev.skep.admission.decision.AdmissionWarning;
 import dev.skep.admission.decision.RejectedException;
 import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.admission.payload.StagedPayloads;
+import dev.skep.admission.service.PayloadRollout;
 import dev.skep.api.Bytes;
 import dev.skep.api.intent.DesiredNetwork;
 import dev.skep.api.intent.DesiredPayload;
 import dev.skep.api.intent.DesiredStack;
 import dev.skep.api.model.GitSource;
-import dev.skep.api.model.Payload;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Stack;

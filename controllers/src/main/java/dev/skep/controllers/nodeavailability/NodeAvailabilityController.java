@@ -1,6 +1,5 @@
 package dev.skep.controllers.nodeavailability;
 
-import dev.skep.api.state.Transaction.Precondition;
 import dev.skep.api.Id;
 import dev.skep.api.model.DiskPressure;
 import dev.skep.api.model.Node;
@@ -11,6 +10,7 @@ import dev.skep.api.model.Task;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
+import dev.skep.api.state.Transaction.Precondition;
 import dev.skep.controllers.Controller;
 import dev.skep.controllers.Observations;
 import dev.skep.controllers.Observations.EngineOutage;

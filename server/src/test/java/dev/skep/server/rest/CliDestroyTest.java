@@ -1,17 +1,17 @@
 package dev.skep.server.rest;
 
-import dev.skep.api.state.Mutation;
-import dev.skep.api.state.ClusterState;
-import dev.skep.api.model.Volume;
-import dev.skep.api.model.Standby;
-import dev.skep.api.model.Node;
-import java.time.Instant;
-import java.time.Duration;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.skep.api.model.Node;
+import dev.skep.api.model.Standby;
+import dev.skep.api.model.Volume;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.Mutation;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;

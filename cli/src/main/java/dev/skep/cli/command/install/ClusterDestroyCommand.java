@@ -249,9 +249,7 @@ final class ClusterDestroyCommand extends ClientCommand {
           .forEach(volume -> kept.put(List.of(volume, host.facts().hostname()), "-"));
     }
     for (VolumeView volume : cluster.volumes) {
-      volume
-          .copies()
-          .forEach(copy -> kept.put(List.of(volume.name(), copy.node()), copy.status()));
+      volume.copies().forEach(copy -> kept.put(List.of(volume.name(), copy.node()), copy.status()));
     }
     TextTable table = TextTable.of("VOLUME", "NODE", "STATUS");
     kept.forEach((key, status) -> table.addRow(key.getFirst(), key.getLast(), status));

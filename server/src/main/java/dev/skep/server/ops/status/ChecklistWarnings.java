@@ -79,7 +79,7 @@ final class ChecklistWarnings {
                         : "skep node promote " + workers.getFirst())));
   }
 
-  /** The command runs on another computer, so the cluster cannot tell whether it has stopped. */
+  /** The command runs on another computer, so the cluster cannot detect whether it has stopped. */
   private static Stream<Warning> unfinishedMaintenance(ClusterState state) {
     return state
         .nodes()
