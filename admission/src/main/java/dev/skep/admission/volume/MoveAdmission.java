@@ -1,6 +1,5 @@
 package dev.skep.admission.volume;
 
-import dev.skep.admission.decision.AdmissionWarning;
 import dev.skep.admission.decision.AdmittedRequest;
 import dev.skep.admission.decision.ObjectLookup;
 import dev.skep.admission.decision.Rejection;
@@ -22,7 +21,6 @@ import dev.skep.api.state.Switchovers;
 import dev.skep.api.state.VolumeMoves;
 import dev.skep.api.state.VolumeRecovery;
 import dev.skep.api.state.VolumeUse;
-import dev.skep.controllers.placement.Constraint;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -144,7 +142,6 @@ public final class MoveAdmission {
         volume.name(),
         move.replace() || Switchovers.hasReusableCopy(volume, target));
     DataLossWarnings.ofReplacement(volume, target).ifPresent(tx::warn);
-    warnAboutStoppedServices(state, tx, volume.name(), target);
     DataLossWarnings.ofRunningJobs(state, volume.name(), "the move waits for it to finish")
         .forEach(tx::warn);
     VolumeLookup.store(state, tx, VolumeMoves.begin(state, volume, source, move));
@@ -152,28 +149,6 @@ public final class MoveAdmission {
         volume,
         "VolumeMoveStarted",
         "moving from node %s to node %s".formatted(source.meta().name(), target.meta().name()));
-  }
-
-  /** The preview of the change covers only the services that have tasks. */
-  private static void warnAboutStoppedServices(
-      ClusterState state, TransactionBuilder tx, String name, Node target) {
-    state
-        .activeServices()
-        .filter(service -> state.tasksOfService(service.id()).noneMatch(Task::shouldRun))
-        .flatMap(service ->
-            state
-                .spec(service.id())
-                .filter(VolumeUse::pinsVolumes)
-                .filter(spec -> VolumeUse.isMountedBy(service.id(), spec, name))
-                .stream())
-        .filter(spec -> !Constraint.of(spec).stream().allMatch(it -> it.matches(target)))
-        .map(spec ->
-            "service %s could not start again, because node %s does not match its constraints (%s); change them first, or choose another node"
-                .formatted(
-                    spec.name(),
-                    target.meta().name(),
-                    String.join(", ", spec.task().placement().constraints())))
-        .forEach(message -> tx.warn(new AdmissionWarning(message, true)));
   }
 
   private static void bindNewerCopy(

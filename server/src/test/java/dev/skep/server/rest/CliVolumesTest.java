@@ -553,7 +553,7 @@ class CliVolumesTest {
     Polling.until(() -> state().tasks().noneMatch(Task::shouldRun));
 
     assertThat(error("volume", "move", "data", "node-2"))
-        .contains("service db could not start again", "node.hostname", "--force");
+        .contains("could not start again on node node-2", "node.hostname");
   }
 
   @Test

@@ -3,10 +3,12 @@ package dev.skep.server.ops.volumes;
 import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.volume.VolumeLookup;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.Service;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.BackupTargets;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.VolumeUse;
+import dev.skep.controllers.placement.Constraint;
 import dev.skep.controllers.placement.PlacementCheck;
 import java.util.List;
 
@@ -35,6 +37,30 @@ public final class VolumeImpact {
                     + " current node need --force, and take effect with the move.");
           });
     }
+    if (state.volumeByName(name).filter(it -> target.id().equals(it.node())).isEmpty()) {
+      state.activeServices().forEach(service -> requireRestartable(state, service, name, target));
+    }
+  }
+
+  /** A service that is scaled to zero needs no capacity yet, but keeps its constraints. */
+  private static void requireRestartable(
+      ClusterState state, Service service, String name, Node target) {
+    state
+        .spec(service.id())
+        .filter(spec -> !spec.isJob() && VolumeUse.pinsVolumes(spec))
+        .filter(spec -> VolumeUse.isMountedBy(service.id(), spec, name))
+        .filter(_ -> state.tasksOfService(service.id()).noneMatch(Task::shouldRun))
+        .filter(spec -> !Constraint.of(spec).stream().allMatch(it -> it.matches(target)))
+        .ifPresent(spec -> {
+          throw Rejection.failedPrecondition(
+              "service %s uses volume %s, but could not start again on node %s, which does not match its constraints (%s)"
+                  .formatted(
+                      spec.name(),
+                      name,
+                      target.meta().name(),
+                      String.join(", ", spec.task().placement().constraints())),
+              "Choose another node, or change the service first.");
+        });
   }
 
   /** Returns a warning for each other volume that keeps a service away from a move's target. */
