@@ -115,7 +115,7 @@ final class SyntheticCluster {
         null,
         new Node.Status(Node.State.READY, "", "10.0.0.1"),
         null,
-        false);
+        null);
   }
 
   static String serviceName(int number) {

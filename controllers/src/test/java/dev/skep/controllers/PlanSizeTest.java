@@ -84,7 +84,7 @@ class PlanSizeTest {
             null,
             new Node.Status(Node.State.READY, "", "10.0.0.1"),
             null,
-            false));
+            null));
   }
 
   private static ClusterState state(List<Mutation> mutations) {

@@ -166,7 +166,7 @@ public final class NodeAdmission {
         desired.role() == Node.Role.MANAGER ? desired.manager().orElse(null) : null,
         Node.Status.unknown(),
         desired.role() == Node.Role.MANAGER ? null : desired.manager().orElse(null),
-        false);
+        null);
   }
 
   /** Announces that skepd on a node will restart, or ends that announcement. */
@@ -174,9 +174,9 @@ public final class NodeAdmission {
       ClusterState state, Request request, String reference, boolean restarting) {
     Node node = ObjectLookup.node(state, reference);
     TransactionBuilder tx = new TransactionBuilder(request, "cluster upgrade");
-    // A repeated announcement is also written, because that starts a new grace period.
-    if (restarting || node.restarting()) {
-      tx.update(node, node.withRestarting(restarting), false, List.of());
+    if (restarting || node.restartAnnouncedAt() != null) {
+      Node updated = node.withRestartAnnouncedAt(restarting ? request.receivedAt() : null);
+      tx.update(node, updated, false, List.of());
       tx.event(node, "NodeUpdated", "planned restart " + (restarting ? "announced" : "ended"));
     }
     return tx.build();

@@ -25,8 +25,8 @@ import org.jspecify.annotations.Nullable;
  * @param status the status observed by the managers
  * @param standby the addresses that a worker would use as a manager if it were promoted, or null
  *     for a manager
- * @param restarting whether an administrator has announced a restart of skepd, which extends the
- *     node's grace period for a limited time after the last update of its spec
+ * @param restartAnnouncedAt when an administrator announced a restart of skepd, which extends the
+ *     node's grace period for a limited time, or null if no restart is announced
  */
 @Withers
 public record Node(
@@ -37,7 +37,7 @@ public record Node(
     @Nullable Manager manager,
     Status status,
     @Nullable Manager standby,
-    boolean restarting)
+    @Nullable Instant restartAnnouncedAt)
     implements Resource, NodeBuilder.With {
   /** The label in which {@code skep cluster maintain} and {@code upgrade} store their progress. */
   public static final String MAINTENANCE_LABEL = "dev.skep.maintenance";

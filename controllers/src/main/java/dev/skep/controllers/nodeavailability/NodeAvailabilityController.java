@@ -1,16 +1,13 @@
 package dev.skep.controllers.nodeavailability;
 
 import dev.skep.api.Id;
-import dev.skep.api.model.DiskPressure;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Node.Departure;
 import dev.skep.api.model.NodeNetworkStatus;
-import dev.skep.api.model.NodeNetworkStatus.Condition;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
-import dev.skep.api.state.Transaction.Precondition;
 import dev.skep.controllers.Controller;
 import dev.skep.controllers.Observations;
 import dev.skep.controllers.Observations.EngineOutage;
@@ -295,20 +292,11 @@ public final class NodeAvailabilityController
   }
 
   private Plan planReady(Node node, NodeObservation observation, Instant now) {
-    // An upgrade that has failed leaves its announcement, which any later update would renew.
-    if (node.restarting() && !now.isBefore(node.meta().updatedAt().plus(PLANNED_RESTART_GRACE))) {
-      return Plan.of(
-          List.of(Precondition.unchanged(node)),
-          List.of(
-              new Mutation.Put(node.withRestarting(false)),
-              event(node, "NodeUpdated", "planned restart expired")));
-    }
     List<Mutation> mutations = new ArrayList<>();
     Node.Description description = withLastKnownReports(observation.description(), node);
     if (!node.description().equals(description)) {
       mutations.add(new Mutation.DescribeNode(node.id(), description));
-      mutations.addAll(networkEvents(node, description));
-      diskEvent(node, description).ifPresent(mutations::add);
+      mutations.addAll(DescriptionEvents.of(this, node, description));
     }
     Node.Status readyStatus =
         readyStatus(node, observation, now).withDeparture(departure(node, observation, now));
@@ -343,37 +331,6 @@ public final class NodeAvailabilityController
     return observed
         .withVolumes(keepVolumes ? stored.volumes() : observed.volumes())
         .withNetwork(observed.network() == null ? stored.network() : observed.network());
-  }
-
-  private Optional<Mutation> diskEvent(Node node, Node.Description description) {
-    @Nullable DiskPressure pressure = description.diskPressure();
-    if (Objects.equals(pressure, node.description().diskPressure())) {
-      return Optional.empty();
-    }
-    return Optional.of(
-        pressure == null
-            ? event(node, "DiskPressureResolved", "all disks have enough free space again")
-            : event(node, "DiskPressure", pressure.message(node.meta().name())));
-  }
-
-  /** Returns the events for the port conflicts and network conditions that have changed. */
-  private List<Mutation> networkEvents(Node node, Node.Description description) {
-    List<Mutation> events = new ArrayList<>();
-    for (Node.Port port : description.conflictingPorts()) {
-      if (!node.description().conflictingPorts().contains(port)) {
-        String message = "another process on this node is using published port " + port;
-        events.add(event(node, "PortConflict", message));
-      }
-    }
-    List<Condition> before = node.description().networkConditions();
-    List<Condition> after = description.networkConditions();
-    for (Condition resolved : Condition.resolved(before, after)) {
-      events.add(event(node, "NetworkProblemResolved", "resolved: " + resolved.message()));
-    }
-    for (Condition added : Condition.added(before, after)) {
-      events.add(event(node, "NetworkProblem", added.message()));
-    }
-    return events;
   }
 
   /**
@@ -458,7 +415,8 @@ public final class NodeAvailabilityController
     if (departure != null) {
       return node.isShuttingDown() ? Instant.EPOCH : departure.since().plus(PLANNED_RESTART_GRACE);
     }
-    return node.restarting() ? node.meta().updatedAt().plus(PLANNED_RESTART_GRACE) : Instant.EPOCH;
+    @Nullable Instant announcedAt = node.restartAnnouncedAt();
+    return announcedAt == null ? Instant.EPOCH : announcedAt.plus(PLANNED_RESTART_GRACE);
   }
 
   /** Returns until when a node that has not reached this leader may be waiting for its turn. */

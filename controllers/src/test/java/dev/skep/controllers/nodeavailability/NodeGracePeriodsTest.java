@@ -205,7 +205,7 @@ class NodeGracePeriodsTest {
 
   @Test
   void plannedRestartGetsFiveMinutes() {
-    fixture.put(fixture.node("a").withRestarting(true));
+    fixture.put(fixture.node("a").withRestartAnnouncedAt(start));
     assertThat(stateAt(20)).isEqualTo(Node.State.DISCONNECTED);
     probe(true);
     assertThat(stateAt(299)).isEqualTo(Node.State.DISCONNECTED);
@@ -214,15 +214,13 @@ class NodeGracePeriodsTest {
 
   @Test
   void restartThatNeverHappensDoesNotDelayALaterFailure() {
-    fixture.put(fixture.node("a").withRestarting(true));
-    heartbeatAt(299, "");
-    assertThat(fixture.node("a").restarting()).isTrue();
-    heartbeatAt(300, "");
+    fixture.put(fixture.node("a").withRestartAnnouncedAt(start));
+    heartbeatAt(290, "");
 
     // The leader updates a manager that has become unreachable.
     fixture.put(fixture.node("a"));
 
-    assertThat(stateAt(320)).isEqualTo(Node.State.DOWN);
+    assertThat(stateAt(300)).isEqualTo(Node.State.DOWN);
   }
 
   @Test
@@ -318,7 +316,7 @@ class NodeGracePeriodsTest {
 
   @Test
   void plannedRestartDoesNotHideHostFailure() {
-    fixture.put(fixture.node("a").withRestarting(true));
+    fixture.put(fixture.node("a").withRestartAnnouncedAt(start));
     probe(false);
     assertThat(stateAt(3)).isEqualTo(Node.State.DOWN);
   }

@@ -1,0 +1,47 @@
+package dev.skep.controllers.nodeavailability;
+
+import dev.skep.api.model.DiskPressure;
+import dev.skep.api.model.Node;
+import dev.skep.api.model.NodeNetworkStatus.Condition;
+import dev.skep.api.state.Mutation;
+import dev.skep.controllers.Controller;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/** Derives events from the problems that appear in or disappear from a node's description. */
+final class DescriptionEvents {
+  private DescriptionEvents() {}
+
+  /**
+   * Returns the events for the port conflicts, network conditions, and disk pressure that differ
+   * between the node's stored description and the reported one.
+   */
+  static List<Mutation> of(Controller<?, ?> source, Node node, Node.Description reported) {
+    Node.Description stored = node.description();
+    List<Mutation> events = new ArrayList<>();
+    for (Node.Port port : reported.conflictingPorts()) {
+      if (!stored.conflictingPorts().contains(port)) {
+        String message = "another process on this node is using published port " + port;
+        events.add(source.event(node, "PortConflict", message));
+      }
+    }
+    List<Condition> before = stored.networkConditions();
+    List<Condition> after = reported.networkConditions();
+    for (Condition resolved : Condition.resolved(before, after)) {
+      events.add(source.event(node, "NetworkProblemResolved", "resolved: " + resolved.message()));
+    }
+    for (Condition added : Condition.added(before, after)) {
+      events.add(source.event(node, "NetworkProblem", added.message()));
+    }
+    @Nullable DiskPressure pressure = reported.diskPressure();
+    if (!Objects.equals(pressure, stored.diskPressure())) {
+      events.add(
+          pressure == null
+              ? source.event(node, "DiskPressureResolved", "all disks have enough free space again")
+              : source.event(node, "DiskPressure", pressure.message(node.meta().name())));
+    }
+    return events;
+  }
+}
