@@ -13,13 +13,11 @@ import dev.skep.api.state.DivergedCopies;
 import dev.skep.api.state.Failovers;
 import dev.skep.api.state.SpecModifier;
 import dev.skep.api.state.Standbys;
-import dev.skep.simulation.SimNetwork.Link;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -130,7 +128,7 @@ class FailoverSimulationTest implements FeatureSimulation {
               .filter(SimHost::isUp);
       switch (random.below(16)) {
         case 0, 8 -> primary.ifPresent(this::cutPower);
-        case 1, 2, 9 -> primary.ifPresent(this::isolate);
+        case 1, 2, 9 -> primary.ifPresent(host -> Partition.isolate(world, host, 80_000));
         case 3 -> world.submit(VolumeOperations.cancelMove(name));
         case 4, 5, 6 -> prune(random.pick(world.hosts()));
         case 7, 10 -> {
@@ -182,21 +180,6 @@ class FailoverSimulationTest implements FeatureSimulation {
       world.managerAt(host.name()).ifPresent(SimManager::kill);
       host.crash(false);
       world.eventQueue().schedule(random.between(15_000, 80_000), () -> world.boot(host));
-    }
-
-    private void isolate(SimHost host) {
-      List<Link> links =
-          world.hosts().stream()
-              .filter(other -> !other.equals(host))
-              .flatMap(other ->
-                  Stream.of(
-                      new Link(host.name(), other.name()), new Link(other.name(), host.name())))
-              .toList();
-      world.trace().log("! network", host.name() + " is isolated");
-      world.network().cut(links);
-      world
-          .eventQueue()
-          .schedule(random.between(15_000, 80_000), () -> world.network().heal(links));
     }
 
     /** A prune is not a deletion that a user has asked for, so no invariant is notified. */

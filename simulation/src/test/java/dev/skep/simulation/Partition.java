@@ -27,6 +27,16 @@ record Partition(String description, List<Link> links) {
     return random.withProbability(0.2) ? complete.partial(random) : complete;
   }
 
+  /** Cuts a host off from all others for a random time between 15 seconds and the given maximum. */
+  static void isolate(SimWorld world, SimHost host, long maxMillis) {
+    List<Link> links = bidirectionalLinks(List.of(host), world.hosts());
+    world.trace().log("! network", host.name() + " is isolated");
+    world.network().cut(links);
+    world
+        .eventQueue()
+        .schedule(world.random().between(15_000, maxMillis), () -> world.network().heal(links));
+  }
+
   private Partition partial(SimRandom random) {
     return new Partition(
         description + " (partial)",
