@@ -60,6 +60,9 @@ public final class ManifestReader {
   private final Dialect dialect;
   private final Problems problems;
 
+  /** The services of inactive profiles, by their keys in the file. */
+  private final Map<String, Entry> disabledServices = new HashMap<>();
+
   private ManifestReader(
       List<? extends InputFile> parts,
       Environment environment,
@@ -212,6 +215,11 @@ public final class ManifestReader {
                       kind, namespace.nameOf(key, section.within(key))),
                   entry.key()));
     }
+    disabledServices.forEach((key, entry) ->
+        definitions.put(
+            ReadResult.Accepted.definitionKey(
+                ReadResult.Accepted.DISABLED_SERVICE, namespace.scope(key)),
+            entry.key()));
     return definitions;
   }
 
@@ -309,8 +317,10 @@ public final class ManifestReader {
             BuildNormalizer.withDefaultContexts(file, options.directory()),
             options.stack(),
             problems);
-    return RequiredInputs.check(
-        Profiles.apply(named, profiles(variables), problems), files, problems);
+    Mapping enabled = Profiles.apply(named, profiles(variables), problems);
+    disabledServices.putAll(named.mappingOrEmpty("services").entries());
+    disabledServices.keySet().removeAll(enabled.mappingOrEmpty("services").entries().keySet());
+    return RequiredInputs.check(enabled, files, problems);
   }
 
   /**

@@ -50,6 +50,9 @@ public sealed interface ReadResult {
       Inputs inputs,
       List<Source> sources)
       implements ReadResult {
+    /** The kind under which {@link #definitions} lists the services of inactive profiles. */
+    static final String DISABLED_SERVICE = "disabled service";
+
     /**
      * Keys of the service fields whose lists the cluster stores in sorted order. Indexes in these
      * lists do not match the indexes in the Compose file.
@@ -99,6 +102,11 @@ public sealed interface ReadResult {
     /** Returns the position at which the files define an object or declare it as external. */
     public Optional<Position> definitionOf(Kind kind, String name) {
       return Optional.ofNullable(definitions.get(definitionKey(kind.displayName(), name)));
+    }
+
+    /** Returns whether the files define a service only in profiles that are not active. */
+    public boolean isDisabled(String service) {
+      return definitions.containsKey(definitionKey(DISABLED_SERVICE, service));
     }
 
     /**

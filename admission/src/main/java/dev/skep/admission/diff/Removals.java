@@ -18,6 +18,9 @@ public final class Removals {
   public static List<String> ofUpdate(ClusterState state, ServiceSpec before, ServiceSpec after) {
     List<String> removed = new ArrayList<>(ofService(state, before));
     removed.removeAll(ofService(state, after));
+    if (before.standby() != null && after.standby() == null) {
+      removed.add("the standby copies of its volumes");
+    }
     for (PublishedPort port :
         LoopbackPorts.opened(before.endpoint().ports(), after.endpoint().ports())) {
       removed.add(

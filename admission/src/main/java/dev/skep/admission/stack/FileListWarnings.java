@@ -1,5 +1,7 @@
 package dev.skep.admission.stack;
 
+import java.util.function.Predicate;
+import java.util.Comparator;
 import dev.skep.admission.decision.AdmissionWarning;
 import dev.skep.admission.decision.AdmittedRequest;
 import dev.skep.admission.decision.ObjectChange;
@@ -20,8 +22,9 @@ import java.util.stream.Stream;
 
 /**
  * Warns if other files than last time change a stack, which usually means a forgotten flag or
- * another project with the same name. Force is required if a file is omitted and the apply removes
- * a service or publishes a port, or if it replaces all of several services.
+ * another project with the same name. Force is required if a file is omitted and the apply
+ * publishes a port or removes a service, route, port, or mount; if it removes a service whose
+ * profile is not enabled; or if it replaces all of several services.
  */
 public final class FileListWarnings {
   private FileListWarnings() {}
@@ -31,9 +34,10 @@ public final class FileListWarnings {
    *
    * @param applySet whether the files are those of a whole apply set. They define other objects
    *     too, so only a missing file produces a warning.
+   * @param isDisabled whether the files define a service with this name in an inactive profile
    */
   public static AdmittedRequest addTo(
-      ClusterState state, AdmittedRequest admitted, boolean applySet) {
+      ClusterState state, AdmittedRequest admitted, boolean applySet, Predicate<String> isDisabled) {
     List<AdmissionWarning> warnings = new ArrayList<>(admitted.warnings());
     for (Mutation mutation : admitted.transaction().mutations()) {
       if (mutation instanceof Mutation.Put(Stack stack)) {
@@ -41,16 +45,20 @@ public final class FileListWarnings {
         List<Service> services = StackServices.of(state, name);
         List<String> removed = removedOf(services, admitted);
         List<String> harms =
-            Stream.concat(
-                    removed.stream().map("remove service "::concat),
-                    newPorts(state, name, admitted))
-                .toList();
+            Stream.concat(removals(services, admitted), newPorts(state, name, admitted)).toList();
         state
             .stackByName(name)
             .flatMap(FileListWarnings::lastWithFiles)
             .flatMap(last -> compare(stack, last, applySet, harms))
             .ifPresent(warnings::add);
-        if (removed.size() > 1 && removed.size() == services.size() && !applySet) {
+        List<String> disabled = removed.stream().filter(isDisabled).toList();
+        if (!disabled.isEmpty()) {
+          warnings.add(
+              new AdmissionWarning(
+                  "stack %s runs services of profiles that are not enabled now, so %s would be removed; check --profile"
+                      .formatted(name, String.join(", ", disabled)),
+                  true));
+        } else if (removed.size() > 1 && removed.size() == services.size() && !applySet) {
           warnings.add(
               new AdmissionWarning(
                   "the files define none of the services of stack %s, so %s would be removed; for another project, choose a name with --stack"
@@ -63,12 +71,27 @@ public final class FileListWarnings {
   }
 
   private static List<String> removedOf(List<Service> services, AdmittedRequest admitted) {
-    Set<String> removed =
-        admitted.changes().stream()
-            .filter(it -> it.kind() == Kind.SERVICE && it.action() == ObjectChange.Action.REMOVED)
-            .map(ObjectChange::name)
-            .collect(Collectors.toSet());
-    return services.stream().map(it -> it.meta().name()).filter(removed::contains).toList();
+    return changesOf(services, admitted)
+        .filter(change -> change.action() == ObjectChange.Action.REMOVED)
+        .map(ObjectChange::name)
+        .toList();
+  }
+
+  /** Describes the services that are removed, and what the others lose. */
+  private static Stream<String> removals(List<Service> services, AdmittedRequest admitted) {
+    return changesOf(services, admitted)
+        .flatMap(change ->
+            change.action() == ObjectChange.Action.REMOVED
+                ? Stream.of("remove service " + change.name())
+                : change.removals().stream()
+                    .map(removal -> "remove %s from service %s".formatted(removal, change.name())));
+  }
+
+  private static Stream<ObjectChange> changesOf(List<Service> services, AdmittedRequest admitted) {
+    Set<String> names = services.stream().map(it -> it.meta().name()).collect(Collectors.toSet());
+    return admitted.changes().stream()
+        .filter(change -> change.kind() == Kind.SERVICE && names.contains(change.name()))
+        .sorted(Comparator.comparing(ObjectChange::name));
   }
 
   /** Describes the ports that the stack's services begin to publish on all addresses. */

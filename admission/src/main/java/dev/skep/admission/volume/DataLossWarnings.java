@@ -318,7 +318,7 @@ public final class DataLossWarnings {
     String name = volume.name();
     String loss =
         "After the removal, its tasks wait, and its data is lost unless the host joins again.";
-    if (!node.isDown()) {
+    if (node.status().state() == Node.State.READY) {
       return harm(
           "volume %s is bound to node %s.".formatted(name, volume.hostname()),
           (volume.standby() == null
@@ -326,7 +326,7 @@ public final class DataLossWarnings {
                   : "To keep it, first run 'skep volume switchover %s'.")
               .formatted(name),
           loss);
-    } else if (!VolumeLookup.pinnedServices(state, name).isEmpty()) {
+    } else if (!node.isDown() || !VolumeLookup.pinnedServices(state, name).isEmpty()) {
       return harm(unavailable(state, volume), ifLost(state, name), loss);
     }
     return Optional.of(

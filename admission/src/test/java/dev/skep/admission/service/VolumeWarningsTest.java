@@ -203,6 +203,15 @@ class VolumeWarningsTest {
         .singleElement()
         .asString()
         .startsWith("volume data is bound to node a. To keep it, first run");
+
+    // A move needs the node.
+    Node.Status silent = new Node.Status(Node.State.DISCONNECTED, "", "10.0.0.1");
+    fixture.and(List.of(new Mutation.ReportNode(Samples.id("a"), silent)));
+    assertThat(warnings(fixture.evaluate((state, r) -> NodeAdmission.remove(state, r, "a", true))))
+        .singleElement()
+        .asString()
+        .contains("is not connected. If the node can return, wait for it")
+        .doesNotContain("volume move");
   }
 
   @Test

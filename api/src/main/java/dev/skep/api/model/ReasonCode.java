@@ -354,8 +354,8 @@ public enum ReasonCode {
           + "Without reflinks, the pause grows with the size of those files.",
       "node, limit, files, size",
       "node {node}: capturing {files} changed files with {size} needs a longer pause than {limit}; "
-          + "increase 'max_pause', keep the volumes on XFS with reflinks, or use the database's own "
-          + "replication"),
+          + "increase 'max_pause', reduce the node's load, keep the volumes on XFS with reflinks, or "
+          + "use the database's own replication"),
   CAPTURE_PAUSE_FAILS_HEALTH_CHECK(
       "A longer pause could have made a container unhealthy, so skep has thawed the writers before "
           + "`max_pause`.",

@@ -1,5 +1,6 @@
 package dev.skep.server.ops;
 
+import java.util.function.Predicate;
 import dev.skep.admission.access.AccessReview;
 import dev.skep.admission.applyset.ApplyOptions;
 import dev.skep.admission.applyset.ApplySetAdmission;
@@ -275,7 +276,8 @@ record ApplyOperation(
                                 state,
                                 request,
                                 pinning.applyTo(state, builds.applyTo(state, accepted.state())),
-                                contents.apply(state))),
+                                contents.apply(state),
+                                accepted::isDisabled)),
                     warnings))
         .thenCompose(Function.identity())
         .exceptionallyCompose(failure ->
@@ -283,7 +285,7 @@ record ApplyOperation(
   }
 
   private AdmittedRequest admit(
-      ClusterState state, Request request, DesiredObjects desired, StagedPayloads contents) {
+      ClusterState state, Request request, DesiredObjects desired, StagedPayloads contents, Predicate<String> isDisabled) {
     AdmittedRequest admitted =
         MissingVolumeWarnings.addTo(
             state,
@@ -295,7 +297,7 @@ record ApplyOperation(
           state, admitted, "write the address in the file, and do not use --strict");
     }
     return comparesFiles
-        ? FileListWarnings.addTo(state, admitted, options.set().isPresent())
+        ? FileListWarnings.addTo(state, admitted, options.set().isPresent(), isDisabled)
         : admitted;
   }
 

@@ -226,14 +226,19 @@ class CliPayloadsTest {
   }
 
   @Test
-  void serviceRollbackWarnsAboutAnEarlierSecret() throws IOException {
+  void rollbackAndStatusWarnAboutAnEarlierSecret() throws IOException {
     cli.runOk("secret", "create", "key", "key.txt");
     cli.runOk("service", "create", "-d", "--name=web", "--secret=key", "web:1");
     cli.write("key.txt", "swordfish");
     cli.runOk("secret", "update", "-d", "key", "key.txt");
+    assertThat(cli.skep("status").out()).doesNotContain("earlier version");
 
     assertThat(cli.skep("service", "rollback", "-d", "web").err())
         .contains("web gets an earlier version of secret key");
+
+    assertThat(cli.skep("status").out()).contains("service web uses an earlier version");
+    cli.runOk("secret", "update", "-d", "key", "key.txt");
+    assertThat(cli.skep("status").out()).doesNotContain("earlier version");
   }
 
   @Test

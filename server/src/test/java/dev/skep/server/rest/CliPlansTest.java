@@ -272,8 +272,10 @@ class CliPlansTest {
           """
           services: {web: {ports: !override []}} | publish container port 80/tcp of service app_web
           services: {worker: {image: worker}}    | remove service app_worker
+          services: {web: {ports: ['82:90']}}    | remove published port 82/tcp from service app_web
+          {services: {web: {volumes: ['db:/d']}}, volumes: {db: {}}} | remove the mount of volume app_db at /d (the volume keeps its data) from service app_web
           """)
-  void forgottenFileRequiresForceToPublishAPortOrRemoveAService(String prod, String harm)
+  void forgottenFileRequiresForceToPublishAPortOrRemoveSomething(String prod, String harm)
       throws IOException {
     cli.write("compose.yml", "name: app\nservices: {web: {image: web, ports: ['81:80']}}\n");
     cli.write("prod.yml", prod);
@@ -285,6 +287,36 @@ class CliPlansTest {
     assertThat(refused.err()).contains("without prod.yml, which would " + harm + ";", "--force");
     assertThat(cli.skep("diff", "-f", "compose.yml", "-f", "prod.yml").code()).isZero();
     cli.runOk("apply", "--force", "-f", "compose.yml");
+  }
+
+  @Test
+  void rollbackPlanNamesTheStandbyThatItRemoves() throws IOException {
+    String file = "name: app\nservices: {db: {image: db, volumes: ['db:/d']%s}}\nvolumes: {db: {}}\n";
+    cli.write("compose.yml", file.formatted(""));
+    cli.runOk("apply", "-f", "compose.yml");
+    cli.write("compose.yml", file.formatted(", x-skep: {standby: {every: 30s}}"));
+    cli.runOk("apply", "-f", "compose.yml");
+
+    assertThat(cli.skep("stack", "rollback", "--dry-run", "--to=1", "app").out())
+        .contains("removes the standby copies of its volumes");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"compose.yml", "."})
+  void forgottenProfileRequiresForceToRemoveItsServices(String path) throws IOException {
+    cli.write(
+        "compose.yml",
+        "name: app\nservices: {web: {image: web}, tools: {image: tools, profiles: [tools]}}\n");
+    cli.runOk("apply", "-f", path, "--profile", "tools");
+    String[] apply = {"apply", "-f", path};
+
+    CliResult refused = cli.skep(apply);
+
+    assertThat(refused.code()).isNotZero();
+    assertThat(refused.err()).contains("app_tools would be removed; check --profile", "--force");
+    assertThat(cli.runOk("service", "ls")).contains("app_tools");
+    cli.runOk("service", "rm", "app_tools");
+    cli.runOk(apply);
   }
 
   @Test

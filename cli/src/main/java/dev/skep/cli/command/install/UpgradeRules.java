@@ -103,8 +103,8 @@ final class UpgradeRules {
     return unreachable.isEmpty() || remaining > managers.size() / 2
         ? Optional.empty()
         : Optional.of(
-            "a restart would break the quorum; restore or demote the unreachable managers: "
-                + String.join(", ", unreachable));
+            "a restart would break the quorum while these managers are unreachable: %s; wait for them, or demote those that are lost"
+                .formatted(String.join(", ", unreachable)));
   }
 
   static boolean isManager(NodeView node) {

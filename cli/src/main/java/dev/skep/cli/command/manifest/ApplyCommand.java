@@ -62,8 +62,8 @@ public final class ApplyCommand extends ClientCommand {
       names = "--force",
       description =
           "Apply even if a running service is left without an eligible node, an omitted file or"
-              + " --strict opens a port, an omitted file removes a service, or all services or"
-              + " stacks are removed")
+              + " --strict opens a port, an omitted file or profile removes something, or all"
+              + " services or stacks are removed")
   private boolean force;
 
   @Option(

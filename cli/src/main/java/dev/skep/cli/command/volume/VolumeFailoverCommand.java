@@ -90,7 +90,7 @@ final class VolumeFailoverCommand extends ClientCommand {
         "A failover loses the writes after that time"
             + (down == null || down.isBefore(time)
                 ? ""
-                : "; %s went down %d s later"
+                : "; %s was marked down %d s later"
                     .formatted(failover.primary(), Duration.between(time, down).toSeconds())));
   }
 

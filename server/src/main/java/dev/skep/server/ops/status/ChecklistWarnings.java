@@ -1,5 +1,7 @@
 package dev.skep.server.ops.status;
 
+import java.util.Optional;
+import dev.skep.api.model.ContainerSpec.FileReference;
 import dev.skep.api.model.BackupSpec;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.ScheduledBackup;
@@ -38,6 +40,7 @@ final class ChecklistWarnings {
             unsavedVolumes(state, scheduled),
             unsavedSecrets(state, scheduled),
             untestedBackups(state),
+            outdatedSecrets(state),
             permanentAdminTokens(state))
         .flatMap(warnings -> warnings);
   }
@@ -158,6 +161,30 @@ final class ChecklistWarnings {
                 "BackupNotRun",
                 "backup %1$s has not saved anything yet; run 'skep backup run --wait %1$s'"
                     .formatted(name)));
+  }
+
+  /** The earlier version may be a revoked password. A job that runs only once is not affected. */
+  private static Stream<Warning> outdatedSecrets(ClusterState state) {
+    return state
+        .activeSpecs()
+        .filter(spec -> !spec.isJob() || spec.isTriggeredJob())
+        .flatMap(spec ->
+            spec.secrets().stream()
+                .filter(file -> isOutdated(state, file))
+                .map(file ->
+                    ("service %s uses an earlier version of secret %s; to give it the current one,"
+                            + " apply its files or run 'skep secret update' again")
+                        .formatted(spec.name(), file.name())))
+        .sorted()
+        .limit(1)
+        .map(message -> new Warning("OutdatedSecret", message));
+  }
+
+  private static boolean isOutdated(ClusterState state, FileReference file) {
+    return Optional.ofNullable(file.object())
+        .flatMap(id -> state.payload(Kind.SECRET, id))
+        .filter(secret -> !secret.versions().getLast().digest().equals(file.digest()))
+        .isPresent();
   }
 
   /** The names are omitted, because only administrators may list tokens. */
