@@ -69,7 +69,7 @@ record StackRollback(
    */
   private void warnAboutJobs() {
     tx.written(ServiceRevision.class)
-        .filter(next -> next.spec().isJob() && !next.spec().isTriggeredJob())
+        .filter(next -> next.spec().isOneTimeJob())
         .filter(next -> state.spec(next.service()).filter(next.spec()::hasSameTaskConfig).isEmpty())
         .map(next ->
             "job %s runs again as revision %d defines it; the effects of later runs are not undone"

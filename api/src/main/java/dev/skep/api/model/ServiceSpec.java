@@ -152,6 +152,11 @@ public record ServiceSpec(
     return job != null;
   }
 
+  /** Returns whether the service is a job that runs once for each revision, without a trigger. */
+  public boolean isOneTimeJob() {
+    return isJob() && !isTriggeredJob();
+  }
+
   /** Returns the state that tasks must reach: complete for a job, and running otherwise. */
   public TaskState targetState() {
     return isJob() ? TaskState.COMPLETE : TaskState.RUNNING;

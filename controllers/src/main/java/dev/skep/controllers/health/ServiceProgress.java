@@ -164,7 +164,7 @@ public final class ServiceProgress {
     return new ProgressView(
         service.id().toString(),
         service.meta().name(),
-        spec.isJob() && !spec.isTriggeredJob(),
+        spec.isOneTimeJob(),
         progressState,
         progressState.equals(ProgressView.DONE) ? "" : message(),
         progressState.equals(ProgressView.DONE) ? null : ReasonView.ofNullable(reason()),

@@ -38,7 +38,7 @@ public record TaskCounts(long running, long desired, long completed) {
             .tasksOfService(service.id())
             .filter(task -> task.isServing() && !isOnDownNode(state, task))
             .filter(task ->
-                !spec.isJob() || spec.isTriggeredJob() || runRevisions.contains(task.revision()))
+                !spec.isOneTimeJob() || runRevisions.contains(task.revision()))
             .count();
     return switch (spec.mode()) {
       case Mode.Replicated replicated -> new TaskCounts(running, replicated.replicas(), 0);

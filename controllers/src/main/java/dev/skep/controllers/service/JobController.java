@@ -1,5 +1,6 @@
 package dev.skep.controllers.service;
 
+import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.ReasonCode;
@@ -38,7 +39,7 @@ public final class JobController implements Controller<Id, ServiceSlots> {
   }
 
   private static boolean isJob(ClusterState state, Id service) {
-    return state.spec(service).filter(spec -> spec.isJob() && !spec.isTriggeredJob()).isPresent();
+    return state.spec(service).filter(ServiceSpec::isOneTimeJob).isPresent();
   }
 
   @Override

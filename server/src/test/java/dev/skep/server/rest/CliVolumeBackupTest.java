@@ -483,6 +483,19 @@ class CliVolumeBackupTest {
   }
 
   @Test
+  void restoreOnANodeThatAStoppedServiceExcludesIsRefused() throws IOException {
+    deployWithSnapshot();
+    String service = state().spec(running().getFirst().service()).orElseThrow().name();
+    cli.runOk(
+        "service", "update", "-d", "--replicas=0", "--constraint-add=node.hostname==node-1", service);
+    Polling.until(() -> running().isEmpty());
+
+    assertThat(cli.skep("volume", "restore", "--node=node-2", name).err())
+        .contains("could not start again on node node-2");
+    assertThat(backup().restores()).isEmpty();
+  }
+
+  @Test
   void restoreOnAnotherNodeMovesTheServiceAndKeepsTheOriginal() throws IOException {
     deployWithSnapshot();
 

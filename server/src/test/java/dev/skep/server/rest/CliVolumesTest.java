@@ -557,6 +557,26 @@ class CliVolumesTest {
   }
 
   @Test
+  void moveToANodeThatAnIdleJobExcludesIsRefused() throws IOException {
+    cli.write(
+        "jobs.yml",
+        """
+        name: tools
+        jobs:
+          vacuum:
+            image: vacuum
+            volumes: ["data:/data"]
+            triggers: {manual: true}
+            x-skep: {placement: {constraints: [node.hostname==node-1]}}
+        volumes: {data: {external: true}}
+        """);
+    cli.runOk("apply", "-f", "jobs.yml");
+
+    assertThat(error("volume", "move", "data", "node-2"))
+        .contains("service tools_vacuum uses volume data, but could not start again");
+  }
+
+  @Test
   void moveToANodeWithoutCapacityStopsNoTask() {
     String memory = "--reserve-memory=" + node(OTHER).description().memoryBytes();
     cli.runOk(

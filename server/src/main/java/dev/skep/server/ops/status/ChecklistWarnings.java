@@ -167,7 +167,7 @@ final class ChecklistWarnings {
   private static Stream<Warning> outdatedSecrets(ClusterState state) {
     return state
         .activeSpecs()
-        .filter(spec -> !spec.isJob() || spec.isTriggeredJob())
+        .filter(spec -> !spec.isOneTimeJob())
         .flatMap(spec ->
             spec.secrets().stream()
                 .filter(file -> isOutdated(state, file))

@@ -42,12 +42,12 @@ public final class VolumeImpact {
     }
   }
 
-  /** A service that is scaled to zero needs no capacity yet, but keeps its constraints. */
+  /** A stopped service or an idle job needs no capacity yet, but keeps its constraints. */
   private static void requireRestartable(
       ClusterState state, Service service, String name, Node target) {
     state
         .spec(service.id())
-        .filter(spec -> !spec.isJob() && VolumeUse.pinsVolumes(spec))
+        .filter(spec -> !spec.isOneTimeJob() && VolumeUse.pinsVolumes(spec))
         .filter(spec -> VolumeUse.isMountedBy(service.id(), spec, name))
         .filter(_ -> state.tasksOfService(service.id()).noneMatch(Task::shouldRun))
         .filter(spec -> !Constraint.of(spec).stream().allMatch(it -> it.matches(target)))
