@@ -203,7 +203,7 @@ class ClusterLifecycleIT {
 
   @Test
   @Order(7)
-  void upgradeStopsAtFirstFailureAndResumes() {
+  void upgradeResumesAfterAFailureAndAKillAndExcludesMaintenance() {
     int first = succeeds("skep node ls -f name=node-1").contains("Leader") ? 2 : 1;
     String overrides = "/etc/systemd/system/skepd.service.d";
     hosts.root(
@@ -216,6 +216,19 @@ class ClusterLifecycleIT {
     assertThat(error)
         .contains("the upgrade stopped", "skepd did not start")
         .containsOnlyOnce("installing skep");
+
+    // The second attempt is frozen while it holds the lock, and then killed.
+    assertThat(
+            succeeds(
+                """
+                : > progress; %s >> progress 2>&1 & upgrade=$!
+                until [ $(grep -c 'installing skep' progress) -ge 2 ]; do kill -0 $upgrade; sleep 0.1; done
+                kill -STOP $upgrade
+                skep cluster maintain --run true || echo refused
+                kill -KILL $upgrade; wait $upgrade || true
+                """
+                    .formatted(UPGRADE)))
+        .contains("is maintaining the node", "refused");
     assertThat(succeeds(UPGRADE)).contains("All nodes run skep " + NextRelease.VERSION);
   }
 
