@@ -1,7 +1,5 @@
 package dev.skep.admission.stack;
 
-import java.util.function.Predicate;
-import java.util.Comparator;
 import dev.skep.admission.decision.AdmissionWarning;
 import dev.skep.admission.decision.AdmittedRequest;
 import dev.skep.admission.decision.ObjectChange;
@@ -13,9 +11,11 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.value.Kind;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -37,7 +37,10 @@ public final class FileListWarnings {
    * @param isDisabled whether the files define a service with this name in an inactive profile
    */
   public static AdmittedRequest addTo(
-      ClusterState state, AdmittedRequest admitted, boolean applySet, Predicate<String> isDisabled) {
+      ClusterState state,
+      AdmittedRequest admitted,
+      boolean applySet,
+      Predicate<String> isDisabled) {
     List<AdmissionWarning> warnings = new ArrayList<>(admitted.warnings());
     for (Mutation mutation : admitted.transaction().mutations()) {
       if (mutation instanceof Mutation.Put(Stack stack)) {

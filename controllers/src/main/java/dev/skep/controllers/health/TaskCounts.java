@@ -37,8 +37,7 @@ public record TaskCounts(long running, long desired, long completed) {
         state
             .tasksOfService(service.id())
             .filter(task -> task.isServing() && !isOnDownNode(state, task))
-            .filter(task ->
-                !spec.isOneTimeJob() || runRevisions.contains(task.revision()))
+            .filter(task -> !spec.isOneTimeJob() || runRevisions.contains(task.revision()))
             .count();
     return switch (spec.mode()) {
       case Mode.Replicated replicated -> new TaskCounts(running, replicated.replicas(), 0);

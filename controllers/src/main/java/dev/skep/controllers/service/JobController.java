@@ -1,10 +1,10 @@
 package dev.skep.controllers.service;
 
-import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Service;
+import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.Mode;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;

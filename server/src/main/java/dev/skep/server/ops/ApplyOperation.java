@@ -1,6 +1,5 @@
 package dev.skep.server.ops;
 
-import java.util.function.Predicate;
 import dev.skep.admission.access.AccessReview;
 import dev.skep.admission.applyset.ApplyOptions;
 import dev.skep.admission.applyset.ApplySetAdmission;
@@ -51,6 +50,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
@@ -285,7 +285,11 @@ record ApplyOperation(
   }
 
   private AdmittedRequest admit(
-      ClusterState state, Request request, DesiredObjects desired, StagedPayloads contents, Predicate<String> isDisabled) {
+      ClusterState state,
+      Request request,
+      DesiredObjects desired,
+      StagedPayloads contents,
+      Predicate<String> isDisabled) {
     AdmittedRequest admitted =
         MissingVolumeWarnings.addTo(
             state,

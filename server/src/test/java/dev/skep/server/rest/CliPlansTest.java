@@ -291,7 +291,8 @@ class CliPlansTest {
 
   @Test
   void rollbackPlanNamesTheStandbyThatItRemoves() throws IOException {
-    String file = "name: app\nservices: {db: {image: db, volumes: ['db:/d']%s}}\nvolumes: {db: {}}\n";
+    String file =
+        "name: app\nservices: {db: {image: db, volumes: ['db:/d']%s}}\nvolumes: {db: {}}\n";
     cli.write("compose.yml", file.formatted(""));
     cli.runOk("apply", "-f", "compose.yml");
     cli.write("compose.yml", file.formatted(", x-skep: {standby: {every: 30s}}"));

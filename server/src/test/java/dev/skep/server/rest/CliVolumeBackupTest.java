@@ -487,7 +487,12 @@ class CliVolumeBackupTest {
     deployWithSnapshot();
     String service = state().spec(running().getFirst().service()).orElseThrow().name();
     cli.runOk(
-        "service", "update", "-d", "--replicas=0", "--constraint-add=node.hostname==node-1", service);
+        "service",
+        "update",
+        "-d",
+        "--replicas=0",
+        "--constraint-add=node.hostname==node-1",
+        service);
     Polling.until(() -> running().isEmpty());
 
     assertThat(cli.skep("volume", "restore", "--node=node-2", name).err())

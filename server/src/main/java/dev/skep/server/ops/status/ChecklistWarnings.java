@@ -1,8 +1,7 @@
 package dev.skep.server.ops.status;
 
-import java.util.Optional;
-import dev.skep.api.model.ContainerSpec.FileReference;
 import dev.skep.api.model.BackupSpec;
+import dev.skep.api.model.ContainerSpec.FileReference;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.Service;
@@ -17,6 +16,7 @@ import dev.skep.api.value.Kind;
 import dev.skep.api.wire.rest.StatusView.Warning;
 import dev.skep.controllers.health.ClusterHealth;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
