@@ -175,6 +175,8 @@ public final class Chaos {
     workload.collectRuns();
     workload.orders().collect();
     Check.runAll(recorder.history()).stream()
+        // A trend applies to the second half of the whole run, which is not known yet.
+        .filter(each -> !each.message().startsWith(FootprintCheck.class.getSimpleName()))
         .filter(printed::add)
         .forEach(
             each -> System.out.println(Timeline.line(each.time(), "VIOLATION " + each.message())));
