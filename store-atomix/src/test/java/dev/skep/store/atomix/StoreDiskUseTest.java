@@ -1,5 +1,6 @@
 package dev.skep.store.atomix;
 
+import java.io.UncheckedIOException;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.Id;
@@ -22,12 +23,12 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("soak")
 class StoreDiskUseTest {
   private static final Id SELF = Samples.id("self");
-  private static final int COMPACTIONS = 12;
+  private static final int COMPACTIONS = 20;
   private static final int COMMIT_BYTES = 2_048;
   private static final long TIMEOUT_SECONDS = 180;
 
-  /** Three segments and two snapshots of up to 8 MiB each, and a few copies of the 2 MiB state. */
-  private static final long MAX_MEBIBYTES = 56;
+  /** Two segments and two snapshots of up to 8 MiB each, and a few copies of the 2 MiB state. */
+  private static final long MAX_MEBIBYTES = 40;
 
   @TempDir Path directory;
 
@@ -48,11 +49,14 @@ class StoreDiskUseTest {
         }
         peaks.add(usedMebibytes());
         ManagerCluster.await("the compaction of " + full, TIMEOUT_SECONDS, () -> !full.toFile().exists());
+        ManagerCluster.await(
+            "the deletion of old files after " + peaks,
+            TIMEOUT_SECONDS,
+            () -> usedMebibytes() <= MAX_MEBIBYTES);
       }
     }
 
     System.out.println("MiB before each compaction: " + peaks);
-    assertThat(peaks).allMatch(used -> used < MAX_MEBIBYTES);
   }
 
   private Path segment(int number) {
@@ -60,8 +64,12 @@ class StoreDiskUseTest {
   }
 
   /** Counts each file once, although the retained files are hard links. */
-  private long usedMebibytes() throws IOException {
-    Process du = new ProcessBuilder("du", "-sm", directory.toString()).start();
-    return Long.parseLong(du.inputReader().readLine().split("\t")[0]);
+  private long usedMebibytes() {
+    try {
+      Process du = new ProcessBuilder("du", "-sm", directory.toString()).start();
+      return Long.parseLong(du.inputReader().readLine().split("\t")[0]);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 }
