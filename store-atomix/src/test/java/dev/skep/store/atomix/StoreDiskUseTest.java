@@ -1,12 +1,12 @@
 package dev.skep.store.atomix;
 
-import java.io.UncheckedIOException;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.Id;
 import dev.skep.api.state.Samples;
 import dev.skep.store.atomix.raft.StartMode;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -48,7 +48,8 @@ class StoreDiskUseTest {
           assertThat(load.run(1_000, 16).failed()).isZero();
         }
         peaks.add(usedMebibytes());
-        ManagerCluster.await("the compaction of " + full, TIMEOUT_SECONDS, () -> !full.toFile().exists());
+        ManagerCluster.await(
+            "the compaction of " + full, TIMEOUT_SECONDS, () -> !full.toFile().exists());
         ManagerCluster.await(
             "the deletion of old files after " + peaks,
             TIMEOUT_SECONDS,
