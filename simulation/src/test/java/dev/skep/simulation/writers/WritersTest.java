@@ -106,7 +106,7 @@ class WritersTest {
           "Node.availability",
           "Node.manager",
           "Node.standby",
-          "Node.restarting",
+          "Node.restartAnnouncedAt",
           "Service.revision",
           "Service.previousRevision",
           "Service.number",
