@@ -1,5 +1,7 @@
 package dev.skep.server.rest;
 
+import io.vertx.core.http.HttpMethod;
+import java.util.concurrent.atomic.AtomicBoolean;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -71,6 +73,7 @@ class CliRemoteStreamsTest {
   private final AccessToken token =
       AccessToken.generate(CaPin.of(TLS.credentials().root()), new SecureRandom());
   private final NodeTunnels tunnels = new NodeTunnels(this::connectWorker, new SecureRandom());
+  private final AtomicBoolean dropsNextPost = new AtomicBoolean();
   private final Path directory;
   private final CliFixture cli;
   private final HttpServer first;
@@ -126,6 +129,8 @@ class CliRemoteStreamsTest {
           if (NodeTunnels.PATH.equals(request.path())) {
             var peer = ClusterTls.peerIdentity(request.connection().sslSession());
             tunnels.onConnection(peer.orElseThrow(), request);
+          } else if (request.method() == HttpMethod.POST && dropsNextPost.getAndSet(false)) {
+            request.connection().close();
           } else {
             api.handle(request);
           }
@@ -189,6 +194,11 @@ class CliRemoteStreamsTest {
       return output.toString(UTF_8);
     }
 
+    int awaitLocalPort() {
+      String printed = awaitOutput(" to port 80");
+      return Integer.parseInt(printed.replaceFirst("(?s).*127.0.0.1:(\\d+).*", "$1"));
+    }
+
     @Override
     public void close() {
       exitCode.cancel(true);
@@ -223,8 +233,7 @@ class CliRemoteStreamsTest {
     try (ServerSocketChannel container = ServerSocketChannel.open(StandardProtocolFamily.UNIX);
         RunningCommand forward = new RunningCommand("port-forward web 0:80")) {
       container.bind(UnixDomainSocketAddress.of(directory.resolve("container")));
-      String printed = forward.awaitOutput(" to port 80");
-      int port = Integer.parseInt(printed.replaceFirst("(?s).*127.0.0.1:(\\d+).*", "$1"));
+      int port = forward.awaitLocalPort();
       first.close().await();
 
       try (Socket client = connect(port);
@@ -247,6 +256,24 @@ class CliRemoteStreamsTest {
       }
       assertThat(forward.exitCode.get()).isOne();
       forward.awaitOutput("revoked");
+    }
+  }
+
+  @Test
+  void portForwardRetriesIfManagerStopsDuringRequest() throws Exception {
+    try (ServerSocketChannel container = ServerSocketChannel.open(StandardProtocolFamily.UNIX);
+        RunningCommand forward = new RunningCommand("port-forward web 0:80")) {
+      container.bind(UnixDomainSocketAddress.of(directory.resolve("container")));
+      int port = forward.awaitLocalPort();
+      dropsNextPost.set(true);
+
+      try (Socket client = connect(port)) {
+        client.getOutputStream().write('x');
+        try (SocketChannel server = container.accept()) {
+          assertThat(Channels.newInputStream(server).read()).isEqualTo('x');
+        }
+      }
+      assertThat(dropsNextPost).isFalse();
     }
   }
 

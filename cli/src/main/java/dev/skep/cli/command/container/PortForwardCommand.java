@@ -149,9 +149,8 @@ public final class PortForwardCommand extends ClientCommand {
   }
 
   private void serve(Socket client, DaemonClient daemon, String path) {
-    Tree emptyBody = new JsonObjectBuilder().build();
     try (client;
-        HijackedConnection container = daemon.hijack(path, emptyBody);
+        HijackedConnection container = connect(daemon, path);
         InputStream clientInput = client.getInputStream();
         OutputStream clientOutput = client.getOutputStream()) {
       Thread sender = Thread.startVirtualThread(() -> send(clientInput, container));
@@ -164,6 +163,22 @@ public final class PortForwardCommand extends ClientCommand {
       return; // One side disconnected. Closing both connections notifies the other side.
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
+    }
+  }
+
+  /**
+   * Connects to the container, and tries again if the manager stops during the request. The second
+   * attempt can use another manager, and is safe because no data has been forwarded yet.
+   */
+  private static HijackedConnection connect(DaemonClient daemon, String path) {
+    Tree emptyBody = new JsonObjectBuilder().build();
+    try {
+      return daemon.hijack(path, emptyBody);
+    } catch (DaemonException e) {
+      if (!e.hasCode(DaemonException.UNREACHABLE)) {
+        throw e;
+      }
+      return daemon.hijack(path, emptyBody);
     }
   }
 
