@@ -1,5 +1,6 @@
 package dev.skep.admission.node;
 
+import java.time.Instant;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.admission.AdmissionFixture;
@@ -70,6 +71,22 @@ class NodeAdmissionTest {
 
   private static AdmissionFixture.Operation remove(String node, boolean force) {
     return (state, request) -> NodeAdmission.remove(state, request, node, force);
+  }
+
+  @Test
+  void restartAnnouncementKeepsItsTimeWhenTheNodeChanges() {
+    AdmissionFixture fixture = clusterWithWorker(Node.State.READY);
+    List<Instant> received = new ArrayList<>();
+    fixture.request((state, request) -> {
+      received.add(request.receivedAt());
+      return NodeAdmission.setRestarting(state, request, "w1", true);
+    });
+
+    fixture.request(update(NodeUpdate.availability(Node.Availability.DRAIN)));
+    assertThat(w1(fixture).restartAnnouncedAt()).isEqualTo(received.getFirst());
+
+    fixture.request((state, request) -> NodeAdmission.setRestarting(state, request, "w1", false));
+    assertThat(w1(fixture).restartAnnouncedAt()).isNull();
   }
 
   @Test

@@ -242,6 +242,22 @@ class CliPayloadsTest {
   }
 
   @Test
+  void applyGivesARolledBackServiceTheCurrentSecretOfItsStack() throws IOException {
+    cli.write(
+        "s.yml",
+        "name: shop\nservices: {db: {image: db, secrets: [key]}}\nsecrets: {key: {file: key.txt}}");
+    cli.runOk("apply", "-f", "s.yml");
+    cli.write("key.txt", "swordfish");
+    cli.runOk("apply", "-f", "s.yml");
+    cli.runOk("service", "rollback", "-d", "shop_db");
+    assertThat(cli.skep("status").out()).contains("shop_db uses an earlier version", "apply its");
+
+    cli.runOk("apply", "-f", "s.yml");
+
+    assertThat(cli.skep("status").out()).doesNotContain("earlier version");
+  }
+
+  @Test
   void applyWarnsAboutAnUnprunedServiceThatKeepsTheEarlierValue() throws IOException {
     String file =
         "name: shop\nservices: {%s: {image: db, secrets: [key]}}\nsecrets: {key: {file: key.txt}}";

@@ -273,6 +273,7 @@ class CliPlansTest {
           services: {web: {ports: !override []}} | publish container port 80/tcp of service app_web
           services: {worker: {image: worker}}    | remove service app_worker
           services: {web: {ports: ['82:90']}}    | remove published port 82/tcp from service app_web
+          services: {web: {x-skep: {routes: ['a.test:80']}}} | remove route a.test from service app_web
           {services: {web: {volumes: ['db:/d']}}, volumes: {db: {}}} | remove the mount of volume app_db at /d (the volume keeps its data) from service app_web
           """)
   void forgottenFileRequiresForceToPublishAPortOrRemoveSomething(String prod, String harm)
@@ -287,6 +288,20 @@ class CliPlansTest {
     assertThat(refused.err()).contains("without prod.yml, which would " + harm + ";", "--force");
     assertThat(cli.skep("diff", "-f", "compose.yml", "-f", "prod.yml").code()).isZero();
     cli.runOk("apply", "--force", "-f", "compose.yml");
+  }
+
+  @Test
+  void forgottenFileRequiresForceToRemoveAStandby() throws IOException {
+    cli.write(
+        "compose.yml",
+        "name: app\nservices: {db: {image: db, volumes: ['db:/d']}}\nvolumes: {db: {}}\n");
+    cli.write("prod.yml", "services: {db: {x-skep: {standby: {every: 30s}}}}");
+    cli.runOk("apply", "-f", "compose.yml", "-f", "prod.yml");
+
+    CliResult refused = cli.skep("apply", "-f", "compose.yml");
+
+    assertThat(refused.code()).isNotZero();
+    assertThat(refused.err()).contains("which would remove the standby copies", "--force");
   }
 
   @Test
