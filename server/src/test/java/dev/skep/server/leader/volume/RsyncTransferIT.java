@@ -454,6 +454,21 @@ class RsyncTransferIT {
         .hasMessageContainingAll("node b: cannot receive the files", "Operation not permitted");
   }
 
+  /** The race that makes rsync give up is rare, so the test writes its message instead. */
+  @Test
+  @Tag("soak")
+  @Tag("scenario")
+  void abandonedBatchIsCopiedAgain() throws Exception {
+    shell(original, "head -c 8M /dev/urandom > big");
+    awaitSettledTimes();
+    passWith(
+        Pass.LIVE,
+        "echo 'ABORTING due to invalid path from sender: d/e' > /proc/$(pgrep -o -P %d -f -- '--[s]erver')/fd/2"
+            .formatted(ProcessHandle.current().pid()));
+
+    assertThat(pass(Pass.FINAL).changedBytes()).isEqualTo(8 * MIB);
+  }
+
   @Test
   void failureNamesTheErrorOfTheTargetsRsync() throws Exception {
     shell(original, "head -c 8M /dev/urandom > big");
