@@ -1,5 +1,6 @@
 package dev.skep.simulation;
 
+import java.time.Duration;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.File;
@@ -11,7 +12,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
-import java.util.concurrent.TimeUnit;
 import javax.tools.ToolProvider;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -28,8 +28,11 @@ class PlantedBugsTest {
   /** Comma-separated names of the bugs to test, or empty to test all of them. */
   private static final String SELECTED_BUGS = System.getProperty("skep.mutations.bugs", "");
 
-  /** Timeout per bug, because a bug can also make the simulation run forever. */
-  private static final long TIMEOUT_MINUTES = 20;
+  /**
+   * Limit of the processor time per search, because a bug can also make the simulation run forever.
+   * A limit of the elapsed time would report survivors on a busy machine.
+   */
+  private static final Duration CPU_LIMIT = Duration.ofMinutes(20);
 
   @TempDir Path directory;
 
@@ -120,10 +123,12 @@ class PlantedBugsTest {
             .redirectError(ProcessBuilder.Redirect.INHERIT)
             .redirectOutput(classes.resolve("found").toFile())
             .start();
-    if (!process.waitFor(TIMEOUT_MINUTES, TimeUnit.MINUTES)) {
-      process.destroyForcibly().waitFor();
-      System.out.println(bug.name() + ": no result after " + TIMEOUT_MINUTES + " minutes");
-      return "";
+    while (!process.waitFor(Duration.ofSeconds(10))) {
+      if (process.info().totalCpuDuration().orElse(Duration.ZERO).compareTo(CPU_LIMIT) > 0) {
+        process.destroyForcibly().waitFor();
+        System.out.println(bug.name() + ": no result after " + CPU_LIMIT.toMinutes() + " minutes");
+        return "";
+      }
     }
     assertThat(process.exitValue()).as(bug.name()).isZero();
     return Files.readString(classes.resolve("found"), StandardCharsets.UTF_8).strip();
