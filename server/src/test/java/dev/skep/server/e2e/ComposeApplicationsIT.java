@@ -1,5 +1,7 @@
 package dev.skep.server.e2e;
 
+import java.nio.file.StandardOpenOption;
+import java.util.stream.Collectors;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.wire.json.Tree;
@@ -81,10 +83,29 @@ class ComposeApplicationsIT {
       project.edit();
     }
 
+    placePrivilegedServices(project);
     ExecResult applied = laptop.run(project.apply()).orThrow();
 
     assertThat(applied.stderr().lines().filter(line -> line.contains("warning: ")))
         .allMatch(line -> line.contains(EXPOSE_WARNING));
+  }
+
+  /**
+   * Docker Engine 20.10 cannot start a privileged container if the engine itself lacks a
+   * capability, as it does in many sandboxes. Only node-2 has a newer engine.
+   */
+  private static void placePrivilegedServices(ComposeProject project) throws IOException {
+    String services =
+        project.services().entrySet().stream()
+            .filter(service -> service.getValue().at("privileged").isPresent())
+            .map(service ->
+                "  %s: {deploy: {placement: {constraints: [node.hostname == node-2]}}}\n"
+                    .formatted(service.getKey()))
+            .collect(Collectors.joining());
+    if (!services.isEmpty()) {
+      Path override = project.directory().resolve("compose.override.yml");
+      Files.writeString(override, "services:\n" + services, StandardOpenOption.CREATE_NEW);
+    }
   }
 
   private static void assertRunning(ComposeProject project) {
