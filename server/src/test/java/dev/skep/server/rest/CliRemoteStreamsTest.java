@@ -129,7 +129,7 @@ class CliRemoteStreamsTest {
           if (NodeTunnels.PATH.equals(request.path())) {
             var peer = ClusterTls.peerIdentity(request.connection().sslSession());
             tunnels.onConnection(peer.orElseThrow(), request);
-          } else if (request.method() == HttpMethod.POST && dropsNextPost.getAndSet(false)) {
+          } else if (request.method().equals(HttpMethod.POST) && dropsNextPost.getAndSet(false)) {
             request.connection().close();
           } else {
             api.handle(request);
