@@ -11,6 +11,7 @@ import dev.skep.server.e2e.chaos.Schedule.Step;
 import dev.skep.server.e2e.chaos.Schedule.Target;
 import dev.skep.testbed.Host;
 import dev.skep.testbed.TestBed;
+import dev.skep.testbed.process.ExecResult;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -182,6 +183,7 @@ final class Faults {
   /** Destroys a copy of the ledger, as a failed disk would. Only a restore can bring it back. */
   private static void deleteVolume(Workload workload, Host host, Step step) {
     Instant start = Instant.now();
+    boolean released = false;
     // A new container can claim the volume between the two commands.
     for (int attempt = 0; attempt < MAX_DELETE_ATTEMPTS; attempt++) {
       List<String> remove = new ArrayList<>(List.of("rm", "--force"));
@@ -190,8 +192,10 @@ final class Faults {
               .stdout()
               .lines()
               .toList());
-      docker(host, remove.toArray(String[]::new));
-      if (docker(host, "volume", "rm", Workload.VOLUME).succeeded()) {
+      released |= !docker(host, remove.toArray(String[]::new)).stdout().isBlank();
+      ExecResult removal = docker(host, "volume", "rm", Workload.VOLUME);
+      // Once this fault has removed the containers, a concurrent prune can complete the deletion.
+      if (removal.succeeded() || (released && removal.stderr().contains("such volume"))) {
         workload.recorder().add(new VolumeDeleted(start));
         workload.recorder().note("deleted %s on %s".formatted(Workload.VOLUME, host));
         return;
