@@ -34,6 +34,9 @@ class PlantedBugsTest {
    */
   private static final Duration CPU_LIMIT = Duration.ofMinutes(20);
 
+  /** Ends a search that is blocked, or whose processor time the system does not report. */
+  private static final Duration TIMEOUT = Duration.ofHours(3);
+
   @TempDir Path directory;
 
   @Test
@@ -123,10 +126,12 @@ class PlantedBugsTest {
             .redirectError(ProcessBuilder.Redirect.INHERIT)
             .redirectOutput(classes.resolve("found").toFile())
             .start();
+    long start = System.nanoTime();
     while (!process.waitFor(Duration.ofSeconds(10))) {
-      if (process.info().totalCpuDuration().orElse(Duration.ZERO).compareTo(CPU_LIMIT) > 0) {
+      Duration cpu = process.info().totalCpuDuration().orElse(Duration.ZERO);
+      if (cpu.compareTo(CPU_LIMIT) > 0 || System.nanoTime() - start > TIMEOUT.toNanos()) {
         process.destroyForcibly().waitFor();
-        System.out.println(bug.name() + ": no result after " + CPU_LIMIT.toMinutes() + " minutes");
+        System.out.println(bug.name() + ": no result after " + cpu.toMinutes() + " CPU minutes");
         return "";
       }
     }
