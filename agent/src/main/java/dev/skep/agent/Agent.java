@@ -417,10 +417,7 @@ public final class Agent implements AutoCloseable {
 
   /** Returns whether the local task with the given network address has custom DNS servers. */
   public boolean hasNameservers(Ipv4 address) {
-    return reconcilers.assigned().stream()
-        .filter(task -> !task.spec().container().dns().nameservers().isEmpty())
-        .flatMap(task -> task.addresses().stream())
-        .anyMatch(attachment -> attachment.address().equals(address));
+    return DnsState.hasNameservers(reconcilers.assigned(), address);
   }
 
   /** Reports a change in the state of the node's networking, and adapts the networks to it. */

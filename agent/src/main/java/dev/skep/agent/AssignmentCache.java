@@ -121,6 +121,11 @@ public final class AssignmentCache {
     return new AssignmentCache(null);
   }
 
+  /** Returns the saved state that DNS needs, or empty if the file is missing or unreadable. */
+  public Optional<DnsState> loadDnsState() {
+    return load().map(state -> new DnsState(state.networks(), state.tasks()));
+  }
+
   /** Returns the last saved state, or empty if the file is missing or unreadable. */
   Optional<CachedState> load() {
     if (file == null || !Files.exists(file)) {

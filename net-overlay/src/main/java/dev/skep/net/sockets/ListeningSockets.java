@@ -40,6 +40,9 @@ public final class ListeningSockets implements AutoCloseable {
 
   private final Path marker;
 
+  /** Whether the sockets and their holder belong to another process. */
+  private final boolean borrowed;
+
   /** The descriptors of the channels that were returned. */
   private final Map<NetworkChannel, Integer> channels = new HashMap<>();
 
@@ -58,7 +61,31 @@ public final class ListeningSockets implements AutoCloseable {
    *     created if necessary
    */
   public ListeningSockets(Path marker) {
+    this(marker, false);
+  }
+
+  private ListeningSockets(Path marker, boolean borrowed) {
     this.marker = marker;
+    this.borrowed = borrowed;
+  }
+
+  /**
+   * Returns an instance that shares the sockets of another process, which may still be running. It
+   * cannot listen on other addresses, and leaves the holder to that process and its successor.
+   *
+   * @throws IOException if the holder exits in the meantime
+   * @throws KernelException if the kernel does not permit copying the sockets
+   */
+  public static ListeningSockets borrow(Path marker) throws IOException {
+    ListeningSockets sockets = new ListeningSockets(marker, true);
+    sockets.started = true;
+    sockets.copyFromHolders();
+    return sockets;
+  }
+
+  /** Returns whether the holder runs. That of borrowed sockets exits when they are taken over. */
+  public synchronized boolean isHeld() {
+    return holders.stream().anyMatch(SocketHolder::isRunning);
   }
 
   /**
@@ -117,6 +144,9 @@ public final class ListeningSockets implements AutoCloseable {
     @Nullable Integer previous = inherited.get(binding);
     @Nullable InetSocketAddress address = previous == null ? binding.address() : null;
     try {
+      if (borrowed && previous == null) {
+        throw new IOException("the holder has no socket for " + binding.address());
+      }
       channel.setOption(StandardSocketOptions.SO_REUSEPORT, shared && previous == null);
       if (channel instanceof ServerSocketChannel server) {
         server.bind(address, BACKLOG);
@@ -162,10 +192,7 @@ public final class ListeningSockets implements AutoCloseable {
     }
     started = true;
     try {
-      holders = SocketHolder.find(marker);
-      for (SocketHolder holder : holders) {
-        holder.copySockets().forEach(this::addInherited);
-      }
+      copyFromHolders();
     } catch (IOException | KernelException e) {
       LOG.warn(
           "cannot take over the sockets of the previous skepd process, so requests that arrived"
@@ -173,6 +200,13 @@ public final class ListeningSockets implements AutoCloseable {
           e.getMessage());
     }
     replaceHolder();
+  }
+
+  private void copyFromHolders() throws IOException {
+    holders = SocketHolder.find(marker);
+    for (SocketHolder holder : holders) {
+      holder.copySockets().forEach(this::addInherited);
+    }
   }
 
   private void addInherited(int fd) {
@@ -191,7 +225,7 @@ public final class ListeningSockets implements AutoCloseable {
     changed |= channels.keySet().removeIf(channel -> !channel.isOpen());
     changed |= !inherited.isEmpty();
     closeInherited();
-    if (changed || (!channels.isEmpty() && holders.stream().noneMatch(SocketHolder::isRunning))) {
+    if (!borrowed && (changed || (!channels.isEmpty() && !isHeld()))) {
       replaceHolder();
     }
   }

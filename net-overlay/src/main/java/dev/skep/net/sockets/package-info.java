@@ -4,7 +4,8 @@
  *
  * <p>{@link dev.skep.net.sockets.ListeningSockets} opens the sockets and shares them with a {@link
  * dev.skep.net.sockets.SocketHolder}, a shell process that outlives skepd by one minute. The next
- * skepd process copies the sockets from the holder and replaces it.
+ * skepd process copies the sockets from the holder and replaces it. In between, another process can
+ * {@linkplain dev.skep.net.sockets.ListeningSockets#borrow borrow} them to answer requests.
  *
  * <p>Invariants:
  *

@@ -9,6 +9,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.nio.channels.ServerSocketChannel;
+import java.nio.channels.SocketChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterEach;
@@ -91,6 +92,36 @@ class ListeningSocketsTest {
 
       assertThat(SocketHolder.find(marker)).hasSize(1);
     }
+  }
+
+  @Test
+  void borrowedSocketAcceptsConnectionsUntilTheNextProcessTakesOver() throws IOException {
+    listenAndShutDown();
+
+    try (ListeningSockets borrowed = ListeningSockets.borrow(marker);
+        ServerSocketChannel channel = borrowed.openTcp(address, false);
+        var _ = SocketChannel.open(address);
+        var _ = channel.accept();
+        ListeningSockets next = new ListeningSockets(marker)) {
+      borrowed.commit();
+      assertThat(borrowed.isHeld()).isTrue();
+
+      try (var _ = next.openTcp(address, false)) {
+        assertThat(borrowed.isHeld()).isFalse();
+        borrowed.commit();
+        assertThat(next.isHeld()).isTrue();
+      }
+    }
+  }
+
+  @Test
+  void borrowerDoesNotBindAnAddressThatNobodyHolds() throws IOException {
+    try (ListeningSockets borrowed = ListeningSockets.borrow(marker)) {
+      assertThat(borrowed.isHeld()).isFalse();
+      assertThatThrownBy(() -> borrowed.openTcp(address, false)).hasMessageContaining("no socket");
+    }
+
+    bindAndRelease();
   }
 
   @Test

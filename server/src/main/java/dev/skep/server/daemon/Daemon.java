@@ -279,8 +279,13 @@ final class Daemon implements AutoCloseable {
         ? address -> HostNetwork.none()
         : HostNetwork.forLocalHost(
             settings.socket().resolveSibling("networks"),
-            settings.socket().resolveSibling("sockets"),
+            socketMarkers(settings),
             settings.metrics());
+  }
+
+  /** Returns the directory for the marker files of the socket holders. */
+  static Path socketMarkers(Settings settings) {
+    return settings.socket().resolveSibling("sockets");
   }
 
   private static Vertx vertx(RejectionLogger rejections) {

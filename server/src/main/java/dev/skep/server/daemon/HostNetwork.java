@@ -102,6 +102,11 @@ record HostNetwork(
     return new KernelFactory(namespaces, sockets, metrics, loadBalancerMode);
   }
 
+  /** Returns the marker file of the DNS sockets' holder in the directory of all marker files. */
+  static Path dnsMarker(Path sockets) {
+    return sockets.resolve("dns");
+  }
+
   /** Opens the networking of this process's own host. */
   private record KernelFactory(
       Path namespaces, Path sockets, Optional<HostPort> metrics, LoadBalancerMode loadBalancerMode)
@@ -117,7 +122,7 @@ record HostNetwork(
       metrics.ifPresent(endpoint -> ports.reserve(new Node.Port(Protocol.TCP, endpoint.port())));
       DnsServer dnsServer =
           new DnsServer(
-              DnsServer.Settings.forLocalHost(), new ListeningSockets(sockets.resolve("dns")));
+              DnsServer.Settings.forLocalHost(), new ListeningSockets(dnsMarker(sockets)));
       return new HostNetwork(
           new DnsDataPlane(ports, dnsServer),
           kernel,

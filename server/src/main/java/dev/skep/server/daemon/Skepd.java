@@ -40,6 +40,10 @@ public final class Skepd {
       System.out.println("feature level " + FeatureLevel.supported());
       return;
     }
+    if (flags.size() == 3 && flags.getFirst().equals(TemporaryDns.FLAG)) {
+      TemporaryDns.run(Path.of(flags.get(1)), Path.of(flags.get(2)));
+      return;
+    }
     try {
       run(flags);
     } catch (StartupException e) {
@@ -79,7 +83,7 @@ public final class Skepd {
     if (!settings.simulated()) {
       protectFromOomKiller();
     }
-    serve(new Daemon(settings));
+    serve(new Daemon(settings), settings);
   }
 
   /**
@@ -110,10 +114,13 @@ public final class Skepd {
     }
   }
 
-  /** Announces the exit if systemd is restarting the daemon or shutting down the host. */
-  private static void depart(Daemon daemon) {
+  /** Prepares the exit if systemd is restarting the daemon or shutting down the host. */
+  private static void depart(Daemon daemon, Settings settings) {
     try {
       Optional<Node.Departure.Kind> kind = SystemdJobs.findDeparture();
+      if (kind.equals(Optional.of(Node.Departure.Kind.RESTART))) {
+        TemporaryDns.start(settings);
+      }
       if (kind.isPresent()) {
         daemon.depart(kind.get());
       }
@@ -123,7 +130,7 @@ public final class Skepd {
   }
 
   /** Blocks until a termination signal has shut down the daemon. */
-  static void serve(Daemon daemon) {
+  static void serve(Daemon daemon, Settings settings) {
     CountDownLatch stopped = new CountDownLatch(1);
     Runtime.getRuntime()
         .addShutdownHook(
@@ -131,7 +138,7 @@ public final class Skepd {
                 .name("skep-shutdown")
                 .unstarted(() -> {
                   LOG.info("shutting down");
-                  depart(daemon);
+                  depart(daemon, settings);
                   daemon.close();
                   stopped.countDown();
                 }));

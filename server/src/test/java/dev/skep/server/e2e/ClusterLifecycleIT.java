@@ -32,7 +32,9 @@ class ClusterLifecycleIT {
       """
       : > failures
       for node in 1 2 3 4; do
-        until [ -e stop ]; do curl -fsS -m 5 node-$node:8080 >> responses 2>> failures || true; sleep 0.1; done &
+        for page in index.html cgi-bin/lookup; do
+          until [ -e stop ]; do curl -fsS -m 5 node-$node:8080/$page >> responses 2>> failures || true; sleep 0.2; done &
+        done
       done
       until [ -e stop ]; do
         n=$((n + 1))
@@ -196,6 +198,7 @@ class ClusterLifecycleIT {
         .hasSizeGreaterThan(100)
         .containsOnly("hello");
     assertThat(containers()).isEqualTo(before);
+    assertThat(hosts.root(4, "pgrep -af -- '--temporary-dn[s]' || true")).isEmpty();
     assertThat(hosts.ann("cat acknowledged").text().lines())
         .hasSizeGreaterThan(10)
         .isSubsetOf(hosts.ann("skep config ls --format '{{.Name}}'").text().lines().toList());

@@ -183,6 +183,12 @@ class ClusterMaintenanceIT {
 
   @Test
   @Order(5)
+  void downgradesSkepWithoutDrainingNodes() {
+    underLoad(ALL_PAGES, () -> run("skep cluster upgrade --allow-downgrade --release release"));
+  }
+
+  @Test
+  @Order(6)
   void destroysClusterInTwoAttemptsAndKeepsVolumes() {
     assertThat(hosts.ann("skep cluster destroy --confirm staging").exitCode()).isOne();
     hosts.root(2, "echo 'DPkg::Pre-Invoke {\"false\";};' > /etc/apt/apt.conf.d/fail");

@@ -216,11 +216,15 @@ final class SshTestBed implements AutoCloseable {
     Command.of(List.of("bash", "-ec", script, shared.toString()), arguments).run(TIMEOUT).orThrow();
   }
 
-  /** Builds a web server on the laptop, deploys it, and returns its response through node-2. */
+  /**
+   * Builds a web server on the laptop, deploys it, and returns its response through node-2. Its
+   * page {@code cgi-bin/lookup} fetches the same response from the service by name.
+   */
   String deployApplication() {
     ann("""
     mkdir app; cd app; echo hello > index.html
-    printf 'FROM busybox:1.37-musl\\nCOPY index.html /www/\\nCMD ["httpd", "-f", "-h", "/www"]\\n' > Dockerfile
+    mkdir cgi-bin; printf '#!/bin/sh\\necho; wget -qO- http://web/\\n' > cgi-bin/lookup; chmod +x cgi-bin/lookup
+    printf 'FROM busybox:1.37-musl\\nCOPY . /www/\\nCMD ["httpd", "-f", "-h", "/www"]\\n' > Dockerfile
     echo 'services: {web: {build: ., init: true, ports: ["8080:80"], deploy: {replicas: 3}}}' > compose.yml
     skep apply -f compose.yml --build --wait
     """)

@@ -39,8 +39,7 @@ final class ClusterUpgradeCommand extends ClientCommand {
 
   @Option(
       names = "--drain",
-      description =
-          "Drain each node first, so that no container waits for DNS while skepd restarts")
+      description = "Move each node's tasks to other nodes before its skepd restarts")
   private boolean drain;
 
   @Mixin private MaintenanceOptions drainOptions = new MaintenanceOptions();
