@@ -11,6 +11,7 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.OneTimeWork;
 import dev.skep.api.value.TaskState;
 import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -66,12 +67,7 @@ final class InterruptionInvariant implements Invariant {
               ? seen.status().cause() == Task.StatusCause.INTERRUPTED
               : node.filter(host -> host.isDown() || host.isShuttingDown()).isPresent();
       require(
-          !interrupted
-              || seen.slotNode() != null
-              || commit
-                  .after()
-                  .tasksInSlot(seen.service(), seen.slotKey())
-                  .anyMatch(Task::shouldRun),
+          !interrupted || seen.slotNode() != null || isFilledOrRemoved(seen, commit.after()),
           "an interrupted task is replaced",
           stopped);
     } else if (stopped.eviction() == EvictionCause.DRAIN_TIMEOUT_EXCEEDED) {
@@ -95,6 +91,13 @@ final class InterruptionInvariant implements Invariant {
           "a drain lets a running job finish",
           stopped);
     }
+  }
+
+  /** A later plan of the same commit can remove the slot, for example to scale down. */
+  private static boolean isFilledOrRemoved(Task task, ClusterState state) {
+    List<Task> slot = state.tasksInSlot(task.service(), task.slotKey()).toList();
+    return slot.stream().anyMatch(Task::shouldRun)
+        || slot.stream().allMatch(other -> other.desired() == TaskState.REMOVE);
   }
 
   private static void require(boolean condition, String invariant, Task task) {

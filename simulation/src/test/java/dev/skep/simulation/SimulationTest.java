@@ -53,6 +53,11 @@ class SimulationTest {
   }
 
   @Test
+  void interruptedTaskNeedsNoReplacementIfItsSlotIsRemovedInTheSameCommit() {
+    assertThat(Simulation.run(1256, Trace.DEFAULT_LIMIT).problem()).isEmpty();
+  }
+
+  @Test
   void runningTaskEndsIfItsNodeLosesTheContainerAndTheVolume() {
     assertThat(Simulation.run(1229900599, Trace.DEFAULT_LIMIT).problem()).isEmpty();
   }
