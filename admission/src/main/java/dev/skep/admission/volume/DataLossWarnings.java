@@ -377,6 +377,8 @@ public final class DataLossWarnings {
       // The full advice ends with a release, which may be the request that is being refused.
       return "%s, run 'skep backup snapshots %s' to look for a snapshot to restore."
           .formatted(condition, options.argument("backup"));
+    } else if (options.is(ReasonCode.VOLUME_DIVERGED_COPY_AVAILABLE)) {
+      return condition + ", " + options.causedBy(List.of()).message() + ".";
     }
     return options.is(ReasonCode.VOLUME_WITHOUT_BACKUP)
         ? "No backup covers the volume."

@@ -1,6 +1,7 @@
 package dev.skep.api.state;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.DivergedCopy;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
@@ -31,16 +32,17 @@ public final class VolumeRecovery {
 
   /**
    * Returns how to continue without the bound copy of a volume: with a failover if it has a standby
-   * copy, with a restore if a snapshot is known, and otherwise with a release. The message is a
-   * clause that starts with a verb.
+   * copy, with the newer of a diverged copy and a snapshot, and otherwise with a release. The
+   * message is a clause that starts with a verb.
    */
   public static Reason options(ClusterState state, String volume) {
     Reason fallback = withoutStandby(state, volume);
     return failover(state, volume)
-        .map(failover ->
-            failover.causedBy(
+        .or(() -> divergedCopy(state, volume))
+        .map(first ->
+            first.causedBy(
                 Stream.concat(
-                        failover.causes().stream(),
+                        first.causes().stream(),
                         Stream.of(ReasonCode.VOLUME_LAST_RESORT.of().causedBy(fallback)))
                     .toList()))
         .orElse(fallback);
@@ -91,9 +93,34 @@ public final class VolumeRecovery {
                         .toList()));
   }
 
-  private static Reason withoutStandby(ClusterState state, String volume) {
+  /**
+   * Returns the advice to use the latest diverged copy. After a failover, it is the only other copy
+   * until the first round to the new standby is complete.
+   */
+  private static Optional<Reason> divergedCopy(ClusterState state, String name) {
+    if (state.volumeByName(name).map(Volume::node).isEmpty()) {
+      return Optional.empty();
+    }
+    // The names of a volume's copies sort by time.
+    String snapshot =
+        lastBackup(state, name)
+            .map(last -> DivergedCopy.nameAt(name, last.snapshot().takenAt()))
+            .orElse("");
+    return DivergedCopies.renamed(state).reversed().stream()
+        .filter(copy -> copy.volume().equals(name) && !copy.node().isDown())
+        .filter(copy -> copy.name().compareTo(snapshot) > 0)
+        .findFirst()
+        .map(copy ->
+            ReasonCode.VOLUME_DIVERGED_COPY_AVAILABLE.of(copy.name(), copy.node().meta().name()));
+  }
+
+  private static Optional<LastBackup> lastBackup(ClusterState state, String volume) {
     boolean hasDisk = BackupTargets.locate(state, volume).stream().anyMatch(node -> !node.isDown());
-    return (hasDisk ? LastBackup.of(state, volume) : LastBackup.offNode(state, volume))
+    return hasDisk ? LastBackup.of(state, volume) : LastBackup.offNode(state, volume);
+  }
+
+  private static Reason withoutStandby(ClusterState state, String volume) {
+    return lastBackup(state, volume)
         .map(last ->
             ReasonCode.VOLUME_RESTORABLE.of(
                 volume,

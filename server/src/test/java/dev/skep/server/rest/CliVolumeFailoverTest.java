@@ -8,6 +8,7 @@ import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.api.Id;
 import dev.skep.api.model.Event;
 import dev.skep.api.model.Standby;
+import dev.skep.api.model.Task;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.DivergedCopies;
@@ -223,6 +224,30 @@ class CliVolumeFailoverTest {
     awaitRunningOn(OTHER);
     assertThat(manager.volumes(OTHER).get("data" + suffix)).isEqualTo(LATEST);
     assertThat(cli.skep("status").out()).doesNotContain("lost in a failover");
+  }
+
+  @Test
+  void divergedCopyIsTheFirstAdviceIfTheNewPrimaryLosesItsDataWithoutAStandby() throws Exception {
+    deploy(MANUAL);
+    failPrimary();
+    run("volume failover --force data");
+    String suffix = volume("data").diverged().getFirst().nameFor("");
+    restartPrimary();
+    Polling.until(() -> VOLUMES.stream().allMatch(name -> volume(name).diverged().isEmpty()));
+
+    manager.volumes(SELF).remove("data");
+
+    String inspect = "volume inspect --pretty data" + suffix;
+    assertThat(awaitStatus(inspect)).containsSubsequence(inspect, "volume release data");
+    assertThat(run(inspect)).contains("node-2");
+    run("service scale shop_db=0");
+    Polling.until(() -> state().tasks().noneMatch(Task::occupiesNode));
+    assertThat(rejected("volume release data")).contains(inspect, "--force");
+    run("service scale --detach shop_db=1");
+    cli.write(
+        "stack.yml", STACK.formatted(MANUAL).replaceAll("name: (data|wal)", "name: $1" + suffix));
+    run("apply --force -f stack.yml");
+    awaitRunningOn(OTHER);
   }
 
   @Test
