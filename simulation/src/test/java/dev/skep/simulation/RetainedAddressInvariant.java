@@ -6,6 +6,7 @@ import dev.skep.api.model.Node;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.Mutation;
 import dev.skep.api.value.Cidr;
 import dev.skep.api.value.Ipv4;
 import java.util.HashMap;
@@ -43,24 +44,32 @@ final class RetainedAddressInvariant implements Invariant {
             });
         case Change.Updated(Task before, Task after)
             when before.addresses().isEmpty() && !after.addresses().isEmpty() ->
-            commit
-                .planned()
-                .ifPresent(planned -> checkAllocation(after, planned.baseState(), commit.after()));
+            commit.planned().ifPresent(planned -> checkAllocation(after, planned, commit.after()));
         default -> {}
       }
     }
   }
 
-  private void checkAllocation(Task task, ClusterState planned, ClusterState after) {
+  private void checkAllocation(Task task, PlannedTransaction plan, ClusterState after) {
+    ClusterState planned = plan.baseState();
     expected.forEach((node, owners) -> {
       if (planned.node(node).filter(it -> it.status().isAbsent()).isPresent()
           && ingressAddresses(planned, task).anyMatch(owners::containsKey)
-          && freeAddresses(planned).anyMatch(freeAddresses(after).toList()::contains)) {
+          && freeAddresses(planned)
+              .filter(address -> !allocates(plan, address))
+              .anyMatch(freeAddresses(after).toList()::contains)) {
         throw new InvariantViolation(
             "the ingress addresses that an absent node knows are not reused",
             TraceFormatter.describe(task) + " got one of " + owners + " of node " + node);
       }
     });
+  }
+
+  /** A planned address stays free if the same commit removes its task. */
+  private static boolean allocates(PlannedTransaction plan, Ipv4 address) {
+    return plan.transaction().mutations().stream()
+        .anyMatch(
+            it -> it instanceof Mutation.AllocateTask task && task.addresses().contains(address));
   }
 
   private static Optional<Network.Status> ingress(ClusterState state) {

@@ -58,6 +58,11 @@ class SimulationTest {
   }
 
   @Test
+  void networkCountsAsFullIfItsLastAddressesGoToTasksThatTheSameCommitRemoves() {
+    assertThat(Simulation.run(1782, Trace.DEFAULT_LIMIT).problem()).isEmpty();
+  }
+
+  @Test
   void runningTaskEndsIfItsNodeLosesTheContainerAndTheVolume() {
     assertThat(Simulation.run(1229900599, Trace.DEFAULT_LIMIT).problem()).isEmpty();
   }
