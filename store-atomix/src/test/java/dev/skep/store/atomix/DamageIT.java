@@ -8,8 +8,10 @@ import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
@@ -29,6 +31,9 @@ class DamageIT {
   private static final String DEFAULT_SELECTION =
       "newest raft/store-N.log \\| bytes flipped in the middle";
   private static final String SELECTION = System.getProperty("skep.damage", DEFAULT_SELECTION);
+
+  private static final String RAFT_SNAPSHOT = "newest raft/store-N.snapshot";
+  private static final String STATE_FILE = "newest state/snapshot-N.skep";
 
   /** Number of writes that are acknowledged between two manager stops. */
   private static final int WRITES = 20;
@@ -80,7 +85,7 @@ class DamageIT {
 
   private void tryAll(String scenario, int managers, Trial trial) throws Exception {
     List<String> failures = new ArrayList<>();
-    int tried = 0;
+    Set<String> tried = new HashSet<>();
     try (DamagedCluster cluster = new DamagedCluster(directory, managers)) {
       cluster.managers().leader();
       if (!SELECTION.equals(DEFAULT_SELECTION)) {
@@ -94,12 +99,15 @@ class DamageIT {
             outcome.ifPresent(o ->
                 System.out.println(row + (o.passed ? " " : " FAILED: ") + o.description + " |"));
             outcome.filter(o -> !o.passed).ifPresent(o -> failures.add(row + " " + o.description));
-            tried += outcome.isPresent() ? 1 : 0;
+            outcome.ifPresent(_ -> tried.add(file));
           }
         }
       }
     }
-    assertThat(tried).as("number of damage cases tried").isPositive();
+    assertThat(tried).as("the damaged files").isNotEmpty();
+    if (SELECTION.equals("all")) {
+      assertThat(tried).as("the damaged files").contains(RAFT_SNAPSHOT, STATE_FILE);
+    }
     assertThat(failures).isEmpty();
   }
 
@@ -112,7 +120,8 @@ class DamageIT {
 
   private static boolean hasSnapshot(StoreDirectory files) {
     try {
-      return files.files().containsKey("newest raft/store-N.snapshot");
+      // A Raft snapshot can precede the state file, which is written in the background.
+      return files.files().keySet().containsAll(List.of(RAFT_SNAPSHOT, STATE_FILE));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
