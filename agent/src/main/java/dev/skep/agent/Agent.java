@@ -38,6 +38,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -81,6 +82,7 @@ public final class Agent implements AutoCloseable {
   private final UpdateImagePuller updateImages;
   private final ImageFetcher fetcher;
   private final TaskReconcilers reconcilers;
+  private final AtomicBoolean engineReconnected = new AtomicBoolean();
   private List<ContainerRuntime.Watch> watches = List.of();
   private volatile Consumer<AssignedTask> oomListener = _ -> {};
 
@@ -287,6 +289,8 @@ public final class Agent implements AutoCloseable {
 
     @Override
     public void onEventsLost() {
+      engineReconnected.set(true);
+      outbox.wakeSender();
       reconcilers.reinspectAll();
     }
   }
@@ -628,6 +632,11 @@ public final class Agent implements AutoCloseable {
         .describe()
         .withVolumes(volumes.inventory())
         .withDiskPressure(disks.map(it -> it.monitor().pressure()).orElse(null));
+  }
+
+  /** Returns whether the engine's event stream has reconnected since the previous call. */
+  public boolean pollEngineReconnect() {
+    return engineReconnected.getAndSet(false);
   }
 
   /** Stops the agent. Containers keep running, and the runtime is not closed. */

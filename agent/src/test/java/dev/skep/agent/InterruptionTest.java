@@ -78,6 +78,15 @@ class InterruptionTest {
   }
 
   @Test
+  void reconnectionToTheEngineIsReportedOnce() {
+    node.runtime.setDropEvents(true);
+    node.runtime.setDropEvents(false);
+
+    assertThat(node.agent.pollEngineReconnect()).isTrue();
+    assertThat(node.agent.pollEngineReconnect()).isFalse();
+  }
+
+  @Test
   void jobThatAnotherClientStopsHasNotCompleted() {
     node.runtime.stopExternally(JOB.id());
     node.runtime.stopExternally(WEB.id());

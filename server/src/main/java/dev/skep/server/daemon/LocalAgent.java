@@ -290,6 +290,11 @@ final class LocalAgent implements NodeAgent {
   }
 
   @Override
+  public boolean pollEngineRestart() {
+    return agent.pollEngineReconnect();
+  }
+
+  @Override
   public boolean needsLeases() {
     return agent.needsLeases();
   }

@@ -58,6 +58,7 @@ import java.util.Random;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AfterEach;
@@ -128,6 +129,20 @@ class SessionTlsTest {
         Eventually.present(
             "the recovery", () -> observed.node(M2).filter(node -> node.engineOutage() == null));
     assertThat(recovered.description().engineVersion()).isEqualTo("28");
+  }
+
+  @Test
+  void describesHostAfterAnEngineRestartThatNoHeartbeatReported() throws Exception {
+    connect(serve());
+    Eventually.present("a session", () -> observed.node(M2));
+
+    agent.engineVersion = "29";
+    agent.engineRestarted.set(true);
+    agent.available.run();
+
+    Eventually.present(
+        "the new version",
+        () -> observed.node(M2).filter(node -> node.description().engineVersion().equals("29")));
   }
 
   @Test
@@ -463,7 +478,9 @@ class SessionTlsTest {
     final AtomicInteger rejections = new AtomicInteger();
     final AtomicInteger acknowledged = new AtomicInteger();
     volatile Runnable available = () -> {};
+    final AtomicBoolean engineRestarted = new AtomicBoolean();
     volatile String engineError = "";
+    volatile String engineVersion = "28";
     private final List<TaskReport> pending = new ArrayList<>();
     private final List<TaskReport> sent = new ArrayList<>();
     private long number;
@@ -477,7 +494,13 @@ class SessionTlsTest {
 
     @Override
     public Node.Description describe() {
-      return Node.Description.unknown("m2").withEngineVersion(engineError.isEmpty() ? "28" : "");
+      return Node.Description.unknown("m2")
+          .withEngineVersion(engineError.isEmpty() ? engineVersion : "");
+    }
+
+    @Override
+    public boolean pollEngineRestart() {
+      return engineRestarted.getAndSet(false);
     }
 
     @Override

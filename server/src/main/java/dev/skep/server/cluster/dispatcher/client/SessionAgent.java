@@ -17,6 +17,14 @@ public interface SessionAgent {
   /** Returns the description of this host. May query the engine. */
   Node.Description describe();
 
+  /**
+   * Returns whether the engine may have restarted since the previous call. Heartbeats miss a
+   * restart that is short, or during which systemd holds the engine's socket.
+   */
+  default boolean pollEngineRestart() {
+    return false;
+  }
+
   /** Returns the digests of the network state segments that the next session can reuse. */
   List<String> networkSegments();
 

@@ -272,6 +272,8 @@ public final class SessionClient implements AutoCloseable {
     String engineError = agent.heartbeat().engineError();
     Node.Departure.@Nullable Kind departing =
         Optional.ofNullable(departure).map(DepartureAnnouncer::kind).orElse(null);
+    // The hello describes the current engine.
+    agent.pollEngineRestart();
     link.send(
         new Hello(
             node, agent.describe(), process, engineError, agent.networkSegments(), departing));
@@ -404,7 +406,8 @@ public final class SessionClient implements AutoCloseable {
         boolean due = now - nextHeartbeatNanos >= 0;
         agent.pendingRequests(due).forEach(link::send);
         Heartbeat heartbeat = agent.heartbeat().withClockSkewSeconds(clockSkew.measure());
-        if (heartbeat.engineError().isEmpty() && !lastHeartbeat.engineError().isEmpty()) {
+        boolean restarted = agent.pollEngineRestart() || !lastHeartbeat.engineError().isEmpty();
+        if (restarted && heartbeat.engineError().isEmpty()) {
           // The previous description is incomplete, or the engine may have been reconfigured.
           link.send(new SessionMessage.Describe(agent.describe()));
         }
