@@ -89,8 +89,8 @@ public final class RestartController implements Controller<SlotId, SlotView> {
       VolumeUsers.followersOf(state, volume.name()).forEach(task -> affected.add(SlotId.of(task)));
     }
     if (change.resource() instanceof ScheduledBackup || canAffectStandby(change, state)) {
-      // The wait reason of a pinned task on a node that is down names the standby copy and the
-      // latest snapshot.
+      // The wait reason of a pinned task on a node that is down names the standby copy, a diverged
+      // copy and the latest snapshot.
       state
           .nodes()
           .filter(Node::isDown)
@@ -110,13 +110,16 @@ public final class RestartController implements Controller<SlotId, SlotView> {
   private static boolean canAffectStandby(Change change, ClusterState state) {
     boolean relevant =
         switch (change) {
-          case Change.Updated(Node before, Node after) -> before.isDown() != after.isDown();
+          case Change.Updated(Node before, Node after) ->
+              before.isDown() != after.isDown()
+                  || !Objects.equals(before.description().volumes(), after.description().volumes());
           case Change.Deleted(Node _) -> true;
           case Change.Updated(Service before, Service after) ->
               !before.revision().equals(after.revision()) || after.isRemoving();
           default -> false;
         };
-    return relevant && state.standbyVolumes().findAny().isPresent();
+    // A diverged copy can outlive the standby setting.
+    return relevant && state.count(Kind.VOLUME) > 0;
   }
 
   /**
