@@ -63,6 +63,11 @@ class SimulationTest {
   }
 
   @Test
+  void revisionConvergesIfTheClockOfTheManagerThatAdmittedItIsAhead() {
+    assertThat(Simulation.run(2901, Trace.DEFAULT_LIMIT).problem()).isEmpty();
+  }
+
+  @Test
   void runningTaskEndsIfItsNodeLosesTheContainerAndTheVolume() {
     assertThat(Simulation.run(1229900599, Trace.DEFAULT_LIMIT).problem()).isEmpty();
   }
