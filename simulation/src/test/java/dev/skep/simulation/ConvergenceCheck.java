@@ -133,8 +133,8 @@ final class ConvergenceCheck {
                   host.name()
                       + " still has a container for deleted task "
                       + container.task().id()));
-      if (host.engine().hasStalledPull()) {
-        addProblem(host.name() + " is waiting for a stalled image pull");
+      if (host.isPulling()) {
+        addProblem(host.name() + " is waiting for an image pull");
       }
     }
   }

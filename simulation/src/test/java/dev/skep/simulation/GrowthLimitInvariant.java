@@ -65,15 +65,15 @@ final class GrowthLimitInvariant implements Invariant {
   }
 
   /**
-   * Returns whether a task replaces one whose volume moved or whose host shut down, which needs no
-   * restart attempt.
+   * Returns whether a task replaces one whose volume moved or whose host or engine stopped, which
+   * needs no restart attempt.
    */
   private static boolean isDisplacement(ClusterState state, Task task) {
     return state
         .tasksInSlot(task.service(), task.slotKey())
         .filter(Task::shouldRun)
         .map(other -> PlacedTask.of(other, state))
-        .anyMatch(other -> other.isDisplaced() || other.isStoppedByShutdown());
+        .anyMatch(other -> other.isDisplaced() || other.isInterrupted());
   }
 
   private static void checkHistory(ClusterState state, Task task) {

@@ -276,11 +276,10 @@ final class ServiceConvergenceCheck {
     RestartPolicy policy = spec.restart();
     Task last =
         tasks.stream().max(Comparator.comparingLong(task -> task.meta().version())).orElseThrow();
-    // A job that was cut short may have done its work, so only a retry can repeat it.
+    // One-time work that was cut short may be done, so only a retry can repeat it.
     boolean interruptedJob =
-        spec.isJob()
-            && (last.eviction() == Task.EvictionCause.NODE_LOST
-                || last.eviction() == Task.EvictionCause.DRAIN_TIMEOUT_EXCEEDED);
+        (spec.isJob() && last.eviction() == Task.EvictionCause.NODE_LOST)
+            || last.eviction() == Task.EvictionCause.DRAIN_TIMEOUT_EXCEEDED;
     if (last.slotNode() != null && !RestartRule.terminatedOnItsOwn(last) && !interruptedJob) {
       return false;
     }

@@ -416,4 +416,9 @@ final class SimAgent {
           });
     }
   }
+
+  /** Returns whether the image of an update is being pulled. */
+  boolean isPulling() {
+    return images.isPulling();
+  }
 }

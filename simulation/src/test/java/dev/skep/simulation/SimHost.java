@@ -95,6 +95,11 @@ final class SimHost {
     return agent != null;
   }
 
+  /** Returns whether the host waits for the registry, for a task or for an update. */
+  boolean isPulling() {
+    return engine().hasStalledPull() || (agentState != null && agentState.isPulling());
+  }
+
   /** Joins the cluster with the given node ID and starts the agent. */
   void join(Id nodeId) {
     node = nodeId;

@@ -42,6 +42,11 @@ final class SimImagePuller {
     report();
   }
 
+  /** Returns whether a requested pull has no result yet. */
+  boolean isPulling() {
+    return pulls.containsValue(Optional.empty());
+  }
+
   private void pull(AssignedTask template) {
     if (pulls.containsKey(template.id())) {
       boolean stalls = world.random().withProbability(world.faultSettings().pullStallRate);

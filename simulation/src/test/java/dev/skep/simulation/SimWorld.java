@@ -320,6 +320,8 @@ final class SimWorld {
       check.run();
     } catch (InvariantViolation found) {
       recordViolation(found);
+    } catch (RuntimeException e) {
+      recordViolation(new InvariantViolation("checks do not throw", e.toString(), e));
     }
   }
 

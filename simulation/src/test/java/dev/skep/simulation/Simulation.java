@@ -231,7 +231,7 @@ final class Simulation {
     return state.nodes().anyMatch(node -> node.status().heldUntil() != null)
         || hasRecoveringRevision(state)
         || state.tasks().anyMatch(task -> ServiceConvergenceCheck.waitsForOldTask(state, task))
-        || world.hosts().stream().anyMatch(host -> host.engine().hasStalledPull());
+        || world.hosts().stream().anyMatch(SimHost::isPulling);
   }
 
   /** Checks that the cluster stays converged and that no further commits occur. */

@@ -212,6 +212,13 @@ final class SlotInvariant implements Invariant {
             .isPresent();
   }
 
+  /** An update can keep an older task running, whose replacement follows a newer, failed task. */
+  private static boolean replacesLiveTask(Task task, Commit commit) {
+    return otherTasksInSlot(task, commit.before()).stream()
+        .filter(other -> other.shouldRun() && !other.state().isTerminal())
+        .anyMatch(other -> commit.after().task(other.id()).filter(Task::shouldRun).isEmpty());
+  }
+
   /** Checks that the restart delay has elapsed if the task's predecessor exited on its own. */
   private static void checkRestartDelay(Task task, Commit commit) {
     ClusterState state = commit.before();
@@ -224,6 +231,7 @@ final class SlotInvariant implements Invariant {
             .findFirst()
             .filter(other -> exitedOnItsOwn(other, task) && !other.isAbandonedMove())
             .filter(other -> !isRetriedByNewRollout(other, state))
+            .filter(_ -> !replacesLiveTask(task, commit))
             .filter(other -> wasTerminalWhenPlanned(other, commit))
             // A node that was drained at planning time can be active again at the commit.
             .filter(other ->

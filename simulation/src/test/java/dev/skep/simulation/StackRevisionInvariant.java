@@ -73,6 +73,10 @@ final class StackRevisionInvariant implements Invariant {
   /** Returns whether the rollout of a service revision is paused, or was just rolled back. */
   private static boolean hasFailed(ClusterState state, Id revision) {
     ServiceRevision applied = state.serviceRevision(revision).orElseThrow();
+    if (state.service(applied.service()).isEmpty()) {
+      // A user has removed a service that the revision does not change.
+      return false;
+    }
     Service service = state.service(applied.service()).orElseThrow();
     return service.revision().equals(revision)
         ? service.hasPausedUpdate()
