@@ -103,7 +103,14 @@ public final class DivergedCopies {
         Stream.ofNullable(node.description().volumes())
             .flatMap(inventory -> inventory.local().stream())
             .filter(name -> DivergedCopy.volumeOf(name).isPresent());
-    return Stream.concat(pending, renamed);
+    // After a service has gone back to a diverged copy, only the volume has the later writes.
+    Stream<String> replaced =
+        state
+            .volumes()
+            .filter(volume -> volume.node() != null)
+            .flatMap(volume -> DivergedCopy.volumeOf(volume.name()).stream())
+            .filter(node.description()::hasLocalVolume);
+    return Stream.of(pending, renamed, replaced).flatMap(names -> names);
   }
 
   /**

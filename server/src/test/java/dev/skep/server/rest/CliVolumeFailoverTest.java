@@ -219,11 +219,13 @@ class CliVolumeFailoverTest {
 
     cli.write(
         "stack.yml", STACK.formatted(MANUAL).replaceAll("name: (data|wal)", "name: $1" + suffix));
-    run("apply --force -f stack.yml");
+    run("apply -f stack.yml");
 
     awaitRunningOn(OTHER);
     assertThat(manager.volumes(OTHER).get("data" + suffix)).isEqualTo(LATEST);
     assertThat(cli.skep("status").out()).doesNotContain("lost in a failover");
+    assertThat(DivergedCopies.protectedNames(state(), state().node(SELF).orElseThrow()))
+        .containsAll(VOLUMES);
   }
 
   @Test
