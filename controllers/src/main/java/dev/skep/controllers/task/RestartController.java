@@ -88,7 +88,7 @@ public final class RestartController implements Controller<SlotId, SlotView> {
     if (change.resource() instanceof Volume volume) {
       VolumeUsers.followersOf(state, volume.name()).forEach(task -> affected.add(SlotId.of(task)));
     }
-    if (change.resource() instanceof ScheduledBackup || canAffectStandby(change, state)) {
+    if (change.resource() instanceof ScheduledBackup || canAffectRecovery(change, state)) {
       // The wait reason of a pinned task on a node that is down names the standby copy, a diverged
       // copy and the latest snapshot.
       state
@@ -107,7 +107,7 @@ public final class RestartController implements Controller<SlotId, SlotView> {
     return affected;
   }
 
-  private static boolean canAffectStandby(Change change, ClusterState state) {
+  private static boolean canAffectRecovery(Change change, ClusterState state) {
     boolean relevant =
         switch (change) {
           case Change.Updated(Node before, Node after) ->

@@ -240,7 +240,9 @@ class CliVolumeFailoverTest {
     manager.volumes(SELF).remove("data");
 
     String inspect = "volume inspect --pretty data" + suffix;
-    assertThat(awaitStatus(inspect)).containsSubsequence(inspect, "volume release data");
+    assertThat(awaitStatus(inspect))
+        .containsSubsequence(inspect, "volume release data")
+        .doesNotContain("volume rm --force");
     assertThat(run(inspect)).contains("node-2");
     run("service scale shop_db=0");
     Polling.until(() -> state().tasks().noneMatch(Task::occupiesNode));

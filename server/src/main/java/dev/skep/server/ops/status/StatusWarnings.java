@@ -94,8 +94,16 @@ final class StatusWarnings {
                                 copy.nameFor(volume.name())))));
   }
 
+  /** Does not advise deleting a copy while the primary is lost, because it may be the only one. */
   private static Stream<Warning> divergedCopies(ClusterState state) {
     return DivergedCopies.renamed(state).stream()
+        .filter(copy ->
+            state
+                .volumeByName(copy.volume())
+                .filter(it ->
+                    it.node() != null
+                        && Failovers.isPrimaryLost(state, Standbys.members(state, it)))
+                .isEmpty())
         .map(copy ->
             new Warning(
                 "DivergedVolumeCopy",
