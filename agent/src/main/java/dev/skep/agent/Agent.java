@@ -634,7 +634,10 @@ public final class Agent implements AutoCloseable {
         .withDiskPressure(disks.map(it -> it.monitor().pressure()).orElse(null));
   }
 
-  /** Returns whether the engine's event stream has reconnected since the previous call. */
+  /**
+   * Returns whether the engine has reconnected or reloaded its configuration since the previous
+   * call.
+   */
   public boolean pollEngineReconnect() {
     return engineReconnected.getAndSet(false);
   }

@@ -270,6 +270,9 @@ final class NetworkReconciler {
         LOG.warn("repaired an external change to this node's networks: {}", drift);
       }
     } catch (RuntimeFailure e) {
+      if (scheduler.isStopped()) {
+        return;
+      }
       failure = e.message();
       completed = false;
     } catch (ExecutionException e) {

@@ -246,6 +246,11 @@ public final class Host {
     engine.start(bed);
   }
 
+  /** Makes the engine read its configuration again, as {@code systemctl reload} does. */
+  public void reloadEngine() {
+    new Engine(this).process().orElseThrow().reload();
+  }
+
   /** Returns whether the engine responds to a ping. */
   public boolean isEngineUp() {
     return Engine.isResponding(dockerSocket());

@@ -99,6 +99,11 @@ public record HostProcess(
     process.signal("TERM");
   }
 
+  /** Sends SIGHUP, on which a daemon reads its configuration again. */
+  public void reload() {
+    process.signal("HUP");
+  }
+
   /**
    * Suspends the process with SIGSTOP. Its connections stay open, and its child processes keep
    * running.

@@ -119,8 +119,12 @@ public final class DataLossWarnings {
                   .formatted(name, standby),
               loss);
     }
+    String newer =
+        standby.isEmpty()
+            ? VolumeRecovery.divergedCopy(state, name).map(Reason::message).orElse("")
+            : standby;
     return harm(
-        unavailable(state, volume) + (standby.isEmpty() ? "" : " If it cannot, " + standby + "."),
+        unavailable(state, volume) + (newer.isEmpty() ? "" : " If it cannot, " + newer + "."),
         loss,
         writers(state, volume));
   }
@@ -135,6 +139,14 @@ public final class DataLossWarnings {
           "volume %s on node %s has the writes that a failover, release or restore has left behind."
               .formatted(name, node.meta().name()),
           "Recover them first, because they are lost when it is deleted.");
+    }
+    for (DivergedCopies.Replaced replaced : DivergedCopies.replaced(state)) {
+      if (replaced.name().equals(name) && replaced.node().id().equals(node.id())) {
+        return harm(
+            "volume %s on node %s has writes that its replacement %s lacks."
+                .formatted(name, node.meta().name(), replaced.copy()),
+            "Recover them first, because they are lost when it is deleted.");
+      }
     }
     List<String> services = VolumeLookup.pinnedServices(state, name);
     if (services.isEmpty() && Standbys.hasOnlyCopy(state, name, node.id())) {

@@ -132,6 +132,16 @@ class FailoverAdmissionTest {
   }
 
   @Test
+  void restoreNamesADivergedCopyIfThereIsNoStandby() {
+    String diverged = DivergedCopy.nameAt("data", CAPTURED);
+    apply(new Mutation.Put(data().withStandby(null)));
+    hold("c", Map.of(diverged, data().stamp()));
+    report("a", Node.State.DOWN);
+
+    assertThat(harms(restoreOn("b"))).singleElement().asString().contains(diverged);
+  }
+
+  @Test
   void needsALostPrimaryAndAReadyStandby() {
     assertThat(rejection(START)).contains("'skep volume switchover data'");
     report("a", Node.State.DISCONNECTED);

@@ -553,15 +553,24 @@ public final class DockerRuntime implements ContainerRuntime {
 
   @Override
   public Watch watch(Watcher watcher) {
-    return EngineEvents.forTasks(
-        engine,
-        settings.node(),
-        () -> {
-          version = null;
-          liveRestore = null;
-          logLimit.reset();
-        },
-        watcher);
+    Watch tasks = EngineEvents.forTasks(engine, settings.node(), this::forgetSettings, watcher);
+    Watch reloads =
+        EngineEvents.forReloads(
+            engine,
+            () -> {
+              forgetSettings();
+              watcher.onEventsLost();
+            });
+    return () -> {
+      tasks.close();
+      reloads.close();
+    };
+  }
+
+  private void forgetSettings() {
+    version = null;
+    liveRestore = null;
+    logLimit.reset();
   }
 
   @Override

@@ -110,6 +110,15 @@ final class EngineEvents implements Watch {
         });
   }
 
+  /** Subscribes to reloads of the engine's configuration, which can change its labels. */
+  static EngineEvents forReloads(DockerEngine engine, Runnable onReloaded) {
+    return new EngineEvents(
+        engine,
+        events -> events.withEventTypeFilter(EventType.DAEMON).withEventFilter("reload"),
+        () -> {},
+        (_, _) -> onReloaded.run());
+  }
+
   /** Subscribes to the creation and removal of volumes. */
   static EngineEvents forVolumes(DockerEngine engine, Runnable onChanged) {
     return new EngineEvents(

@@ -268,8 +268,9 @@ public interface ContainerRuntime extends AutoCloseable {
     void onStarted(Id task);
 
     /**
-     * Called when events may have been lost, for example during an engine outage. The receiver
-     * should inspect all containers again.
+     * Called when events may have been lost, for example during an engine outage, or when the
+     * engine has reloaded its configuration. The receiver should inspect the engine and all
+     * containers again.
      */
     void onEventsLost();
   }

@@ -58,6 +58,7 @@ class InterruptedContainersIT {
     node = engine.start(cache);
 
     pauseKeepsTheTask();
+    reloadKeepsTheTaskAndIsNoticed();
     stopRequestInterruptsTheTask();
     if (liveRestore) {
       exitDuringEngineOutageCompletesTheTask();
@@ -119,6 +120,17 @@ class InterruptedContainersIT {
     engine.docker("unpause", job.name()).orThrow();
 
     await().atMost(TIMEOUT).until(() -> node.status(job).cause() == null);
+    finish(engine.inspect(job, "{{.State.Pid}}"));
+    node.awaitState(job, "complete");
+  }
+
+  private void reloadKeepsTheTaskAndIsNoticed() {
+    AssignedTask job = startJob();
+    node.agent.pollEngineReconnect();
+
+    host.reloadEngine();
+
+    await().atMost(TIMEOUT).until(node.agent::pollEngineReconnect);
     finish(engine.inspect(job, "{{.State.Pid}}"));
     node.awaitState(job, "complete");
   }

@@ -114,7 +114,7 @@ public record Stack(
    * A revision of a stack, with everything needed to roll back to it.
    *
    * @param number the revision number, starting at 1
-   * @param appliedAt the time of the apply, according to the clock of the manager that admitted it
+   * @param appliedAt the commit time of the apply
    * @param services the service revision IDs, by service name
    * @param networks the networks that the stack owns
    * @param secrets the secrets that the stack owns

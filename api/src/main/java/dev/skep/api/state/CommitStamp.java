@@ -64,11 +64,7 @@ record CommitStamp(
       case Network network ->
           network.withStatus(existing.map(Network.class::cast).map(Network::status).orElse(null));
       case Service service -> service(service, existing.map(Service.class::cast));
-      case Stack stack when stack.isRemoving() -> stack.withRemovingSince(time);
-      case Stack stack
-          when stack.expiry() instanceof StackExpiry(Id owner, Duration ttl, Instant renewedAt)
-              && renewedAt.equals(Instant.EPOCH) ->
-          stack.withExpiry(new StackExpiry(owner, ttl, time));
+      case Stack stack -> stack(stack, existing.map(Stack.class::cast));
       case GitSource source ->
           source.withSyncs(
               source.syncs().stream()
@@ -78,6 +74,26 @@ record CommitStamp(
       case Volume volume when existing.isPresent() -> volume(volume, (Volume) existing.get());
       case Resource other -> other;
     };
+  }
+
+  /**
+   * Dates a new revision and a renewal at this commit, because the clock of the manager that
+   * admitted them can differ from the cluster's time.
+   */
+  private Stack stack(Stack requested, Optional<Stack> existing) {
+    if (requested.isRemoving()) {
+      return requested.withRemovingSince(time);
+    }
+    long known = existing.flatMap(Stack::current).map(Stack.Revision::number).orElse(0L);
+    Stack stack =
+        requested.withRevisions(
+            requested.revisions().stream()
+                .map(it -> it.number() > known ? it.withAppliedAt(time) : it)
+                .toList());
+    return stack.expiry() instanceof StackExpiry(Id owner, Duration ttl, Instant renewedAt)
+            && renewedAt.equals(Instant.EPOCH)
+        ? stack.withExpiry(new StackExpiry(owner, ttl, time))
+        : stack;
   }
 
   /**

@@ -27,6 +27,31 @@ public final class DivergedCopies {
    */
   public record Renamed(Node node, String name, String volume) {}
 
+  /**
+   * A volume that no service mounts anymore, because the services have gone back to its diverged
+   * copy. Only this volume has the writes since the failover.
+   *
+   * @param copy the name of the diverged copy
+   */
+  public record Replaced(Node node, String name, String copy) {}
+
+  /** Returns the replaced volumes that nodes still have, sorted by name. */
+  public static List<Replaced> replaced(ClusterState state) {
+    return state
+        .volumes()
+        .map(Volume::name)
+        .flatMap(copy ->
+            DivergedCopy.volumeOf(copy).stream()
+                .filter(name -> VolumeUse.isMounted(state, copy))
+                .filter(name -> !VolumeUse.isMounted(state, name))
+                .flatMap(name ->
+                    BackupTargets.locate(state, name).stream()
+                        .filter(node -> node.description().hasLocalVolume(name))
+                        .map(node -> new Replaced(node, name, copy))))
+        .sorted(Comparator.comparing(Replaced::name).thenComparing(Replaced::copy))
+        .toList();
+  }
+
   /** Returns the diverged copy that a node has under the volume's name, if it has one. */
   public static Optional<DivergedCopy> heldBy(Volume volume, Node node) {
     if (node.id().equals(volume.node()) || !node.description().hasLocalVolume(volume.name())) {

@@ -94,10 +94,10 @@ public final class VolumeRecovery {
   }
 
   /**
-   * Returns the advice to use the latest diverged copy. After a failover, it is the only other copy
-   * until the first round to the new standby is complete.
+   * Returns the advice to use the latest diverged copy, unless a snapshot is newer. After a
+   * failover, it is the only other copy until the first round to the new standby is complete.
    */
-  private static Optional<Reason> divergedCopy(ClusterState state, String name) {
+  public static Optional<Reason> divergedCopy(ClusterState state, String name) {
     if (state.volumeByName(name).map(Volume::node).isEmpty()) {
       return Optional.empty();
     }

@@ -153,6 +153,13 @@ public record VolumeUse(String name, boolean writable, Scope scope) {
     return slotOf(service, spec, name).isPresent();
   }
 
+  /** Returns whether a service that is not being removed mounts a volume. */
+  public static boolean isMounted(ClusterState state, String name) {
+    return state
+        .activeServices()
+        .anyMatch(it -> isMountedBy(it.id(), state.spec(it.id()).orElseThrow(), name));
+  }
+
   /** Returns a slot in which a spec mounts a volume, regardless of the number of replicas. */
   public static OptionalInt slotOf(Id service, ServiceSpec spec, String name) {
     return spec.task().container().mounts().stream()

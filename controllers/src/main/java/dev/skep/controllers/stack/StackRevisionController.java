@@ -65,7 +65,7 @@ public final class StackRevisionController implements Controller<Id, StackRevisi
   @Override
   public Plan plan(View view, Instant now) {
     Stack.RevisionStatus status =
-        RolloutProgress.statusOf(new ClusterHealth(view.state(), now), inClusterTime(view));
+        RolloutProgress.statusOf(new ClusterHealth(view.state(), now), view.latest());
     if (!status.equals(view.latest().status())) {
       return Plan.of(
           List.of(Precondition.unchanged(view.stack())),
@@ -75,12 +75,5 @@ public final class StackRevisionController implements Controller<Id, StackRevisi
     return RolloutProgress.isOpen(status, now)
         ? Plan.requeueAt(now.plus(progressing ? PROGRESSING_INTERVAL : SETTLED_INTERVAL))
         : Plan.empty();
-  }
-
-  /** The clock of the manager that admitted a revision can be far ahead of the cluster's time. */
-  private static Stack.Revision inClusterTime(View view) {
-    Instant committed = view.stack().meta().updatedAt();
-    Stack.Revision latest = view.latest();
-    return latest.appliedAt().isAfter(committed) ? latest.withAppliedAt(committed) : latest;
   }
 }

@@ -207,9 +207,6 @@ public final class VolumeAssignments {
   }
 
   private boolean isMounted(String name) {
-    return state
-        .activeServices()
-        .anyMatch(service ->
-            VolumeUse.isMountedBy(service.id(), state.spec(service.id()).orElseThrow(), name));
+    return VolumeUse.isMounted(state, name);
   }
 }

@@ -31,6 +31,8 @@ class StackRevisionControllerTest {
   private final ClusterFixture cluster =
       ClusterFixture.nodes("n1", "n2").service("web", 1).tasks("web", "1 running@n1");
 
+  private long revisions;
+
   StackRevisionControllerTest() {
     apply(List.of(), List.of());
   }
@@ -39,8 +41,9 @@ class StackRevisionControllerTest {
   private void apply(List<String> monitored, List<String> alreadyDegraded) {
     Stack.Revision revision =
         StackRevisionBuilder.builder()
-            .number(1)
-            .appliedAt(cluster.now())
+            .number(++revisions)
+            // The commit replaces the time of the manager that admits a revision.
+            .appliedAt(cluster.now().plus(Duration.ofDays(1)))
             .services(
                 cluster
                     .state()

@@ -8,6 +8,7 @@ import static dev.skep.api.state.SpecModifier.volume;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.model.ContainerSpec.Mount;
+import dev.skep.api.model.DivergedCopy;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.SavedSnapshot;
 import dev.skep.api.model.ServiceSpec.Mode;
@@ -19,6 +20,7 @@ import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
+import dev.skep.api.state.VolumeRecovery;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.TaskState;
 import dev.skep.api.wire.agent.AssignedVolume;
@@ -430,6 +432,28 @@ class VolumeSchedulingTest {
     assertThat(cluster.waitReason("db"))
         .startsWith("waiting for volume logs on node b, which is down")
         .doesNotContain("volume move");
+  }
+
+  @Test
+  void divergedCopyIsOfferedUntilASnapshotIsNewer() {
+    runAndStamp();
+    Node before = fixture.node("b", Node.State.DOWN).node("c");
+    String diverged = DivergedCopy.nameAt("data", fixture.now());
+    fixture.advanceTime(Duration.ofMinutes(1));
+    cluster.settle();
+
+    cluster.hasVolumes("c", diverged);
+    Change report = new Change.Updated(before, fixture.node("c"));
+    assertThat(new RestartController().affectedKeys(report, fixture.state())).hasSize(1);
+    assertThat(VolumeRecovery.options(fixture.state(), "data").message())
+        .containsSubsequence(diverged, "power off", "last resort");
+
+    SavedSnapshot saved =
+        new SavedSnapshot("data", "1a2b3c4d", Samples.id("b"), fixture.now(), false);
+    fixture.put(Samples.backup("nightly", "data").addLastSnapshot(saved));
+    assertThat(VolumeRecovery.options(fixture.state(), "data").message())
+        .contains("'skep volume restore data'")
+        .doesNotContain(diverged);
   }
 
   @Test

@@ -83,7 +83,9 @@ public final class ContainerOperations {
         .tunnels()
         .toPort(container.node(), new ContainerPort(container.id(), port))
         .exceptionally(failure -> {
-          throw new UnreachableException(container.name() + ": " + failure.getMessage());
+          throw new UnreachableException(
+              "%s on node %s: %s"
+                  .formatted(container.name(), container.hostname(), failure.getMessage()));
         });
   }
 

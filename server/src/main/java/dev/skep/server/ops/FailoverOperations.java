@@ -4,6 +4,7 @@ import dev.skep.admission.volume.FailoverAdmission;
 import dev.skep.admission.volume.VolumeLookup;
 import dev.skep.api.Id;
 import dev.skep.api.model.Failover;
+import dev.skep.api.model.Node;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Failovers;
@@ -57,7 +58,14 @@ public final class FailoverOperations {
     if (running.isEmpty()) {
       FailoverTargets.findObstacle(state, group)
           .ifPresent(cause -> {
-            throw FailoverAdmission.refusal(name, cause, "Change the service or the node first.");
+            Node standby = Failovers.standby(state, group);
+            throw FailoverAdmission.refusal(
+                name,
+                cause,
+                standby.availability() == Node.Availability.ACTIVE
+                    ? "Change the service or the node first."
+                    : "Run 'skep node update --availability active %s' first."
+                        .formatted(standby.meta().name()));
           });
     }
     Id target =

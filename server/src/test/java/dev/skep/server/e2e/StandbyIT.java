@@ -98,7 +98,19 @@ public class StandbyIT {
         .containsAll(all.stream().filter(line -> line.startsWith(first.name())).toList());
     assertThat(successiveWriters())
         .containsExactly(first.name(), second.name(), first.name(), second.name());
+
+    goBackTo(diverged, first);
+    VolumePruneIT.prune(second);
+    assertHas(second, all.stream().filter(line -> line.startsWith(second.name())).toList());
     assertRemovalLeavesNothing(diverged);
+  }
+
+  private void goBackTo(String diverged, Host host) throws IOException {
+    Path stack = shared.resolve("stack.yml");
+    Files.writeString(
+        stack, Files.readString(stack).replace("{data: {}}", "{data: {name: " + diverged + "}}"));
+    skep(cluster.host(1), "apply", "--wait", "-f", stack.toString()).orThrow();
+    acknowledgedOn(host);
   }
 
   private StandbyVolume deploy() throws IOException {
@@ -155,10 +167,10 @@ public class StandbyIT {
 
   private void assertRemovalLeavesNothing(String diverged) {
     Host manager = cluster.host(1);
-    skep(manager, "volume", "rm", "--force", diverged).orThrow();
+    skep(manager, "volume", "rm", "--force", VOLUME).orThrow();
     skep(manager, "stack", "rm", "notes").orThrow();
     cluster.await(
-        "the volume to be removed", () -> skep(manager, "volume", "rm", VOLUME).succeeded());
+        "the volume to be removed", () -> skep(manager, "volume", "rm", diverged).succeeded());
     for (Host host : cluster.bed().hosts()) {
       assertThat(containers(host, SERVICE)).isEmpty();
       cluster.await(

@@ -226,6 +226,12 @@ class CliVolumeFailoverTest {
     assertThat(cli.skep("status").out()).doesNotContain("lost in a failover");
     assertThat(DivergedCopies.protectedNames(state(), state().node(SELF).orElseThrow()))
         .containsAll(VOLUMES);
+    String removal = "volume rm --force --node node-1 data";
+    assertThat(awaitStatus(removal)).contains("its replacement data" + suffix);
+    Polling.until(() -> state().tasksOnNode(SELF).noneMatch(Task::occupiesNode));
+    assertThat(rejected("volume rm --node node-1 data")).contains("its replacement", "--force");
+    run(removal);
+    Polling.until(() -> !cli.skep("status").out().contains(removal));
   }
 
   @Test
@@ -342,7 +348,7 @@ class CliVolumeFailoverTest {
 
     run("node update --availability pause node-1");
     assertThat(rejected("volume failover --force data"))
-        .contains("cannot run on node node-1, which is paused");
+        .contains("cannot run on node node-1, which is paused", "--availability active node-1");
     run("node update --availability active node-1");
 
     manager.volumes(SELF).dropRounds("wal");

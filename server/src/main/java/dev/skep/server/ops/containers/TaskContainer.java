@@ -15,9 +15,10 @@ import org.jspecify.annotations.Nullable;
  * @param task the task ID
  * @param name the task's display name
  * @param node the ID of the node that the container is on
+ * @param hostname the name of that node
  * @param id the engine's container ID
  */
-public record TaskContainer(Id task, String name, Id node, String id) {
+public record TaskContainer(Id task, String name, Id node, String hostname, String id) {
   /**
    * Looks up the container of a task.
    *
@@ -35,7 +36,8 @@ public record TaskContainer(Id task, String name, Id node, String id) {
               "task %s has no container yet (current state: %s)"
                   .formatted(name, found.state().wireName())));
     }
-    return new TaskContainer(found.id(), name, node, container.id().toString());
+    String hostname = state.node(node).map(it -> it.meta().name()).orElseGet(node::toString);
+    return new TaskContainer(found.id(), name, node, hostname, container.id().toString());
   }
 
   /** Returns a task's display name, or its ID if its service has been deleted. */

@@ -38,6 +38,7 @@ final class StatusWarnings {
             stateSize(state),
             failovers(state),
             divergedCopies(state),
+            replacedVolumes(state),
             abandonedCopies(state),
             unmountedVolumes(state),
             backups(state),
@@ -110,6 +111,17 @@ final class StatusWarnings {
                 ("volume %1$s on node %2$s has the writes that volume %3$s lost in a failover, release or restore;"
                         + " recover them, and then delete it with 'skep volume rm --force %1$s'")
                     .formatted(copy.name(), copy.node().meta().name(), copy.volume())));
+  }
+
+  private static Stream<Warning> replacedVolumes(ClusterState state) {
+    return DivergedCopies.replaced(state).stream()
+        .filter(volume -> !volume.node().isDown())
+        .map(volume ->
+            new Warning(
+                "ReplacedVolume",
+                ("volume %1$s on node %2$s has writes that its replacement %3$s lacks; recover them,"
+                        + " and then delete it with 'skep volume rm --force --node %2$s %1$s'")
+                    .formatted(volume.name(), volume.node().meta().name(), volume.copy())));
   }
 
   /** Reports the copies that a release or restore gave up, once their nodes are available. */

@@ -18,8 +18,8 @@ public interface SessionAgent {
   Node.Description describe();
 
   /**
-   * Returns whether the engine may have restarted since the previous call. Heartbeats miss a
-   * restart that is short, or during which systemd holds the engine's socket.
+   * Returns whether the engine may have been restarted or reconfigured since the previous call.
+   * Heartbeats miss a restart that is short, or during which systemd holds the engine's socket.
    */
   default boolean pollEngineRestart() {
     return false;
