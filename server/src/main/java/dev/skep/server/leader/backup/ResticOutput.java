@@ -104,7 +104,12 @@ final class ResticOutput {
       return new SnapshotListing(
           snapshots.stream()
               .map(item -> snapshot(item, complete.contains(idOf(item))))
-              .sorted(Comparator.comparing(BackupSnapshotView::time))
+              // Volumes that are captured together have the same time, and restic lists them in any
+              // order.
+              .sorted(
+                  Comparator.comparing(BackupSnapshotView::time)
+                      .thenComparing(BackupSnapshotView::target)
+                      .thenComparing(BackupSnapshotView::id))
               .toList(),
           markers);
     } catch (RuntimeException e) {

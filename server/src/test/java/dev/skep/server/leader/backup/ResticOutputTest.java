@@ -51,6 +51,19 @@ class ResticOutputTest {
                 List.of(new SnapshotListing.Marker("dddddddd", "b", "", Set.of("bbbbbbbb")))));
   }
 
+  @Test
+  void listsSnapshotsOfOneCaptureByVolume() {
+    String listing =
+        """
+        [{"short_id":"aaaaaaaa","time":"2026-01-01T03:00:00Z","hostname":"skep-a","paths":["/volumes/wal"]},
+         {"short_id":"bbbbbbbb","time":"2026-01-01T03:00:00Z","hostname":"skep-a","paths":["/volumes/db"]}]
+        """;
+
+    assertThat(ResticOutput.listing(listing).snapshots())
+        .extracting(BackupSnapshotView::target)
+        .containsExactly("db", "wal");
+  }
+
   @ParameterizedTest
   @CsvSource({"aaaaaaaa99, 77, true", "aaaaaaaa99, 88, false", "cccccccc99, 77, false"})
   void copyOfACompleteSnapshotIsCompleteIfItHasTheSameFiles(
