@@ -72,6 +72,9 @@ public final class ApiCodec {
       case MismatchedInputException mismatch when mismatch.getTargetType() != null ->
           location + "expected " + describeType(mismatch.getTargetType());
       case DatabindException _ -> location + "invalid value";
+      // An exceeded limit has no location.
+      case JacksonException _ when failure.getLocation() == null ->
+          location + "the nesting is too deep, or a value is too long";
       default ->
           "at line %d, column %d: invalid JSON"
               .formatted(failure.getLocation().getLineNr(), failure.getLocation().getColumnNr());

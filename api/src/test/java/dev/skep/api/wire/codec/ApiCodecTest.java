@@ -7,6 +7,7 @@ import dev.skep.api.wire.rest.ApplyRequest;
 import dev.skep.api.wire.rest.ServiceView;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -32,6 +33,15 @@ class ApiCodecTest {
     assertThat(failure).isInstanceOf(IllegalArgumentException.class);
     assertThat(failure.getMessage()).startsWith(message);
     assertThat(stackTrace.toString()).doesNotContain("hunter2");
+  }
+
+  @Test
+  void rejectsDeepNestingInAnUnknownField() {
+    String json = "{\"unknown\": " + "[".repeat(600) + "]".repeat(600) + "}";
+
+    assertThat(catchThrowable(() -> ApiCodec.decode(json, ApplyRequest.class)))
+        .isInstanceOf(IllegalArgumentException.class)
+        .hasMessageContaining("the nesting is too deep");
   }
 
   @ParameterizedTest
