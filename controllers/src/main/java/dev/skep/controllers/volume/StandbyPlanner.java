@@ -371,6 +371,7 @@ public final class StandbyPlanner {
   private Optional<StandbyStep.Plan> currentPlan(Standbys.Group group) {
     Map<String, VolumeStamp> stamps = new TreeMap<>();
     Map<String, Standby.Copy> targets = new TreeMap<>();
+    Map<String, Instant> updatedAt = new TreeMap<>();
     for (Volume volume : volumes) {
       Standby.@Nullable Copy target = Standbys.of(volume).target();
       if (target == null) {
@@ -378,8 +379,9 @@ public final class StandbyPlanner {
       }
       stamps.put(volume.name(), volume.stamp());
       targets.put(volume.name(), target);
+      updatedAt.put(volume.name(), volume.meta().updatedAt());
     }
-    return Optional.of(new StandbyStep.Plan(group.primary(), stamps, targets))
+    return Optional.of(new StandbyStep.Plan(group.primary(), stamps, targets, updatedAt))
         .filter(_ -> targets.values().stream().map(Standby.Copy::node).distinct().count() == 1);
   }
 

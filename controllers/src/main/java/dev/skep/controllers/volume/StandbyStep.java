@@ -91,8 +91,14 @@ public sealed interface StandbyStep {
    *
    * @param stamps the stamps of the bound instances, by name
    * @param targets the copies, which are on one node, by the name of their volume
+   * @param updatedAt the last update of each volume, by name. It reveals a switchover that has
+   *     written to the copy and ended between two steps.
    */
-  record Plan(Id primary, Map<String, VolumeStamp> stamps, Map<String, Standby.Copy> targets) {
+  record Plan(
+      Id primary,
+      Map<String, VolumeStamp> stamps,
+      Map<String, Standby.Copy> targets,
+      Map<String, Instant> updatedAt) {
     /** Returns the ID of the node that has the copies. */
     public Id target() {
       return targets.values().iterator().next().node();

@@ -205,6 +205,31 @@ class StandbyPlannerTest {
   }
 
   @Test
+  void roundIsNotCommittedAfterASwitchoverThatThePlannerHasMissed() {
+    run();
+    fails =
+        call -> {
+          if (call instanceof StandbyStep.Send send && send.volume().equals("wal")) {
+            fails = _ -> false;
+            Volume.Move move = new Volume.Move(send.copy().node(), SWITCHOVER);
+            fixture.put(cluster.volume("data").withMove(move));
+            fixture.put(cluster.volume("data").withMove(null));
+            // Its pass keeps only the committed round.
+            rounds.put(
+                key("data", latest().copy()),
+                List.of(new StandbyProgress.Held(latest().capture(), latest().capturedAt())));
+          }
+          return false;
+        };
+
+    runAfter(EVERY);
+
+    assertThat(held("data", latest().copy()))
+        .extracting(StandbyProgress.Held::capture)
+        .contains(latest().capture());
+  }
+
+  @Test
   void roundsStartAtTheInterval() {
     assertThat(group().isStale(fixture.now())).isFalse();
     assertThat(run())
