@@ -7,6 +7,7 @@ import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.UpdatePolicy.Order;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.TaskSpec.RestartPolicy;
+import dev.skep.api.model.Volume;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.VolumeUse;
@@ -100,13 +101,30 @@ final class UpdateAvailabilityInvariant implements Invariant {
     }
     down.add(SlotId.of(task));
     int parallelism = spec.policyFor(service.update()).parallelism();
-    long count = down.stream().filter(slot -> slot.service().equals(service.id())).count();
+    long count =
+        down.stream()
+            .filter(slot -> slot.service().equals(service.id()))
+            .filter(slot -> !isStranded(slot, spec, planned))
+            .count();
     if (parallelism > 0 && count > parallelism) {
       throw new InvariantViolation(
           "an update never has more tasks down than its parallelism allows",
           "%s is one of %s stopped tasks; the parallelism is %s"
               .formatted(TraceFormatter.describe(task), count, parallelism));
     }
+  }
+
+  /**
+   * Returns whether a slot of an earlier update waits for the node of its volume, which is drained
+   * or down. No revision could run there, so the slot does not hold up this update.
+   */
+  private static boolean isStranded(SlotId slot, ServiceSpec spec, ClusterState state) {
+    return desiredTasks(slot, state)
+        .filter(task -> task.node() == null && !specOf(task, state).hasSameTaskConfig(spec))
+        .flatMap(task -> VolumeUse.of(state, task).stream())
+        .flatMap(
+            use -> state.volumeByName(use.name()).map(Volume::node).flatMap(state::node).stream())
+        .anyMatch(Node::evictsTasks);
   }
 
   /** Returns whether the spec starts replacements first and always allows a replacement. */
