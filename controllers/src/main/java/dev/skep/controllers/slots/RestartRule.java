@@ -37,11 +37,13 @@ public final class RestartRule {
 
   /**
    * Returns whether the restart policy determines if a node's slot gets another task after this
-   * one. That is not the case after a shutdown, unless it ended one-time work.
+   * one. That is not the case after a shutdown, unless it ended one-time work or an attempt that
+   * missed its start deadline.
    */
   public static boolean endsAttemptOnNode(Task task) {
     return terminatedOnItsOwn(task)
         || task.eviction() == Task.EvictionCause.DRAIN_TIMEOUT_EXCEEDED
+        || task.eviction() == Task.EvictionCause.START_DEADLINE_EXCEEDED
         || task.eviction() == Task.EvictionCause.NODE_LOST;
   }
 

@@ -187,6 +187,22 @@ class GlobalServiceControllerTest {
   }
 
   @Test
+  void missedStartDeadlineCountsAsAnAttemptBeforeTheTaskHasStopped() {
+    ClusterFixture fixture =
+        nodes("a")
+            .service("web", 0, GLOBAL_MODE, SpecModifier.restart(Condition.NONE))
+            .tasks("web", "a preparing@a");
+
+    fixture.apply(
+        new Mutation.SetDesiredState(
+            fixture.newestTask("web", "a").id(),
+            TaskState.SHUTDOWN,
+            Task.EvictionCause.START_DEADLINE_EXCEEDED));
+
+    fixture.assertSettled(GLOBAL, WEB);
+  }
+
+  @Test
   void removesTasksOfNodeThatLeftCluster() {
     ClusterFixture fixture = runningService().tasks("web", "b pending -> ready");
     fixture.apply(
