@@ -11,6 +11,7 @@ import dev.skep.api.state.ClusterState;
 import java.util.HashSet;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * Tracks the tasks that may run alongside their predecessor because the policy was {@code
@@ -49,11 +50,10 @@ final class StartFirstTracker {
             .map(Service::update)
             .filter(UpdateStatus::isRollback)
             .isPresent();
-    return taskSpec
+    return Stream.concat(taskSpec.stream(), state.spec(task.service()).stream())
         .filter(spec -> !spec.isJob())
-        .filter(spec ->
+        .anyMatch(spec ->
             spec.update().order() == Order.START_FIRST
-                || (rollsBack && spec.rollback().order() == Order.START_FIRST))
-        .isPresent();
+                || (rollsBack && spec.rollback().order() == Order.START_FIRST));
   }
 }
