@@ -164,7 +164,8 @@ final class StalledRolloutInvariant implements Invariant {
 
   private Optional<String> problem(
       ClusterState state, Service service, ServiceSpec spec, List<Task> tasks) {
-    List<Task> desired = tasks.stream().filter(Task::shouldRun).toList();
+    // An outdated canary is removed instead of updated.
+    List<Task> desired = tasks.stream().filter(task -> task.shouldRun() && !task.canary()).toList();
     boolean outdated =
         !desired.isEmpty()
             && desired.stream()

@@ -21,6 +21,9 @@ final class VolumeInstanceInvariant implements Invariant {
   /** The confirmed instances that a user has deleted. */
   private final Set<VolumeStamp> deleted = new HashSet<>();
 
+  /** The instances that have had no writer at some time since they were bound. */
+  private final Set<VolumeStamp> wereIdle = new HashSet<>();
+
   /** Checks a volume that a prune has deleted. */
   void checkPruned(ClusterState state, SimVolume pruned) {
     if (state
@@ -49,7 +52,13 @@ final class VolumeInstanceInvariant implements Invariant {
   public void checkContainers(ClusterState state, List<SimHost> hosts) {
     for (Volume volume : state.volumes().filter(it -> !it.stamped()).toList()) {
       for (SimHost host : hosts) {
-        if (host.node().equals(volume.node()) && host.engine().hasWriter(volume.name())) {
+        if (!host.node().equals(volume.node())) {
+          continue;
+        }
+        // A volume can be bound again while an earlier task is still using it.
+        if (!host.engine().hasWriter(volume.name())) {
+          wereIdle.add(volume.stamp());
+        } else if (wereIdle.contains(volume.stamp())) {
           throw new InvariantViolation(
               "no task starts before its volume's stamp is recorded",
               volume.name() + " on " + host.name());
