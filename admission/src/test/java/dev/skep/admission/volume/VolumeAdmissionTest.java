@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.skep.admission.AdmissionFixture;
 import dev.skep.admission.AdmissionFixture.Operation;
 import dev.skep.admission.decision.AdmissionWarning;
+import dev.skep.admission.decision.AdmittedRequest;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.ServiceSpec.Mode;
@@ -17,9 +18,11 @@ import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
 import dev.skep.api.state.SpecModifier;
+import dev.skep.api.state.TransactionOutcome;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.TaskState;
 import dev.skep.api.wire.rest.VolumeRestoreRequest;
+import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -325,6 +328,25 @@ class VolumeAdmissionTest {
     cluster.request((state, request) ->
         VolumeAdmission.recordRemoval(state, request, "data", Samples.node("a")));
     assertThat(cluster.state().volumes()).isEmpty();
+  }
+
+  @Test
+  void removalKeepsTheBindingOfATaskThatIsAssignedBeforeItCommits() {
+    run("db", 1, "a");
+    stop("db", "a");
+    Operation removal =
+        (state, request) ->
+            VolumeAdmission.recordRemoval(state, request, "data", Samples.node("a"));
+    AdmittedRequest admitted = cluster.evaluate(removal);
+    Instant updatedAt = data().meta().updatedAt();
+
+    run("other", 1, "a");
+
+    assertThat(cluster.commit(admitted.transaction()))
+        .isInstanceOf(TransactionOutcome.Conflicted.class);
+    cluster.request(removal);
+    assertThat(data().node()).isEqualTo(id("a"));
+    assertThat(data().meta().updatedAt()).isEqualTo(updatedAt);
   }
 
   @Test

@@ -68,8 +68,8 @@ public sealed interface Mutation {
    * assigned.
    *
    * @param volumes the names of the volumes that confine the task to the node. Volumes that are not
-   *     bound yet are bound to it. The transaction is rejected if one of them is bound to another
-   *     node or is being moved.
+   *     bound yet are bound to it, and the others get a new version. The transaction is rejected if
+   *     one of them is bound to another node or is being moved.
    */
   record AssignTask(Id task, Id node, String message, List<String> volumes) implements Mutation {
     public AssignTask {

@@ -84,6 +84,13 @@ record VolumeRules(StateDraft draft) {
                 .withProvisional(!node.description().hasLocalVolume(name)));
       } else if (!node.id().equals(volume.node())) {
         return "volume " + name + " is bound to node " + volume.hostname();
+      } else {
+        // A request that was admitted while the volume was unused must be admitted again.
+        Metadata meta = volume.meta();
+        draft.replace(
+            volume,
+            volume.withMeta(
+                meta.committed(draft.revision().value(), meta.createdAt(), meta.updatedAt())));
       }
     }
     // A hold also excludes the writers that do not follow the binding.
