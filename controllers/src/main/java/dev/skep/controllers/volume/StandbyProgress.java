@@ -304,7 +304,9 @@ public final class StandbyProgress {
 
   /** Returns the failed attempts. They do not count once the volumes or the target have changed. */
   Failures failuresOf(StandbyStep.Plan plan) {
-    return plan.equals(failures.plan()) ? failures : Failures.NONE;
+    return failures.plan() != null && plan.hasSameCopies(failures.plan())
+        ? failures
+        : Failures.NONE;
   }
 
   /** Returns whether a node has recently failed too often as the target. */

@@ -103,5 +103,12 @@ public sealed interface StandbyStep {
     public Id target() {
       return targets.values().iterator().next().node();
     }
+
+    /** Returns whether another plan copies the same instances to the same targets. */
+    boolean hasSameCopies(Plan other) {
+      return primary.equals(other.primary)
+          && stamps.equals(other.stamps)
+          && targets.equals(other.targets);
+    }
   }
 }

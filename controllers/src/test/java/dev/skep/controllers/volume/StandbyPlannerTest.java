@@ -507,6 +507,20 @@ class StandbyPlannerTest {
   }
 
   @Test
+  void failedSwitchoversDoNotDelayTheReplacementOfANodeThatKeepsFailing() {
+    run();
+    fails = call -> call instanceof StandbyStep.Send send && send.copy().hostname().equals("b");
+
+    for (int i = 0; i < StandbyPlanner.MAX_TARGET_FAILURES; i++) {
+      fixture.put(cluster.volume("data").withMove(new Volume.Move(Samples.id("b"), SWITCHOVER)));
+      fixture.put(cluster.volume("data").withMove(null));
+      runAfter(Duration.ofMinutes(1));
+    }
+
+    assertThat(latest().copy().hostname()).isEqualTo("c");
+  }
+
+  @Test
   void volumeWhoseCompanionWasRestoredElsewhereIsRestoredTooIfPossible() {
     run();
     fixture.node("a", Node.State.DOWN);
