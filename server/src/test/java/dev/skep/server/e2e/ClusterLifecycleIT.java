@@ -180,7 +180,7 @@ class ClusterLifecycleIT {
         "cd /etc/systemd/system; mkdir skepd.service.d;"
             + " printf '[Service]\\nExecStartPre=sleep 16\\n' > skepd.service.d/slow.conf");
     List<String> before = containers();
-    CompletableFuture<ExecResult> load = CompletableFuture.supplyAsync(() -> hosts.ann(LOAD));
+    CompletableFuture<ExecResult> load = hosts.startLoad(LOAD);
     try {
       assertThat(succeeds(UPGRADE))
           .contains("skep cluster finalize")

@@ -220,8 +220,7 @@ class ClusterMaintenanceIT {
   /** Checks that no request fails and no acknowledged row is lost, and returns the output. */
   private static String underLoad(String pages, Supplier<String> operation) {
     run("rm -f stop; : > responses; : > rows; : > progress");
-    CompletableFuture<ExecResult> load =
-        CompletableFuture.supplyAsync(() -> hosts.ann("pages='" + pages + "'\n" + LOAD));
+    CompletableFuture<ExecResult> load = hosts.startLoad("pages='" + pages + "'\n" + LOAD);
     String output;
     try {
       run("until [ -s responses ] && [ -s rows ]; do sleep 0.1; done");

@@ -108,8 +108,7 @@ class NodeRebootIT {
             .mapToObj(String::valueOf)
             .collect(Collectors.joining(" "));
     run("rm -f stop; : > responses; : > failures");
-    CompletableFuture<ExecResult> load =
-        CompletableFuture.supplyAsync(() -> hosts.ann(LOAD.formatted(others)));
+    CompletableFuture<ExecResult> load = hosts.startLoad(LOAD.formatted(others));
     try {
       run("until [ -s responses ] || [ -s failures ]; do sleep 0.1; done");
       disruption.run();

@@ -188,7 +188,16 @@ final class SshTestBed implements AutoCloseable {
 
   /** Runs a script as ann on the laptop. Its standard error is part of the standard output. */
   ExecResult ann(String script) {
-    return exec(bed.hosts().getLast(), "ann", "exec 2>&1\n" + script);
+    return ann(script, TIMEOUT);
+  }
+
+  private ExecResult ann(String script, Duration timeout) {
+    return exec(bed.hosts().getLast(), "ann", "exec 2>&1\n" + script, timeout);
+  }
+
+  /** Starts a script as ann on the laptop that can keep running during several commands. */
+  CompletableFuture<ExecResult> startLoad(String script) {
+    return CompletableFuture.supplyAsync(() -> ann(script, TIMEOUT.multipliedBy(4)));
   }
 
   /** Runs a script that must succeed as root on a host, and returns its output. */
@@ -197,6 +206,10 @@ final class SshTestBed implements AutoCloseable {
   }
 
   private static ExecResult exec(Host host, String user, String script) {
+    return exec(host, user, script, TIMEOUT);
+  }
+
+  private static ExecResult exec(Host host, String user, String script, Duration timeout) {
     String enter =
         "exec nsenter --target \"$(cat \"$0\")\" --all setpriv --reuid $1 --regid $1"
             + " --init-groups --reset-env bash -ec \"cd; $2\"";
@@ -208,7 +221,7 @@ final class SshTestBed implements AutoCloseable {
             host.directory().resolve(CONTAINER).resolve("init").toString(),
             user,
             script),
-        TIMEOUT);
+        timeout);
   }
 
   /** Runs a script on this machine. {@code $0} is the directory that the hosts see as /test. */
