@@ -48,7 +48,7 @@ final class VolumeWarnings {
     if (spec.task().isolation().lease() != null) {
       warnings.add(
           ("service %s is a singleton, so it stops when the managers lose their quorum, even if its own"
-                  + " node is healthy; run three managers to tolerate the loss of one")
+                  + " node is healthy; with fewer than three managers, the loss of one is enough")
               .formatted(spec.name()));
     }
     for (ContainerSpec.Mount mount : spec.task().container().mounts()) {

@@ -143,8 +143,8 @@ public final class DataLossWarnings {
     for (DivergedCopies.Replaced replaced : DivergedCopies.replaced(state)) {
       if (replaced.name().equals(name) && replaced.node().id().equals(node.id())) {
         return harm(
-            "volume %s on node %s has writes that its replacement %s lacks."
-                .formatted(name, node.meta().name(), replaced.copy()),
+            "volume %s on node %s has writes that volume %s lacks."
+                .formatted(name, node.meta().name(), replaced.other()),
             "Recover them first, because they are lost when it is deleted.");
       }
     }

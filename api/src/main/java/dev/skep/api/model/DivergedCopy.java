@@ -51,4 +51,12 @@ public record DivergedCopy(
     Matcher matcher = NAME.matcher(name);
     return matcher.matches() ? Optional.of(matcher.group(1)) : Optional.empty();
   }
+
+  /**
+   * Returns a name without the suffixes of diverged copies. It can have several, because a service
+   * can go back to a diverged copy, which then fails over.
+   */
+  public static String originOf(String name) {
+    return volumeOf(name).map(DivergedCopy::originOf).orElse(name);
+  }
 }

@@ -3,6 +3,7 @@ package dev.skep.api.state;
 import dev.skep.api.Id;
 import dev.skep.api.model.BackupSpec;
 import dev.skep.api.model.ContainerSpec.Mount;
+import dev.skep.api.model.DivergedCopy;
 import dev.skep.api.model.SavedSnapshot;
 import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.Service;
@@ -143,7 +144,8 @@ public final class BackupCoverage {
   private List<String> check(Map<Id, ServiceSpec> services) {
     Set<String> owners = new HashSet<>();
     services.forEach((id, service) -> {
-      if (namesOf(id, service).anyMatch(spec::covers)) {
+      if (namesOf(id, service)
+          .anyMatch(name -> spec.covers(name) || spec.covers(DivergedCopy.originOf(name)))) {
         owners.add(ownerOf(service));
       }
     });

@@ -8,9 +8,13 @@ import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeStamp;
 import java.time.Instant;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /**
@@ -28,28 +32,53 @@ public final class DivergedCopies {
   public record Renamed(Node node, String name, String volume) {}
 
   /**
-   * A volume that no service mounts anymore, because the services have gone back to its diverged
-   * copy. Only this volume has the writes since the failover.
+   * A volume that no service mounts, and that has writes of its own, because a service has changed
+   * between a volume and its diverged copy in either direction.
    *
-   * @param copy the name of the diverged copy
+   * @param other a volume of the same origin that lacks those writes, preferably a mounted one
    */
-  public record Replaced(Node node, String name, String copy) {}
+  public record Replaced(Node node, String name, String other) {}
 
   /** Returns the replaced volumes that nodes still have, sorted by name. */
   public static List<Replaced> replaced(ClusterState state) {
+    Map<String, Set<String>> byOrigin = new HashMap<>();
+    boundCopies(state)
+        .forEach(copy ->
+            byOrigin
+                .computeIfAbsent(DivergedCopy.originOf(copy), it -> new TreeSet<>(Set.of(it)))
+                .add(copy));
+    return byOrigin.values().stream()
+        .flatMap(names -> names.stream().flatMap(name -> replaced(state, name, names)))
+        .sorted(Comparator.comparing(Replaced::name))
+        .toList();
+  }
+
+  private static Stream<Replaced> replaced(ClusterState state, String name, Set<String> related) {
+    if (VolumeUse.isMounted(state, name)) {
+      return Stream.empty();
+    }
+    return Stream.concat(
+            related.stream().filter(it -> VolumeUse.isMounted(state, it)),
+            related.stream().filter(it -> !it.equals(name) && !holders(state, it).isEmpty()))
+        .findFirst()
+        .stream()
+        .flatMap(
+            other -> holders(state, name).stream().map(node -> new Replaced(node, name, other)));
+  }
+
+  private static List<Node> holders(ClusterState state, String name) {
+    return BackupTargets.locate(state, name).stream()
+        .filter(node -> node.description().hasLocalVolume(name))
+        .toList();
+  }
+
+  /** Returns the names of the diverged copies that a service has gone back to. */
+  private static Stream<String> boundCopies(ClusterState state) {
     return state
         .volumes()
+        .filter(volume -> volume.node() != null)
         .map(Volume::name)
-        .flatMap(copy ->
-            DivergedCopy.volumeOf(copy).stream()
-                .filter(name -> VolumeUse.isMounted(state, copy))
-                .filter(name -> !VolumeUse.isMounted(state, name))
-                .flatMap(name ->
-                    BackupTargets.locate(state, name).stream()
-                        .filter(node -> node.description().hasLocalVolume(name))
-                        .map(node -> new Replaced(node, name, copy))))
-        .sorted(Comparator.comparing(Replaced::name).thenComparing(Replaced::copy))
-        .toList();
+        .filter(name -> DivergedCopy.volumeOf(name).isPresent());
   }
 
   /** Returns the diverged copy that a node has under the volume's name, if it has one. */
@@ -98,7 +127,10 @@ public final class DivergedCopies {
             && state.volumeByName(name).map(Volume::node).isEmpty());
   }
 
-  /** Returns the renamed copies that are not bound, sorted by name. */
+  /**
+   * Returns the renamed copies that are not bound, sorted by name. A copy that has failed over
+   * itself is omitted until it is renamed again, because its name refers to the volume in use.
+   */
   public static List<Renamed> renamed(ClusterState state) {
     return state.nodesById().stream()
         .flatMap(node ->
@@ -106,7 +138,8 @@ public final class DivergedCopies {
                 .flatMap(inventory -> inventory.local().stream())
                 .flatMap(name ->
                     DivergedCopy.volumeOf(name).map(it -> new Renamed(node, name, it)).stream()))
-        .filter(copy -> isOn(state, copy.node(), copy.name()))
+        .filter(copy -> state.volumeByName(copy.name()).map(Volume::node).isEmpty())
+        .filter(copy -> !awaitsRename(state, copy.node(), copy.name()))
         .sorted(Comparator.comparing(Renamed::name))
         .toList();
   }
@@ -130,11 +163,7 @@ public final class DivergedCopies {
             .filter(name -> DivergedCopy.volumeOf(name).isPresent());
     // After a service has gone back to a diverged copy, only the volume has the later writes.
     Stream<String> replaced =
-        state
-            .volumes()
-            .filter(volume -> volume.node() != null)
-            .flatMap(volume -> DivergedCopy.volumeOf(volume.name()).stream())
-            .filter(node.description()::hasLocalVolume);
+        boundCopies(state).map(DivergedCopy::originOf).filter(node.description()::hasLocalVolume);
     return Stream.of(pending, renamed, replaced).flatMap(names -> names);
   }
 

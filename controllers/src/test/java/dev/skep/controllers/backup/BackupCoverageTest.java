@@ -2,6 +2,7 @@ package dev.skep.controllers.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.skep.api.model.DivergedCopy;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.BackupCoverage;
 import dev.skep.api.state.Mutation;
@@ -38,6 +39,17 @@ class BackupCoverageTest {
         .startsWith("volume data-old is not saved: no service has bound it");
     fixture.put(Samples.backup("other", "data-old"));
     assertThat(warnings()).isEmpty();
+  }
+
+  @Test
+  void namesTheDivergedCopyThatAServiceHasGoneBackTo() {
+    String copy = DivergedCopy.nameAt("data", fixture.now());
+    fixture.service("db", 1, SpecModifier.volume(copy));
+
+    assertThat(warnings())
+        .singleElement()
+        .asString()
+        .startsWith("volume " + copy + " is not saved: no backup lists it");
   }
 
   @Test

@@ -96,9 +96,15 @@ class CliVolumeFailoverTest {
     cli.write("stack.yml", STACK.formatted(extension));
     run("apply -f stack.yml");
     awaitRunningOn(OTHER);
+    commitRound("");
+  }
+
+  /** Gives the volumes whose names have a suffix their standby copies on node-1. */
+  private void commitRound(String suffix) throws IOException, RuntimeFailure {
+    List<String> names = VOLUMES.stream().map(name -> name + suffix).toList();
     Instant capturedAt = state().time();
     time = Failovers.seconds(capturedAt).toString();
-    for (String name : VOLUMES) {
+    for (String name : names) {
       Standby.Copy copy = Standbys.newCopy(volume(name), SELF, "node-1", Id.derive(ROUND, name));
       manager
           .volumes(SELF)
@@ -109,7 +115,7 @@ class CliVolumeFailoverTest {
           new Mutation.Put(
               volume(name).withStandby(Standby.NONE.withTarget(copy).withLatest(round))));
     }
-    Polling.until(() -> VOLUMES.stream().allMatch(name -> volume(name).hasStandbyRounds()));
+    Polling.until(() -> names.stream().allMatch(name -> volume(name).hasStandbyRounds()));
   }
 
   private boolean isRunningOn(Id node) {
@@ -197,9 +203,10 @@ class CliVolumeFailoverTest {
     assertThat(
             state().events().filter(it -> it.reason().equals("VolumeDiverged")).map(Event::message))
         .anyMatch(message -> message.contains(diverged));
-    assertThat(awaitStatus(diverged)).contains("'skep volume rm --force " + diverged + "'");
+    assertThat(awaitStatus(diverged))
+        .contains("'skep volume rm --force --node node-2 " + diverged + "'");
     assertThat(rejected("volume rm " + diverged)).contains("lost", "--force");
-    run("volume rm --force " + diverged);
+    run("volume rm --force --node node-2 " + diverged);
     assertThat(manager.volumes(OTHER).inspect(diverged)).isEmpty();
   }
 
@@ -229,9 +236,59 @@ class CliVolumeFailoverTest {
     String removal = "volume rm --force --node node-1 data";
     assertThat(awaitStatus(removal)).contains("its replacement data" + suffix);
     Polling.until(() -> state().tasksOnNode(SELF).noneMatch(Task::occupiesNode));
-    assertThat(rejected("volume rm --node node-1 data")).contains("its replacement", "--force");
+    assertThat(rejected("volume rm --node node-1 data")).contains("lacks", "--force");
     run(removal);
     Polling.until(() -> !cli.skep("status").out().contains(removal));
+  }
+
+  /** Fails over, goes back to the diverged copies on node-2, and returns their suffix. */
+  private String goBack() throws Exception {
+    deploy(MANUAL);
+    failPrimary();
+    run("volume failover --force data");
+    String suffix = volume("data").diverged().getFirst().nameFor("");
+    restartPrimary();
+    Polling.until(() -> VOLUMES.stream().allMatch(name -> volume(name).diverged().isEmpty()));
+    cli.write(
+        "stack.yml", STACK.formatted(MANUAL).replaceAll("name: (data|wal)", "name: $1" + suffix));
+    run("apply -f stack.yml");
+    awaitRunningOn(OTHER);
+    return suffix;
+  }
+
+  @Test
+  void statusDoesNotAdviseDeletingADivergedCopyInUseThatHasFailedOver() throws Exception {
+    String suffix = goBack();
+    commitRound(suffix);
+    failPrimary();
+
+    run("volume failover --force data" + suffix);
+
+    awaitRunningOn(SELF);
+    assertThat(cli.skep("status", "-o", "json").out())
+        .contains("VolumeFailedOver")
+        .doesNotContainPattern("volume rm [^']*" + suffix + "'");
+  }
+
+  @Test
+  void volumeAndItsDivergedCopyStayProtectedAfterARollbackAndWithoutTheirStack() throws Exception {
+    String copy = "data" + goBack();
+
+    run("stack rollback shop");
+
+    awaitRunningOn(SELF);
+    Polling.until(() -> state().tasksOnNode(OTHER).noneMatch(Task::occupiesNode));
+    awaitStatus("'skep volume rm --force --node node-2 " + copy + "'");
+    assertThat(rejected("volume rm " + copy)).contains("volume data lacks", "--force");
+
+    run("stack rm shop");
+
+    Polling.until(() -> state().tasks().noneMatch(Task::occupiesNode));
+    assertThat(cli.skep("status").out()).doesNotContain("volume rm");
+    assertThat(rejected("volume rm " + copy)).contains("--force");
+    assertThat(rejected("volume rm data")).contains("volume " + copy + " lacks", "--force");
+    run("volume rm --force data");
+    run("volume rm " + copy);
   }
 
   @Test

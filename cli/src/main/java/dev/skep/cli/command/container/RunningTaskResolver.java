@@ -40,10 +40,12 @@ final class RunningTaskResolver {
       throw noRunningTask(reference, parts[0], candidates);
     }
     TaskView selected = running.getFirst();
-    if (running.size() > 1) {
+    // A replaced task on a node that is down still appears to run.
+    long choices = running.stream().filter(task -> task.desired().equals(RUNNING)).count();
+    if (choices > 1) {
       notices.println(
           "%s has %d running tasks; using %s on %s"
-              .formatted(reference, running.size(), selected.name(), selected.node()));
+              .formatted(reference, choices, selected.name(), selected.node()));
       notices.flush();
     }
     return selected;

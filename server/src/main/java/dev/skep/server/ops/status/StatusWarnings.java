@@ -12,6 +12,7 @@ import dev.skep.api.state.DivergedCopies;
 import dev.skep.api.state.Failovers;
 import dev.skep.api.state.Standbys;
 import dev.skep.api.state.UnmountedVolumes;
+import dev.skep.api.state.VolumeUse;
 import dev.skep.api.state.index.Usage.Measure;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.Quantities;
@@ -37,9 +38,6 @@ final class StatusWarnings {
     return Stream.of(
             stateSize(state),
             failovers(state),
-            divergedCopies(state),
-            replacedVolumes(state),
-            abandonedCopies(state),
             unmountedVolumes(state),
             backups(state),
             dnsCertificates(state),
@@ -47,7 +45,11 @@ final class StatusWarnings {
             unsuitableStandbyNodes(health.state()),
             unfencedWriters(state),
             checks.warnings().stream(),
-            ChecklistWarnings.of(state))
+            ChecklistWarnings.of(state),
+            // These copies are protected, so they must not hide the data that is at risk.
+            divergedCopies(state),
+            replacedVolumes(state),
+            abandonedCopies(state))
         .flatMap(warnings -> warnings)
         .limit(StatusView.MAX_PROBLEMS)
         .toList();
@@ -98,30 +100,34 @@ final class StatusWarnings {
   /** Does not advise deleting a copy while the primary is lost, because it may be the only one. */
   private static Stream<Warning> divergedCopies(ClusterState state) {
     return DivergedCopies.renamed(state).stream()
-        .filter(copy ->
-            state
-                .volumeByName(copy.volume())
-                .filter(it ->
-                    it.node() != null
-                        && Failovers.isPrimaryLost(state, Standbys.members(state, it)))
-                .isEmpty())
+        .filter(copy -> !isPrimaryLost(state, copy.volume()))
         .map(copy ->
             new Warning(
                 "DivergedVolumeCopy",
                 ("volume %1$s on node %2$s has the writes that volume %3$s lost in a failover, release or restore;"
-                        + " recover them, and then delete it with 'skep volume rm --force %1$s'")
+                        + " recover them, and then delete it with 'skep volume rm --force --node %2$s %1$s'")
                     .formatted(copy.name(), copy.node().meta().name(), copy.volume())));
   }
 
+  /** Advises a deletion only while a service shows which of the volumes is the current one. */
   private static Stream<Warning> replacedVolumes(ClusterState state) {
     return DivergedCopies.replaced(state).stream()
-        .filter(volume -> !volume.node().isDown())
+        .filter(volume -> !volume.node().isDown() && VolumeUse.isMounted(state, volume.other()))
+        .filter(volume -> !isPrimaryLost(state, volume.other()))
         .map(volume ->
             new Warning(
                 "ReplacedVolume",
                 ("volume %1$s on node %2$s has writes that its replacement %3$s lacks; recover them,"
                         + " and then delete it with 'skep volume rm --force --node %2$s %1$s'")
-                    .formatted(volume.name(), volume.node().meta().name(), volume.copy())));
+                    .formatted(volume.name(), volume.node().meta().name(), volume.other())));
+  }
+
+  private static boolean isPrimaryLost(ClusterState state, String name) {
+    return state
+        .volumeByName(name)
+        .filter(it -> it.node() != null)
+        .filter(it -> Failovers.isPrimaryLost(state, Standbys.members(state, it)))
+        .isPresent();
   }
 
   /** Reports the copies that a release or restore gave up, once their nodes are available. */
