@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.MethodOrderer.OrderAnnotation;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -362,6 +363,7 @@ class ThreeHostsIT {
    */
   @Test
   @Order(13)
+  @Tag("soak")
   void privateImageStartsOnAllNodesEvenAfterAllManagersRestart() throws IOException {
     Host host = cluster().host(1);
     Images images = cluster().bed().images();
@@ -407,6 +409,7 @@ class ThreeHostsIT {
 
   @Test
   @Order(14)
+  @Tag("soak")
   void dashboardShowsClusterAndSurvivesManagerFailure() throws Exception {
     Host follower = cluster().otherThan(cluster().leader(cluster().host(1)));
     try (DashboardScenario scenario = new DashboardScenario(cluster(), follower, files)) {
