@@ -280,7 +280,10 @@ final class ServiceConvergenceCheck {
     boolean interruptedJob =
         (spec.isJob() && last.eviction() == Task.EvictionCause.NODE_LOST)
             || last.eviction() == Task.EvictionCause.DRAIN_TIMEOUT_EXCEEDED;
-    if (last.slotNode() != null && !RestartRule.terminatedOnItsOwn(last) && !interruptedJob) {
+    boolean failed =
+        RestartRule.terminatedOnItsOwn(last)
+            || last.eviction() == Task.EvictionCause.START_DEADLINE_EXCEEDED;
+    if (last.slotNode() != null && !failed && !interruptedJob) {
       return false;
     }
     return switch (policy.condition()) {

@@ -77,6 +77,11 @@ class SimulationTest {
     assertThat(Simulation.run(1229900600, Trace.DEFAULT_LIMIT).problem()).isEmpty();
   }
 
+  @Test
+  void serviceThatIsCreatedAgainWaitsForItsDependenciesOnEveryNode() {
+    assertThat(Simulation.run(6061, Trace.DEFAULT_LIMIT).problem()).isEmpty();
+  }
+
   private static void printSummary(Campaign campaign) {
     Campaign.Totals totals = campaign.totals();
     System.out.printf(

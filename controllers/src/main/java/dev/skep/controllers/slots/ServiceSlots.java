@@ -128,7 +128,7 @@ public record ServiceSlots(
    */
   private static Optional<ServiceRevision> heldRevision(
       ClusterState state, Service service, ServiceSpec spec) {
-    StackHistory history = StackHistory.of(state, spec);
+    StackHistory history = StackHistory.of(state, spec).limitedTo(service);
     return state
         .revisionsOf(service.id())
         .filter(revision -> !spec.isJob() && !revision.spec().hasSameTaskConfig(spec))

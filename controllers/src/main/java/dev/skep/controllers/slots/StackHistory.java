@@ -39,6 +39,19 @@ record StackHistory(ClusterState state, List<Stack.Revision> revisions) {
             .noneMatch(applied -> contains(applied, dependent) && contains(applied, restored));
   }
 
+  /** Omits the revisions without a service, such as those of a predecessor with its name. */
+  StackHistory limitedTo(Service service) {
+    return new StackHistory(
+        state,
+        revisions.stream()
+            .filter(applied ->
+                Optional.ofNullable(applied.services().get(service.meta().name()))
+                    .flatMap(state::serviceRevision)
+                    .filter(revision -> revision.service().equals(service.id()))
+                    .isPresent())
+            .toList());
+  }
+
   /** Returns whether the stack has converged with the task template of a spec. */
   boolean hasConvergedWith(ServiceSpec spec) {
     return revisions.stream()
