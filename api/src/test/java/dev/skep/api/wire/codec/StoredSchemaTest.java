@@ -33,6 +33,9 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Compares the stored fields, enum constants, and subtypes of each feature level with a listing.
  */
 class StoredSchemaTest {
+  /** The highest level that a release supports. Its golden files must never change. */
+  private static final int RELEASED_LEVEL = 1;
+
   static IntStream levels() {
     return IntStream.rangeClosed(FeatureLevel.INITIAL, FeatureLevel.supported());
   }
@@ -44,6 +47,11 @@ class StoredSchemaTest {
     Set<String> added = Schema.at(level);
     added.removeAll(Schema.at(level - 1));
     if (level == FeatureLevel.supported() && Boolean.getBoolean("skep.golden.write")) {
+      assertThat(level)
+          .withFailMessage(
+              "feature level %s has been released; see 'Add a stored field' in CONTRIBUTING.md",
+              level)
+          .isGreaterThan(RELEASED_LEVEL);
       Files.write(file, added);
     }
     List<String> frozen = Files.readAllLines(file);
