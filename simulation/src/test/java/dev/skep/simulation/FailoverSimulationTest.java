@@ -38,7 +38,7 @@ class FailoverSimulationTest implements FeatureSimulation {
   @Test
   void failoverLosesNothingButTheAnnouncedWrites() {
     checkSeeds(
-        43,
+        47,
         2,
         "automatic",
         "forced",

@@ -28,7 +28,7 @@ class StandbySimulationTest implements FeatureSimulation {
 
   @Test
   void committedRoundsAreCompleteAndAreKeptDespiteFaults() {
-    checkSeeds(1, 1, "round committed", "unchanged capture", "only copy is kept");
+    checkSeeds(2, 1, "round committed", "unchanged capture", "only copy is kept");
   }
 
   @Override
