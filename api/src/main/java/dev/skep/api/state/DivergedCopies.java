@@ -32,8 +32,8 @@ public final class DivergedCopies {
   public record Renamed(Node node, String name, String volume) {}
 
   /**
-   * A volume that no service mounts, and that has writes of its own, because a service has changed
-   * between a volume and its diverged copy in either direction.
+   * A volume that no service mounts, and that has the only copy of some writes, because a service
+   * has changed between a volume and its diverged copy in either direction.
    *
    * @param other a volume of the same origin that lacks those writes, preferably a mounted one
    */

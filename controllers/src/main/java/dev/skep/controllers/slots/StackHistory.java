@@ -39,7 +39,7 @@ record StackHistory(ClusterState state, List<Stack.Revision> revisions) {
             .noneMatch(applied -> contains(applied, dependent) && contains(applied, restored));
   }
 
-  /** Omits the revisions without a service, such as those of a predecessor with its name. */
+  /** Returns the revisions that include a service, and not an earlier one with the same name. */
   StackHistory limitedTo(Service service) {
     return new StackHistory(
         state,
