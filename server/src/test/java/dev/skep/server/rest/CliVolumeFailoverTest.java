@@ -241,14 +241,20 @@ class CliVolumeFailoverTest {
     Polling.until(() -> !cli.skep("status").out().contains(removal));
   }
 
-  /** Fails over, goes back to the diverged copies on node-2, and returns their suffix. */
-  private String goBack() throws Exception {
+  /** Fails over, waits until node-2 has renamed its copies, and returns their suffix. */
+  private String diverge() throws Exception {
     deploy(MANUAL);
     failPrimary();
     run("volume failover --force data");
     String suffix = volume("data").diverged().getFirst().nameFor("");
     restartPrimary();
     Polling.until(() -> VOLUMES.stream().allMatch(name -> volume(name).diverged().isEmpty()));
+    return suffix;
+  }
+
+  /** Fails over, goes back to the diverged copies on node-2, and returns their suffix. */
+  private String goBack() throws Exception {
+    String suffix = diverge();
     cli.write(
         "stack.yml", STACK.formatted(MANUAL).replaceAll("name: (data|wal)", "name: $1" + suffix));
     run("apply -f stack.yml");
@@ -293,12 +299,7 @@ class CliVolumeFailoverTest {
 
   @Test
   void divergedCopyIsTheFirstAdviceIfTheNewPrimaryLosesItsDataWithoutAStandby() throws Exception {
-    deploy(MANUAL);
-    failPrimary();
-    run("volume failover --force data");
-    String suffix = volume("data").diverged().getFirst().nameFor("");
-    restartPrimary();
-    Polling.until(() -> VOLUMES.stream().allMatch(name -> volume(name).diverged().isEmpty()));
+    String suffix = diverge();
 
     manager.volumes(SELF).remove("data");
 
