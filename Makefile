@@ -18,7 +18,7 @@ DIST ?=
 MVN ?= mvn
 MVN_FLAGS ?= --batch-mode
 
-DEMO = "$$JAVA_HOME/bin/java" -cp testbed/target/classes dev.skep.testbed.demo.Demo
+DEMO = "$$JAVA_HOME/bin/java" -cp testing/testbed/target/classes dev.skep.testbed.demo.Demo
 CHAOS = "$$JAVA_HOME/bin/java" -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xmx1g --enable-native-access=ALL-UNNAMED \
   --sun-misc-unsafe-memory-access=allow \
   -cp "server/target/test-classes:server/target/classes:$$(cat server/target/test.classpath)" \
@@ -65,8 +65,8 @@ lint: lint-javascript ## Check the formatting, and run Error Prone, NullAway, an
 lint-javascript: ## Run ESLint on the dashboard and its tests
 	@.mvn/ensure-tools $(firstword $(MVN)) && mkdir -p server/target/eslint && cp server/src/test/npm/* server/target/eslint
 	@cd server/target/eslint && npm ci --ignore-scripts --prefer-offline --no-audit --no-fund --loglevel=error > /dev/null
-	@cd server && target/eslint/node_modules/.bin/eslint --config target/eslint/eslint.config.mjs --max-warnings 0 \
-	  src/main/resources src/test/javascript src/dist
+	@server/target/eslint/node_modules/.bin/eslint --config server/target/eslint/eslint.config.mjs --max-warnings 0 \
+	  server/src/main/resources server/src/test/javascript packaging
 
 e2e: require-root ## Run the integration tests with real hosts, Docker Engines, and disks, and one chaos round (needs root)
 	@$(INTEGRATION_TESTS) $(TEST_TIMEOUT) -T 2 '-Dskep.dist.output=$(abspath target/dist)'
@@ -95,7 +95,7 @@ test-corpus: ## Compare skep with Docker on third-party stack files (CORPUS=dire
 
 test-arm64: require-root ## Build arm64 packages in target/arm64 on another architecture, and test them under emulation
 	@$(MAVEN) -q -T 1C -DskipTests package dependency:build-classpath -Dmdep.outputFile=target/test.classpath
-	@$(MAVEN) -q cyclonedx:makeAggregateBom && server/src/test/package/arm64
+	@$(MAVEN) -q cyclonedx:makeAggregateBom && testing/package/arm64
 
 coverage: ## Run `make test` with JaCoCo, print each module's coverage, and write reports to */target/site/jacoco
 	@rm -f target/jacoco.exec */target/site/jacoco/jacoco.csv
@@ -110,12 +110,12 @@ lint-workflows: ## Check the GitHub workflows (needs actionlint)
 	actionlint .github/workflows/*.yml examples/*/.github/workflows/*.yml
 
 simulate: ## Run the simulations (SEEDS=200 FROM=0; TEST=NAME selects one; SEEDS=1 prints traces)
-	@$(UNIT_TESTS) -q --fail-at-end -pl store-atomix,simulation -am '-Dtest=$(or $(TEST),*SimulationTest)' \
+	@$(UNIT_TESTS) -q --fail-at-end -pl store-atomix,testing/simulation -am '-Dtest=$(or $(TEST),*SimulationTest)' \
 	  -Dskep.sim.feature.seeds=$(FEATURE_SEEDS) \
 	  $(if $(shell [ $(SEEDS) -lt 500 ] || echo long),$(LONG_SIMULATION)) -Dskep.sim.seeds=$(SEEDS) -Dskep.sim.from=$(FROM)
 
 mutations: ## Check that the simulation detects each injected bug (BUGS=a,b selects bugs; RECORD=1 saves the seeds)
-	@$(UNIT_TESTS) $(WITH_SOAK) -q -pl simulation -am -Dtest=PlantedBugsTest -Dskep.mutations.bugs=$(BUGS) -Dskep.mutations.record=$(RECORD)
+	@$(UNIT_TESTS) $(WITH_SOAK) -q -pl testing/simulation -am -Dtest=PlantedBugsTest -Dskep.mutations.bugs=$(BUGS) -Dskep.mutations.record=$(RECORD)
 
 soak: require-root ## Run the mutation tests and the following parts, each but soak-endurance sized for at most an hour on two idle cores
 	@$(MAKE) --keep-going --jobs=1 $(SOAK_PARTS)
@@ -175,7 +175,7 @@ soak-ipvs: require-root ## Run all data plane tests in a virtual machine with IP
 	@$(INTEGRATION_TESTS) -pl net-overlay -am -Dit.test=GuestIT -Dskep.guest.all=true
 
 soak-package: require-root packages ## Run the deb on old processors, and install, upgrade, remove, and purge it in a container with systemd (PREVIOUS=DEB upgrades from that package)
-	@server/src/test/package/run target/release/*.deb $(PREVIOUS)
+	@testing/package/run target/release/*.deb $(PREVIOUS)
 
 soak-install: require-root packages ## Create, upgrade, reboot, and shrink a cluster over SSH, and run the tutorial on it
 	@$(INTEGRATION_TESTS) $(WITH_SOAK) -pl server -am -Dgroups=release -Dskep.it.forks=1
@@ -196,19 +196,19 @@ require-root:
 	@[ "$$(id -u)" = 0 ] || { echo 'these tests create network namespaces and mounts: run make as root' >&2; exit 2; }
 
 bench: dist ## Run the benchmarks and report regressions (ONLY=store,scale selects suites; BASE=DIR compares builds; RECORD=1 updates the baseline)
-	@$(JDK) && bench/run
+	@$(JDK) && testing/bench/run
 
 dist: ## Build the distribution in target/dist as a directory and a tarball, with a bundled Java runtime
-	@$(MAVEN) -q -T 1C -DskipTests package && server/src/dist/assemble && server/src/dist/assemble-cli
+	@$(MAVEN) -q -T 1C -DskipTests package && packaging/assemble && packaging/assemble-cli
 
 packages: dist ## Build the deb, the tarball, an SBOM, and checksums for this machine's architecture in target/release
-	@$(MAVEN) -q cyclonedx:makeAggregateBom && server/src/dist/package
+	@$(MAVEN) -q cyclonedx:makeAggregateBom && packaging/package
 
 demo: dist ## Start a local three-node cluster, deploy a stack, and kill a node (SIMULATED=1 simulates the containers even as root)
 	@$(JDK) && $(DEMO) up target/dist/skep $(if $(SIMULATED),--simulated)
 
 demo-down: ## Stop the demo cluster and remove its files
-	@$(JDK) && if [ -d testbed/target/classes ]; then $(DEMO) down; fi
+	@$(JDK) && if [ -d testing/testbed/target/classes ]; then $(DEMO) down; fi
 
 format: ## Format the source code
 	@$(MAVEN) -q spotless:apply

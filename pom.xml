@@ -21,14 +21,14 @@
     <module>manifests</module>
     <module>controllers</module>
     <module>admission</module>
-    <module>simulation</module>
+    <module>testing/simulation</module>
     <module>store-atomix</module>
     <module>net-overlay</module>
     <module>agent</module>
     <module>server</module>
     <module>cli</module>
-    <module>testbed</module>
-    <module>bench</module>
+    <module>testing/testbed</module>
+    <module>testing/bench</module>
   </modules>
 
   <properties>

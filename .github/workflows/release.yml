@@ -27,7 +27,7 @@ jobs:
       - name: Check that the tag matches the version
         if: github.ref_type == 'tag'
         run: diff <(target/dist/skep/bin/skepd --version | sed -n 1p) <(echo "skepd version ${GITHUB_REF_NAME#v}")
-      - run: sudo server/src/test/package/run target/release/*.deb
+      - run: sudo testing/package/run target/release/*.deb
       - uses: actions/upload-artifact@v4
         with:
           name: ${{ matrix.arch }}
@@ -48,7 +48,7 @@ jobs:
         with: {name: arm64, path: release}
       - uses: actions/download-artifact@v5
         with: {name: amd64, path: release}
-      - run: server/src/dist/checksums release
+      - run: packaging/checksums release
       - run: gh release create "$GITHUB_REF_NAME" release/* --draft --verify-tag --notes "See CHANGELOG.md."
         env:
           GH_TOKEN: ${{ github.token }}

@@ -1,4 +1,4 @@
-// The ESLint configuration of `make lint`. Patterns are relative to the server module.
+// The ESLint configuration of `make lint`. Patterns are relative to the root of the repository.
 
 import js from '@eslint/js';
 import globals from 'globals';

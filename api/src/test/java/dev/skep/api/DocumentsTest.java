@@ -32,6 +32,7 @@ class DocumentsTest {
   /** A file that {@code skep import swarm} generates. It is not part of the documentation. */
   private static final String GENERATED_REPORT = "REPORT.md";
 
+  private static final Pattern MODULE = Pattern.compile("<module>(.+)</module>");
   private static final Pattern LINK = Pattern.compile("]\\((?!https?:)([^)\\s]+)\\)");
   private static final Pattern HEADING = Pattern.compile("(?m)^#+ (.+)$");
   private static final Pattern CODE_BLOCK = Pattern.compile("(?ms)^```.*?^```$");
@@ -133,17 +134,13 @@ class DocumentsTest {
   }
 
   private static SortedMap<Path, String> sources() {
-    try (Stream<Path> modules = Files.list(ROOT)) {
-      return modules
-          .map(module -> module.resolve("src"))
-          .filter(Files::isDirectory)
-          .flatMap(source -> files(source, Integer.MAX_VALUE).stream())
-          .filter(file -> file.toString().endsWith(".java"))
-          .collect(
-              Collectors.toMap(file -> file, file -> readFile(file), (a, b) -> a, TreeMap::new));
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
+    Stream<Path> modules =
+        matches(MODULE, readFile(ROOT.resolve("pom.xml"))).map(match -> ROOT.resolve(match.group(1)));
+    return Stream.concat(
+            modules.map(module -> module.resolve("src")), Stream.of(ROOT.resolve("packaging")))
+        .flatMap(source -> files(source, Integer.MAX_VALUE).stream())
+        .filter(file -> file.toString().endsWith(".java"))
+        .collect(Collectors.toMap(file -> file, file -> readFile(file), (a, b) -> a, TreeMap::new));
   }
 
   private static List<Path> files(Path directory, int depth) {

@@ -8,7 +8,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -21,9 +20,6 @@ import org.junit.jupiter.params.provider.ValueSource;
  * cannot change behavior. See "Add a reason" in CONTRIBUTING.md for the alternative.
  */
 class MessageMatchingTest {
-  /** Modules that are not shipped. */
-  private static final Set<String> TOOLS = Set.of("bench", "testbed");
-
   private static final Path DASHBOARD = Path.of("src/main/resources/dev/skep/server/dashboard");
 
   /** The classes that read the output of other programs, by program. */
@@ -168,7 +164,7 @@ class MessageMatchingTest {
     try (Stream<Path> modules = Files.list(Path.of(".."))) {
       for (Path module : modules.toList()) {
         Path root = module.resolve("src/main/java");
-        if (Files.isDirectory(root) && !TOOLS.contains(module.getFileName().toString())) {
+        if (Files.isDirectory(root)) {
           for (Path file : filesIn(root, ".java")) {
             sources.put(file.getFileName().toString().replace(".java", ""), Files.readString(file));
           }

@@ -53,7 +53,7 @@ class DistributionIT {
   @BeforeAll
   static void unpack() throws Exception {
     Path assembled = Path.of(System.getProperty("skep.dist.output", files + "/assembled"));
-    run(List.of("src/dist/assemble", assembled.toString()));
+    run(List.of("../packaging/assemble", assembled.toString()));
     String tarball = assembled.resolve("skep.tar.gz").toString();
     buildDirectory = assembled.toRealPath().resolve("skep");
     Path parent = Files.createDirectory(files.resolve("install path"));
@@ -115,7 +115,7 @@ class DistributionIT {
   /** Unpacks skep-cli.zip, and runs its launcher through a relative symbolic link. */
   private static void assertPortableCliWorks(String socket) throws Exception {
     Path directory = files.resolve("my laptop");
-    run(List.of("src/dist/assemble-cli", directory.toString()));
+    run(List.of("../packaging/assemble-cli", directory.toString()));
     try (ZipFile zip = ZipFile.builder().setPath(directory.resolve("skep-cli.zip")).get()) {
       for (var entry : Collections.list(zip.getEntries())) {
         Path file = directory.resolve(entry.getName());

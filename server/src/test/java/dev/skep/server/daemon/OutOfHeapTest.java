@@ -23,7 +23,7 @@ class OutOfHeapTest {
     Process process =
         new ProcessBuilder(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "@src/dist/lib/skepd.options",
+                "@../packaging/lib/skepd.options",
                 "-Xmx32m",
                 "-cp",
                 System.getProperty("java.class.path"),

@@ -47,7 +47,7 @@ final class GuestCluster implements AutoCloseable {
       dpkg-deb -Znone --build "$1/deb" "$1/$(basename "$0"/skep_*_amd64.deb)"
       rm -r "$1/deb"
       cp "$0/install.sh" "$1"
-      src/dist/checksums "$1"
+      ../packaging/checksums "$1"
       """;
 
   private final RealCluster managers;

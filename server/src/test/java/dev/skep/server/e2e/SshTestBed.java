@@ -35,7 +35,7 @@ final class SshTestBed implements AutoCloseable {
   static final String CREATE =
       "skep cluster create --name prod --release release ann@node-1 ann@node-2 ann@node-3";
 
-  static final Path SCRIPTS = Path.of("src/test/package").toAbsolutePath();
+  static final Path SCRIPTS = Path.of("../testing/package").toAbsolutePath();
   static final Path RELEASE =
       Path.of(System.getProperty("skep.release", "../target/release")).toAbsolutePath();
   private static final Path PACKAGES = Path.of("..", "target", "packages");
