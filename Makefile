@@ -21,7 +21,7 @@ MVN_FLAGS ?= --batch-mode
 DEMO = "$$JAVA_HOME/bin/java" -cp testing/testbed/target/classes dev.skep.testbed.demo.Demo
 CHAOS = "$$JAVA_HOME/bin/java" -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xmx1g --enable-native-access=ALL-UNNAMED \
   --sun-misc-unsafe-memory-access=allow \
-  -cp "server/target/test-classes:server/target/classes:$$(cat server/target/test.classpath)" \
+  -cp "testing/e2e/target/test-classes:$$(cat testing/e2e/target/test.classpath)" \
   dev.skep.server.e2e.chaos.Chaos
 
 # The first round of this seed reboots, prunes, fills and floods the database's node during a move, an apply, a bad commit

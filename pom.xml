@@ -21,13 +21,14 @@
     <module>manifests</module>
     <module>controllers</module>
     <module>admission</module>
-    <module>testing/simulation</module>
     <module>store-atomix</module>
     <module>net-overlay</module>
     <module>agent</module>
     <module>server</module>
     <module>cli</module>
+    <module>testing/simulation</module>
     <module>testing/testbed</module>
+    <module>testing/e2e</module>
     <module>testing/bench</module>
   </modules>
 
@@ -148,6 +149,7 @@
       <dependency><groupId>dev.skep</groupId><artifactId>skep-net-overlay</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.skep</groupId><artifactId>skep-agent</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.skep</groupId><artifactId>skep-server</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>dev.skep</groupId><artifactId>skep-server</artifactId><version>${project.version}</version><type>test-jar</type></dependency>
       <dependency><groupId>dev.skep</groupId><artifactId>skep-cli</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.skep</groupId><artifactId>skep-testbed</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>dev.skep</groupId><artifactId>skep-testbed</artifactId><version>${project.version}</version><type>test-jar</type></dependency>
@@ -257,7 +259,7 @@
             <outputReactorProjects>false</outputReactorProjects>
             <includeProvidedScope>false</includeProvidedScope>
             <includeBomSerialNumber>false</includeBomSerialNumber>
-            <excludeArtifactId>skep-bench,skep-simulation,skep-testbed</excludeArtifactId>
+            <excludeArtifactId>skep-bench,skep-e2e,skep-runner,skep-simulation,skep-testbed</excludeArtifactId>
           </configuration>
         </plugin>
         <plugin>
@@ -338,6 +340,22 @@
       </plugins>
     </pluginManagement>
     <plugins>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-dependency-plugin</artifactId>
+        <executions>
+          <execution>
+            <!-- Writes the test classpath for the test runner and the benchmarks. -->
+            <id>test-classpath</id>
+            <phase>package</phase>
+            <goals><goal>build-classpath</goal></goals>
+            <configuration>
+              <includeScope>test</includeScope>
+              <outputFile>${project.build.directory}/test.classpath</outputFile>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-enforcer-plugin</artifactId>

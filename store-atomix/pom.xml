@@ -62,22 +62,6 @@
     <plugins>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-dependency-plugin</artifactId>
-        <executions>
-          <execution>
-            <!-- Writes the test classpath for the store benchmark, which uses the test code to generate certificates. -->
-            <id>test-classpath</id>
-            <phase>package</phase>
-            <goals><goal>build-classpath</goal></goals>
-            <configuration>
-              <includeScope>test</includeScope>
-              <outputFile>${project.build.directory}/test.classpath</outputFile>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-failsafe-plugin</artifactId>
         <configuration>
           <!-- Three managers in one JVM need up to 900 MB when each holds a maximum-size transaction. -->

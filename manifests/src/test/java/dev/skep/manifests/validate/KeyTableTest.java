@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 class KeyTableTest {
   private static final Path TABLE = Path.of("..", "docs", "reference", "compose.md");
   private static final Path COMPARED_PROJECTS =
-      Path.of("../server/src/test/data/compose-projects/keys");
+      Path.of("../testing/e2e/src/test/data/compose-projects/keys");
   private static final Pattern CODE = Pattern.compile("`([^`]+)`");
   private static final Pattern ROW =
       Pattern.compile("\\| (`.*?`) \\| (supported|supported later|ignored|rejected) \\|.*");

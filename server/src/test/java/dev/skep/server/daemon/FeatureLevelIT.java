@@ -10,7 +10,7 @@ import dev.skep.api.wire.rest.ClusterVersionView;
 import dev.skep.api.wire.rest.SwarmUpdateRequest;
 import dev.skep.cli.client.DaemonException;
 import dev.skep.server.SkepdCommand;
-import dev.skep.server.e2e.NextRelease;
+import dev.skep.server.NextRelease;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

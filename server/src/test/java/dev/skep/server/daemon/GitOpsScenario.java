@@ -10,7 +10,7 @@ import dev.skep.api.wire.rest.ServiceView;
 import dev.skep.api.wire.rest.StackView;
 import dev.skep.api.wire.rest.WatchEntry;
 import dev.skep.cli.client.DaemonException;
-import dev.skep.server.e2e.GitServer;
+import dev.skep.server.GitServer;
 import dev.skep.testbed.process.Command;
 import dev.skep.testbed.process.ExecResult;
 import java.io.IOException;

@@ -7,7 +7,7 @@ import dev.skep.api.model.Access;
 import dev.skep.api.model.Service;
 import dev.skep.api.wire.rest.ChangeReport;
 import dev.skep.server.cluster.membership.manager.PushWebhook;
-import dev.skep.server.e2e.GitServer;
+import dev.skep.server.GitServer;
 import dev.skep.server.leader.certificate.TestCertificate;
 import dev.skep.server.leader.git.GitClient;
 import dev.skep.server.leader.git.GitSyncTask;

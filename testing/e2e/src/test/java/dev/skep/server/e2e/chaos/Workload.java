@@ -1,0 +1,301 @@
+package dev.skep.server.e2e.chaos;
+
+import static dev.skep.server.e2e.chaos.ChaosCluster.write;
+
+import dev.skep.server.GitServer;
+import dev.skep.server.e2e.chaos.Event.JobLogEntry;
+import dev.skep.server.e2e.chaos.Event.Revision;
+import dev.skep.server.e2e.chaos.Event.ScheduledRun;
+import dev.skep.testbed.ExampleImages;
+import dev.skep.testbed.Host;
+import dev.skep.testbed.process.Command;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.net.InetAddress;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import tools.jackson.databind.JsonNode;
+
+/**
+ * The applications that run during the chaos test. Their manifests are resources of this package,
+ * with placeholders of the form {@code @NAME@}.
+ */
+final class Workload implements AutoCloseable {
+  static final String STACK = "shop";
+  static final String DATABASE = "shop_db";
+  static final String LEDGER = "shop_ledger";
+  static final String WEB = "shop_web";
+  static final String VOLUME = "shop_data";
+
+  static final String JOB = "shop_report";
+  static final String BACKUP = "ledger";
+  static final String SOURCE = "site";
+
+  static final String LEDGER_ROUTE = "ledger.internal";
+  static final String WEB_ROUTE = "web.internal";
+  static final String SITE_ROUTE = "site.internal";
+
+  /** The port that the web service publishes on 127.0.0.1. */
+  static final int LOOPBACK_PORT = 8080;
+
+  private static final String STACK_FILE = "stack.yml";
+
+  /** The entrypoint of a broken version, which fails immediately. */
+  private static final String BROKEN_ENTRYPOINT = "/bin/false";
+
+  private final ChaosCluster cluster;
+  private final Recorder recorder;
+  private final Path files;
+
+  /** A directory that all hosts share, like a network file system. */
+  private final Path shared;
+
+  private final Map<String, String> values = new ConcurrentHashMap<>();
+  private final AtomicInteger version = new AtomicInteger();
+  private final Set<Event> collected = new HashSet<>();
+  private final Pushes pushes;
+  private final Journal journal;
+  private final Orders orders;
+  private final GitServer git;
+  private final GitServer.Repository repository;
+
+  Workload(ChaosCluster cluster, Recorder recorder) {
+    this.cluster = cluster;
+    this.recorder = recorder;
+    this.files = cluster.bed().directory().resolve("workload");
+    this.shared = files.resolve("shared");
+    this.pushes = new Pushes(cluster, recorder, files);
+    this.journal = new Journal(cluster, recorder, shared);
+    this.orders = new Orders(recorder, shared);
+    this.git = new GitServer(files.resolve("git"), InetAddress.ofLiteral(cluster.bed().gateway()));
+    this.repository = git.create(SOURCE);
+  }
+
+  ChaosCluster cluster() {
+    return cluster;
+  }
+
+  Recorder recorder() {
+    return recorder;
+  }
+
+  Pushes pushes() {
+    return pushes;
+  }
+
+  Journal journal() {
+    return journal;
+  }
+
+  Orders orders() {
+    return orders;
+  }
+
+  Backups backups() {
+    return new Backups(cluster, recorder, Objects.requireNonNull(values.get("POSTGRES_IMAGE")));
+  }
+
+  /**
+   * Publishes the images in the test bed's registry.
+   *
+   * @param packages the cache directory for Debian packages
+   */
+  void publishImages(Path packages) {
+    for (ExampleImages images :
+        List.of(ExampleImages.VOTING, ExampleImages.ROUTES, ExampleImages.BACKUP)) {
+      values.putAll(images.publish(cluster.bed(), packages));
+    }
+    values.put("WEB_IMAGE", cluster.bed().images().reference("skep/web:1"));
+  }
+
+  /** Deploys the stacks, and waits until they run. */
+  void deploy() {
+    Host host = cluster.bed().host(1);
+    write(shared.resolve("job.log"), "");
+    values.put("SHARED", shared.toString());
+    values.put("LOOPBACK_PORT", String.valueOf(LOOPBACK_PORT));
+    values.put("QUERY", Rows.QUERY);
+    cluster.skep(host, "apply", "-f", render("cluster.yml").toString()).orThrow();
+    Path dockerfile =
+        write(
+            files.resolve("image/Dockerfile"),
+            "FROM %s\nLABEL pushed=true\n".formatted(values.get("WEB_IMAGE")));
+    host.docker("build", "--tag=shop:1", dockerfile.resolveSibling("").toString()).orThrow();
+    values.put("PUSHED_IMAGE", cluster.skep(host, "image", "push", "shop:1").orThrow().text());
+    render("append.sh");
+    write(shared.resolve("order"), template("order.sh"));
+    orders.prepare();
+    write(shared.resolve("report.sh"), template("report.sh"));
+    cluster.skep(host, "apply", "-f", writeStack(false).toString()).orThrow();
+    write(shared.resolve("journal.sh"), template("journal.sh"));
+    cluster.skep(host, "apply", "-f", render("journal.yml").toString()).orThrow();
+    commit(false);
+    cluster
+        .skep(
+            host,
+            "git",
+            "add",
+            SOURCE,
+            repository.httpUrl(),
+            "--interval=5s",
+            "--prune",
+            "--detach")
+        .orThrow();
+    cluster
+        .skep(
+            host,
+            "secret",
+            "create",
+            "restic",
+            write(files.resolve("password"), "chaos").toString())
+        .orThrow();
+    cluster.skep(host, "wait", "stack", STACK, "--timeout=3m").orThrow();
+  }
+
+  /** Creates the backup and its first snapshot. The ledger must have its table by now. */
+  void startBackups() {
+    Command.of("mkdir", shared.resolve("repository").toString()).run().orThrow();
+    cluster.skep("apply", "-f", render("backup.yml").toString()).orThrow();
+    // The command is rejected if a scheduled run has just started.
+    cluster.operateUntilAccepted("backup", "run", "--wait", BACKUP);
+  }
+
+  /** Writes the stack file with a new version of its web service, and returns the file. */
+  Path writeStack(boolean broken) {
+    newVersion("shop.yml", WEB_ROUTE, broken)
+        .forEach((name, content) -> write(files.resolve(name), content));
+    return files.resolve(STACK_FILE);
+  }
+
+  /** Writes the file of a stack that mounts two volumes on one host, and returns the file. */
+  Path writePreview(Host host) {
+    return write(
+        files.resolve("preview.yml"), template("preview.yml").replace("@NODE@", host.name()));
+  }
+
+  /** Writes the file of a stack that runs a shell script on one host, and returns the file. */
+  Path writeNeighbor(String stack, Host host, String script) {
+    return write(
+        files.resolve(stack + ".yml"),
+        template("neighbor.yml")
+            .replace("@STACK@", stack)
+            .replace("@NODE@", host.name())
+            .replace("@SCRIPT@", script));
+  }
+
+  /** Pushes a new version of the Git source's stack. */
+  void commit(boolean broken) {
+    newVersion("site.yml", SITE_ROUTE, broken).forEach(repository::write);
+    String commit = repository.push("Change the site");
+    recorder.note("pushed %s commit %.8s".formatted(broken ? "the broken" : "the working", commit));
+  }
+
+  /** Returns whether the API's view of a service shows a broken version of the web service. */
+  static boolean isBroken(JsonNode service) {
+    return service.required("labels").path("entrypoint").asString("").equals(BROKEN_ENTRYPOINT);
+  }
+
+  /** Switches the CPU load of the autoscaled service on or off. */
+  synchronized void toggleLoad() {
+    Path flag = shared.resolve("load");
+    if (!flag.toFile().delete()) {
+      write(flag, "");
+    }
+  }
+
+  /**
+   * Returns the host to which the ledger's volume is bound, or the first host if that is unknown.
+   */
+  Host databaseHost() {
+    return cluster.hostOrFirst(
+        cluster
+            .getFromAny("/volumes/" + VOLUME)
+            .map(volume -> volume.path("node").asString(""))
+            .orElse(""));
+  }
+
+  /** Adds the runs of the job and the backup to the history. */
+  void collectRuns() {
+    // The log is read last, so that it has the end of every run that is listed as succeeded.
+    List<Event> events = new ArrayList<>(runs("/jobs/", JOB));
+    events.addAll(runs("/backups/", BACKUP));
+    List<String> log =
+        Command.of("cat", shared.resolve("job.log").toString())
+            .run()
+            .orThrow()
+            .stdout()
+            .lines()
+            .toList();
+    for (String line : log) {
+      String[] fields = line.split(" ", -1);
+      events.add(
+          new JobLogEntry(
+              Instant.ofEpochSecond(Long.parseLong(fields[2])),
+              Integer.parseInt(fields[1]),
+              fields[0].equals("finished")));
+    }
+    events.stream().filter(collected::add).forEach(recorder::add);
+  }
+
+  private List<ScheduledRun> runs(String path, String owner) {
+    return cluster.getFromAny(path + owner).stream()
+        .flatMap(view -> view.path("runs").valueStream())
+        .filter(run -> run.path("dueAt").isString())
+        .map(run ->
+            new ScheduledRun(
+                Instant.parse(run.path("dueAt").asString()),
+                owner,
+                run.path("number").asInt(),
+                run.path("state").asString().equals("succeeded")))
+        .toList();
+  }
+
+  /** Returns the content of each file of a project's next version, by its relative path. */
+  private Map<String, String> newVersion(String resource, String route, boolean broken) {
+    int number = version.incrementAndGet();
+    if (!broken) {
+      recorder.add(new Revision(Instant.now(), route, number));
+    }
+    String stack =
+        template(resource)
+            .replace("@VERSION@", String.valueOf(number))
+            .replace("@ENTRYPOINT@", broken ? BROKEN_ENTRYPOINT : "skep-web");
+    return Map.ofEntries(
+        Map.entry(STACK_FILE, stack),
+        Map.entry("page.sh", template("page.sh")),
+        Map.entry("version.txt", number + "\n"),
+        Map.entry("content/version.txt", number + "\n"));
+  }
+
+  private Path render(String resource) {
+    return write(files.resolve(resource), template(resource));
+  }
+
+  private String template(String resource) {
+    try (InputStream content =
+        Objects.requireNonNull(Workload.class.getResourceAsStream(resource), resource)) {
+      String text = new String(content.readAllBytes(), StandardCharsets.UTF_8);
+      for (Map.Entry<String, String> value : values.entrySet()) {
+        text = text.replace("@" + value.getKey() + "@", value.getValue());
+      }
+      return text;
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  @Override
+  public void close() {
+    git.close();
+  }
+}
