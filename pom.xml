@@ -26,6 +26,7 @@
     <module>agent</module>
     <module>server</module>
     <module>cli</module>
+    <module>testing/runner</module>
     <module>testing/simulation</module>
     <module>testing/testbed</module>
     <module>testing/e2e</module>
@@ -75,20 +76,9 @@
     <vavr.version>0.10.6</vavr.version>
     <vertx.version>5.1.6</vertx.version>
 
-    <skipTests>false</skipTests>
     <skep.test.proc>none</skep.test.proc>
-    <skep.unit.skip>${skipTests}</skep.unit.skip>
-    <!-- JUnit tags of the tests that run only on request. The Makefile has a target for each. -->
-    <skep.test.excluded>soak,corpus</skep.test.excluded>
-    <!-- Seconds after which a module's tests are killed, so that a hang fails the build. 0 means no limit. -->
-    <skep.test.timeout>0</skep.test.timeout>
     <!-- The coverage profile sets this to the JVM option that loads JaCoCo. -->
     <skep.test.agent/>
-    <!-- Tests are short-lived, so using only the C1 compiler and the serial collector halves their CPU time. -->
-    <skep.test.effort>-XX:TieredStopAtLevel=1</skep.test.effort>
-    <!-- Huge pages, which only Linux has, avoid most page faults. A large code cache avoids full collections. -->
-    <skep.test.memory>-XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages -XX:ReservedCodeCacheSize=256m</skep.test.memory>
-    <skep.test.jvm>${skep.test.effort} ${skep.test.memory} -XX:+UseSerialGC -XX:MetaspaceSize=256m -Xmx1g --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow --add-opens=java.base/java.util.concurrent.atomic=ALL-UNNAMED --add-opens=java.base/java.util=ALL-UNNAMED</skep.test.jvm>
   </properties>
 
   <dependencyManagement>
@@ -300,30 +290,10 @@
           <artifactId>maven-surefire-plugin</artifactId>
           <version>3.5.4</version>
           <configuration>
-            <argLine>@{skep.test.agent} ${skep.test.jvm}</argLine>
-            <skipTests>${skep.unit.skip}</skipTests>
+            <!-- Only `make coverage` and direct calls of Maven use this plugin. See testing/runner. -->
+            <argLine>@{skep.test.agent} "@${maven.multiModuleProjectDirectory}/testing/jvm.options"</argLine>
             <includes><include>**/*Test.java</include></includes>
-            <excludedGroups>${skep.test.excluded}</excludedGroups>
-            <forkedProcessTimeoutInSeconds>${skep.test.timeout}</forkedProcessTimeoutInSeconds>
-            <trimStackTrace>false</trimStackTrace>
-          </configuration>
-        </plugin>
-        <plugin>
-          <groupId>org.apache.maven.plugins</groupId>
-          <artifactId>maven-failsafe-plugin</artifactId>
-          <version>3.5.4</version>
-          <configuration>
-            <environmentVariables>
-              <!-- Ryuk's image would need a registry. Testcontainers cleans up in a shutdown hook instead. -->
-              <TESTCONTAINERS_RYUK_DISABLED>true</TESTCONTAINERS_RYUK_DISABLED>
-            </environmentVariables>
-            <argLine>${skep.test.jvm}</argLine>
-            <!-- Integration tests can run in parallel: they mostly wait, and each class has its own
-                 hosts, ports, and directories. Alphabetical order happens to start the slowest first. -->
-            <forkCount>2</forkCount>
-            <excludedGroups>${skep.test.excluded}</excludedGroups>
-            <runOrder>alphabetical</runOrder>
-            <forkedProcessTimeoutInSeconds>${skep.test.timeout}</forkedProcessTimeoutInSeconds>
+            <excludedGroups>slow,corpus</excludedGroups>
             <trimStackTrace>false</trimStackTrace>
           </configuration>
         </plugin>
@@ -347,7 +317,7 @@
           <execution>
             <!-- Writes the test classpath for the test runner and the benchmarks. -->
             <id>test-classpath</id>
-            <phase>package</phase>
+            <phase>process-test-classes</phase>
             <goals><goal>build-classpath</goal></goals>
             <configuration>
               <includeScope>test</includeScope>
@@ -462,26 +432,6 @@
                 <path><groupId>com.uber.nullaway</groupId><artifactId>nullaway</artifactId><version>${nullaway.version}</version></path>
               </annotationProcessorPaths>
             </configuration>
-          </plugin>
-        </plugins>
-      </build>
-    </profile>
-    <profile>
-      <!-- Runs the integration tests (*IT), which start real processes and Docker Engines. -->
-      <id>it</id>
-      <build>
-        <plugins>
-          <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-failsafe-plugin</artifactId>
-            <executions>
-              <execution>
-                <goals>
-                  <goal>integration-test</goal>
-                  <goal>verify</goal>
-                </goals>
-              </execution>
-            </executions>
           </plugin>
         </plugins>
       </build>

@@ -10,10 +10,6 @@
   <artifactId>skep-server</artifactId>
   <description>The skepd daemon, which wires all other modules together.</description>
 
-  <properties>
-    <skep.it.forks>3</skep.it.forks>
-  </properties>
-
   <dependencies>
     <dependency>
       <groupId>dev.skep</groupId>
@@ -203,36 +199,6 @@
             </configuration>
           </execution>
         </executions>
-      </plugin>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-failsafe-plugin</artifactId>
-        <configuration>
-          <!-- Tests with three-host clusters spend most of their time waiting, so use an extra fork. -->
-          <forkCount>${skep.it.forks}</forkCount>
-          <!-- SharedClusterIT runs these classes. -->
-          <excludes>
-            <exclude>**/SwarmWorkflowsIT.java</exclude>
-            <exclude>**/VolumeMoveIT.java</exclude>
-            <exclude>**/VolumePruneIT.java</exclude>
-            <exclude>**/StandbyIT.java</exclude>
-            <exclude>**/VolumeBackupIT.java</exclude>
-            <exclude>**/VotingIT.java</exclude>
-            <exclude>**/CombinedFeaturesIT.java</exclude>
-            <exclude>**/RoutesIT.java</exclude>
-            <exclude>**/NetworksIT.java</exclude>
-          </excludes>
-        </configuration>
-      </plugin>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-surefire-plugin</artifactId>
-        <configuration>
-          <!-- This module is built last, when no other module uses the CPUs. Alphabetical order
-               starts the slowest test, SimulatedDemoTest, early. -->
-          <forkCount>3</forkCount>
-          <runOrder>alphabetical</runOrder>
-        </configuration>
       </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>

@@ -57,17 +57,4 @@
       <scope>test</scope>
     </dependency>
   </dependencies>
-
-  <build>
-    <plugins>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-failsafe-plugin</artifactId>
-        <configuration>
-          <!-- Three managers in one JVM need up to 900 MB when each holds a maximum-size transaction. -->
-          <argLine>${skep.test.jvm} -Xmx2g</argLine>
-        </configuration>
-      </plugin>
-    </plugins>
-  </build>
 </project>

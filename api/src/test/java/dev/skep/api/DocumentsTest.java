@@ -135,7 +135,8 @@ class DocumentsTest {
 
   private static SortedMap<Path, String> sources() {
     Stream<Path> modules =
-        matches(MODULE, readFile(ROOT.resolve("pom.xml"))).map(match -> ROOT.resolve(match.group(1)));
+        matches(MODULE, readFile(ROOT.resolve("pom.xml")))
+            .map(match -> ROOT.resolve(match.group(1)));
     return Stream.concat(
             modules.map(module -> module.resolve("src")), Stream.of(ROOT.resolve("packaging")))
         .flatMap(source -> files(source, Integer.MAX_VALUE).stream())

@@ -40,7 +40,6 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -216,7 +215,6 @@ class DockerRuntimeHostIT {
 
   /** A manager ends a backup in this way when the node has lost its power. */
   @Test
-  @Tag("soak")
   void closingTheStoreEndsASilentCommand() throws Exception {
     String image = bed.images().reference("skep/pause:1");
     engine.docker("pull", image).orThrow();

@@ -48,13 +48,11 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.testcontainers.containers.GenericContainer;
 
 /** Tests the Docker runtime against one real engine. Each test must leave no containers behind. */
-@Tag("engine")
 class DockerRuntimeIT {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
 

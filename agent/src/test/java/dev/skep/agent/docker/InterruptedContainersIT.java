@@ -18,7 +18,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AutoClose;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -27,7 +26,6 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Tests that the agent can distinguish a container that finished from one that a real engine
  * stopped or paused. Every container exits with code 0 on SIGTERM, as most databases do.
  */
-@Tag("soak")
 @SuppressWarnings("NullAway.Init")
 class InterruptedContainersIT {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);

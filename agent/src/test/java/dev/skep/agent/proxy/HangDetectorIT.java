@@ -22,7 +22,6 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -75,7 +74,6 @@ class HangDetectorIT {
   }
 
   @Test
-  @Tag("soak")
   void frozenMasterIsStillDetectedWhenItsBacklogIsFull() {
     signal("STOP", master);
 
@@ -94,7 +92,6 @@ class HangDetectorIT {
   }
 
   @Test
-  @Tag("soak")
   void stoppingProxyMayFinishItsRequests() throws IOException {
     try (ProxyConnection slow =
         new ProxyConnection("127.0.0.1", proxy.address, ProxyService.HTTP_PORT)) {

@@ -17,7 +17,6 @@ import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedClass;
@@ -72,7 +71,6 @@ class FreezerIT {
   }
 
   @Test
-  @Tag("soak")
   void freezesNestedGroupsWithoutPausingTheContainer() throws Exception {
     container.remove();
     String nested = "mkdir $0/in; sh -c 'echo $$ > $0/cgroup.procs; touch ready; %s' $0/in & ";
@@ -91,7 +89,6 @@ class FreezerIT {
   }
 
   @Test
-  @Tag("soak")
   void freezesAShellThatIsStartingAProgram() throws Exception {
     container.remove();
     container = new TestContainer(hierarchy, directory, "while :; do /bin/true; done");
@@ -115,7 +112,6 @@ class FreezerIT {
   }
 
   @Test
-  @Tag("soak")
   void containerThatAUserHasPausedStaysPaused() throws Exception {
     container.setPaused(true);
 
@@ -128,7 +124,6 @@ class FreezerIT {
   }
 
   @Test
-  @Tag("soak")
   void deadlineEndsAPauseWhoseOwnerHangs() throws Exception {
     try (Freezer.Pause pause = prepare(container.writer(), Duration.ofSeconds(1))) {
       try {
@@ -145,7 +140,6 @@ class FreezerIT {
   }
 
   @Test
-  @Tag("soak")
   void healthCheckShortensThePause() throws Exception {
     VolumeWriter plain = container.writer();
     Optional<Duration> tolerance = Optional.of(Duration.ofSeconds(1));
@@ -162,7 +156,6 @@ class FreezerIT {
   }
 
   @Test
-  @Tag("soak")
   void earlyThawInvalidatesThePause() throws Exception {
     try (Freezer.Pause pause = freeze(LONG)) {
       new PauseGroup(container.pauseGroup()).thaw();
@@ -173,7 +166,6 @@ class FreezerIT {
   }
 
   @Test
-  @Tag("soak")
   void groupThatCannotBeDeletedDoesNotProlongThePause() throws Exception {
     long start = System.nanoTime();
     Freezer.Pause pause = freeze(LONG);
@@ -198,7 +190,6 @@ class FreezerIT {
   }
 
   @Test
-  @Tag("soak")
   void stoppedDaemonLeavesNothingFrozen() throws Exception {
     Process daemon = startDaemon(Duration.ofSeconds(3));
 
@@ -208,7 +199,6 @@ class FreezerIT {
   }
 
   @Test
-  @Tag("soak")
   void nextDaemonThawsIfAllProcessesWereKilled() throws Exception {
     Process daemon = startDaemon(LONG);
     List<ProcessHandle> all = new ArrayList<>(daemon.descendants().toList());

@@ -21,7 +21,6 @@ import java.util.Objects;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -54,7 +53,6 @@ class LocalMirrorIT {
 
   @ParameterizedTest
   @ValueSource(strings = {"ext4", "xfs"})
-  @Tag("soak")
   void keepsEverythingThatAMoveKeeps(String fileSystem) throws Exception {
     mount(fileSystem);
     change(
@@ -90,7 +88,6 @@ class LocalMirrorIT {
   }
 
   @Test
-  @Tag("soak")
   void unchangedFilesAreNeitherReadNorTouched() throws Exception {
     mount("ext4");
     change("echo cold > cold; echo same > same; echo hot > hot");
@@ -111,7 +108,6 @@ class LocalMirrorIT {
   }
 
   @Test
-  @Tag("soak")
   void clonesAFileUnlessItIsFragmented() throws Exception {
     mount("xfs");
     change("head -c 8M /dev/urandom > whole; cp --reflink=never whole split");
@@ -132,7 +128,6 @@ class LocalMirrorIT {
   }
 
   @Test
-  @Tag("soak")
   void repairsAChangedTarget() throws Exception {
     change("echo one > file; echo one > twin");
     mirrorUntilCurrent();
@@ -144,7 +139,6 @@ class LocalMirrorIT {
   }
 
   @Test
-  @Tag("soak")
   void findsWritesThroughAMapping() throws Exception {
     change("head -c 4096 /dev/zero > file");
     try (Arena arena = Arena.ofConfined();
@@ -216,7 +210,6 @@ class LocalMirrorIT {
   }
 
   @Test
-  @Tag("soak")
   void noticesThatTheSourceWasExchanged() throws Exception {
     try (LocalMirror mirror = open(() -> {})) {
       mirror.flush(List.of());
@@ -228,7 +221,6 @@ class LocalMirrorIT {
   }
 
   @Test
-  @Tag("soak")
   void writesNothingIfTheCopyDoesNotFit() throws Exception {
     mount("ext4");
     change("fallocate -l 200M file");
@@ -241,7 +233,6 @@ class LocalMirrorIT {
   }
 
   @Test
-  @Tag("soak")
   void deepTreeIsRejectedWithoutALongList() throws Exception {
     change("mkdir -p " + ("d".repeat(200) + "/").repeat(100));
     try (LocalMirror mirror = open(() -> {})) {

@@ -20,7 +20,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -109,7 +108,6 @@ class SandboxIT {
   }
 
   @Test
-  @Tag("soak")
   void sourceIsReadOnlyAndDevicesCannotBeOpened() throws Exception {
     assertThat(new ProcessBuilder("mknod", copy + "/null", "c", "1", "3").start().waitFor())
         .isZero();
@@ -119,7 +117,6 @@ class SandboxIT {
   }
 
   @Test
-  @Tag("soak")
   void programsEndWithTheThreadThatStartedThem() throws Exception {
     FutureTask<Process> start =
         new FutureTask<>(() -> {
@@ -137,7 +134,6 @@ class SandboxIT {
   }
 
   @Test
-  @Tag("soak")
   void programThatHangsOnAFifoIsStoppedAfterItsPeerHasEnded() throws Exception {
     // A task can replace a file between the calls of rsync to lstat(2) and open(2).
     assertThat(new ProcessBuilder("mkfifo", original + "/fifo").start().waitFor()).isZero();
@@ -157,7 +153,6 @@ class SandboxIT {
   }
 
   @Test
-  @Tag("soak")
   void checksumsOfALivePassDoNotWaitForAFifo() throws Exception {
     Files.writeString(original.resolve("first"), "1");
     Files.writeString(original.resolve("replaced"), "2");

@@ -35,7 +35,6 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -117,7 +116,6 @@ class VolumeCapturerIT implements VolumeLocator {
   }
 
   @Test
-  @Tag("soak")
   void unchangedVolumesKeepTheirCaptureWithoutAPause() throws Exception {
     startWriter("exec sleep 600");
     CaptureDone first = await().atMost(LONG).until(this::capture, done -> done.pause().isZero());
@@ -130,7 +128,6 @@ class VolumeCapturerIT implements VolumeLocator {
   }
 
   @Test
-  @Tag("soak")
   void directWriteThatLandsAfterTheLivePassIsCaptured() throws Exception {
     Shell.run(root(), "head -c 1M /dev/zero > a/_data/table; sync -f .");
     Path table = root().resolve("a/_data/table");
@@ -161,7 +158,6 @@ class VolumeCapturerIT implements VolumeLocator {
   }
 
   @Test
-  @Tag("soak")
   void pauseThatIsTooLongLeavesNoValidCapture() throws Exception {
     TestContainer container = startWriter("while :; do echo >> a/_data/log; sleep 0.01; done");
     Id previous = capture().id();
@@ -178,7 +174,6 @@ class VolumeCapturerIT implements VolumeLocator {
   }
 
   @Test
-  @Tag("soak")
   void processThatIsNotFrozenInvalidatesTheCapture() throws Exception {
     // Many files make each pass long enough for the process to write during it.
     Shell.run(root(), "cd a/_data; seq 500 | xargs touch");
@@ -191,7 +186,6 @@ class VolumeCapturerIT implements VolumeLocator {
   }
 
   @Test
-  @Tag("soak")
   void containerThatStartsTooLateToBeFrozenInvalidatesTheCapture() throws Exception {
     VolumeWriter late = new VolumeWriter("id", "late", 1, Instant.now(), Optional.empty());
     AtomicInteger calls = new AtomicInteger();
@@ -204,7 +198,6 @@ class VolumeCapturerIT implements VolumeLocator {
   }
 
   @Test
-  @Tag("soak")
   void captureThatDoesNotFitIsDeleted() throws Exception {
     capture();
     Shell.run(root(), "fallocate -l 35M b/_data/large");
@@ -218,7 +211,6 @@ class VolumeCapturerIT implements VolumeLocator {
   }
 
   @Test
-  @Tag("soak")
   void capturesAreDeletedIfTheDiskIsCompletelyFull() throws Exception {
     capture();
     Shell.run(root(), "cat /dev/zero > filler || true; sync -f .; cat /dev/zero >> filler || true");
@@ -243,7 +235,6 @@ class VolumeCapturerIT implements VolumeLocator {
   }
 
   @Test
-  @Tag("soak")
   void newCaptureAbortsAndExcludesReaders() throws Exception {
     Id id = capture().id();
     AtomicReference<Runnable> abort = new AtomicReference<>(() -> {});
@@ -258,7 +249,6 @@ class VolumeCapturerIT implements VolumeLocator {
   }
 
   @Test
-  @Tag("soak")
   void sweeperDeletesUnwantedCapturesAfterTheGracePeriod() throws Exception {
     Id id = capture().id();
     List<AssignedVolume> onlyA =

@@ -36,7 +36,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Renames and reuses the volumes of a real engine, with crashes, prunes and reboots. */
-@Tag("soak")
 @Tag("scenario")
 class VolumeHandoverIT {
   private static final String IMAGE = "skep/pause:1";

@@ -9,7 +9,6 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -17,7 +16,6 @@ import org.junit.jupiter.api.Test;
  * property {@code skep.fuzz.seconds}, it also runs Jazzer in a child process for that long. With
  * {@code skep.fuzz.input}, it also replays the file of a failure.
  */
-@Tag("fuzz")
 public interface FuzzTarget {
   /** Returns valid inputs, from which the fuzzer derives others. */
   List<byte[]> seeds() throws Exception;

@@ -36,7 +36,6 @@ import org.awaitility.core.ThrowingRunnable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
@@ -366,7 +365,6 @@ class DashboardServerIT {
   }
 
   @Test
-  @Tag("soak")
   void managersFollowRootRotationRoleChangesAndAutolock() throws Exception {
     enable();
     String oldRoot = root;

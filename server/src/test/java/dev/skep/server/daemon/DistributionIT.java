@@ -137,7 +137,7 @@ class DistributionIT {
 
   /** Checks that the release's runtime image and libraries include all that Git sources need. */
   @Test
-  @Tag("soak")
+  @Tag("slow")
   void deploysFromGit() throws Exception {
     GitOpsScenario.run(
         Files.createDirectory(files.resolve("gitops")),
@@ -238,7 +238,7 @@ class DistributionIT {
   }
 
   @Test
-  @Tag("soak")
+  @Tag("slow")
   void copyWithoutTimestampsUsesCacheAfterUserWithWriteAccessRunsIt() throws Exception {
     Path copy = copyWithoutTimestamps("copy");
     List<String> asNobody =
@@ -260,7 +260,7 @@ class DistributionIT {
   }
 
   @Test
-  @Tag("soak")
+  @Tag("slow")
   void modifiedJarOfSameSizeDisablesCache() throws Exception {
     Path copy = copyWithoutTimestamps("patched");
     Path jar = copy.resolve("lib").resolve(API_JAR);

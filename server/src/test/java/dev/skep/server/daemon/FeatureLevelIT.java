@@ -9,8 +9,8 @@ import dev.skep.api.value.SkepVersion;
 import dev.skep.api.wire.rest.ClusterVersionView;
 import dev.skep.api.wire.rest.SwarmUpdateRequest;
 import dev.skep.cli.client.DaemonException;
-import dev.skep.server.SkepdCommand;
 import dev.skep.server.NextRelease;
+import dev.skep.server.SkepdCommand;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -83,7 +83,6 @@ class FeatureLevelIT {
   }
 
   @Test
-  @Tag("soak")
   @Tag("scenario")
   void downgradeIsPossibleUntilUpgradeIsFinalized() throws Exception {
     SkepdProcess a = launch("a", current);
@@ -130,7 +129,6 @@ class FeatureLevelIT {
   }
 
   @Test
-  @Tag("soak")
   @Tag("scenario")
   void outdatedWorkerCannotJoinOrReconnect() throws Exception {
     SkepdProcess manager = launch("m", next);

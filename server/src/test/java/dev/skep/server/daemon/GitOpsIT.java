@@ -5,12 +5,10 @@ import dev.skep.server.SkepdCommand;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Map;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs {@link GitOpsScenario} with the current build. The SSH server requires root. */
-@Tag("soak")
 class GitOpsIT {
   @TempDir private Path directory;
 

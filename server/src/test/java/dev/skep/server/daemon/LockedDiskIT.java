@@ -17,12 +17,10 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
 import org.awaitility.core.ConditionFactory;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Kills a real daemon that runs a workload, and scans its data directory and its log. */
-@Tag("soak")
 class LockedDiskIT {
   private static final String SECRET = "k7Qx2mVb9ZpL4wRt8NcY";
   private static final String CONFIG = "H3sJ6dFg1AeU5oXi0TyB";

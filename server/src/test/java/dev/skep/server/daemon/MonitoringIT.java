@@ -23,7 +23,6 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer.OrderAnnotation;
 import org.junit.jupiter.api.Order;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.io.TempDir;
@@ -183,10 +182,8 @@ class MonitoringIT {
     return queries;
   }
 
-  /** Takes at least 30 seconds, so it runs only in {@code make soak}. */
   @Test
   @Order(3)
-  @Tag("soak")
   void prometheusDiscoversNodesServesDashboardQueriesAndFiresAlerts() throws Exception {
     join(launch());
     join(launch());

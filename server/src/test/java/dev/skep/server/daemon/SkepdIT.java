@@ -14,7 +14,6 @@ import java.util.ArrayList;
 import java.util.List;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.AfterTestExecutionCallback;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -115,7 +114,6 @@ class SkepdIT {
   }
 
   @Test
-  @Tag("soak")
   void threeManagersSurviveLeaderLossAndFullOutage() throws Exception {
     SkepdProcess first = launch("a");
     SkepdProcess second = launch("b");
@@ -185,7 +183,6 @@ class SkepdIT {
   }
 
   @Test
-  @Tag("soak")
   void appliesThousandsOfServicesInOneRequest() throws Exception {
     SkepdProcess daemon = launch("a");
     eventually().until(daemon::isReady);

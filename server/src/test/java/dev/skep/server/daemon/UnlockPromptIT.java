@@ -16,12 +16,10 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the prompt of {@code skep swarm unlock} in a tmux terminal against a real daemon. */
-@Tag("soak")
 class UnlockPromptIT {
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
 

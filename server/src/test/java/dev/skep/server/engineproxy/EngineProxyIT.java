@@ -21,14 +21,12 @@ import java.util.Random;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.testcontainers.containers.GenericContainer;
 
 /** Checks that the proxy is transparent to the docker CLI and a real engine. */
-@Tag("engine")
 @Timeout(300)
 class EngineProxyIT {
   @TempDir private static Path files;

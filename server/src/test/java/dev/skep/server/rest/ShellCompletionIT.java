@@ -11,13 +11,11 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Presses the Tab key in real shells that have loaded the output of {@code skep completion}. */
-@Tag("soak")
 class ShellCompletionIT {
   private static final Duration TIMEOUT = Duration.ofMinutes(1);
 

@@ -13,12 +13,10 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests {@code skep top} in a tmux terminal against an in-memory manager. */
-@Tag("soak")
 class TopInTerminalIT {
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
 

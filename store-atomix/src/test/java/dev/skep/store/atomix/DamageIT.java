@@ -14,7 +14,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -26,7 +25,6 @@ import org.junit.jupiter.api.io.TempDir;
  * <p>The system property {@code skep.damage} selects rows of the printed table. Its value is {@code
  * all} or a regular expression that is matched against the first three columns.
  */
-@Tag("soak")
 class DamageIT {
   private static final String DEFAULT_SELECTION =
       "newest raft/store-N.log \\| bytes flipped in the middle";

@@ -11,7 +11,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -53,7 +52,6 @@ class FaultsIT {
   }
 
   @Test
-  @Tag("soak")
   void killedLeaderIsReplacedWithinSeconds() throws Exception {
     int rounds = Integer.getInteger("skep.failover.rounds", 3);
     List<Long> millis = new ArrayList<>();
@@ -88,7 +86,6 @@ class FaultsIT {
    * conditional on its term.
    */
   @Test
-  @Tag("soak")
   void leaderSeesAllAcknowledgedWritesAfterManagerIsKilled() throws Exception {
     try (ManagerCluster cluster = new ManagerCluster(directory, 3, "-Xmx256m")) {
       for (int round = 0; round < 4; round++) {
@@ -143,7 +140,6 @@ class FaultsIT {
   }
 
   @Test
-  @Tag("soak")
   void reportsFrozenManagersAsSlowAndKilledOnesAsMissing() throws Exception {
     try (ManagerCluster cluster = new ManagerCluster(directory, 2, "-Xmx256m")) {
       putWithRetry(cluster, "before");

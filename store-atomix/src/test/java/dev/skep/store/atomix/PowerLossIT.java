@@ -15,7 +15,6 @@ import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -67,7 +66,6 @@ class PowerLossIT {
    */
   @ParameterizedTest
   @EnumSource
-  @Tag("soak")
   void losesAcknowledgedWritesWhenFlushingIsDisabled(Disks.Format format) throws Exception {
     List<Disks.Format> formats = Collections.nCopies(3, format);
     Duration timeout = Duration.ofMinutes(1);

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Checks the store's disk use over more log compactions than the endurance test reaches, which
  * fills only about two segments.
  */
-@Tag("soak")
+@Tag("slow")
 class StoreDiskUseTest {
   private static final Id SELF = Samples.id("self");
   private static final int COMPACTIONS = 20;

@@ -41,7 +41,7 @@ class StoreImportTest {
   }
 
   @Test
-  @Tag("soak")
+  @Tag("slow")
   void stateThatExceedsTheSizeLimitOfACommandIsImported() throws Exception {
     assertImported(state(100_000, RaftSettings.MAX_COMMAND_BYTES * 3 / 2));
   }

@@ -49,13 +49,13 @@ class PlantedBugsTest {
 
   /** Reports every bug that no longer compiles, without waiting for the simulation. */
   @Test
-  @Tag("soak")
+  @Tag("slow")
   void everyBugCompiles() {
     assertThat(selectedBugs()).allSatisfy(this::compile);
   }
 
   @Test
-  @Tag("soak")
+  @Tag("slow")
   void simulationDetectsEveryBug()
       throws IOException, InterruptedException, ReflectiveOperationException {
     List<String> survivors = new ArrayList<>();

@@ -109,7 +109,7 @@ class CliLostConnectionTest {
 
   /** The kernel still acknowledges packets, so TCP keepalive cannot detect this failure. */
   @Test
-  @Tag("soak")
+  @Tag("slow")
   void streamsEndWhenTheManagerFreezes() {
     List<CompletableFuture<ExecResult>> results =
         Stream.of("exec web sh", "cp web:/file -", "cp large web:/")

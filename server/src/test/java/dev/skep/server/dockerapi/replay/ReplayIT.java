@@ -26,10 +26,10 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * Runs the real docker CLI against skep and checks that the results match those captured from a
  * real engine. By default, only the fast captures of the first part are replayed. {@code
- * -Dskep.soak=true} replays all of them.
+ * -Dskep.replay.all=true} replays all of them.
  */
 class ReplayIT {
-  private static final boolean SOAK = Boolean.getBoolean("skep.soak");
+  private static final boolean ALL = Boolean.getBoolean("skep.replay.all");
 
   /** Timeout for retrying each capture. It expires only if the replay differs from the capture. */
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
@@ -47,7 +47,7 @@ class ReplayIT {
   private static final List<String> PARTS =
       List.of("noswarm-info", "network-create-overlay", "node-demote-again");
 
-  private static final int PARALLEL_PARTS = SOAK ? 2 : 1;
+  private static final int PARALLEL_PARTS = ALL ? 2 : 1;
   private static final int HOSTS = 3;
 
   @TempDir static Path directory;
@@ -89,7 +89,7 @@ class ReplayIT {
         completed.add(part.get());
       }
     }
-    if (SOAK) {
+    if (ALL) {
       completed.add(part(2, HOSTS).call());
     }
     Report report = Report.of(completed, ReplaySetup.readTable("accepted.txt"));
@@ -106,8 +106,7 @@ class ReplayIT {
       Path files = Files.createDirectories(directory.resolve("files-" + number));
       ReplayRunner.writeFiles(files);
       Replay replay = new Replay(bed.orElseThrow(), hostOffset, files, captures);
-      ReplayRunner runner =
-          new ReplayRunner(replay, new CaptureComparator(captures), SOAK, TIMEOUT);
+      ReplayRunner runner = new ReplayRunner(replay, new CaptureComparator(captures), ALL, TIMEOUT);
       for (Capture capture : capturesOfPart(number)) {
         runner.play(capture);
       }

@@ -12,15 +12,10 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Replays five users' complete Swarm mode sessions on three hosts with the real docker CLI. The
- * sessions take several minutes, so they run only in {@code make soak}.
- */
-@Tag("soak")
+/** Replays five users' complete Swarm mode sessions on three hosts with the real docker CLI. */
 class TranscriptIT {
   private static final int HOSTS = 3;
 

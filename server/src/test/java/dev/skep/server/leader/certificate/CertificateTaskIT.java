@@ -35,7 +35,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -143,7 +142,6 @@ class CertificateTaskIT {
   }
 
   @ParameterizedTest
-  @Tag("soak")
   @ValueSource(booleans = {false, true})
   void newLeaderContinuesANewOrAFinalizedOrder(boolean finalized) throws Exception {
     commitOrder(finalized);
@@ -154,7 +152,6 @@ class CertificateTaskIT {
   }
 
   @Test
-  @Tag("soak")
   void orderSurvivesAnOutageAndStartsOverIfTheServerHasLostIt() throws Exception {
     commitOrder(false);
     processes.removeLast().destroyForcibly().waitFor();

@@ -181,7 +181,6 @@ class RsyncTransferIT {
   }
 
   @Test
-  @Tag("soak")
   @Tag("scenario")
   void writesThroughAMappingOnTmpfsAreFound() throws Exception {
     mountTmpfs(original, "8m");
@@ -203,7 +202,6 @@ class RsyncTransferIT {
   }
 
   @Test
-  @Tag("soak")
   @Tag("scenario")
   void finalPassAppliesRenamesDeletionsLinksAndAttributes() throws Exception {
     shell(
@@ -227,7 +225,6 @@ class RsyncTransferIT {
   }
 
   @Test
-  @Tag("soak")
   @Tag("scenario")
   void hardLinksAndDirectoryTimesSurviveSeveralBatches() throws Exception {
     python(
@@ -245,7 +242,6 @@ class RsyncTransferIT {
   }
 
   @Test
-  @Tag("soak")
   @Tag("scenario")
   void copyIsIdenticalAfterRandomChanges() throws Exception {
     for (int seed = 0; seed < Integer.getInteger("skep.transfer.seeds", 6); seed++) {
@@ -286,7 +282,6 @@ class RsyncTransferIT {
   }
 
   @Test
-  @Tag("soak")
   @Tag("scenario")
   void volumeThatContainsAMountIsRejected() throws Exception {
     mountTmpfs(Files.createDirectory(original.resolve("w al")), "1m");
@@ -298,7 +293,6 @@ class RsyncTransferIT {
   }
 
   @Test
-  @Tag("soak")
   @Tag("scenario")
   void enginesMustMapUserIdsInTheSameWay() throws Exception {
     dataRoots.put("a", "docker/231072.231072");
@@ -310,7 +304,6 @@ class RsyncTransferIT {
   }
 
   @Test
-  @Tag("soak")
   @Tag("scenario")
   void damageToTheCopyIsRepaired() throws Exception {
     shell(original, "mkdir dir; echo 1 | tee changed deleted dir/mode; echo 22222 > idle");
@@ -335,7 +328,6 @@ class RsyncTransferIT {
   }
 
   @Test
-  @Tag("soak")
   @Tag("scenario")
   void damageThatRsyncDoesNotNoticeIsCopiedAgainAfterALivePass() throws Exception {
     shell(original, "head -c 8M /dev/urandom > big; echo 1 > intact");
@@ -347,7 +339,6 @@ class RsyncTransferIT {
   }
 
   @Test
-  @Tag("soak")
   @Tag("scenario")
   void directoriesThatAreSwappedDuringALivePassAreCopiedAgain() throws Exception {
     shell(original, "head -c 8M /dev/urandom > big; mkdir x y; echo 1 > x/f; echo 2 > y/f");
@@ -363,7 +354,6 @@ class RsyncTransferIT {
   }
 
   @Test
-  @Tag("soak")
   @Tag("scenario")
   void livePassesTolerateFilesThatVanishOrChangeTheirType() throws Exception {
     Process writer =
@@ -397,7 +387,6 @@ class RsyncTransferIT {
   }
 
   @Test
-  @Tag("soak")
   @Tag("scenario")
   void interruptedPassContinuesInTheMiddleOfAFile() throws Exception {
     shell(original, "head -c 32M /dev/urandom > big");
@@ -421,7 +410,6 @@ class RsyncTransferIT {
   }
 
   @Test
-  @Tag("soak")
   @Tag("scenario")
   void newLeaderReplacesARunningPassAndKeepsItsFinishedBatches() throws Exception {
     // Files with hard links are in a later batch.
@@ -443,7 +431,6 @@ class RsyncTransferIT {
   }
 
   @Test
-  @Tag("soak")
   @Tag("scenario")
   void errorOnTheTargetFailsALivePass() throws Exception {
     shell(original, "echo 1 > file");
@@ -456,7 +443,6 @@ class RsyncTransferIT {
 
   /** The race that makes rsync give up is rare, so the test writes its message instead. */
   @Test
-  @Tag("soak")
   @Tag("scenario")
   void abandonedBatchIsCopiedAgain() throws Exception {
     shell(original, "head -c 8M /dev/urandom > big");
@@ -485,7 +471,6 @@ class RsyncTransferIT {
   }
 
   @Test
-  @Tag("soak")
   @Tag("scenario")
   void targetWritesOnlyToTheIncompleteCopy() throws Exception {
     shell(original, "touch new");
@@ -507,7 +492,6 @@ class RsyncTransferIT {
   }
 
   @Test
-  @Tag("soak")
   @Tag("scenario")
   void targetWithoutEnoughSpaceIsRejectedBeforeTheCopy() throws Exception {
     mountTmpfs(copy.resolveSibling(""), "8m");
@@ -524,7 +508,6 @@ class RsyncTransferIT {
   }
 
   @Test
-  @Tag("soak")
   @Tag("scenario")
   void passStopsWhenTheTargetFillsUpAndContinuesLater() throws Exception {
     mountTmpfs(copy.resolveSibling(""), "16m");

@@ -48,7 +48,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Sends rounds between two transfer servers with the host's rsync, and promotes them. */
-@Tag("soak")
 @Tag("scenario")
 class StandbyCopiesIT {
   private static final Id SOURCE = new Id(0, 1);

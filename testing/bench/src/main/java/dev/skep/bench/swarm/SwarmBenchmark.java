@@ -16,8 +16,8 @@ import java.util.stream.Collectors;
 
 /**
  * Benchmarks Docker Swarm and skep alternately on the same three engines, with the bare engines as
- * a baseline. It requires root; see {@code testing/bench/swarm} for usage. The hosts are removed when this
- * process exits for any reason.
+ * a baseline. It requires root; see {@code testing/bench/swarm} for usage. The hosts are removed
+ * when this process exits for any reason.
  */
 public final class SwarmBenchmark {
   private static final String SWARM = "swarm";

@@ -8,10 +8,10 @@ import dev.skep.server.e2e.RealClusterExtension;
 import dev.skep.testbed.Engines;
 import dev.skep.testbed.Host;
 import dev.skep.testbed.LatestDockerCli;
+import dev.skep.testbed.Repository;
 import dev.skep.testbed.process.Command;
 import dev.skep.testbed.process.ExecResult;
 import dev.skep.testbed.process.Prerequisites;
-import dev.skep.testbed.Repository;
 import java.net.URISyntaxException;
 import java.net.URL;
 import java.nio.file.Path;
@@ -21,15 +21,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
  * Tests third-party Docker clients from Debian and npm, each with a script that exercises its Swarm
- * features. The clients must be installed first, so only {@code make soak} runs this test.
+ * features.
  */
-@Tag("soak")
 class ClientsIT {
   private static final Duration TIMEOUT = Duration.ofMinutes(5);
   private static final Path MODULES = Repository.resolve("target", "npm");

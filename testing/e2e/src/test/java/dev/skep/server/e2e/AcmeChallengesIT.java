@@ -7,12 +7,12 @@ import dev.skep.testbed.ExampleImages;
 import dev.skep.testbed.Host;
 import dev.skep.testbed.HostProcess;
 import dev.skep.testbed.HostedAcmeServer;
+import dev.skep.testbed.Repository;
 import dev.skep.testbed.process.ExecResult;
 import dev.skep.testbed.process.Prerequisites;
 import dev.skep.testbed.process.ProcessSpec;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpVersion;
-import dev.skep.testbed.Repository;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.math.BigInteger;
@@ -38,7 +38,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * Orders certificates from Pebble, which queries the name server Knot. No name resolves to the
  * cluster, so an order needs lego and the DNS-01 challenge, or a CDN.
  */
-@Tag("soak")
 @Tag("scenario")
 @TestMethodOrder(OrderAnnotation.class)
 class AcmeChallengesIT {

@@ -14,7 +14,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the default log limit and the log archive with real engines. */
-@Tag("soak")
 @Tag("scenario")
 class ArchivedLogsIT {
   @RegisterExtension static final RealClusterExtension CLUSTER = RealClusterExtension.of(3);

@@ -14,7 +14,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Scales a service on three hosts by real CPU load, while clients send requests to its route. */
-@Tag("soak")
 @Tag("scenario")
 class AutoscaleIT {
   private static final Duration TIMEOUT = Duration.ofMinutes(4);

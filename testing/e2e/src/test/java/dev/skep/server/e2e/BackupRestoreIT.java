@@ -17,7 +17,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Destroys the only manager, and restores the cluster on a host with another address. */
-@Tag("soak")
 @Tag("scenario")
 class BackupRestoreIT {
   @RegisterExtension static final RealClusterExtension CLUSTER = RealClusterExtension.of(3);

@@ -9,10 +9,10 @@ import dev.skep.testbed.Engines;
 import dev.skep.testbed.ExampleImages;
 import dev.skep.testbed.Host;
 import dev.skep.testbed.HostProcess;
+import dev.skep.testbed.Repository;
 import dev.skep.testbed.process.ExecResult;
 import dev.skep.testbed.process.Prerequisites;
 import dev.skep.testbed.process.ProcessSpec;
-import dev.skep.testbed.Repository;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -31,7 +31,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Backs up the PostgreSQL server of {@code examples/backup} to real servers, through failures. */
-@Tag("soak")
 @Tag("scenario")
 @TestMethodOrder(OrderAnnotation.class)
 class BackupScenariosIT {

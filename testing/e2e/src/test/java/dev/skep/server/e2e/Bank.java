@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.testbed.ExampleImages;
 import dev.skep.testbed.Host;
-import dev.skep.testbed.process.ExecResult;
 import dev.skep.testbed.Repository;
+import dev.skep.testbed.process.ExecResult;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

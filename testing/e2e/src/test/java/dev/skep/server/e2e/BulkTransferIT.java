@@ -12,7 +12,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Checks that a transfer at full speed through the leader does not disturb the cluster. */
-@Tag("soak")
 @Tag("scenario")
 class BulkTransferIT {
   private static final int LOG_LINES = 10_000;

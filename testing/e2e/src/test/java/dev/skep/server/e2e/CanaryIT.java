@@ -7,11 +7,10 @@ import static org.awaitility.Awaitility.await;
 import dev.skep.server.e2e.RouteClient.RouteReply;
 import dev.skep.testbed.Engines;
 import dev.skep.testbed.Host;
+import dev.skep.testbed.Repository;
 import dev.skep.testbed.process.ExecResult;
 import io.vertx.core.http.HttpVersion;
-import dev.skep.testbed.Repository;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -29,7 +28,6 @@ import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Deploys releases with canaries while every node's proxy receives requests. */
-@Tag("soak")
 @Tag("scenario")
 @TestMethodOrder(OrderAnnotation.class)
 class CanaryIT {

@@ -26,7 +26,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Captures a volume that the containers of a real engine write, in place of the leader. */
-@Tag("soak")
 @Tag("scenario")
 class CaptureIT {
   private static final Duration TIMEOUT = Duration.ofMinutes(2);

@@ -2,8 +2,8 @@ package dev.skep.server.e2e;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.skep.server.NextRelease;
 import dev.skep.api.value.SkepVersion;
+import dev.skep.server.NextRelease;
 import dev.skep.testbed.process.ExecResult;
 import java.nio.file.Path;
 import java.util.List;
@@ -19,8 +19,7 @@ import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Creates, upgrades, grows and shrinks one cluster over SSH. Each test continues from the last. */
-@Tag("soak")
-@Tag("release")
+@Tag("scenario")
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class ClusterLifecycleIT {
   private static final String UPGRADE = "skep cluster upgrade --release next";

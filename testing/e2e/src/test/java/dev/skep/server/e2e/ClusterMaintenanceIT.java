@@ -22,8 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Maintains and then destroys a cluster of three managers with autolock, which runs a web server
  * and a database with a standby. Each test continues from the last.
  */
-@Tag("soak")
-@Tag("release")
+@Tag("scenario")
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class ClusterMaintenanceIT {
   private static final List<Integer> NODES = List.of(1, 2, 3);

@@ -9,8 +9,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the tutorial for three servers with the release files, and the runbooks on its cluster. */
-@Tag("soak")
-@Tag("release")
+@Tag("scenario")
 class ClusterTutorialIT {
   private static final int SERVERS = 3;
   private static final String LOGINS = "SERVERS='ann@node-1 ann@node-2 ann@node-3'";

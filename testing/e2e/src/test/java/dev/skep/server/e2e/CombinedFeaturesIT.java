@@ -27,7 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
  * <p>The tests that wait for the clock run last, so that their waits overlap with the others.
  */
 @TestMethodOrder(OrderAnnotation.class)
-public class CombinedFeaturesIT {
+class CombinedFeaturesIT {
   @RegisterExtension static final RealClusterExtension CLUSTER = RealClusterExtension.shared();
 
   private static final Duration TIMEOUT = Duration.ofMinutes(4);

@@ -28,9 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
  * one edit that the error shows. The applications' health checks test their variables, files, and
  * connections.
  */
-@Tag("soak")
 @Tag("scenario")
-@Tag("compose")
 class ComposeApplicationsIT {
   @RegisterExtension
   static final RealClusterExtension CLUSTER = RealClusterExtension.of(3, Engines.MIXED_29);

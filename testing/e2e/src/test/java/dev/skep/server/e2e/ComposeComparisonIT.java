@@ -36,9 +36,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * engine. Each difference must be one of the {@link ComposeDifferences}, and each of those must
  * occur.
  */
-@Tag("soak")
 @Tag("scenario")
-@Tag("compose")
 class ComposeComparisonIT {
   @RegisterExtension
   static final RealClusterExtension CLUSTER = RealClusterExtension.of(1, Engines.NEWEST);

@@ -21,7 +21,6 @@ import org.junit.jupiter.params.provider.CsvSource;
  * Changes the constraints of the same service on Docker Swarm and on skep, which run on the same
  * two hosts, and compares how many containers keep running.
  */
-@Tag("soak")
 @Tag("scenario")
 class ConstraintsSideBySideIT {
   private static final int REPLICAS = 3;

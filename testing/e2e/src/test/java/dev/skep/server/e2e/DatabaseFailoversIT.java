@@ -36,9 +36,7 @@ import tools.jackson.databind.JsonNode;
  * copies that skep promotes. The property {@code skep.failovers} sets the number of power cuts on
  * each file system.
  */
-@Tag("soak")
 @Tag("scenario")
-@Tag("failovers")
 class DatabaseFailoversIT {
   private static final int CUTS_PER_FORMAT = Integer.getInteger("skep.failovers", 10);
 

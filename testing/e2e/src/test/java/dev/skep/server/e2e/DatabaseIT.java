@@ -8,8 +8,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.skep.testbed.Engines;
 import dev.skep.testbed.ExampleImages;
 import dev.skep.testbed.Host;
-import dev.skep.testbed.process.ExecResult;
 import dev.skep.testbed.Repository;
+import dev.skep.testbed.process.ExecResult;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -26,9 +26,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Checks that a real PostgreSQL server without placement constraints keeps its rows through
- * failures and moves. The tests run in order and take minutes, so only {@code make soak} runs them.
+ * failures and moves. The tests run in order.
  */
-@Tag("soak")
 @Tag("scenario")
 @TestMethodOrder(OrderAnnotation.class)
 class DatabaseIT {

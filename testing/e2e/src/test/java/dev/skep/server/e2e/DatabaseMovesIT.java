@@ -23,9 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Moves the volumes of PostgreSQL and SQLite at the same time, while both are under the load of a
  * {@link Bank}. The property {@code skep.moves} sets the number of moves of each.
  */
-@Tag("soak")
 @Tag("scenario")
-@Tag("moves")
 class DatabaseMovesIT {
   private static final int MOVES = Integer.getInteger("skep.moves", 20);
   private static final List<Database> DATABASES = List.of(Bank.POSTGRES, Bank.SQLITE);

@@ -14,7 +14,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the Docker and Compose features that depend on the behavior of real engines. */
-@Tag("soak")
 @Tag("scenario")
 class DockerCompatibilityIT {
   @RegisterExtension static final RealClusterExtension CLUSTER = RealClusterExtension.shared();

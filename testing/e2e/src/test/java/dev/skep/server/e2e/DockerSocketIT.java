@@ -6,9 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.testbed.Engines;
 import dev.skep.testbed.Host;
+import dev.skep.testbed.Repository;
 import dev.skep.testbed.process.ExecResult;
 import dev.skep.testbed.process.Prerequisites;
-import dev.skep.testbed.Repository;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -21,7 +21,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests tasks that mount the Docker socket, on a manager and a worker with different engines. */
-@Tag("soak")
 @Tag("scenario")
 class DockerSocketIT {
   @RegisterExtension

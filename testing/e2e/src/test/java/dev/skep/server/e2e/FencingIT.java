@@ -17,7 +17,6 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer.OrderAnnotation;
 import org.junit.jupiter.api.Order;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -162,7 +161,6 @@ class FencingIT {
 
   @Test
   @Order(2)
-  @Tag("soak")
   void watchdogSurvivesDaemonCrashAndIsAdoptedAfterRestart() {
     Host lost = singletonHost();
     String container = containers(lost, "app_db").getFirst();

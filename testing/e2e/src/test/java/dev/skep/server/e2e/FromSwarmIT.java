@@ -7,11 +7,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.skep.testbed.Engines;
 import dev.skep.testbed.ExampleImages;
 import dev.skep.testbed.Host;
+import dev.skep.testbed.Repository;
 import dev.skep.testbed.TestBed;
 import dev.skep.testbed.WebPageClient;
 import dev.skep.testbed.process.Prerequisites;
 import dev.skep.testbed.process.Wait;
-import dev.skep.testbed.Repository;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -21,7 +21,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -29,7 +28,6 @@ import org.junit.jupiter.api.io.TempDir;
  * Follows the migration guide {@code docs/guides/migrate-from-swarm.md} on a real Docker Swarm
  * cluster of three engines.
  */
-@Tag("soak")
 class FromSwarmIT {
   private static final String SECRET = "nobody-else-knows";
 

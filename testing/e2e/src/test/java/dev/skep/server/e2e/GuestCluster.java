@@ -6,11 +6,11 @@ import dev.skep.testbed.Engines;
 import dev.skep.testbed.ExampleImages;
 import dev.skep.testbed.GuestHost;
 import dev.skep.testbed.Host;
+import dev.skep.testbed.Repository;
 import dev.skep.testbed.TestBed;
 import dev.skep.testbed.process.Command;
 import dev.skep.testbed.process.ExecResult;
 import dev.skep.testbed.process.Prerequisites;
-import dev.skep.testbed.Repository;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -81,9 +81,7 @@ final class GuestCluster implements AutoCloseable {
       GuestHost guest = GuestHost.start(bed, Path.of(root), release);
       GuestCluster cluster =
           new GuestCluster(
-              RealCluster.on(bed),
-              guest,
-              ExampleImages.PROBE.publish(bed, Repository.PACKAGES));
+              RealCluster.on(bed), guest, ExampleImages.PROBE.publish(bed, Repository.PACKAGES));
       cluster.managers.setMissedHeartbeats(MISSED_HEARTBEATS);
       cluster.addGuest();
       return cluster;

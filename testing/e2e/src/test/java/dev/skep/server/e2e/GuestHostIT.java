@@ -35,8 +35,7 @@ import tools.jackson.databind.json.JsonMapper;
  * <p>All tests use the same stacks, because an emulated guest needs up to a minute for each new
  * task. No test depends on another one, but those that disrupt the guest run last.
  */
-@Tag("soak")
-@Tag("guest")
+@Tag("scenario")
 @TestMethodOrder(OrderAnnotation.class)
 class GuestHostIT {
   private static final int DISRUPTIVE = Order.DEFAULT + 1;

@@ -1,7 +1,7 @@
 package dev.skep.server.e2e;
 
-import dev.skep.testbed.measurement.MeasurementLog;
 import dev.skep.testbed.Repository;
+import dev.skep.testbed.measurement.MeasurementLog;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -26,8 +26,7 @@ public final class HostileDeployerBenchmark {
     List<Double> attacked = new ArrayList<>();
     Path directory = Files.createTempDirectory("skep");
     try (RealCluster cluster = HostileDeployerFixture.startHosts(directory.resolve("b"))) {
-      HostileDeployerFixture fixture =
-          new HostileDeployerFixture(cluster, Repository.PACKAGES);
+      HostileDeployerFixture fixture = new HostileDeployerFixture(cluster, Repository.PACKAGES);
       for (int round = 0; round < ROUNDS; round++) {
         normal.addAll(measure("normal", fixture::updateOtherStack));
         try (HostileDeployer.Attacks attacks = fixture.deployer().attack()) {

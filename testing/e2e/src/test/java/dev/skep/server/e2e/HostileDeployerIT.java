@@ -7,9 +7,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.testbed.ExampleImages;
 import dev.skep.testbed.Host;
+import dev.skep.testbed.Repository;
 import dev.skep.testbed.process.ExecResult;
 import dev.skep.testbed.process.Prerequisites;
-import dev.skep.testbed.Repository;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -24,9 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Checks that another stack and the administrator can work while a {@link HostileDeployer} runs all
  * of its attacks. {@link HostileDeployerBenchmark} measures how much slower they are.
  */
-@Tag("soak")
 @Tag("scenario")
-@Tag("pressure")
 class HostileDeployerIT {
 
   private static final String BACKUP =
@@ -54,7 +52,8 @@ class HostileDeployerIT {
     try (RealCluster cluster = HostileDeployerFixture.startHosts(directory.resolve("bed"))) {
       HostileDeployerFixture fixture = new HostileDeployerFixture(cluster, Repository.PACKAGES);
       skepWithInput("password", fixture.manager(), "secret", "create", "restic", "-").orThrow();
-      String restic = ExampleImages.BACKUP.publish(cluster.bed(), Repository.PACKAGES).get("RESTIC_IMAGE");
+      String restic =
+          ExampleImages.BACKUP.publish(cluster.bed(), Repository.PACKAGES).get("RESTIC_IMAGE");
       Path repository = Files.createDirectory(directory.resolve("repository"));
       fixture.apply(BACKUP.formatted(repository, restic)).orThrow();
       fixture.admin("backup run --wait all").orThrow();

@@ -9,11 +9,11 @@ import dev.skep.net.netlink.NetworkNamespace;
 import dev.skep.testbed.Engines;
 import dev.skep.testbed.ExampleImages;
 import dev.skep.testbed.Host;
+import dev.skep.testbed.Repository;
 import dev.skep.testbed.image.Image;
 import dev.skep.testbed.process.ExecResult;
 import dev.skep.testbed.process.Prerequisites;
 import dev.skep.testbed.process.ProcessSpec;
-import dev.skep.testbed.Repository;
 import java.io.IOException;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;
@@ -50,7 +50,6 @@ import org.junit.jupiter.api.io.TempDir;
  * engine, the second runs the newest engine, and the third runs ufw with only the documented ports
  * open. The last test starts firewalld on the first two. The tests run in order.
  */
-@Tag("soak")
 @Tag("scenario")
 @TestMethodOrder(OrderAnnotation.class)
 class HostileNetworkIT {

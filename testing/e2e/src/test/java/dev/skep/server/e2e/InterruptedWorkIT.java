@@ -21,7 +21,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Drains, pauses and reboots a worker with a database, and the only manager with a job. */
-@Tag("soak")
 @Tag("scenario")
 @TestMethodOrder(OrderAnnotation.class)
 class InterruptedWorkIT {

@@ -7,8 +7,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.testbed.ExampleImages;
 import dev.skep.testbed.Host;
-import dev.skep.testbed.WebPageClient;
 import dev.skep.testbed.Repository;
+import dev.skep.testbed.WebPageClient;
 import java.io.IOException;
 import java.net.URLEncoder;
 import java.nio.file.Files;
@@ -16,7 +16,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -25,10 +24,8 @@ import tools.jackson.databind.json.JsonMapper;
 
 /**
  * Deploys {@code examples/monitoring} as documented, on three hosts. A real Prometheus runs in a
- * container that has no access to the managers. The test takes several minutes, so only {@code make
- * soak} runs it.
+ * container that has no access to the managers.
  */
-@Tag("soak")
 class MonitoredHostsIT {
   private static final Path EXAMPLE = Repository.resolve("examples", "monitoring");
   private static final int PROMETHEUS_PORT = 9090;
@@ -102,7 +99,8 @@ class MonitoredHostsIT {
       cluster().daemon(host).kill();
       cluster().startDaemon(host, "--metrics-addr", "0.0.0.0");
     }
-    Map<String, String> images = ExampleImages.MONITORING.publish(cluster().bed(), Repository.PACKAGES);
+    Map<String, String> images =
+        ExampleImages.MONITORING.publish(cluster().bed(), Repository.PACKAGES);
     String overrides = Files.writeString(files.resolve("here.yml"), OVERRIDES).toString();
     cluster()
         .await(

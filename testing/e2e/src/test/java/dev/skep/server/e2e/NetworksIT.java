@@ -28,7 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
  * during a cluster upgrade. The tests run in order on a shared cluster.
  */
 @TestMethodOrder(OrderAnnotation.class)
-public class NetworksIT {
+class NetworksIT {
   private static final int REPLICAS = 6;
   private static final int HTTP_TIMEOUT_MILLIS = 5_000;
 
@@ -324,7 +324,6 @@ public class NetworksIT {
 
   @Test
   @Order(7)
-  @Tag("soak")
   @Tag("scenario")
   void loopbackPortsStayClosedToOtherHosts() throws IOException {
     Host node = cluster().host(1);
@@ -420,7 +419,6 @@ public class NetworksIT {
 
   @Test
   @Order(7)
-  @Tag("soak")
   @Tag("scenario")
   void healthCheckThatCallsItsOwnServiceTestsItsOwnTask() throws IOException {
     applySelfCheckingService("one", 80).orThrow();

@@ -16,8 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * Reboots the hosts of a cluster with three managers and a worker, and restarts skepd, under load.
  */
-@Tag("soak")
-@Tag("release")
+@Tag("scenario")
 class NodeRebootIT {
   private static final int WORKER = 4;
 

@@ -25,7 +25,6 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests images that do not fit on the disks of a node with each image store. The tests run in
  * order, because cleanup could otherwise remove the pulled image to make space.
  */
-@Tag("soak")
 @Tag("scenario")
 @TestMethodOrder(OrderAnnotation.class)
 class OversizedImagesIT {

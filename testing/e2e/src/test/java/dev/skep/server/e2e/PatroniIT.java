@@ -10,9 +10,9 @@ import dev.skep.testbed.Disks;
 import dev.skep.testbed.Engines;
 import dev.skep.testbed.ExampleImages;
 import dev.skep.testbed.Host;
+import dev.skep.testbed.Repository;
 import dev.skep.testbed.TestBed;
 import dev.skep.testbed.process.ExecResult;
-import dev.skep.testbed.Repository;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -40,9 +40,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Runs {@code examples/patroni} on three hosts whose disks lose unflushed data with their power.
  * Each host has a writer, so a primary that is cut off still has a client.
  */
-@Tag("soak")
 @Tag("scenario")
-@Tag("failovers")
 class PatroniIT {
   private static final Path EXAMPLE = Repository.resolve("examples", "patroni", "stack.yml");
   private static final int DISK_MEBIBYTES = 6000;

@@ -22,7 +22,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Tests the rebalance example on three hosts, while a client sends requests to the service. */
-@Tag("soak")
 @Tag("scenario")
 class RebalanceIT {
   @RegisterExtension static final RealClusterExtension CLUSTER = RealClusterExtension.of(3);

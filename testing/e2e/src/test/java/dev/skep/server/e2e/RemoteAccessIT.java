@@ -24,7 +24,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Deploys from a host outside the cluster, as a user other than root, with each kind of access. */
-@Tag("soak")
 @Tag("scenario")
 class RemoteAccessIT {
   private static final String SSH_PORT = "2222";

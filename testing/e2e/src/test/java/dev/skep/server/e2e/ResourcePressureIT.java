@@ -6,10 +6,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.testbed.ExampleImages;
 import dev.skep.testbed.Host;
+import dev.skep.testbed.Repository;
 import dev.skep.testbed.TestBed;
 import dev.skep.testbed.image.Image;
 import dev.skep.testbed.image.Layer;
-import dev.skep.testbed.Repository;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -32,9 +32,7 @@ import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests a manager whose engine and data directory share a disk of 1 GB. */
-@Tag("soak")
 @Tag("scenario")
-@Tag("pressure")
 @TestMethodOrder(OrderAnnotation.class)
 class ResourcePressureIT {
   private static final int RELEASES = 20;
@@ -140,8 +138,7 @@ class ResourcePressureIT {
   void logFloodsDisturbNeitherTheDatabaseNorTheManager(@TempDir Path files) throws IOException {
     cluster.setMissedHeartbeats(RealCluster.LENIENT_MISSED_HEARTBEATS);
     Map<String, String> variables =
-        new HashMap<>(
-            ExampleImages.VOTING.publish(cluster.bed(), Repository.PACKAGES));
+        new HashMap<>(ExampleImages.VOTING.publish(cluster.bed(), Repository.PACKAGES));
     variables.put("IMAGE", cluster.image("skep/pause:1"));
     variables.put("FILES", files.toString());
     // Random lines hardly compress, so they also fill the archive.

@@ -25,7 +25,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Rotates the root CA with both CLIs while one of three managers is off and clients are active. */
-@Tag("soak")
 @Tag("scenario")
 class RootRotationIT {
   @RegisterExtension static final RealClusterExtension CLUSTER = RealClusterExtension.of(3);

@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.testbed.Engines;
 import dev.skep.testbed.Host;
+import dev.skep.testbed.Repository;
 import dev.skep.testbed.process.Command;
 import dev.skep.testbed.process.ExecResult;
 import io.vertx.core.http.HttpVersion;
-import dev.skep.testbed.Repository;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -26,7 +26,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Routes curl and Socket.IO clients through three nodes to a Node.js service. */
-@Tag("soak")
 @Tag("scenario")
 class RouteApplicationsIT {
   private static final int KILLS = 10;

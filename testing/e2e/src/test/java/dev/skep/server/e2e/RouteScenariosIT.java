@@ -10,11 +10,10 @@ import dev.skep.api.model.ProxyService;
 import dev.skep.testbed.Engines;
 import dev.skep.testbed.Host;
 import dev.skep.testbed.HostedAcmeServer;
-import dev.skep.testbed.process.Wait;
 import dev.skep.testbed.Repository;
+import dev.skep.testbed.process.Wait;
 import java.io.IOException;
 import java.math.BigInteger;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
@@ -31,7 +30,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The long forms of {@link RoutesIT}. Certificates expire quickly, so renewals never stop. */
-@Tag("soak")
 @Tag("scenario")
 @TestMethodOrder(OrderAnnotation.class)
 class RouteScenariosIT {

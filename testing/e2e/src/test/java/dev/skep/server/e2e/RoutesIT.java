@@ -9,9 +9,9 @@ import dev.skep.api.model.ProxyService;
 import dev.skep.server.e2e.RouteClient.RouteReply;
 import dev.skep.testbed.Host;
 import dev.skep.testbed.HostProcess;
+import dev.skep.testbed.Repository;
 import dev.skep.testbed.process.ProcessSpec;
 import io.vertx.core.http.HttpVersion;
-import dev.skep.testbed.Repository;
 import java.io.IOException;
 import java.math.BigInteger;
 import java.nio.file.Path;
@@ -35,7 +35,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * order on a shared cluster. {@link RouteScenariosIT} has the long forms.
  */
 @TestMethodOrder(OrderAnnotation.class)
-public class RoutesIT {
+class RoutesIT {
   @RegisterExtension static final RealClusterExtension CLUSTER = RealClusterExtension.shared();
 
   private static RealCluster cluster;
@@ -216,7 +216,7 @@ public class RoutesIT {
 
   @Test
   @Order(8)
-  @Tag("soak")
+  @Tag("slow")
   void trafficContinuesWhileAllDaemonsAreDownAndAfterTheyRestart() {
     List<String> proxies = routes.proxies();
     long orders = routes.acme().orders();
@@ -321,7 +321,7 @@ public class RoutesIT {
 
   @Test
   @Order(11)
-  @Tag("soak")
+  @Tag("slow")
   void portInUseIsReportedWhileOtherNodesServe() {
     Host occupied = cluster.host(2);
     cluster.await("port 443 to be free", () -> !listensOnHttpsPort(occupied));

@@ -15,7 +15,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests scheduled and manual jobs on three hosts. */
-@Tag("soak")
 @Tag("scenario")
 class ScheduledJobsIT {
   @RegisterExtension static final RealClusterExtension CLUSTER = RealClusterExtension.of(3);

@@ -23,7 +23,6 @@ import org.junit.jupiter.api.io.TempDir;
  * Runs a worker whose daemon, engine, and containers share a tenth of a core, with the default
  * heartbeat and lease settings.
  */
-@Tag("soak")
 @Tag("scenario")
 class SlowHostIT {
   private static final double CORES = 0.1;

@@ -2,20 +2,20 @@ package dev.skep.server.e2e;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.skep.server.NextRelease;
 import dev.skep.api.model.BackupSpec;
 import dev.skep.api.model.Ingress;
+import dev.skep.server.NextRelease;
 import dev.skep.testbed.Engines;
 import dev.skep.testbed.ExampleImages;
 import dev.skep.testbed.Host;
 import dev.skep.testbed.HostProcess;
+import dev.skep.testbed.Repository;
 import dev.skep.testbed.TestBed;
 import dev.skep.testbed.process.Command;
 import dev.skep.testbed.process.ExecResult;
 import dev.skep.testbed.process.ProcessSpec;
 import dev.skep.testbed.process.TestBedException;
 import dev.skep.testbed.process.Wait;
-import dev.skep.testbed.Repository;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -178,7 +178,8 @@ final class SshTestBed implements AutoCloseable {
   /** Publishes a replacement for {@code postgres:17}. */
   void mirrorPostgres() {
     mirror(
-        Objects.requireNonNull(ExampleImages.VOTING.publish(bed, Repository.PACKAGES).get("POSTGRES_IMAGE")),
+        Objects.requireNonNull(
+            ExampleImages.VOTING.publish(bed, Repository.PACKAGES).get("POSTGRES_IMAGE")),
         "library/postgres:17");
   }
 
@@ -275,10 +276,12 @@ final class SshTestBed implements AutoCloseable {
   String prepareTutorial() {
     mirrorPostgres();
     mirror(
-        Objects.requireNonNull(ExampleImages.ROUTES.publish(bed, Repository.PACKAGES).get("PROXY_IMAGE")),
+        Objects.requireNonNull(
+            ExampleImages.ROUTES.publish(bed, Repository.PACKAGES).get("PROXY_IMAGE")),
         "library/" + Ingress.Spec.DEFAULTS.image());
     mirror(
-        Objects.requireNonNull(ExampleImages.BACKUP.publish(bed, Repository.PACKAGES).get("RESTIC_IMAGE")),
+        Objects.requireNonNull(
+            ExampleImages.BACKUP.publish(bed, Repository.PACKAGES).get("RESTIC_IMAGE")),
         BackupSpec.DEFAULT_IMAGE);
     root(
         bed.hosts().size(),

@@ -13,7 +13,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Lets a stack expire on real engines while one of its nodes is down. */
-@Tag("soak")
 @Tag("scenario")
 class StackExpiryIT {
   @RegisterExtension static final RealClusterExtension CLUSTER = RealClusterExtension.of(3);

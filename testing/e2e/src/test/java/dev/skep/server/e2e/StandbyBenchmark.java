@@ -6,8 +6,8 @@ import static dev.skep.server.e2e.RealCluster.skep;
 import dev.skep.testbed.Engines;
 import dev.skep.testbed.ExampleImages;
 import dev.skep.testbed.Host;
-import dev.skep.testbed.measurement.MeasurementLog;
 import dev.skep.testbed.Repository;
+import dev.skep.testbed.measurement.MeasurementLog;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -86,9 +86,7 @@ public final class StandbyBenchmark {
     this.shared = Files.createDirectory(manager.directory().resolve("shared"));
     this.image =
         Objects.requireNonNull(
-            ExampleImages.VOTING
-                .publish(cluster.bed(), Repository.PACKAGES)
-                .get("POSTGRES_IMAGE"));
+            ExampleImages.VOTING.publish(cluster.bed(), Repository.PACKAGES).get("POSTGRES_IMAGE"));
     this.interval = interval;
   }
 

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Takes a volume with a standby through switchovers and a failover on real engines. */
-public class StandbyIT {
+class StandbyIT {
   private static final String SERVICE = "notes_writer";
   private static final String VOLUME = "notes_data";
 

@@ -39,7 +39,7 @@ import tools.jackson.databind.json.JsonMapper;
  * on a shared cluster, as in {@link ThreeHostsIT}.
  */
 @TestMethodOrder(OrderAnnotation.class)
-public class SwarmWorkflowsIT {
+class SwarmWorkflowsIT {
   private static final JsonMapper JSON = new JsonMapper();
 
   @RegisterExtension static final RealClusterExtension CLUSTER = RealClusterExtension.shared();

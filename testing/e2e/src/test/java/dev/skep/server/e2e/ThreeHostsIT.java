@@ -19,7 +19,6 @@ import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.MethodOrderer.OrderAnnotation;
 import org.junit.jupiter.api.Order;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -363,7 +362,6 @@ class ThreeHostsIT {
    */
   @Test
   @Order(13)
-  @Tag("soak")
   void privateImageStartsOnAllNodesEvenAfterAllManagersRestart() throws IOException {
     Host host = cluster().host(1);
     Images images = cluster().bed().images();
@@ -409,7 +407,6 @@ class ThreeHostsIT {
 
   @Test
   @Order(14)
-  @Tag("soak")
   void dashboardShowsClusterAndSurvivesManagerFailure() throws Exception {
     Host follower = cluster().otherThan(cluster().leader(cluster().host(1)));
     try (DashboardScenario scenario = new DashboardScenario(cluster(), follower, files)) {

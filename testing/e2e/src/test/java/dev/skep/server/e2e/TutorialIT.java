@@ -5,15 +5,14 @@ import dev.skep.server.SkepLauncher;
 import dev.skep.testbed.Engines;
 import dev.skep.testbed.ExampleImages;
 import dev.skep.testbed.Host;
+import dev.skep.testbed.Repository;
 import dev.skep.testbed.TestBed;
 import dev.skep.testbed.process.Prerequisites;
-import dev.skep.testbed.Repository;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -25,7 +24,6 @@ class TutorialIT {
   /** There is no internet access, so the test bed's BusyBox image replaces these public images. */
   private static final List<String> PUBLIC_IMAGES = List.of("busybox:1.37", "nginx:1.27");
 
-
   @TempDir private Path directory;
 
   @Test
@@ -34,7 +32,6 @@ class TutorialIT {
   }
 
   @Test
-  @Tag("soak")
   void tutorialCommandsProduceTheDocumentedOutput() throws IOException {
     run("docs/getting-started.md");
   }

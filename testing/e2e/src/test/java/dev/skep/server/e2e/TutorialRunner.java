@@ -2,11 +2,10 @@ package dev.skep.server.e2e;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.skep.testbed.process.ExecResult;
 import dev.skep.testbed.Repository;
+import dev.skep.testbed.process.ExecResult;
 import java.io.IOException;
 import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Function;

@@ -8,8 +8,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.skep.api.model.Volume;
 import dev.skep.testbed.ExampleImages;
 import dev.skep.testbed.Host;
-import dev.skep.testbed.process.ExecResult;
 import dev.skep.testbed.Repository;
+import dev.skep.testbed.process.ExecResult;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -17,13 +17,12 @@ import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Saves volumes and the cluster state to a directory with the real restic, and restores them. */
-public class VolumeBackupIT {
+class VolumeBackupIT {
   private static final String PASSWORD = "correct 'horse' $battery";
   private static final String STACK =
       """
@@ -56,9 +55,7 @@ public class VolumeBackupIT {
   private final Host host = cluster.host(1);
   private final String resticImage =
       Objects.requireNonNull(
-          ExampleImages.BACKUP
-              .publish(cluster.bed(), Repository.PACKAGES)
-              .get("RESTIC_IMAGE"));
+          ExampleImages.BACKUP.publish(cluster.bed(), Repository.PACKAGES).get("RESTIC_IMAGE"));
   @TempDir private Path directory;
 
   private ExecResult cli(String command) {
@@ -142,7 +139,6 @@ public class VolumeBackupIT {
   }
 
   @Test
-  @Tag("soak")
   void backupAndRestoreSucceedWhileTheEngineIsPruned() {
     inContainer("echo saved > /data/file");
     VolumePruneIT.whilePruning(List.of(host), cluster.host(3), "backup run --wait docs").orThrow();
@@ -189,7 +185,6 @@ public class VolumeBackupIT {
   }
 
   @Test
-  @Tag("soak")
   void retentionAppliesOnlyToVolumesThatWereSaved() {
     cli("backup run --wait docs").orThrow();
     inContainer("true");
@@ -205,7 +200,6 @@ public class VolumeBackupIT {
   }
 
   @Test
-  @Tag("soak")
   void snapshotIsCompleteDespiteALockAndDamageFailsItsVerification() {
     cli("backup run --wait docs").orThrow();
     Path repository = directory.resolve("repository");
@@ -241,7 +235,6 @@ public class VolumeBackupIT {
   }
 
   @Test
-  @Tag("soak")
   void runRemovesTheExclusiveLockOfAKilledContainerOnAnotherNode() {
     cli("backup run --wait docs").orThrow();
     Host other = cluster.host(2);
@@ -277,7 +270,6 @@ public class VolumeBackupIT {
   }
 
   @Test
-  @Tag("soak")
   void snapshotsAreCompleteInACopyOfTheRepositoryAndCanBeForgotten() throws IOException {
     cli("backup run --wait docs").orThrow();
     host.docker(

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Moves a volume between hosts whose engines have different versions. */
-public class VolumeMoveIT {
+class VolumeMoveIT {
   static final String CREATE_FILES =
       """
       cd /data

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Prunes and deletes a bound volume on the engines' own sockets. */
-public class VolumePruneIT {
+class VolumePruneIT {
   private static final String GUARD = "--filter=label=dev.skep.volume-role=guard";
 
   @RegisterExtension static final RealClusterExtension CLUSTER = RealClusterExtension.shared();

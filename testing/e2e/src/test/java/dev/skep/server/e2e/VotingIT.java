@@ -7,16 +7,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.testbed.ExampleImages;
 import dev.skep.testbed.Host;
+import dev.skep.testbed.Repository;
 import dev.skep.testbed.WebPageClient;
 import dev.skep.testbed.process.ExecResult;
-import dev.skep.testbed.Repository;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 import org.junit.jupiter.api.MethodOrderer.OrderAnnotation;
 import org.junit.jupiter.api.Order;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -27,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
  * servers. The tests run in order on a shared cluster.
  */
 @TestMethodOrder(OrderAnnotation.class)
-public @Tag("soak") class VotingIT {
+class VotingIT {
   private static final Path EXAMPLES = Repository.resolve("examples");
 
   @RegisterExtension static final RealClusterExtension CLUSTER = RealClusterExtension.shared();
@@ -64,7 +63,8 @@ public @Tag("soak") class VotingIT {
     skep(host, "node", "update", "--label-add", "storage=yes", storage().name()).orThrow();
     Path ingress =
         Files.writeString(
-            files.resolve("ingress.yml"), ExampleImages.publishProxy(cluster().bed(), Repository.PACKAGES));
+            files.resolve("ingress.yml"),
+            ExampleImages.publishProxy(cluster().bed(), Repository.PACKAGES));
     skep(host, "apply", "-f", ingress.toString()).orThrow();
     String stack = EXAMPLES.resolve("voting/stack.yml").toString();
     skep(host, images, "apply", "-f", stack).orThrow();

@@ -5,20 +5,15 @@ import static dev.skep.server.e2e.RealCluster.skep;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.testbed.ExampleImages;
-import dev.skep.testbed.WebPageClient;
 import dev.skep.testbed.Repository;
+import dev.skep.testbed.WebPageClient;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/**
- * Runs the unmodified {@code examples/wordpress} stack. Its images are large and must be built
- * first, so only {@code make soak} runs this test.
- */
-@Tag("soak")
+/** Runs the unmodified {@code examples/wordpress} stack. */
 class WordpressIT {
   private static final Path EXAMPLE = Repository.resolve("examples", "wordpress");
   private static final String ACCOUNT =
@@ -45,7 +40,8 @@ class WordpressIT {
   @Test
   void postIsVisibleOnOtherHostAndSurvivesRedeploy() {
     RealCluster cluster = CLUSTER.get();
-    Map<String, String> images = ExampleImages.WORDPRESS.publish(cluster.bed(), Repository.PACKAGES);
+    Map<String, String> images =
+        ExampleImages.WORDPRESS.publish(cluster.bed(), Repository.PACKAGES);
     skep(cluster.host(1), "node", "update", "--label-add", "storage=yes", "node-2").orThrow();
     apply(cluster, images);
 

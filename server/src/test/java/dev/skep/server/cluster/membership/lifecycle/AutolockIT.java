@@ -34,7 +34,6 @@ import java.util.Map;
 import java.util.Objects;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -99,7 +98,6 @@ class AutolockIT {
   }
 
   @Test
-  @Tag("soak")
   void managerThatWasDownCatchesUpWithEachChange() throws IOException {
     start("a").init();
     start("b").join(node("a"), Role.MANAGER);
@@ -128,7 +126,6 @@ class AutolockIT {
   }
 
   @Test
-  @Tag("soak")
   void keysStayEncryptedWhileAnUnlockedManagerWaitsForItsQuorum() throws IOException {
     start("a").init();
     start("b").join(node("a"), Role.MANAGER);
@@ -153,7 +150,6 @@ class AutolockIT {
   }
 
   @Test
-  @Tag("soak")
   void onlyManagersAreLocked() throws IOException {
     UnlockKey key = initWithAutolock("a");
     start("b").join(node("a"), Role.MANAGER);

@@ -53,7 +53,6 @@ import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -112,7 +111,6 @@ class CertificateLifecycleIT {
   }
 
   @Test
-  @Tag("soak")
   void writesSucceedDuringRotationThatIsFinishedWithoutOneNode() throws Exception {
     TestNode leader = form(3, 2);
     node("w2").close();
@@ -136,7 +134,6 @@ class CertificateLifecycleIT {
   }
 
   @Test
-  @Tag("soak")
   void rotationSurvivesLeaderChangeRestartsAndJoins() throws Exception {
     TestNode first = form(3, 1);
     node("w1").close();
@@ -167,7 +164,6 @@ class CertificateLifecycleIT {
   }
 
   @Test
-  @Tag("soak")
   void clusterRecoversAfterAllCertificatesHaveExpired() throws Exception {
     expireAll(form(3, 1));
     assertThat(node("m1").info().error()).contains("skep swarm ca --recover");
@@ -181,7 +177,6 @@ class CertificateLifecycleIT {
   }
 
   @Test
-  @Tag("soak")
   void expiredManagerCanForceNewClusterDuringRecovery() throws Exception {
     expireAll(form(2, 0));
     node("m2").close();
@@ -234,7 +229,6 @@ class CertificateLifecycleIT {
   }
 
   @Test
-  @Tag("soak")
   void raftPortAcceptsOnlyTheLatestCertificatesOfCurrentManagersDuringRecovery() throws Exception {
     TestNode first = form(3, 0);
     Credentials latest = expired("m2", first);
@@ -253,7 +247,6 @@ class CertificateLifecycleIT {
   }
 
   @Test
-  @Tag("soak")
   void clusterRecoversAfterItsRootHasExpired() throws Exception {
     TestNode first = form(2, 1);
     Instant expiry = Instant.now().plusSeconds(30);
@@ -277,7 +270,6 @@ class CertificateLifecycleIT {
   }
 
   @Test
-  @Tag("soak")
   void overlappingAndConsecutiveRotationsSurviveRoleChanges() throws Exception {
     TestNode first = form(2, 2);
     node("w2").close();

@@ -40,7 +40,6 @@ import java.util.Objects;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -101,7 +100,6 @@ class RestoreIT {
   }
 
   @Test
-  @Tag("soak")
   void restoredStateSurvivesARestartAndReachesNewManagers() throws IOException {
     TestNode old = node("old");
     old.init();
@@ -127,7 +125,6 @@ class RestoreIT {
   }
 
   @Test
-  @Tag("soak")
   void previousManagerThatWasPromotedWhileDownDiscardsItsRaftLog() throws IOException {
     TestNode first = node("first");
     first.init();
@@ -177,7 +174,6 @@ class RestoreIT {
 
   @ParameterizedTest(name = "finished after the backup: {0}")
   @ValueSource(booleans = {false, true})
-  @Tag("soak")
   void rotationInTheBackupIsCompleted(boolean finishedAfterBackup) throws IOException {
     TestNode old = node("old");
     old.init();
@@ -212,7 +208,6 @@ class RestoreIT {
   }
 
   @Test
-  @Tag("soak")
   void workerWithAnExpiredCertificateReconnectsOnlyDuringARecovery() throws Exception {
     TestNode old = node("old");
     old.init();

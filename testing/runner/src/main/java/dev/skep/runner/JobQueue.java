@@ -1,0 +1,72 @@
+package dev.skep.runner;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Collectors;
+
+/**
+ * Assigns jobs to the slots of a {@link WorkerPool}. This class is thread-safe.
+ *
+ * <p>Each new JVM loads and compiles the code again, so a slot keeps its JVM while that module has
+ * unit tests left. Integration tests get a new JVM in any case, and start in the given order.
+ */
+final class JobQueue {
+  /** A further JVM for a module pays off only if more than this many classes remain for each. */
+  private static final int MIN_CLASSES_PER_JVM = 8;
+
+  private final List<Job> pending;
+
+  /** The number of JVMs that have been started for the unit tests of each module. */
+  private final Map<String, Integer> jvms = new HashMap<>();
+
+  JobQueue(List<Job> jobs) {
+    pending = new ArrayList<>(jobs);
+  }
+
+  /** Returns the next job for the JVM that has just finished the given one, if it is to go on. */
+  synchronized Optional<Job> nextAfter(Job previous) {
+    return previous.isIntegration() ? Optional.empty() : takeUnitTest(previous.module());
+  }
+
+  /** Records that the JVM of a job has ended unexpectedly, so that another one takes over. */
+  synchronized void jvmLost(Job job) {
+    jvms.remove(job.module());
+  }
+
+  /** Returns the first job of a new JVM, or empty if the running JVMs finish the rest sooner. */
+  synchronized Optional<Job> nextForNewJvm() {
+    Optional<Job> integration = pending.stream().filter(Job::isIntegration).findFirst();
+    if (integration.isPresent()) {
+      pending.remove(integration.get());
+      return integration;
+    }
+    Map<String, Long> remaining =
+        pending.stream().collect(Collectors.groupingBy(Job::module, Collectors.counting()));
+    Optional<String> module =
+        pending.stream()
+            .map(Job::module)
+            .filter(it -> remaining.getOrDefault(it, 0L) > (long) jvms(it) * MIN_CLASSES_PER_JVM)
+            .min(
+                Comparator.comparing(this::jvms)
+                    .thenComparing(it -> -remaining.getOrDefault(it, 0L)));
+    module.ifPresent(it -> jvms.merge(it, 1, Integer::sum));
+    return module.flatMap(this::takeUnitTest);
+  }
+
+  private int jvms(String module) {
+    return jvms.getOrDefault(module, 0);
+  }
+
+  private Optional<Job> takeUnitTest(String module) {
+    Optional<Job> job =
+        pending.stream()
+            .filter(it -> !it.isIntegration() && it.module().equals(module))
+            .findFirst();
+    job.ifPresent(pending::remove);
+    return job;
+  }
+}

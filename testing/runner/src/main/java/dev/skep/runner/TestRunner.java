@@ -1,0 +1,234 @@
+package dev.skep.runner;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Builds the project, runs a selection of its tests, and prints where the time went. The Makefile
+ * starts it in the root of the repository, with one of these commands:
+ *
+ * <ul>
+ *   <li>{@code test}: all unit tests that are not slow
+ *   <li>{@code check [--base=REVISION]}: those that the current change can affect
+ *   <li>{@code rotation [--share=NUMBER] [--core=false] [--chaos=COMMAND] [--list=true]}: the core
+ *       and a share of the {@link Rotation}
+ *   <li>{@code select --tests=PATTERN [--tags=EXPRESSION]}: the tests of a {@link TestPattern}
+ * </ul>
+ *
+ * <p>All commands accept {@code --maven=COMMAND}, {@code --jvms=NUMBER} and {@code
+ * --timeout=MINUTES}, which is the limit for one class. An option with an empty value has its
+ * default. Arguments with a single dash are options of the test JVMs.
+ */
+public final class TestRunner {
+  /** One JVM more than there are processors fills the time that tests spend waiting. */
+  private static final int DEFAULT_JVMS =
+      Math.min(Runtime.getRuntime().availableProcessors() + 1, 6);
+
+  private static final int DEFAULT_TIMEOUT_MINUTES = 30;
+
+  private final Project project = Project.at(Path.of(""));
+  private final GitHistory git = new GitHistory(project.root());
+  private final Report report = new Report();
+  private final Map<String, String> options = new HashMap<>();
+  private final List<String> jvmOptions = new ArrayList<>();
+
+  private TestRunner(List<String> arguments) {
+    for (String argument : arguments) {
+      String[] option = argument.split("=", 2);
+      if (!argument.startsWith("--")) {
+        jvmOptions.add(argument);
+      } else if (option.length == 2 && !option[1].isEmpty()) {
+        options.put(option[0].substring(2), option[1]);
+      }
+    }
+  }
+
+  /** Exits with status 1 if a test or a phase fails, and with 2 if the run is impossible. */
+  public static void main(String[] arguments) throws InterruptedException {
+    try {
+      TestRunner runner = new TestRunner(List.of(arguments).subList(1, arguments.length));
+      switch (arguments[0]) {
+        case "test" -> runner.test();
+        case "check" -> runner.check();
+        case "rotation" -> runner.rotation();
+        case "select" -> runner.select();
+        default -> throw new IllegalArgumentException("unknown command '" + arguments[0] + "'");
+      }
+      if (!runner.options.containsKey("list")) {
+        System.out.println(runner.report.summary());
+      }
+      System.exit(runner.report.succeeded() ? 0 : 1);
+    } catch (IOException | IllegalArgumentException e) {
+      System.err.println("Error: " + e.getMessage());
+      System.exit(2);
+    }
+  }
+
+  private void test() throws IOException, InterruptedException {
+    // A source archive has no history, and can still be tested.
+    String tree = Files.exists(project.root().resolve(".git")) ? git.workingTree() : "";
+    List<Job> jobs = unitTests().map(test -> Job.of(test, Job.FAST)).toList();
+    if (build(new SourceGraph(project), project.modules(), jobs) && run(jobs) && !tree.isEmpty()) {
+      git.recordPassed(tree);
+    }
+  }
+
+  private void check() throws IOException, InterruptedException {
+    String tree = git.workingTree();
+    String base = options.containsKey("base") ? option("base", "") : git.defaultBase();
+    List<String> changed = git.changedFiles(base, tree);
+    SourceGraph graph = new SourceGraph(project);
+    Set<String> affected = graph.affectedBy(changed);
+    List<Job> jobs =
+        unitTests()
+            .filter(test -> affected.contains(test.source()))
+            .map(test -> Job.of(test, Job.FAST))
+            .toList();
+    System.out.printf(
+        "%d changed files since %.12s can affect %d of %d test classes.%n",
+        changed.size(), base, jobs.size(), unitTests().count());
+    Set<String> modules = new TreeSet<>();
+    affected.forEach(source -> project.moduleOf(source).ifPresent(modules::add));
+    // Unformatted code does not keep the tests from running, so that one run reports everything.
+    boolean formatted = checkFormat(changed);
+    boolean passed = modules.isEmpty() || build(graph, List.copyOf(modules), jobs) && run(jobs);
+    // Nothing is known about the difference between the last pass and a base that the user chose.
+    if (formatted && passed && !options.containsKey("base")) {
+      git.recordPassed(tree);
+    }
+  }
+
+  private boolean checkFormat(List<String> changed) throws IOException, InterruptedException {
+    List<String> files =
+        changed.stream()
+            .filter(file -> file.endsWith(".java") && Files.exists(project.root().resolve(file)))
+            .filter(file -> project.moduleOf(file).isPresent())
+            .toList();
+    String modules =
+        files.stream()
+            .flatMap(file -> project.moduleOf(file).stream())
+            .distinct()
+            .collect(Collectors.joining(","));
+    // A list of many files could exceed the limit of an argument's length.
+    String only =
+        files.size() > 200
+            ? ".*"
+            : files.stream()
+                .map(file -> ".*/" + Pattern.quote(file))
+                .collect(Collectors.joining(","));
+    return files.isEmpty()
+        || report.phase(
+            "formatting", () -> maven("-pl", modules, "-DspotlessFiles=" + only, "spotless:check"));
+  }
+
+  private void rotation() throws IOException, InterruptedException {
+    if (!options.containsKey("share") && git.isShallow()) {
+      System.out.println("Warning: a shallow clone always has the same share. Fetch the history.");
+    }
+    int share =
+        options.containsKey("share") ? number("share", 0) : Rotation.shareOf(git.commitTimes());
+    Rotation rotation = Rotation.read(project);
+    List<Job> jobs = new ArrayList<>();
+    if (Boolean.parseBoolean(option("core", "true"))) {
+      jobs.addAll(print("Core", rotation.core()));
+    }
+    // The first job of the core and the share's tests take longest, so they start first.
+    jobs.addAll(
+        Math.min(1, jobs.size()),
+        print("Share %d of %d".formatted(share, Rotation.SHARES), rotation.share(share)));
+    if (!options.containsKey("list")
+        && build(new SourceGraph(project), project.modules(), jobs)
+        && run(jobs)
+        && options.containsKey("chaos")) {
+      report.phase("chaos round", () -> execute(List.of("bash", "-c", option("chaos", ""))));
+    }
+  }
+
+  private static List<Job> print(String title, List<Job> jobs) {
+    System.out.println(title + ":");
+    jobs.forEach(job ->
+        System.out.println(
+            "  " + job.title() + (job.tags().equals(Job.SLOW) ? " (slow tests)" : "")));
+    return jobs;
+  }
+
+  private void select() throws IOException, InterruptedException {
+    List<Job> jobs =
+        TestPattern.select(option("tests", ""), project.tests(), option("tags", Job.ALL));
+    if (build(new SourceGraph(project), jobs.stream().map(Job::module).distinct().toList(), jobs)
+        && run(jobs)
+        && report.tests() == 0) {
+      throw new IllegalArgumentException("no test method matches '" + option("tests", "") + "'");
+    }
+  }
+
+  private Stream<TestClass> unitTests() {
+    return project.tests().stream().filter(test -> !test.isIntegration());
+  }
+
+  /** Compiles what is outdated in the given modules and their dependencies. */
+  private boolean build(SourceGraph graph, List<String> modules, List<Job> jobs)
+      throws IOException, InterruptedException {
+    return report.phase(
+        "build",
+        () -> {
+          StaleClasses.delete(project, graph);
+          return maven(
+              "--threads=1C",
+              "--also-make",
+              "--projects=testing/runner," + String.join(",", modules),
+              "-DskipTests",
+              "-Dmaven.compiler.useIncrementalCompilation=false",
+              jobs.stream().anyMatch(Job::isIntegration) ? "package" : "process-test-classes");
+        });
+  }
+
+  private boolean run(List<Job> jobs) throws IOException, InterruptedException {
+    Duration timeout = Duration.ofMinutes(number("timeout", DEFAULT_TIMEOUT_MINUTES));
+    WorkerPool pool =
+        new WorkerPool(project, number("jvms", DEFAULT_JVMS), timeout, jvmOptions, report);
+    report.phase(
+        "tests",
+        () -> {
+          pool.run(jobs);
+          Files.write(project.root().resolve(WorkerPool.LOGS, "classes.tsv"), report.lines());
+          return true;
+        });
+    return report.succeeded();
+  }
+
+  private boolean maven(String... arguments) throws IOException, InterruptedException {
+    return execute(
+        Stream.of(option("maven", "mvn").strip().split(" +"), new String[] {"--quiet"}, arguments)
+            .flatMap(Stream::of)
+            .toList());
+  }
+
+  private static boolean execute(List<String> command) throws IOException, InterruptedException {
+    return new ProcessBuilder(command).inheritIO().start().waitFor() == 0;
+  }
+
+  private String option(String name, String defaultValue) {
+    return options.getOrDefault(name, defaultValue);
+  }
+
+  private int number(String name, int defaultValue) {
+    String value = option(name, String.valueOf(defaultValue));
+    if (!value.matches("[1-9]\\d{0,5}")) {
+      throw new IllegalArgumentException(
+          "invalid " + name + " '" + value + "': use a positive number");
+    }
+    return Integer.parseInt(value);
+  }
+}

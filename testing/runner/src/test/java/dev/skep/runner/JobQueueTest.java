@@ -1,0 +1,57 @@
+package dev.skep.runner;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+class JobQueueTest {
+  private final List<Job> jobs = new ArrayList<>();
+
+  private List<Job> add(String module, String suffix, int count) {
+    List<Job> added =
+        IntStream.range(0, count)
+            .mapToObj(
+                i -> new TestClass(module, module + "/src/test/java/C" + i + suffix + ".java"))
+            .map(test -> Job.of(test, Job.FAST))
+            .toList();
+    jobs.addAll(added);
+    return added;
+  }
+
+  @Test
+  void everyModuleGetsAJvmBeforeTheLargestGetsASecondOne() {
+    List<Job> small = add("small", "Test", 2);
+    List<Job> large = add("large", "Test", 12);
+    JobQueue queue = new JobQueue(jobs);
+
+    assertThat(queue.nextForNewJvm()).contains(large.get(0));
+    assertThat(queue.nextForNewJvm()).contains(small.get(0));
+    assertThat(queue.nextForNewJvm()).contains(large.get(1));
+    assertThat(queue.nextForNewJvm()).as("a JVM for a few classes").isEmpty();
+    assertThat(queue.nextAfter(small.get(0))).contains(small.get(1));
+    assertThat(queue.nextAfter(small.get(1))).isEmpty();
+  }
+
+  @Test
+  void integrationTestsStartInOrderAndEachInANewJvm() {
+    List<Job> tests = add("app", "IT", 2);
+    JobQueue queue = new JobQueue(jobs);
+
+    assertThat(queue.nextForNewJvm()).contains(tests.get(0));
+    assertThat(queue.nextAfter(tests.get(0))).isEmpty();
+    assertThat(queue.nextForNewJvm()).contains(tests.get(1));
+  }
+
+  @Test
+  void newJvmTakesOverFromALostOne() {
+    List<Job> tests = add("app", "Test", 2);
+    JobQueue queue = new JobQueue(jobs);
+
+    queue.jvmLost(queue.nextForNewJvm().orElseThrow());
+
+    assertThat(queue.nextForNewJvm()).contains(tests.get(1));
+  }
+}
