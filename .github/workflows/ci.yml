@@ -39,6 +39,10 @@ jobs:
     timeout-minutes: 55
     steps:
       - uses: actions/checkout@v5
+        with:
+          # The history of the branch itself selects the share of the integration tests.
+          ref: ${{ github.event.pull_request.head.sha }}
+          fetch-depth: 0
       - uses: actions/setup-java@v5
         with: {distribution: temurin, java-version: "25"}
       - uses: mamba-org/setup-micromamba@v2
@@ -54,5 +58,5 @@ jobs:
         with:
           name: e2e-reports-${{ matrix.arch }}
           path: |
-            */target/failsafe-reports/
+            target/test-reports/
             target/chaos-reports/

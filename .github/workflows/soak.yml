@@ -40,5 +40,4 @@ jobs:
         with:
           name: ${{ matrix.target }}-reports
           path: |
-            */target/*-reports/
-            target/chaos-reports/
+            **/target/*-reports/
