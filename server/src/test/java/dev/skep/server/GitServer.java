@@ -7,6 +7,7 @@ import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import com.sun.net.httpserver.HttpsConfigurator;
 import com.sun.net.httpserver.HttpsServer;
+import dev.skep.testbed.ReservedPorts;
 import dev.skep.testbed.process.Command;
 import dev.skep.testbed.process.Prerequisites;
 import dev.skep.testbed.process.Wait;
@@ -16,7 +17,6 @@ import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -400,9 +400,7 @@ public final class GitServer implements AutoCloseable {
   private int sshPort() {
     try {
       if (sshPort == 0) {
-        try (ServerSocket free = new ServerSocket(0, 1, LOOPBACK)) {
-          sshPort = free.getLocalPort();
-        }
+        sshPort = ReservedPorts.reserve();
       }
       if (sshd == null) {
         startSshd();

@@ -1,6 +1,7 @@
 package dev.skep.server;
 
 import dev.skep.server.daemon.Skepd;
+import dev.skep.testbed.ReservedPorts;
 import dev.skep.testbed.process.AotCache;
 import dev.skep.testbed.process.Command;
 import dev.skep.testbed.process.Wait;
@@ -72,7 +73,8 @@ public final class SkepdCommand {
     List<String> arguments = new ArrayList<>(command);
     arguments.addAll(List.of("--runtime", "simulated", "--data-dir", directory + "/data"));
     arguments.addAll(List.of("--socket", socket.toString()));
-    arguments.addAll(List.of("--listen-addr", "127.0.0.1:0", "--raft-addr", "127.0.0.1:0"));
+    arguments.add("--listen-addr=127.0.0.1:" + ReservedPorts.reserve());
+    arguments.add("--raft-addr=127.0.0.1:" + ReservedPorts.reserve());
     Process daemon =
         new ProcessBuilder(arguments).redirectErrorStream(true).redirectOutput(log).start();
     try {

@@ -29,10 +29,10 @@ import dev.skep.api.wire.agent.SessionMessage.PullReport;
 import dev.skep.api.wire.agent.SessionMessage.PullResult;
 import dev.skep.api.wire.agent.SessionMessage.RequestedPulls;
 import dev.skep.testbed.Images;
+import dev.skep.testbed.ReservedPorts;
 import dev.skep.testbed.testcontainers.EngineFixture;
 import java.io.IOException;
 import java.io.InputStream;
-import java.net.ServerSocket;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -578,7 +578,7 @@ class DockerRuntimeIT {
 
   @Test
   void taskIsReachableOnFixedAndDynamicHostPorts() throws IOException {
-    int fixedPort = freePort();
+    int fixedPort = ReservedPorts.reserve();
     AssignedTask task =
         Tasks.task(
             1,
@@ -879,12 +879,6 @@ class DockerRuntimeIT {
   private static TaskSpec.Resources memory(long bytes) {
     return new TaskSpec.Resources(
         new TaskSpec.Amount(0, bytes, 0, Map.of()), TaskSpec.Amount.zero());
-  }
-
-  private static int freePort() throws IOException {
-    try (ServerSocket socket = new ServerSocket(0)) {
-      return socket.getLocalPort();
-    }
   }
 
   private static String httpGet(int port) {

@@ -17,6 +17,7 @@ import dev.skep.api.wire.agent.NodeNetworks.Backend;
 import dev.skep.api.wire.agent.ProxyConfig;
 import dev.skep.api.wire.agent.SessionMessage.ProxyUpdate;
 import dev.skep.testbed.HaproxyBuild;
+import dev.skep.testbed.ReservedPorts;
 import dev.skep.testbed.process.Command;
 import dev.skep.testbed.process.ExecResult;
 import dev.skep.testbed.process.Prerequisites;
@@ -100,9 +101,10 @@ final class LocalProxy implements ProxyHost, ProxyTasks, AutoCloseable {
     Prerequisites.requireRoot("setting the owner of the proxy's files");
     this.temporary = temporary;
     this.executable = HaproxyBuild.executable(temporary);
+    int port = ReservedPorts.reserve();
     for (int task = 1; task <= 2; task++) {
       InetAddress host = InetAddress.ofLiteral(ProxyFixtures.address(task));
-      HttpServer server = HttpServer.create(new InetSocketAddress(host, task == 1 ? 0 : port()), 0);
+      HttpServer server = HttpServer.create(new InetSocketAddress(host, port), 0);
       int number = task;
       server.createContext("/", exchange -> respond(number, exchange));
       server.createContext("/events", this::stream);

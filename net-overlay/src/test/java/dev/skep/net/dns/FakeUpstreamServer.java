@@ -1,5 +1,6 @@
 package dev.skep.net.dns;
 
+import dev.skep.testbed.ReservedPorts;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import java.io.DataInputStream;
@@ -26,14 +27,14 @@ final class FakeUpstreamServer implements AutoCloseable {
   final List<byte[]> queries = new CopyOnWriteArrayList<>();
 
   /**
-   * Starts listening on a free port.
+   * Starts listening on a reserved port.
    *
    * @param responses returns the responses to a query; an empty list simulates an unresponsive
    *     server
    */
   FakeUpstreamServer(Function<byte[], List<byte[]>> responses) throws IOException {
     this.responses = responses;
-    this.connections = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
+    this.connections = new ServerSocket(ReservedPorts.reserve(), 50, InetAddress.getLoopbackAddress());
     this.datagrams = new DatagramSocket(address());
     Thread.ofVirtual().start(() -> untilClosed(this::serveDatagram));
     Thread.ofVirtual().start(() -> untilClosed(this::serveConnection));

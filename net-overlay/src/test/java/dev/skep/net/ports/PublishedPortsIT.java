@@ -16,6 +16,7 @@ import dev.skep.net.DataPlane;
 import dev.skep.net.DataPlane.Drift;
 import dev.skep.net.netlink.NetworkNamespace;
 import dev.skep.net.sockets.ListeningSockets;
+import dev.skep.testbed.ReservedPorts;
 import java.io.IOException;
 import java.net.BindException;
 import java.net.InetAddress;
@@ -94,16 +95,9 @@ class PublishedPortsIT {
                 List.of())));
   }
 
-  /** Returns a port that was just released and is therefore free. */
-  private static int freePort() throws IOException {
-    try (ServerSocket any = new ServerSocket(0)) {
-      return any.getLocalPort();
-    }
-  }
-
   @Test
   void leavesAReservedPortFree() throws IOException {
-    int port = freePort();
+    int port = ReservedPorts.reserve();
     ports.reserve(new Node.Port(Protocol.TCP, port));
 
     var _ = ports.reconcile(publishing(port));
@@ -127,7 +121,7 @@ class PublishedPortsIT {
 
   @Test
   void reservesPortWhileItIsPublished() throws IOException {
-    int port = freePort();
+    int port = ReservedPorts.reserve();
     NodeNetworks desired = publishing(port);
 
     var _ = ports.reconcile(desired);
@@ -145,7 +139,7 @@ class PublishedPortsIT {
 
   @Test
   void skipsAndReportsPortInUseByAnotherProcess() throws IOException {
-    int free = freePort();
+    int free = ReservedPorts.reserve();
     try (ServerSocket other = new ServerSocket(0)) {
       var _ = ports.reconcile(publishing(other.getLocalPort(), free));
 
@@ -161,7 +155,7 @@ class PublishedPortsIT {
 
   @Test
   void movesAPortBetweenAllAddressesAndALoopbackAddress() throws IOException {
-    int port = freePort();
+    int port = ReservedPorts.reserve();
     var _ = ports.reconcile(publishing(port));
 
     var _ =

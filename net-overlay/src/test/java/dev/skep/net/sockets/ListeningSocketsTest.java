@@ -3,6 +3,7 @@ package dev.skep.net.sockets;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.skep.testbed.ReservedPorts;
 import java.io.IOException;
 import java.net.BindException;
 import java.net.InetAddress;
@@ -23,11 +24,9 @@ class ListeningSocketsTest {
   private InetSocketAddress address;
 
   @BeforeEach
-  void chooseAddress() throws IOException {
+  void chooseAddress() {
     marker = directory.resolve("sockets/test");
-    try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      address = (InetSocketAddress) free.getLocalSocketAddress();
-    }
+    address = new InetSocketAddress(InetAddress.getLoopbackAddress(), ReservedPorts.reserve());
   }
 
   @AfterEach
@@ -72,9 +71,8 @@ class ListeningSocketsTest {
 
   @Test
   void holderDoesNotKeepOtherSocketsOpen() throws IOException {
-    int otherPort;
-    try (ServerSocket other = new ServerSocket(0, 1, address.getAddress())) {
-      otherPort = other.getLocalPort();
+    int otherPort = ReservedPorts.reserve();
+    try (var _ = new ServerSocket(otherPort, 1, address.getAddress())) {
       listenAndShutDown();
     }
 

@@ -8,9 +8,9 @@ import dev.skep.server.InProcessCli;
 import dev.skep.server.RawHttp;
 import dev.skep.server.RawHttp.Response;
 import dev.skep.server.cluster.dispatcher.HostPort;
-import dev.skep.server.cluster.membership.enrollment.MemberAddresses;
 import dev.skep.server.cluster.pki.Pem;
 import dev.skep.server.leader.certificate.TestCertificate;
+import dev.skep.testbed.ReservedPorts;
 import dev.skep.testbed.process.ExecResult;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -96,15 +96,15 @@ class DashboardServerIT {
                 "--runtime=simulated",
                 "--data-dir=" + files.resolve(host + "/data"),
                 "--socket=" + files.resolve(host + "/skep.sock"),
-                "--metrics-addr=" + freeAddress(host),
-                "--listen-addr=" + freeAddress(host),
-                "--raft-addr=" + freeAddress(host)),
+                "--metrics-addr=" + reserveAddress(host),
+                "--listen-addr=" + reserveAddress(host),
+                "--raft-addr=" + reserveAddress(host)),
             files.resolve("none.yml"));
     return new Manager(new Daemon(settings), settings);
   }
 
-  private static HostPort freeAddress(String host) throws IOException {
-    return MemberAddresses.withResolvedPort(new HostPort(host, 0));
+  private static HostPort reserveAddress(String host) {
+    return new HostPort(host, ReservedPorts.reserve());
   }
 
   @AfterEach
@@ -121,7 +121,7 @@ class DashboardServerIT {
   }
 
   private String enable() throws IOException {
-    port = freeAddress(LEADER).port();
+    port = reserveAddress(LEADER).port();
     root = leader.run("swarm ca");
     return leader.run("swarm update --dashboard-host %s --dashboard-port %d".formatted(HOST, port));
   }
@@ -288,8 +288,8 @@ class DashboardServerIT {
     assertThat(leader.skep("swarm update --dashboard-port " + metrics).stderr())
         .contains("skepd uses port " + metrics + " for metrics");
 
-    try (ServerSocket other = new ServerSocket(0, 1, InetAddress.ofLiteral(FOLLOWER))) {
-      port = other.getLocalPort();
+    port = ReservedPorts.reserve();
+    try (var _ = new ServerSocket(port, 1, InetAddress.ofLiteral(FOLLOWER))) {
       ExecResult result = leader.skep("swarm update --dashboard-port " + port);
 
       String problem = "cannot serve the dashboard: cannot listen on " + FOLLOWER + ":" + port;
@@ -335,7 +335,7 @@ class DashboardServerIT {
   @Test
   void manifestSetsTheDashboardTogetherWithItsSecrets() throws Exception {
     TestCertificate own = TestCertificate.of(HOST);
-    port = freeAddress(LEADER).port();
+    port = reserveAddress(LEADER).port();
     root = own.pem();
     Files.writeString(files.resolve("crt"), own.pem());
     Files.writeString(files.resolve("key"), "not a key");

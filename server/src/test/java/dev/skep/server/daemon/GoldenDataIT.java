@@ -8,8 +8,8 @@ import dev.skep.api.wire.codec.ApiCodec;
 import dev.skep.api.wire.rest.ClusterVersionView;
 import dev.skep.server.SkepdCommand;
 import dev.skep.server.cluster.membership.MemberRecord;
+import dev.skep.testbed.ReservedPorts;
 import java.io.IOException;
-import java.net.ServerSocket;
 import java.nio.file.FileSystem;
 import java.nio.file.FileSystems;
 import java.nio.file.Files;
@@ -66,7 +66,7 @@ class GoldenDataIT {
     try (FileSystem zip = FileSystems.newFileSystem(archive)) {
       copy(zip.getPath("/"), directory);
     }
-    useFreePorts(directory.resolve("data/member/node.json"));
+    useReservedPorts(directory.resolve("data/member/node.json"));
     try (SkepdProcess manager = launch(directory)) {
       assertRecordedState(manager, level);
       assertThat(manager.log()).doesNotContain("ERROR", "discarding", "quarantine");
@@ -125,16 +125,13 @@ class GoldenDataIT {
   }
 
   /** Replaces the recorded ports, which another process may be using now. */
-  private static void useFreePorts(Path file) throws IOException {
+  private static void useReservedPorts(Path file) throws IOException {
     String json = Files.readString(file);
     MemberRecord record = ApiCodec.decode(json, MemberRecord.class);
-    try (ServerSocket api = new ServerSocket(0);
-        ServerSocket raft = new ServerSocket(0)) {
-      Files.writeString(
-          file,
-          json.replace(record.apiAddress(), "127.0.0.1:" + api.getLocalPort())
-              .replace(record.raftAddress(), "127.0.0.1:" + raft.getLocalPort()));
-    }
+    Files.writeString(
+        file,
+        json.replace(record.apiAddress(), "127.0.0.1:" + ReservedPorts.reserve())
+            .replace(record.raftAddress(), "127.0.0.1:" + ReservedPorts.reserve()));
   }
 
   private static void copy(Path from, Path to) throws IOException {

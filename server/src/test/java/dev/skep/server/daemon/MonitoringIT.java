@@ -5,12 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.skep.server.UnixSocketHttp;
+import dev.skep.testbed.ReservedPorts;
 import dev.skep.testbed.process.Command;
 import dev.skep.testbed.process.ExecResult;
 import dev.skep.testbed.process.Prerequisites;
 import java.io.IOException;
 import java.io.InputStream;
-import java.net.ServerSocket;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -69,9 +69,7 @@ class MonitoringIT {
    */
   private static SkepdProcess launch() throws IOException {
     int number = DAEMONS.size();
-    try (ServerSocket free = new ServerSocket(0)) {
-      PORTS.add(free.getLocalPort());
-    }
+    PORTS.add(ReservedPorts.reserve());
     SkepdProcess daemon =
         SkepdProcess.launch(
             files.resolve("node" + number),

@@ -1,8 +1,8 @@
 package dev.skep.server.daemon;
 
+import dev.skep.testbed.ReservedPorts;
 import dev.skep.testbed.process.Command;
 import java.io.IOException;
-import java.net.ServerSocket;
 import java.net.URI;
 import java.net.URLEncoder;
 import java.net.http.HttpClient;
@@ -23,10 +23,7 @@ final class PrometheusProcess implements AutoCloseable {
 
   /** Starts Prometheus without waiting for it to become ready. */
   PrometheusProcess(Path directory, Path config) throws IOException {
-    int port;
-    try (ServerSocket free = new ServerSocket(0)) {
-      port = free.getLocalPort();
-    }
+    int port = ReservedPorts.reserve();
     this.api = URI.create("http://127.0.0.1:" + port + "/api/v1/");
     this.process =
         new ProcessBuilder(

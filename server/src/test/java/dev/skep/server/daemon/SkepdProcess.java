@@ -14,9 +14,9 @@ import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.client.DaemonException;
 import dev.skep.server.InProcessCli;
 import dev.skep.server.SkepdCommand;
+import dev.skep.testbed.ReservedPorts;
 import dev.skep.testbed.process.ExecResult;
 import java.io.IOException;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -47,12 +47,8 @@ final class SkepdProcess implements AutoCloseable {
     this.executable = executable;
     this.runtime = runtime;
     this.directory = Files.createDirectories(directory);
-    // Hold both sockets open together so that the ports differ.
-    try (ServerSocket first = new ServerSocket(0);
-        ServerSocket second = new ServerSocket(0)) {
-      this.listen = "127.0.0.1:" + first.getLocalPort();
-      this.raft = "127.0.0.1:" + second.getLocalPort();
-    }
+    this.listen = "127.0.0.1:" + ReservedPorts.reserve();
+    this.raft = "127.0.0.1:" + ReservedPorts.reserve();
     this.socket = directory.resolve("s");
     this.api = new DaemonClient(socket);
     this.process = launch();

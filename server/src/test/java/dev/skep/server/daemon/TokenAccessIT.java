@@ -17,10 +17,10 @@ import dev.skep.server.RawHttp.Response;
 import dev.skep.server.cluster.dispatcher.HostPort;
 import dev.skep.server.cluster.dispatcher.SessionSocket;
 import dev.skep.server.cluster.membership.enrollment.EnrollmentProtocol;
-import dev.skep.server.cluster.membership.enrollment.MemberAddresses;
 import dev.skep.server.cluster.pki.Pem;
 import dev.skep.server.cluster.pki.UserCertificate;
 import dev.skep.server.cluster.tunnel.NodeTunnels;
+import dev.skep.testbed.ReservedPorts;
 import dev.skep.testbed.process.Command;
 import dev.skep.testbed.process.ExecResult;
 import java.io.IOException;
@@ -84,7 +84,6 @@ class TokenAccessIT {
   }
 
   private Manager start(String name) throws Exception {
-    HostPort any = new HostPort("127.0.0.1", 0);
     Settings settings =
         Settings.read(
             List.of(
@@ -92,8 +91,8 @@ class TokenAccessIT {
                 "--data-dir=" + files.resolve(name + "/data"),
                 "--socket=" + files.resolve(name + "/skep.sock"),
                 "--socket-group=" + GROUP,
-                "--listen-addr=" + MemberAddresses.withResolvedPort(any),
-                "--raft-addr=" + MemberAddresses.withResolvedPort(any)),
+                "--listen-addr=127.0.0.1:" + ReservedPorts.reserve(),
+                "--raft-addr=127.0.0.1:" + ReservedPorts.reserve()),
             files.resolve("none.yml"));
     return new Manager(new Daemon(settings), settings);
   }

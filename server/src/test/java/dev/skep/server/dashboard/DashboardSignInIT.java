@@ -8,9 +8,8 @@ import dev.skep.api.model.DashboardSpec;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.value.TaskState;
-import dev.skep.server.cluster.dispatcher.HostPort;
-import dev.skep.server.cluster.membership.enrollment.MemberAddresses;
 import dev.skep.server.gateway.DashboardServer;
+import dev.skep.testbed.ReservedPorts;
 import dev.skep.testbed.process.Prerequisites;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -72,7 +71,7 @@ class DashboardSignInIT {
   }
 
   private static String enable(DashboardFixture bed, DashboardServer server) throws IOException {
-    int port = MemberAddresses.withResolvedPort(new HostPort("127.0.0.1", 0)).port();
+    int port = ReservedPorts.reserve();
     Cluster cluster = bed.state().cluster().orElseThrow();
     DashboardSpec spec = new DashboardSpec(port, List.of("127.0.0.1"), "", "");
     bed.commit(new Mutation.Put(cluster.withSpec(cluster.spec().withDashboard(spec))));

@@ -10,6 +10,7 @@ import dev.skep.api.state.LogEntry;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
 import dev.skep.api.state.Transaction;
+import dev.skep.testbed.ReservedPorts;
 import io.prometheus.metrics.core.metrics.Gauge;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import io.vertx.core.Vertx;
@@ -48,14 +49,11 @@ class MetricsHandlerTest {
   private volatile boolean manager;
   private final ScrapeTargets targets = new ScrapeTargets(vertx, () -> state, () -> manager);
   private final MetricsHandler handler = new MetricsHandler(vertx, registry, targets);
-  private int port;
+  private final int port = ReservedPorts.reserve();
 
   @BeforeEach
-  void findPort() throws IOException {
+  void registerMetric() {
     Gauge.builder().name("answer").register(registry).set(42);
-    try (ServerSocket free = new ServerSocket(0, 1, LOOPBACK)) {
-      port = free.getLocalPort();
-    }
   }
 
   @AfterEach
@@ -150,8 +148,8 @@ class MetricsHandlerTest {
 
   @Test
   void retriesWhenAddressIsInUse() throws IOException {
-    try (ServerSocket other = new ServerSocket(port, 1, LOOPBACK)) {
-      handler.listen("127.0.0.1", other.getLocalPort());
+    try (var _ = new ServerSocket(port, 1, LOOPBACK)) {
+      handler.listen("127.0.0.1", port);
     }
     eventually().until(this::servesMetrics);
   }

@@ -9,9 +9,9 @@ import dev.skep.api.state.Samples;
 import dev.skep.api.state.Transaction;
 import dev.skep.api.value.ClusterTime;
 import dev.skep.store.atomix.raft.StartMode;
+import dev.skep.testbed.ReservedPorts;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -40,11 +40,9 @@ class ClockCorrectionIT {
 
   private void start(int managers) throws Exception {
     for (int i = 0; i < managers; i++) {
-      // Outgoing connections use 127.0.0.1, so they cannot take these ports.
-      try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.ofLiteral("127.0.0.2" + i))) {
-        addresses.put(
-            Samples.id("manager " + i), (InetSocketAddress) socket.getLocalSocketAddress());
-      }
+      addresses.put(
+          Samples.id("manager " + i),
+          new InetSocketAddress(InetAddress.getLoopbackAddress(), ReservedPorts.reserve()));
     }
     TestAuthority authority = new TestAuthority();
     for (Id id : addresses.keySet()) {

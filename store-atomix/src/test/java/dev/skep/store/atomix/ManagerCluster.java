@@ -2,12 +2,11 @@ package dev.skep.store.atomix;
 
 import dev.skep.api.Id;
 import dev.skep.api.state.Samples;
+import dev.skep.testbed.ReservedPorts;
 import dev.skep.testbed.process.AotCache;
 import dev.skep.testbed.process.Command;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
@@ -60,7 +59,7 @@ final class ManagerCluster implements AutoCloseable {
       String... jvmOptions)
       throws IOException, GeneralSecurityException {
     TestAuthority authority = new TestAuthority();
-    Map<Id, Integer> ports = freePorts(commands.size());
+    Map<Id, Integer> ports = reservePorts(commands.size());
     int number = 0;
     for (Id id : ports.keySet()) {
       Path managerDirectory = directories.getOrDefault(number, directory.resolve("m" + number));
@@ -105,16 +104,10 @@ final class ManagerCluster implements AutoCloseable {
     }
   }
 
-  private static Map<Id, Integer> freePorts(int count) throws IOException {
+  private static Map<Id, Integer> reservePorts(int count) {
     Map<Id, Integer> ports = new LinkedHashMap<>();
-    List<ServerSocket> sockets = new ArrayList<>();
     for (int i = 0; i < count; i++) {
-      ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
-      sockets.add(socket);
-      ports.put(Samples.id("manager " + i), socket.getLocalPort());
-    }
-    for (ServerSocket socket : sockets) {
-      socket.close();
+      ports.put(Samples.id("manager " + i), ReservedPorts.reserve());
     }
     return ports;
   }

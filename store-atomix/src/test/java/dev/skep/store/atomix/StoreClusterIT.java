@@ -20,9 +20,9 @@ import dev.skep.store.atomix.TestManager.RecordingListener;
 import dev.skep.store.atomix.raft.MemberStatus;
 import dev.skep.store.atomix.raft.PeerReachability;
 import dev.skep.store.atomix.raft.StartMode;
+import dev.skep.testbed.ReservedPorts;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Base64;
@@ -60,16 +60,10 @@ class StoreClusterIT {
   @BeforeEach
   void open() throws Exception {
     authority = new TestAuthority();
-    List<ServerSocket> sockets = new ArrayList<>();
     for (String name : List.of("a", "b", "c")) {
-      ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
-      sockets.add(socket);
       addresses.put(
           Samples.id(name),
-          new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), socket.getLocalPort()));
-    }
-    for (ServerSocket socket : sockets) {
-      socket.close();
+          new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), ReservedPorts.reserve()));
     }
     for (Id id : addresses.keySet()) {
       start(id);

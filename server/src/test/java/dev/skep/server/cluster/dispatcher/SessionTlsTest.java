@@ -36,6 +36,7 @@ import dev.skep.server.cluster.pki.ClusterTls;
 import dev.skep.server.cluster.pki.Credentials;
 import dev.skep.server.cluster.pki.TestCertificateAuthority;
 import dev.skep.server.cluster.store.ControllableStore;
+import dev.skep.testbed.ReservedPorts;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.ClientWebSocket;
@@ -212,8 +213,8 @@ class SessionTlsTest {
 
   @Test
   void reconnectsAndResendsReportsAfterConnectionLoss() throws Exception {
-    HttpServer first = serve();
-    int port = first.actualPort();
+    int port = ReservedPorts.reserve();
+    HttpServer first = serve(port);
     connect(first);
     Eventually.holds("the complete assignments", () -> !agent.assigned.isEmpty());
     Id task = fixture.assign(1, M2);

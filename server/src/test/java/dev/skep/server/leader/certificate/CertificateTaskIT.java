@@ -16,10 +16,10 @@ import dev.skep.api.model.RouteCertificate.Failure;
 import dev.skep.api.model.RouteCertificate.Issued;
 import dev.skep.server.cluster.pki.EcKeys;
 import dev.skep.server.cluster.pki.Pem;
+import dev.skep.testbed.ReservedPorts;
 import dev.skep.testbed.process.Command;
 import dev.skep.testbed.process.Prerequisites;
 import java.io.IOException;
-import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -48,19 +48,12 @@ class CertificateTaskIT {
   private final TestCertificate identity = TestCertificate.of("127.0.0.1");
   private final List<Process> processes = new ArrayList<>();
   private final Path directory;
-  private final int acmePort;
-  private final int dnsPort;
-  private final int dnsManagementPort;
+  private final int acmePort = ReservedPorts.reserve();
+  private final int dnsPort = ReservedPorts.reserve();
+  private final int dnsManagementPort = ReservedPorts.reserve();
 
-  CertificateTaskIT(@TempDir Path directory) throws IOException {
+  CertificateTaskIT(@TempDir Path directory) {
     this.directory = directory;
-    try (ServerSocket first = new ServerSocket(0, 1, LOOPBACK);
-        ServerSocket second = new ServerSocket(0, 1, LOOPBACK);
-        ServerSocket third = new ServerSocket(0, 1, LOOPBACK)) {
-      acmePort = first.getLocalPort();
-      dnsPort = second.getLocalPort();
-      dnsManagementPort = third.getLocalPort();
-    }
   }
 
   @BeforeEach

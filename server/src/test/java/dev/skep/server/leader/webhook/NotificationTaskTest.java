@@ -16,6 +16,7 @@ import dev.skep.api.value.Kind;
 import dev.skep.api.value.PayloadVersion;
 import dev.skep.server.cluster.store.ClusterAccess;
 import dev.skep.server.leader.runtime.TestLeader;
+import dev.skep.testbed.ReservedPorts;
 import io.vertx.core.Vertx;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -211,10 +212,7 @@ class NotificationTaskTest {
 
   @Test
   void deliversAllEventsAfterOutageAndHostnameMismatch() throws Exception {
-    int port;
-    try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      port = free.getLocalPort();
-    }
+    int port = ReservedPorts.reserve();
     Notification.Spec spec =
         DeliveryStateTest.spec("https://127.0.0.1:" + port + "/hook").withCa(TlsReceiver.ca());
     leader.commit(

@@ -10,6 +10,7 @@ import dev.skep.store.atomix.transport.PeerException;
 import dev.skep.store.atomix.transport.PeerException.DeliveryStatus;
 import dev.skep.store.atomix.transport.PeerTransport;
 import dev.skep.store.atomix.transport.RejectionLogger;
+import dev.skep.testbed.ReservedPorts;
 import io.atomix.cluster.MemberId;
 import io.atomix.protocols.raft.ReadConsistency;
 import io.atomix.protocols.raft.protocol.AppendRequest;
@@ -75,7 +76,7 @@ class PeerRequestFilterTest {
             new PeerTransport.Settings(
                 id,
                 known == null
-                    ? new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 0)
+                    ? new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), ReservedPorts.reserve())
                     : known,
                 peer -> Optional.ofNullable(addresses.get(peer)),
                 authority.manager(id),

@@ -4,6 +4,7 @@ import dev.skep.store.atomix.TestAuthority;
 import dev.skep.store.atomix.log.RaftSettings;
 import dev.skep.store.atomix.transport.PeerTransport;
 import dev.skep.store.atomix.transport.RejectionLogger;
+import dev.skep.testbed.ReservedPorts;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -95,7 +96,7 @@ final class TestCluster implements AutoCloseable {
             new PeerTransport.Settings(
                 id,
                 new InetSocketAddress(
-                    InetAddress.ofLiteral("127.0.0.1"), known == null ? 0 : known.getPort()),
+                    InetAddress.ofLiteral("127.0.0.1"), known == null ? ReservedPorts.reserve() : known.getPort()),
                 peer -> Optional.ofNullable(addresses.get(peer)),
                 authority.manager(id),
                 TestAuthority.verifier(),

@@ -6,10 +6,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.server.e2e.GuestCluster.Container;
 import dev.skep.testbed.GuestHost;
+import dev.skep.testbed.ReservedPorts;
 import dev.skep.testbed.process.Command;
 import java.io.IOException;
 import java.net.DatagramSocket;
-import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -170,10 +170,7 @@ class GuestHostIT {
   /** By default, IPVS can drop the SYN of such a connection, which delays it by a second. */
   @Test
   void reusedSourcePortIsNotDelayed() throws IOException {
-    int port;
-    try (ServerSocket free = new ServerSocket(0)) {
-      port = free.getLocalPort();
-    }
+    int port = ReservedPorts.reserve();
     ProbeClient client = throughGuest(LOAD_TIMEOUT);
 
     cluster.eventually(

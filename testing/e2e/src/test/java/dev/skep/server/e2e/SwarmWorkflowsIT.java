@@ -8,11 +8,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.skep.server.UnixSocketHttp;
 import dev.skep.testbed.Host;
 import dev.skep.testbed.HostProcess;
+import dev.skep.testbed.ReservedPorts;
 import dev.skep.testbed.process.ExecResult;
 import dev.skep.testbed.process.ProcessSpec;
 import java.io.IOException;
 import java.io.InputStream;
-import java.net.ServerSocket;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -577,7 +577,7 @@ class SwarmWorkflowsIT {
 
   private static void assertPortForwardingWorks(List<JsonNode> tasks) throws IOException {
     for (JsonNode task : tasks) {
-      int port = freePort();
+      int port = ReservedPorts.reserve();
       String slot = "shell." + task.path("slot").asInt();
       Thread forwarding =
           Thread.startVirtualThread(() -> skep(managerHost(), "port-forward", slot, port + ":80"));
@@ -586,12 +586,6 @@ class SwarmWorkflowsIT {
       } finally {
         forwarding.interrupt();
       }
-    }
-  }
-
-  private static int freePort() throws IOException {
-    try (ServerSocket socket = new ServerSocket(0)) {
-      return socket.getLocalPort();
     }
   }
 

@@ -4,11 +4,10 @@ import static dev.skep.testbed.demo.Demo.VOTE_SERVICE;
 import static dev.skep.testbed.demo.Demo.await;
 import static dev.skep.testbed.demo.Demo.printHeading;
 
+import dev.skep.testbed.ReservedPorts;
 import dev.skep.testbed.process.Command;
 import dev.skep.testbed.process.TestBedException;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.net.UnixDomainSocketAddress;
 import java.nio.channels.SocketChannel;
 import java.nio.file.Files;
@@ -95,21 +94,16 @@ public record SimulatedDemo(DemoProcesses processes, List<String> skepd, Path sk
     return dashboard;
   }
 
-  /**
-   * Picks free ports on the node's own loopback address. Outgoing connections use 127.0.0.1, so
-   * they cannot take these ports while the node is stopped.
-   */
+  /** Reserves the ports of a node, which keeps them while the node is stopped. */
   private Node node(int number) {
     String name = "node-" + number;
-    InetAddress address = InetAddress.ofLiteral("127.0.0.1" + number);
-    String host = address.getHostAddress();
-    try (ServerSocket api = new ServerSocket(0, 1, address);
-        ServerSocket raft = new ServerSocket(0, 1, address)) {
+    String host = "127.0.0.1" + number;
+    try {
       Path home = Files.createDirectories(processes.directory().resolve(name));
       return new Node(
           name,
-          host + ":" + api.getLocalPort(),
-          host + ":" + raft.getLocalPort(),
+          host + ":" + ReservedPorts.reserve(),
+          host + ":" + ReservedPorts.reserve(),
           new Cli(skep, home.resolve("skep.sock")));
     } catch (IOException e) {
       throw new TestBedException("cannot prepare " + name + " on " + host + ": " + e, e);

@@ -74,7 +74,7 @@ public final class MemberAddresses {
    *
    * @throws IOException if no port is free
    */
-  public static HostPort withResolvedPort(HostPort address) throws IOException {
+  private static HostPort withResolvedPort(HostPort address) throws IOException {
     if (address.port() != 0) {
       return address;
     }

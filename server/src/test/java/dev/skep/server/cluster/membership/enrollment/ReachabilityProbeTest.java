@@ -19,6 +19,7 @@ import dev.skep.server.cluster.pki.Credentials;
 import dev.skep.server.cluster.pki.Pem;
 import dev.skep.server.cluster.pki.SigningRequest;
 import dev.skep.server.cluster.pki.TestCertificateAuthority;
+import dev.skep.testbed.ReservedPorts;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -37,17 +38,9 @@ class ReachabilityProbeTest {
       new TestCertificateAuthority(Samples.id("cluster"));
   private final JoinAttempt attempt = JoinAttempt.of(JoinRequest.of("somewhere", "a token"));
   private final Id node = SigningRequest.parse(attempt.signingRequestPem()).nodeId();
-  private final HostPort api = freeAddress();
-  private final HostPort raft = freeAddress();
+  private final HostPort api = new HostPort("127.0.0.1", ReservedPorts.reserve());
+  private final HostPort raft = new HostPort("127.0.0.1", ReservedPorts.reserve());
   private final Node.Manager advertised = new Node.Manager(api.toString(), raft.toString());
-
-  private static HostPort freeAddress() {
-    try {
-      return MemberAddresses.withResolvedPort(new HostPort("127.0.0.1", 0));
-    } catch (IOException e) {
-      throw new AssertionError(e);
-    }
-  }
 
   private Credentials joiningCredentials() {
     return attempt.temporaryCredentials(Instant.now(), new SecureRandom());
@@ -173,6 +166,18 @@ class ReachabilityProbeTest {
       for (Socket client : clients) {
         client.close();
       }
+    }
+  }
+
+  /** The manager binds the same addresses as soon as the listener has been closed. */
+  @Test
+  void closingTheListenerReleasesItsPortImmediately() throws IOException {
+    Credentials credentials = joiningCredentials();
+    for (int i = 0; i < 100; i++) {
+      try (ProbeListener _ = ProbeListener.open(credentials, List.of(api))) {
+        new Socket(api.host(), api.port()).close();
+      }
+      new ServerSocket(api.port(), 1, InetAddress.ofLiteral(api.host())).close();
     }
   }
 

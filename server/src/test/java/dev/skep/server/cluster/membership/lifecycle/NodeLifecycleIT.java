@@ -26,7 +26,6 @@ import dev.skep.server.cluster.membership.MemberFiles;
 import dev.skep.server.cluster.membership.NodeInfo.State;
 import dev.skep.server.cluster.membership.enrollment.EnrollmentProtocol;
 import dev.skep.server.cluster.membership.enrollment.JoinTokens;
-import dev.skep.server.cluster.membership.enrollment.MemberAddresses;
 import dev.skep.server.cluster.pki.ClusterTls;
 import dev.skep.server.cluster.pki.Credentials;
 import dev.skep.server.cluster.pki.EcKeys;
@@ -36,6 +35,7 @@ import dev.skep.server.httpclient.BufferedResponse;
 import dev.skep.store.atomix.transport.PeerException;
 import dev.skep.store.atomix.transport.PeerTransport;
 import dev.skep.store.atomix.transport.RejectionLogger;
+import dev.skep.testbed.ReservedPorts;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpClientAgent;
@@ -326,7 +326,7 @@ class NodeLifecycleIT {
     TestNode manager = node("a");
     manager.init();
     TestNode second = node("b");
-    HostPort unreachable = MemberAddresses.withResolvedPort(new HostPort("127.0.0.1", 0));
+    HostPort unreachable = new HostPort("127.0.0.1", ReservedPorts.reserve());
 
     assertThatThrownBy(() -> joinAt(second, manager, Role.MANAGER, manager.listen))
         .hasMessageStartingWith(
@@ -356,7 +356,7 @@ class NodeLifecycleIT {
         unreachableWorker,
         manager,
         Role.WORKER,
-        MemberAddresses.withResolvedPort(new HostPort("127.0.0.1", 0)));
+        new HostPort("127.0.0.1", ReservedPorts.reserve()));
 
     assertThatThrownBy(() -> changeRole(manager, duplicate, Role.MANAGER))
         .hasMessageStartingWith(manager.listen + " is already the address of manager a (");

@@ -17,7 +17,6 @@ import dev.skep.server.cluster.membership.LocalHost;
 import dev.skep.server.cluster.membership.NodeAgent;
 import dev.skep.server.cluster.membership.NodeEnvironment;
 import dev.skep.server.cluster.membership.NodeInfo;
-import dev.skep.server.cluster.membership.enrollment.MemberAddresses;
 import dev.skep.server.cluster.tunnel.UnreachableException;
 import dev.skep.server.leader.StandardLeaderTasks;
 import dev.skep.server.leader.image.ImageConnector;
@@ -27,6 +26,7 @@ import dev.skep.server.leader.volume.FakeVolumeCaptures;
 import dev.skep.server.leader.volume.FakeVolumeTransfer;
 import dev.skep.server.ops.usage.NodeLoadSource;
 import dev.skep.store.atomix.transport.RejectionLogger;
+import dev.skep.testbed.ReservedPorts;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import io.vertx.core.Vertx;
 import java.io.IOException;
@@ -142,13 +142,12 @@ final class TestNode implements AutoCloseable {
   static TestNode start(
       Vertx vertx, RejectionLogger rejections, Path data, Function<Id, LayerStore> layers)
       throws IOException {
-    HostPort any = new HostPort("127.0.0.1", 0);
     return new TestNode(
         vertx,
         rejections,
         data,
-        MemberAddresses.withResolvedPort(any),
-        MemberAddresses.withResolvedPort(any),
+        new HostPort("127.0.0.1", ReservedPorts.reserve()),
+        new HostPort("127.0.0.1", ReservedPorts.reserve()),
         layers);
   }
 
