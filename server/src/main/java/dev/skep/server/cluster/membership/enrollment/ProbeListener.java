@@ -29,6 +29,9 @@ public final class ProbeListener implements AutoCloseable {
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(3);
   private static final Duration HANDSHAKE_TIMEOUT = Duration.ofSeconds(5);
 
+  /** Maximum time to wait for a port to be released, which takes one thread switch. */
+  private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(10);
+
   /** Maximum number of connections to one address. The leader needs only one. */
   static final int MAX_CONNECTIONS = 64;
 
@@ -36,6 +39,7 @@ public final class ProbeListener implements AutoCloseable {
 
   private final SSLContext tls;
   private final List<ServerSocket> sockets = new ArrayList<>();
+  private final List<Thread> acceptors = new ArrayList<>();
 
   private ProbeListener(SSLContext tls) {
     this.tls = tls;
@@ -94,7 +98,10 @@ public final class ProbeListener implements AutoCloseable {
         ServerSocket serverSocket = new ServerSocket();
         listener.sockets.add(serverSocket);
         serverSocket.bind(new InetSocketAddress(address.host(), address.port()));
-        Thread.ofVirtual().name("skep-probe-listener").start(() -> listener.serve(serverSocket));
+        listener.acceptors.add(
+            Thread.ofVirtual()
+                .name("skep-probe-listener")
+                .start(() -> listener.serve(serverSocket)));
       } catch (IOException e) {
         listener.close();
         throw new LifecycleException(
@@ -154,6 +161,7 @@ public final class ProbeListener implements AutoCloseable {
     }
   }
 
+  /** Stops listening. The addresses can be bound again as soon as this method returns. */
   @Override
   public void close() {
     for (ServerSocket socket : sockets) {
@@ -162,6 +170,14 @@ public final class ProbeListener implements AutoCloseable {
       } catch (IOException e) {
         LOG.debug("failed to close a probe listener socket", e);
       }
+    }
+    // A closed socket keeps listening until the thread that is blocked in accept has woken up.
+    try {
+      for (Thread acceptor : acceptors) {
+        acceptor.join(CLOSE_TIMEOUT);
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
     }
   }
 }
