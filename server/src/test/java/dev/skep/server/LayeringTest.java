@@ -1,21 +1,41 @@
 package dev.skep.server;
 
+import static com.tngtech.archunit.base.DescribedPredicate.describe;
+import static com.tngtech.archunit.base.DescribedPredicate.not;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.belongToAnyOf;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.simpleNameEndingWith;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noFields;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.tngtech.archunit.ArchConfiguration;
 import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
+import com.tngtech.archunit.core.importer.resolvers.SelectedClassResolverFromClasspath;
 import com.tngtech.archunit.library.dependencies.SliceAssignment;
 import com.tngtech.archunit.library.dependencies.SliceIdentifier;
+import dev.skep.api.store.Store;
 import dev.skep.api.util.AtomicFile;
 import dev.skep.api.util.CoalescingTask;
 import dev.skep.api.util.TokenBucket;
 import dev.skep.controllers.Controller;
+import dev.skep.server.cluster.membership.InitRequest;
+import dev.skep.server.cluster.membership.JoinRequest;
+import dev.skep.server.cluster.membership.NodeInfo;
+import dev.skep.server.cluster.membership.NodeLifecycle;
+import dev.skep.server.cluster.membership.RestoreRequest;
+import dev.skep.server.cluster.store.ClusterAccess;
+import dev.skep.server.cluster.tunnel.PendingTunnel;
+import dev.skep.server.ops.Authorizer;
+import dev.skep.server.ops.Operations;
+import dev.skep.store.atomix.AtomixStore;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -26,18 +46,18 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
 
 /**
  * Enforces the dependency rules between layers. Each layer may depend only on the packages that are
  * listed for it.
  */
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class LayeringTest {
-  private static final JavaClasses SKEP =
-      new ClassFileImporter()
-          .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
-          .withImportOption(location -> !location.contains("-tests.jar"))
-          .importPackages("dev.skep");
+  /** The product's classes. They need several hundred megabytes, so the field is not static. */
+  private final JavaClasses skep = importProduct();
 
   private static final Pattern CLIENT_FACTORY =
       Pattern.compile(
@@ -62,7 +82,19 @@ class LayeringTest {
           .map(name -> "dev.skep.controllers." + name)
           .toArray(String[]::new);
 
-  private static void assertDependsOnlyOn(String layer, String... allowed) {
+  /** Other libraries are not read, because the rules need only the supertypes of JDK classes. */
+  private static JavaClasses importProduct() {
+    return ArchConfiguration.withThreadLocalScope(configuration -> {
+      configuration.setClassResolver(SelectedClassResolverFromClasspath.class);
+      configuration.setClassResolverArguments("java");
+      return new ClassFileImporter()
+          .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
+          .withImportOption(location -> !location.contains("-tests.jar"))
+          .importPackages("dev.skep");
+    });
+  }
+
+  private void assertDependsOnlyOn(String layer, String... allowed) {
     String[] packages = new String[allowed.length + 5];
     System.arraycopy(allowed, 0, packages, 0, allowed.length);
     packages[allowed.length] = layer + "..";
@@ -81,7 +113,7 @@ class LayeringTest {
                     DescribedPredicate.describe(
                         "arrays of primitives", LayeringTest::isPrimitiveOrPrimitiveArray)))
         .allowEmptyShould(true)
-        .check(SKEP);
+        .check(skep);
   }
 
   private static boolean isPrimitiveOrPrimitiveArray(JavaClass type) {
@@ -130,7 +162,7 @@ class LayeringTest {
         .haveSimpleNameEndingWith("Controller")
         .andShould()
         .resideInAnyPackage(CONTROLLER_PACKAGES)
-        .check(SKEP);
+        .check(skep);
   }
 
   @Test
@@ -190,7 +222,7 @@ class LayeringTest {
         .callMethod(System.class, "nanoTime")
         .orShould()
         .callMethod(java.time.Instant.class, "now")
-        .check(SKEP);
+        .check(skep);
   }
 
   @Test
@@ -249,7 +281,7 @@ class LayeringTest {
         .accessTargetWhere(
             DescribedPredicate.describe(
                 "sleeps", access -> access.getName().matches("sleep|park(Nanos|Until)?")))
-        .check(SKEP);
+        .check(skep);
   }
 
   @Test
@@ -263,7 +295,7 @@ class LayeringTest {
         .dependOnClassesThat()
         .resideInAPackage("org.apache.commons..")
         .because("on Linux, these JARs are on the classpath only for commands that export images")
-        .check(SKEP);
+        .check(skep);
   }
 
   @Test
@@ -276,7 +308,7 @@ class LayeringTest {
         .should()
         .dependOnClassesThat()
         .resideInAnyPackage("io.vertx..", "io.netty..")
-        .check(SKEP);
+        .check(skep);
   }
 
   @Test
@@ -313,7 +345,7 @@ class LayeringTest {
         .should()
         .dependOnClassesThat()
         .resideInAPackage("dev.skep.server..")
-        .check(SKEP);
+        .check(skep);
   }
 
   /**
@@ -335,24 +367,39 @@ class LayeringTest {
             DescribedPredicate.describe(
                 "creates an HTTP or socket client",
                 call -> CLIENT_FACTORY.matcher(call.getTarget().getFullName()).find()))
-        .check(SKEP);
+        .check(skep);
     noClasses()
         .that()
         .haveNameNotMatching(".*\\.DockerEngine")
         .should()
         .dependOnClassesThat()
         .resideInAPackage("com.github.dockerjava.zerodep..")
-        .check(SKEP);
+        .check(skep);
   }
 
   @Test
   void packagesHaveNoDependencyCycles() {
-    slices().matching("dev.skep.(**)").should().beFreeOfCycles().check(SKEP);
+    slices().assignedFrom(new Packages()).should().beFreeOfCycles().check(skep);
   }
 
   @Test
   void topLevelPackagesOfModulesHaveNoDependencyCycles() {
-    slices().assignedFrom(new Subsystems()).should().beFreeOfCycles().check(SKEP);
+    slices().assignedFrom(new Subsystems()).should().beFreeOfCycles().check(skep);
+  }
+
+  /** Assigns each class to its package. ArchUnit's patterns are compiled again for every class. */
+  private static final class Packages implements SliceAssignment {
+    @Override
+    public SliceIdentifier getIdentifierOf(JavaClass type) {
+      return type.getPackageName().startsWith("dev.skep.")
+          ? SliceIdentifier.of(type.getPackageName())
+          : SliceIdentifier.ignore();
+    }
+
+    @Override
+    public String getDescription() {
+      return "packages";
+    }
   }
 
   /**
@@ -384,7 +431,7 @@ class LayeringTest {
   @Test
   void topLevelTypeNamesAreUnique() {
     Map<String, List<String>> typesByName =
-        SKEP.stream()
+        skep.stream()
             .filter(type -> type.isTopLevelClass() && !type.getSimpleName().equals("package-info"))
             // Generated builders are excluded because the code refers to them only through their
             // records.
@@ -397,5 +444,171 @@ class LayeringTest {
                     Collectors.mapping(JavaClass::getName, Collectors.toList())));
     typesByName.values().removeIf(types -> types.size() == 1);
     assertThat(typesByName).isEmpty();
+  }
+
+  /** Enforces the layers of the daemon, as described in the {@code dev.skep.server} package. */
+  @Nested
+  class ServerLayers {
+    private final JavaClasses server = skep.that(resideInAPackage("dev.skep.server.."));
+
+    private static final List<String> ADAPTERS =
+        List.of("rest", "dockerapi", "dashboard", "prometheus");
+    private static final List<List<String>> LAYERS =
+        List.of(
+            List.of("daemon"),
+            List.of("gateway"),
+            ADAPTERS,
+            List.of("http"),
+            List.of("ops"),
+            List.of("engineproxy"),
+            List.of("leader"),
+            List.of("cluster"),
+            List.of("metrics", "httpclient", "audit"));
+
+    private static String[] packages(List<String> names) {
+      return names.stream().map(name -> "dev.skep.server." + name + "..").toArray(String[]::new);
+    }
+
+    @Test
+    void everyPackageBelongsToALayer() {
+      noClasses()
+          .that()
+          .doNotHaveSimpleName("package-info")
+          .should()
+          .resideOutsideOfPackages(packages(LAYERS.stream().flatMap(List::stream).toList()))
+          .check(server);
+    }
+
+    @Test
+    void layersDependOnlyOnLowerLayers() {
+      for (int layer = 1; layer < LAYERS.size(); layer++) {
+        List<String> higher = LAYERS.subList(0, layer).stream().flatMap(List::stream).toList();
+        noClasses()
+            .that()
+            .resideInAnyPackage(packages(LAYERS.get(layer)))
+            .should()
+            .dependOnClassesThat()
+            .resideInAnyPackage(packages(higher))
+            .check(server);
+      }
+    }
+
+    @Test
+    void noAdapterDependsOnAnother() {
+      for (String adapter : ADAPTERS) {
+        List<String> others = ADAPTERS.stream().filter(name -> !name.equals(adapter)).toList();
+        noClasses()
+            .that()
+            .resideInAnyPackage(packages(List.of(adapter)))
+            .should()
+            .dependOnClassesThat()
+            .resideInAnyPackage(packages(others))
+            .check(server);
+      }
+    }
+
+    @Test
+    void adaptersReachTheClusterOnlyThroughOperations() {
+      var parametersAndResults =
+          belongToAnyOf(
+              InitRequest.class,
+              JoinRequest.class,
+              RestoreRequest.class,
+              NodeInfo.class,
+              PendingTunnel.class);
+      noClasses()
+          .that()
+          .resideInAnyPackage(packages(ADAPTERS))
+          .should()
+          .dependOnClassesThat(
+              resideInAnyPackage("dev.skep.server.cluster..")
+                  .and(not(parametersAndResults))
+                  .or(belongToAnyOf(Store.class, AtomixStore.class))
+                  .or(simpleNameEndingWith("Admission")))
+          .check(server);
+    }
+
+    @Test
+    void everyUseCaseRequiresAnAuthorizer() {
+      for (var group : Operations.class.getRecordComponents()) {
+        assertThat(group.getType().getDeclaredConstructors())
+            .allSatisfy(constructor ->
+                assertThat(constructor.getParameterTypes())
+                    .as("%s", constructor)
+                    .startsWith(Authorizer.class));
+      }
+    }
+
+    @Test
+    void useCasesCannotBypassTheAuthorizer() {
+      noFields()
+          .that()
+          .areDeclaredInClassesThat()
+          .haveSimpleNameEndingWith("Operations")
+          .should()
+          .haveRawType(belongToAnyOf(NodeLifecycle.class, ClusterAccess.class, Store.class))
+          .check(server);
+    }
+
+    @Test
+    void operationsDoNotServeHttp() {
+      noClasses()
+          .that()
+          .resideInAPackage("dev.skep.server.ops..")
+          .should()
+          .dependOnClassesThat(
+              resideInAnyPackage("io.vertx.ext.web..")
+                  .or(
+                      describe(
+                          "HTTP server types",
+                          type -> type.getSimpleName().matches("HttpServer.*|ServerWebSocket"))))
+          .check(server);
+    }
+  }
+
+  @Nested
+  class AgentLayers {
+    private final JavaClasses agent = skep.that(resideInAPackage("dev.skep.agent.."));
+
+    @Test
+    void onlyDockerPackageDependsOnDockerJava() {
+      noClasses()
+          .that()
+          .resideOutsideOfPackage("dev.skep.agent.docker")
+          .should()
+          .dependOnClassesThat()
+          .resideInAPackage("com.github.dockerjava..")
+          .check(agent);
+    }
+
+    @Test
+    void taskPackageDoesNotDependOnRuntimeThreadsOrClock() {
+      noClasses()
+          .that()
+          .resideInAPackage("dev.skep.agent.task")
+          .should()
+          .dependOnClassesThat()
+          .resideInAnyPackage(
+              "dev.skep.agent",
+              "dev.skep.agent.runtime",
+              "dev.skep.agent.docker",
+              "java.util.concurrent..")
+          .orShould()
+          .dependOnClassesThat()
+          .haveFullyQualifiedName("java.time.InstantSource")
+          .check(agent);
+    }
+
+    @Test
+    void runtimesDoNotDependOnAgent() {
+      noClasses()
+          .that()
+          .resideInAnyPackage(
+              "dev.skep.agent.runtime", "dev.skep.agent.docker", "dev.skep.agent.files")
+          .should()
+          .dependOnClassesThat()
+          .resideInAPackage("dev.skep.agent")
+          .check(agent);
+    }
   }
 }

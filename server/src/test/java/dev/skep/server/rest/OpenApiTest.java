@@ -2,7 +2,9 @@ package dev.skep.server.rest;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.tngtech.archunit.ArchConfiguration;
 import com.tngtech.archunit.core.domain.JavaClass;
+import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import java.io.IOException;
 import java.lang.reflect.ParameterizedType;
@@ -105,7 +107,12 @@ class OpenApiTest {
   @Test
   void schemasMatchRecordComponents() {
     Map<String, Class<?>> records = new TreeMap<>();
-    for (JavaClass type : new ClassFileImporter().importPackages("dev.skep.api.wire.rest")) {
+    JavaClasses types =
+        ArchConfiguration.withThreadLocalScope(configuration -> {
+          configuration.setResolveMissingDependenciesFromClassPath(false);
+          return new ClassFileImporter().importPackages("dev.skep.api.wire.rest");
+        });
+    for (JavaClass type : types) {
       if (type.reflect().isRecord()) {
         String name = type.getName().substring(type.getPackageName().length() + 1);
         records.put(name.replace("$", ""), type.reflect());
