@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.skep.testbed.demo.DemoProcesses;
 import dev.skep.testbed.demo.SimulatedDemo;
 import dev.skep.testbed.process.Command;
+import dev.skep.testbed.process.ExecResult;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -13,7 +14,10 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs three managers end to end, with real skepd and CLI processes and without root. */
+/**
+ * Runs three managers end to end, with real skepd processes and without root. The dashboard and the
+ * last command are also processes. Starting one for each poll would double the test's CPU time.
+ */
 class SimulatedDemoTest {
   @Test
   void clusterSurvivesTheLossOfItsLeaderAndServesTheDashboard(@TempDir Path files)
@@ -25,7 +29,11 @@ class SimulatedDemoTest {
 
       String link =
           new SimulatedDemo(
-                  processes, SkepdCommand.uncached(), skep, Path.of("../examples/voting/stack.yml"))
+                  processes,
+                  SkepdCommand.uncached(),
+                  skep,
+                  SimulatedDemoTest::runInProcess,
+                  Path.of("../examples/voting/stack.yml"))
               .run();
 
       // Browsers resolve the subdomains of localhost themselves, but the JDK does not.
@@ -50,5 +58,10 @@ class SimulatedDemoTest {
       assertThat(services).containsPattern("voting_vote .* 6/6");
     }
     assertThat(directory).doesNotExist();
+  }
+
+  private static ExecResult runInProcess(Command command) {
+    return new InProcessCli(Path.of(""), command.environment())
+        .run(command.arguments().stream().skip(1).toArray(String[]::new));
   }
 }

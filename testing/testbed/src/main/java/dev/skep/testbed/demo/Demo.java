@@ -74,6 +74,7 @@ public final class Demo {
               processes,
               List.of(distribution.resolve("bin/skepd").toString()),
               distribution.resolve("bin/skep"),
+              CliRunner.PROCESSES,
               STACK)
           .run();
     } else {

@@ -22,9 +22,11 @@ import java.util.Map;
  * @param processes owns the daemons and their files
  * @param skepd the command that starts skepd
  * @param skep the path of the skep executable
+ * @param runner runs all skep commands except the dashboard
  * @param stack the Compose file of the voting example
  */
-public record SimulatedDemo(DemoProcesses processes, List<String> skepd, Path skep, Path stack) {
+public record SimulatedDemo(
+    DemoProcesses processes, List<String> skepd, Path skep, CliRunner runner, Path stack) {
   private record Node(String name, String apiAddress, String raftAddress, Cli cli) {}
 
   /**
@@ -104,7 +106,7 @@ public record SimulatedDemo(DemoProcesses processes, List<String> skepd, Path sk
           name,
           host + ":" + ReservedPorts.reserve(),
           host + ":" + ReservedPorts.reserve(),
-          new Cli(skep, home.resolve("skep.sock")));
+          new Cli(skep, home.resolve("skep.sock"), runner));
     } catch (IOException e) {
       throw new TestBedException("cannot prepare " + name + " on " + host + ": " + e, e);
     }

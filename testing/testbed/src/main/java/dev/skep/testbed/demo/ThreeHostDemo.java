@@ -145,7 +145,7 @@ From this machine, vote at http://%5$s:5000/ and see the results at http://%5$s:
   }
 
   private Cli cli(Host host) {
-    return new Cli(distribution.resolve("bin/skep"), socket(host));
+    return new Cli(distribution.resolve("bin/skep"), socket(host), CliRunner.PROCESSES);
   }
 
   private static Path socket(Host host) {
