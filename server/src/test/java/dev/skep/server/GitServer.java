@@ -7,6 +7,7 @@ import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import com.sun.net.httpserver.HttpsConfigurator;
 import com.sun.net.httpserver.HttpsServer;
+import dev.skep.server.leader.certificate.TestCertificate;
 import dev.skep.testbed.ReservedPorts;
 import dev.skep.testbed.process.Command;
 import dev.skep.testbed.process.Prerequisites;
@@ -23,6 +24,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
+import java.security.cert.Certificate;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
@@ -190,9 +192,27 @@ public final class GitServer implements AutoCloseable {
       this.name = name + ".git";
       this.work = directory.resolve("work").resolve(name);
       String served = root.resolve(this.name).toString();
-      run("git", "init", "-q", "--bare", "-b", "main", served);
-      run("git", "init", "-q", "-b", "main", work.toString());
+      run("git", "init", "-q", "--template=", "--bare", "-b", "main", served);
+      run("git", "init", "-q", "--template=", "-b", "main", work.toString());
       git("remote", "add", "origin", served);
+      // By default, each commit and push starts a process that checks whether maintenance is due.
+      configure("[maintenance]\nauto = false\n[receive]\nautogc = false\n[core]\nfsync = none\n");
+    }
+
+    /** Stores and serves objects without compression, which is slow for large random files. */
+    public void disableCompression() {
+      configure("[core]\ncompression = 0\n");
+    }
+
+    /** Appends settings to the configuration of the served repository and the working copy. */
+    private void configure(String settings) {
+      try {
+        for (Path repository : List.of(root.resolve(name), work.resolve(".git"))) {
+          Files.writeString(repository.resolve("config"), settings, StandardOpenOption.APPEND);
+        }
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
     }
 
     /** Returns the HTTP URL. */
@@ -293,22 +313,13 @@ public final class GitServer implements AutoCloseable {
   }
 
   private SSLContext createTlsContext() throws IOException, GeneralSecurityException {
-    Path file = directory.resolve("tls.p12");
-    String keytool = Path.of(System.getProperty("java.home"), "bin", "keytool").toString();
-    String script =
-        """
-        "$0" -genkeypair -alias git -keyalg EC -dname CN=git -ext san=ip:127.0.0.1 \
-          -startdate -1d -keystore "$1" -storepass "$2"
-        """;
-    run("sh", "-c", script, keytool, file.toString(), KEY_STORE_PASSWORD);
+    TestCertificate identity = TestCertificate.of(LOOPBACK.getHostAddress());
+    writeFile(directory.resolve("ca.pem"), identity.pem());
     char[] password = KEY_STORE_PASSWORD.toCharArray();
-    KeyStore store = KeyStore.getInstance(file.toFile(), password);
-    writeFile(
-        directory.resolve("ca.pem"),
-        "-----BEGIN CERTIFICATE-----\n"
-            + Base64.getMimeEncoder(64, new byte[] {'\n'})
-                .encodeToString(store.getCertificate("git").getEncoded())
-            + "\n-----END CERTIFICATE-----\n");
+    KeyStore store = KeyStore.getInstance("JKS");
+    store.load(null, password);
+    store.setKeyEntry(
+        "git", identity.key().getPrivate(), password, new Certificate[] {identity.certificate()});
     KeyManagerFactory keys = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
     keys.init(store, password);
     SSLContext context = SSLContext.getInstance("TLS");

@@ -68,6 +68,11 @@ class ManyServicesTest {
     assertThat(created.changes()).hasSize(SERVICE_COUNT + 1);
     assertThat(StoreCodec.encode(new LogEntry(created.transaction(), NOON)).length)
         .isLessThan(Store.MAX_TRANSACTION_BYTES);
+    try (InMemoryStore store =
+        new InMemoryStore(Samples.id("self"), InstantSource.fixed(NOON), Runnable::run)) {
+      store.commit(created.transaction()).toCompletableFuture().join();
+      assertThat(store.state().services()).hasSize(SERVICE_COUNT);
+    }
 
     assertThat(fixture.apply(largeStack(0)).changesNothing()).isTrue();
 
@@ -79,17 +84,6 @@ class ManyServicesTest {
     assertThat(fixture.state().ingressPortOwner(Protocol.TCP, FIRST_PORT)).isEmpty();
     assertThat(fixture.state().ingressPortOwner(Protocol.TCP, FIRST_PORT + SERVICE_COUNT))
         .contains(fixture.service("shop_s" + (SERVICE_COUNT - 1)).id());
-  }
-
-  @Test
-  @Timeout(TIMEOUT_SECONDS)
-  void commitsAllServicesInOneTransaction() {
-    AdmittedRequest created = clusterWithLargeSubnets().evaluateApply(largeStack(0));
-    try (InMemoryStore store =
-        new InMemoryStore(Samples.id("self"), InstantSource.fixed(NOON), Runnable::run)) {
-      store.commit(created.transaction()).toCompletableFuture().join();
-      assertThat(store.state().services()).hasSize(SERVICE_COUNT);
-    }
   }
 
   @Test

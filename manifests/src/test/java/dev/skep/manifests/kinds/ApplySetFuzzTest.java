@@ -1,7 +1,7 @@
 package dev.skep.manifests.kinds;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatCode;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 
 import dev.skep.manifests.ReadOptions;
 import dev.skep.manifests.ReadResult;
@@ -81,8 +81,8 @@ class ApplySetFuzzTest {
     for (int i = 0; i < ITERATIONS; i++) {
       String text = mutate(random);
       ManifestFile file = new ManifestFile("f.yml", text, "/w/f.yml", random.nextBoolean());
-      assertThatCode(() -> read(file)).as(text).doesNotThrowAnyException();
-      rejected += read(file) instanceof ReadResult.Rejected ? 1 : 0;
+      ReadResult result = assertDoesNotThrow(() -> read(file), text);
+      rejected += result instanceof ReadResult.Rejected ? 1 : 0;
     }
     assertThat(rejected).isBetween(ITERATIONS / 4, ITERATIONS - 1);
   }

@@ -108,7 +108,8 @@ final class AccessFixture implements AutoCloseable {
               } else if (request.path().startsWith("/skep/")) {
                 relayed.add(request.headers());
               }
-              request.response().setStatusCode(503).end();
+              // Clients would retry status 503 after a delay.
+              request.response().setStatusCode(502).end();
             })
         .await();
     EngineAddress daemon = new EngineAddress("peer", UnixDomainSocketAddress.of(peer));

@@ -329,7 +329,7 @@ class RouteAccessTest {
         cluster.send(Access.VIEWER, "GET /skep/v1/tasks/" + restore() + "/usage", "");
 
     assertThat(response.status()).isEqualTo(503);
-    assertThat(response.body()).contains("the node responded with HTTP status 503");
+    assertThat(response.body()).contains("the node responded with HTTP status 502");
   }
 
   @Test
@@ -419,7 +419,7 @@ class RouteAccessTest {
                 + "Connection: Upgrade\r\nUpgrade: tcp\r\nContent-Length: 0\r\n\r\n",
             "GET /skep/v1/info HTTP/1.1\r\nHost: a\r\n\r\n");
 
-    assertThat(received).containsOnlyOnce("HTTP/1.1 503");
+    assertThat(received).containsOnlyOnce("HTTP/1.1 502");
     assertThat(cluster.relayed).hasSize(1);
   }
 

@@ -70,7 +70,7 @@ class CliWatchTest {
   @TempDir private Path files;
   private final Vertx vertx = Vertx.vertx(new VertxOptions().setEventLoopPoolSize(1));
   private final InMemoryManager manager = new InMemoryManager();
-  private final ByteArrayOutputStream out = new ByteArrayOutputStream();
+  private final WatchOutput out = new WatchOutput();
   private final ByteArrayOutputStream err = new ByteArrayOutputStream();
   private Map<String, String> environment = Map.of();
   private boolean terminal;
@@ -370,6 +370,25 @@ class CliWatchTest {
     return text(out).lines().filter(line -> !line.contains(END)).toList();
   }
 
+  /** Output that is searched only once for {@link #END}, although the CLI checks it per line. */
+  private static final class WatchOutput extends ByteArrayOutputStream {
+    private int searchFrom;
+
+    synchronized boolean hasEnded() {
+      if (new String(buf, searchFrom, count - searchFrom, StandardCharsets.UTF_8).contains(END)) {
+        return true;
+      }
+      searchFrom = Math.max(0, count - END.length());
+      return false;
+    }
+
+    @Override
+    public synchronized void reset() {
+      super.reset();
+      searchFrom = 0;
+    }
+  }
+
   private int skep(String command) {
     out.reset();
     err.reset();
@@ -377,7 +396,7 @@ class CliWatchTest {
         new PrintStream(out, false, StandardCharsets.UTF_8) {
           @Override
           public boolean checkError() {
-            return command.startsWith("watch") && text(CliWatchTest.this.out).contains(END);
+            return command.startsWith("watch") && CliWatchTest.this.out.hasEnded();
           }
         };
     return RootCommand.run(

@@ -35,6 +35,9 @@ public final class TestAuthority {
   private static final char[] PASSWORD = "changeit".toCharArray();
   private static final String MANAGER = "manager";
 
+  /** PKCS12 would spend tens of milliseconds on key derivation for each TLS context. */
+  private static final String KEY_STORE_TYPE = "JKS";
+
   private final KeyPair keys;
   private final X509Certificate certificate;
   private long serial = 1;
@@ -93,7 +96,7 @@ public final class TestAuthority {
 
   /** Reads a file that was written by {@link #writeManager}. */
   public static TlsContextProvider read(Path file) throws GeneralSecurityException, IOException {
-    KeyStore store = KeyStore.getInstance("PKCS12");
+    KeyStore store = KeyStore.getInstance(KEY_STORE_TYPE);
     try (var in = java.nio.file.Files.newInputStream(file)) {
       store.load(in, PASSWORD);
     }
@@ -105,7 +108,7 @@ public final class TestAuthority {
     KeyPair nodeKeys = newKeys();
     X509Certificate nodeCertificate =
         issue("CN=" + nodeId + ",OU=" + role, "CN=test authority", nodeKeys, false);
-    KeyStore store = KeyStore.getInstance("PKCS12");
+    KeyStore store = KeyStore.getInstance(KEY_STORE_TYPE);
     store.load(null, PASSWORD);
     store.setKeyEntry(
         "node", nodeKeys.getPrivate(), PASSWORD, new X509Certificate[] {nodeCertificate});

@@ -16,8 +16,16 @@ import java.util.Random;
 import java.util.stream.Stream;
 import java.util.zip.GZIPOutputStream;
 
-/** An image whose layers are arbitrary bytes. */
-public record TestImage(String path, List<byte[]> contents) {
+/**
+ * An image whose layers are arbitrary bytes.
+ *
+ * @param layers the digests of the contents, which are computed once because a layer can be large
+ */
+public record TestImage(String path, List<byte[]> contents, List<String> layers) {
+  public TestImage(String path, List<byte[]> contents) {
+    this(path, contents, contents.stream().map(TestImage::digest).toList());
+  }
+
   public static TestImage of(String path, byte[]... layers) {
     return new TestImage(path, List.of(layers));
   }
@@ -39,10 +47,6 @@ public record TestImage(String path, List<byte[]> contents) {
       gzip.write(content);
     }
     return bytes.toByteArray();
-  }
-
-  public List<String> layers() {
-    return contents.stream().map(TestImage::digest).toList();
   }
 
   public byte[] config() {

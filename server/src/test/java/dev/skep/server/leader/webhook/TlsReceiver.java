@@ -87,7 +87,7 @@ final class TlsReceiver implements AutoCloseable {
         PRIVATE_CA.issueCertificate(
             pair.getPublic(), identity, List.of(name), issuedAt, Duration.ofDays(1), RANDOM);
     try {
-      KeyStore store = KeyStore.getInstance("PKCS12");
+      KeyStore store = KeyStore.getInstance("JKS");
       store.load(null, null);
       store.setKeyEntry(
           "receiver", pair.getPrivate(), new char[0], new Certificate[] {certificate});
