@@ -18,8 +18,19 @@ import java.util.Map;
  *
  * @param directory the working directory
  * @param environment the complete set of environment variables
+ * @param clock the CLI's source of the current time
+ * @param sleeper the function with which the CLI waits between polls
  */
-public record InProcessCli(Path directory, Map<String, String> environment) {
+public record InProcessCli(
+    Path directory,
+    Map<String, String> environment,
+    InstantSource clock,
+    Invocation.Sleeper sleeper) {
+  /** Creates a CLI that waits in real time. */
+  public InProcessCli(Path directory, Map<String, String> environment) {
+    this(directory, environment, InstantSource.system(), Thread::sleep);
+  }
+
   /** Runs a command and returns its output and exit code. */
   public ExecResult run(String... arguments) {
     return run(InputStream.nullInputStream(), arguments);
@@ -38,8 +49,8 @@ public record InProcessCli(Path directory, Map<String, String> environment) {
                 false,
                 environment,
                 directory.toAbsolutePath(),
-                InstantSource.system(),
-                Thread::sleep,
+                clock,
+                sleeper,
                 action -> () -> {}),
             arguments);
     return new ExecResult(

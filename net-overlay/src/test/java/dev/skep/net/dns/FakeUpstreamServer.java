@@ -34,7 +34,8 @@ final class FakeUpstreamServer implements AutoCloseable {
    */
   FakeUpstreamServer(Function<byte[], List<byte[]>> responses) throws IOException {
     this.responses = responses;
-    this.connections = new ServerSocket(ReservedPorts.reserve(), 50, InetAddress.getLoopbackAddress());
+    this.connections =
+        new ServerSocket(ReservedPorts.reserve(), 50, InetAddress.getLoopbackAddress());
     this.datagrams = new DatagramSocket(address());
     Thread.ofVirtual().start(() -> untilClosed(this::serveDatagram));
     Thread.ofVirtual().start(() -> untilClosed(this::serveConnection));

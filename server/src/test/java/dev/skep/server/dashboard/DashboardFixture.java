@@ -36,7 +36,6 @@ import dev.skep.server.rest.InMemoryManager;
 import dev.skep.server.rest.NativeApi;
 import dev.skep.store.atomix.transport.RejectionLogger;
 import dev.skep.testbed.process.ExecResult;
-import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
 import io.vertx.core.http.HttpServer;
@@ -234,11 +233,7 @@ final class DashboardFixture implements AutoCloseable {
             InMemoryManager.SELF,
             InstantSource.system(),
             _ -> manager.backup().toCompletableFuture().join());
-    backups =
-        new LeaderTaskRunner(
-            manager.cluster(),
-            List.of(new BackupTask(manager::volumes, manager.captures(), self)),
-            new PrometheusRegistry());
+    backups = manager.run(new BackupTask(manager::volumes, manager.captures(), self));
     return restic;
   }
 

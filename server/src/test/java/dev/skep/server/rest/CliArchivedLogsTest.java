@@ -236,8 +236,7 @@ class CliArchivedLogsTest {
   @Test
   void nodeThatIsDownIsReported() throws Exception {
     removeStack();
-    cli.manager().failNode(InMemoryManager.OTHER);
-    Polling.until(() -> cli.runOk("node", "ls").contains("Down"));
+    cli.manager().failNodeUntilDown(InMemoryManager.OTHER);
 
     assertThat(cli.skep("logs", "shop").err())
         .contains("archived logs on node-2 may be missing: the node is down");

@@ -36,7 +36,6 @@ import dev.skep.controllers.rollingupdate.ErrorRatePlanner;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -229,7 +228,7 @@ class CliCanaryTest {
         .contains("cannot be scaled to zero", "skep service rollback shop_web");
     cli.runOk("service", "scale", "shop_web=3");
     awaitCanary("web:1", "web:1", "web:1", "web:2 canary");
-    cli.manager().failNode(InMemoryManager.OTHER);
+    cli.manager().failNodeUntilDown(InMemoryManager.OTHER);
     waitUntil(() ->
         assertThat(running(state(), WEB))
             .allMatch(task -> InMemoryManager.SELF.equals(task.node())));
@@ -261,7 +260,9 @@ class CliCanaryTest {
         Samples.sync(RolloutOutcome.PROGRESSING).withServices(List.of(service().revision()));
     GitSource source = Samples.source("prod").withSyncs(List.of(sync));
 
-    assertThat(RolloutProgress.of(new ClusterHealth(state(), Instant.now()), source, sync))
+    assertThat(
+            RolloutProgress.of(
+                new ClusterHealth(state(), cli.manager().clock().instant()), source, sync))
         .extracting(RolloutProgress::outcome, RolloutProgress::message)
         .containsExactly(
             RolloutOutcome.PROGRESSING,

@@ -183,7 +183,7 @@ class CliComposeProjectTest {
     cli.revision();
     cli.runOk("apply", "-f", "compose.yml");
 
-    cli.manager().failNode(InMemoryManager.OTHER);
+    cli.manager().failNodeUntilDown(InMemoryManager.OTHER);
     Polling.until(() -> tasks("shop_app").size() == 2);
     cli.runOk("node", "rm", "node-2");
     cli.manager().skipTime(Duration.ofMinutes(1));

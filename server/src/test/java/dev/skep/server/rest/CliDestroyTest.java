@@ -11,7 +11,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.Instant;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -69,7 +68,8 @@ class CliDestroyTest {
     Volume volume = state.volumeByName("app_rows").orElseThrow();
     Node other = state.nodes().filter(it -> !it.id().equals(volume.node())).findAny().orElseThrow();
     Standby.Copy copy = new Standby.Copy(other.id(), other.meta().name(), "copy");
-    Standby.Round round = new Standby.Round(copy, volume.id(), Instant.now(), Duration.ZERO, 1);
+    Standby.Round round =
+        new Standby.Round(copy, volume.id(), cli.manager().clock().instant(), Duration.ZERO, 1);
     cli.manager().commit(new Mutation.Put(volume.withStandby(new Standby(copy, round, null, 0))));
 
     assertThat(hosts.run(0, "cluster destroy --dry-run"))

@@ -13,7 +13,6 @@ import dev.skep.server.leader.volume.FakeVolumeStore;
 import dev.skep.server.leader.volume.VolumeException;
 import dev.skep.server.leader.volume.VolumeTransfer.Pass;
 import dev.skep.server.rest.CliFixture.CliResult;
-import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
@@ -59,8 +58,7 @@ class CliDrainVolumesTest {
   }
 
   private LeaderTaskRunner startMover() {
-    return new LeaderTaskRunner(
-        manager.cluster(), List.of(manager.moves()), new PrometheusRegistry());
+    return manager.run(manager.moves());
   }
 
   private ClusterState state() {

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.jimfs.Configuration;
 import com.google.common.jimfs.Jimfs;
-import dev.skep.api.state.ClusterState;
 import dev.skep.cli.command.RootCommand;
 import dev.skep.cli.command.base.Invocation;
 import dev.skep.server.cluster.membership.LifecycleException;
@@ -20,11 +19,8 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.FileSystem;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Instant;
-import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -56,8 +52,6 @@ class CliEndToEndTest {
   private final ByteArrayOutputStream out = new ByteArrayOutputStream();
   private final ByteArrayOutputStream err = new ByteArrayOutputStream();
   private InputStream in = InputStream.nullInputStream();
-  private InstantSource clock = InstantSource.system();
-  private Invocation.Sleeper sleeper = Thread::sleep;
 
   @BeforeEach
   void start() throws IOException {
@@ -98,8 +92,8 @@ class CliEndToEndTest {
             false,
             environment,
             directory,
-            clock,
-            sleeper,
+            manager.clock(),
+            manager::sleep,
             action -> () -> {}),
         all);
   }
@@ -302,7 +296,6 @@ class CliEndToEndTest {
             image: web:1
             deploy: {placement: {constraints: [node.labels.disk == ssd]}}
         """);
-    advanceClockOnceTasksArePending(2);
 
     assertThat(skep("apply", "-f", "nowhere.yml", "-s", "nowhere", "--wait")).isEqualTo(3);
     assertThat(err())
@@ -339,26 +332,6 @@ class CliEndToEndTest {
     }
     assertThat(skep("apply", "-f", "set", "--set", "all", "--wait")).as(err()).isZero();
     assertThat(out()).contains("Creating service shop_web", "Creating service shop_eu_web");
-  }
-
-  /**
-   * The CLI stops waiting after a period without progress. This method advances a fake clock
-   * instead of sleeping, but only after the controllers have recorded a wait reason for the given
-   * number of tasks.
-   */
-  private void advanceClockOnceTasksArePending(int tasks) {
-    AtomicReference<Instant> now = new AtomicReference<>(Instant.now());
-    clock = now::get;
-    sleeper =
-        length -> {
-          Polling.until(() -> countTasksWithWaitReason() == tasks);
-          now.updateAndGet(before -> before.plus(length));
-        };
-  }
-
-  private long countTasksWithWaitReason() {
-    ClusterState state = manager.store().state();
-    return state.tasks().filter(task -> state.waitReason(task.id()).isPresent()).count();
   }
 
   @Test

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.agent.logs.LogArchive;
 import dev.skep.api.Id;
-import dev.skep.server.InProcessCli;
 import dev.skep.server.cluster.membership.InitRequest;
 import dev.skep.server.cluster.tunnel.UnreachableException;
 import dev.skep.server.engineproxy.EngineAddress;
@@ -112,7 +111,7 @@ final class CliFixture implements AutoCloseable {
             "here",
             "DOCKER_CONFIG",
             directory.toString());
-    ExecResult result = new InProcessCli(directory, environment).run(arguments);
+    ExecResult result = manager.cli(directory, environment).run(arguments);
     return new CliResult(result.exitCode(), result.stdout(), result.stderr());
   }
 

@@ -17,7 +17,6 @@ import dev.skep.server.ops.ManifestSynchronizer;
 import dev.skep.server.ops.Principal;
 import dev.skep.server.ops.images.ImageLookup;
 import dev.skep.server.rest.CliFixture.CliResult;
-import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -27,7 +26,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.InstantSource;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
@@ -75,8 +73,8 @@ class CliGitTest {
         new GitSyncTask(
             cluster ->
                 new ManifestSynchronizer(cluster, client, ImageLookup.none(), manager.auditLog()),
-            InstantSource.system());
-    runner = new LeaderTaskRunner(manager.cluster(), List.of(task), new PrometheusRegistry());
+            manager.clock());
+    runner = manager.run(task);
   }
 
   @AfterEach
@@ -641,7 +639,7 @@ class CliGitTest {
     byte[] noise = new byte[34 * 1024 * 1024];
     new Random(1).nextBytes(noise);
     Files.write(repository.directory().resolve("large.bin"), noise);
-    repository.git("config", "core.compression", "0");
+    repository.disableCompression();
     push("shop", "web:1");
     assertThat(add("prod", repository.httpUrl()).err()).contains("was rejected", "too large");
   }

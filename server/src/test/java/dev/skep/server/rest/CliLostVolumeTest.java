@@ -16,11 +16,9 @@ import dev.skep.server.leader.backup.FakeRestic;
 import dev.skep.server.leader.runtime.LeaderTaskRunner;
 import dev.skep.server.leader.volume.FakeVolumeStore;
 import dev.skep.server.rest.CliFixture.CliResult;
-import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.InstantSource;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.regex.Pattern;
@@ -67,12 +65,9 @@ class CliLostVolumeTest {
     restic.install(manager.volumes(OTHER));
     BackupTask.Manager self =
         new BackupTask.Manager(
-            SELF, InstantSource.system(), _ -> manager.backup().toCompletableFuture().join());
+            SELF, manager.clock(), _ -> manager.backup().toCompletableFuture().join());
     leader =
-        new LeaderTaskRunner(
-            manager.cluster(),
-            List.of(new BackupTask(manager::volumes, manager.captures(), self), manager.moves()),
-            new PrometheusRegistry());
+        manager.run(new BackupTask(manager::volumes, manager.captures(), self), manager.moves());
     manager.volumes(OTHER).put("data", SAVED);
     Polling.until(() -> other().description().hasLocalVolume("data"));
     cli.write("password", "hunter2");
@@ -121,14 +116,6 @@ class CliLostVolumeTest {
   }
 
   /** Advances the clock in small steps, because the driver treats a large one as a stall. */
-  private void failOtherNode() {
-    manager.failNode(OTHER);
-    Polling.until(() -> {
-      manager.skipTime(Duration.ofMillis(200));
-      return other().isDown();
-    });
-  }
-
   /** Waits until the service's problem in the status contains a string, and returns its message. */
   private String awaitProblem(String text) {
     Polling.until(() -> problem().contains(text));
@@ -220,7 +207,7 @@ class CliLostVolumeTest {
   @Test
   void statusLeadsFromALostNodeToTheRestoredDatabase() throws IOException {
     saveSnapshot();
-    failOtherNode();
+    manager.failNodeUntilDown(OTHER);
 
     String problem = awaitProblem("which is down");
     assertThat(problem)
@@ -249,7 +236,7 @@ class CliLostVolumeTest {
   @Test
   void nodeThatReturnsAfterARestoreStopsItsTaskAndKeepsItsCopy() throws IOException {
     saveSnapshot();
-    failOtherNode();
+    manager.failNodeUntilDown(OTHER);
     run("volume restore --force data");
     awaitRunningOn(SELF);
 
@@ -282,7 +269,7 @@ class CliLostVolumeTest {
         });
     run("volume restore --detach --node node-1 data");
 
-    failOtherNode();
+    manager.failNodeUntilDown(OTHER);
     resume.countDown();
 
     Polling.until(
@@ -327,7 +314,7 @@ class CliLostVolumeTest {
 
   @Test
   void adviceFollowsTheBackupsWhileTheNodeIsDown() throws IOException {
-    failOtherNode();
+    manager.failNodeUntilDown(OTHER);
     assertThat(firstCommand(awaitProblem("no backup covers"))).isEqualTo("volume release data");
     assertThat(needsForce("volume release data")).contains("No backup covers the volume");
 
@@ -379,7 +366,7 @@ class CliLostVolumeTest {
     run("stack rm shop");
     Polling.until(() -> state().tasks().findAny().isEmpty());
     assertThat(rejected("node rm --drain node-2")).contains("'skep volume move data NODE'");
-    failOtherNode();
+    manager.failNodeUntilDown(OTHER);
 
     assertThat(run("node rm --drain node-2")).contains("node-2: removed");
   }
@@ -401,7 +388,7 @@ class CliLostVolumeTest {
   void constraintThatNamesTheLostNodeIsRemovedWithoutAnEmptyStart() throws IOException {
     run("service update -d --constraint-add node.hostname==node-2 shop_db");
     saveSnapshot();
-    failOtherNode();
+    manager.failNodeUntilDown(OTHER);
     assertThat(rejected("volume restore --force data")).contains("If a constraint allows only");
 
     run("service update -d --force --constraint-rm node.hostname==node-2 shop_db");
@@ -424,7 +411,7 @@ class CliLostVolumeTest {
   @Test
   void leftoverCopyOnADownNodeGetsNoAdviceAboutRecovery() throws IOException {
     saveSnapshot();
-    failOtherNode();
+    manager.failNodeUntilDown(OTHER);
     assertThat(cli.skep("volume", "rm", "--node", "node-2", "data").err())
         .contains("'skep volume restore data'");
     run("volume restore --force data");

@@ -102,7 +102,7 @@ class CliScheduledBackupTest {
                         "4f2a9c1e",
                         NODE,
                         phase,
-                        Instant.now(),
+                        cli.manager().clock().instant(),
                         message))));
   }
 

@@ -17,7 +17,6 @@ import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.InstantSource;
 import java.util.Arrays;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
@@ -129,8 +128,8 @@ class CliSetsTest {
             false,
             Map.of(),
             directory,
-            InstantSource.system(),
-            Thread::sleep,
+            manager.clock(),
+            manager::sleep,
             action -> () -> {}),
         all);
   }

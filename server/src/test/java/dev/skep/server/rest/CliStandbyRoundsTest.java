@@ -15,12 +15,10 @@ import dev.skep.server.leader.volume.FakeStandbyCopies;
 import dev.skep.server.leader.volume.FakeVolumeStore;
 import dev.skep.server.leader.volume.RetainedRoundTask;
 import dev.skep.server.rest.CliFixture.CliResult;
-import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CountDownLatch;
 import java.util.function.Supplier;
@@ -68,12 +66,8 @@ class CliStandbyRoundsTest {
   }
 
   private LeaderTaskRunner startRunner() {
-    return new LeaderTaskRunner(
-        manager.cluster(),
-        List.of(
-            manager.standbyTask(),
-            new RetainedRoundTask(manager::volumes, manager.standbyCopies())),
-        new PrometheusRegistry());
+    return manager.run(
+        manager.standbyTask(), new RetainedRoundTask(manager::volumes, manager.standbyCopies()));
   }
 
   private CliResult apply(int code, String extension) throws IOException {

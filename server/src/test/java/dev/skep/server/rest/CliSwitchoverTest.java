@@ -21,7 +21,6 @@ import dev.skep.server.leader.volume.StandbyCopies;
 import dev.skep.server.leader.volume.VolumeException;
 import dev.skep.server.leader.volume.VolumeTransfer.Pass;
 import dev.skep.server.rest.CliFixture.CliResult;
-import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -61,8 +60,7 @@ class CliSwitchoverTest {
   void start(@TempDir Path directory) throws IOException, RuntimeFailure {
     cli = new CliFixture(directory);
     manager = cli.manager();
-    leader =
-        new LeaderTaskRunner(manager.cluster(), List.of(manager.moves()), new PrometheusRegistry());
+    leader = manager.run(manager.moves());
     VOLUMES.forEach(name -> manager.volumes(SELF).put(name, LATEST));
     Polling.until(() -> node(SELF).description().hasLocalVolume("wal"));
     cli.write("stack.yml", STACK);
@@ -176,9 +174,7 @@ class CliSwitchoverTest {
     Standby.Copy copy = Objects.requireNonNull(standby("data").target());
     manager.volumes(OTHER).markComplete(copy.id());
     Polling.until(() -> node(OTHER).description().hasLocalVolume("data"));
-    try (var _ =
-        new LeaderTaskRunner(
-            manager.cluster(), List.of(manager.standbyTask()), new PrometheusRegistry())) {
+    try (var _ = manager.run(manager.standbyTask())) {
       Polling.until(() -> node(OTHER).description().lacksLocalVolume("data"));
     }
     assertThat(standby("data").copies()).containsExactly(copy);

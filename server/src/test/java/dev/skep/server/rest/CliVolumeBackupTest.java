@@ -25,10 +25,8 @@ import dev.skep.server.leader.volume.FakeVolumeStore;
 import dev.skep.server.leader.volume.VolumeException;
 import dev.skep.server.leader.volume.VolumeTransfer;
 import dev.skep.server.rest.CliFixture.CliResult;
-import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.InstantSource;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -96,12 +94,9 @@ class CliVolumeBackupTest {
   private void startLeader() {
     BackupTask.Manager self =
         new BackupTask.Manager(
-            SELF, InstantSource.system(), _ -> manager.backup().toCompletableFuture().join());
+            SELF, manager.clock(), _ -> manager.backup().toCompletableFuture().join());
     leader =
-        new LeaderTaskRunner(
-            manager.cluster(),
-            List.of(new BackupTask(manager::volumes, manager.captures(), self), manager.moves()),
-            new PrometheusRegistry());
+        manager.run(new BackupTask(manager::volumes, manager.captures(), self), manager.moves());
   }
 
   @AfterAll

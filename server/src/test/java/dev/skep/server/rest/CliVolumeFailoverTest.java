@@ -22,7 +22,6 @@ import dev.skep.server.leader.volume.FailoverTask;
 import dev.skep.server.leader.volume.FakeVolumeStore;
 import dev.skep.server.leader.volume.StandbyCopies;
 import dev.skep.server.rest.CliFixture.CliResult;
-import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -67,13 +66,10 @@ class CliVolumeFailoverTest {
     cli = new CliFixture(directory);
     manager = cli.manager();
     leader =
-        new LeaderTaskRunner(
-            manager.cluster(),
-            List.of(
-                new FailoverTask(manager::volumes, manager.standbyCopies()),
-                new DivergedCopyTask(manager.standbyCopies()),
-                manager.moves()),
-            new PrometheusRegistry());
+        manager.run(
+            new FailoverTask(manager::volumes, manager.standbyCopies()),
+            new DivergedCopyTask(manager.standbyCopies()),
+            manager.moves());
   }
 
   @AfterEach
@@ -369,9 +365,7 @@ class CliVolumeFailoverTest {
   void formerPrimaryBecomesTheStandbyNextToItsDivergedCopy() throws Exception {
     deploy(MANUAL);
     failPrimary();
-    try (var _ =
-        new LeaderTaskRunner(
-            manager.cluster(), List.of(manager.standbyTask()), new PrometheusRegistry())) {
+    try (var _ = manager.run(manager.standbyTask())) {
       run("volume failover --force data");
       String diverged = volume("data").diverged().getFirst().nameFor("data");
 

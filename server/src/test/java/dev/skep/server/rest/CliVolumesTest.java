@@ -22,10 +22,8 @@ import dev.skep.server.leader.volume.VolumeException;
 import dev.skep.server.leader.volume.VolumeTransfer.Pass;
 import dev.skep.server.leader.volume.VolumeTransfer.Request;
 import dev.skep.server.rest.CliFixture.CliResult;
-import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -64,10 +62,7 @@ class CliVolumesTest {
   }
 
   private LeaderTaskRunner startMover() {
-    return new LeaderTaskRunner(
-        manager.cluster(),
-        List.of(manager.moves(), new VolumeCleanupTask(manager::volumes)),
-        new PrometheusRegistry());
+    return manager.run(manager.moves(), new VolumeCleanupTask(manager::volumes));
   }
 
   @AfterEach
@@ -96,14 +91,6 @@ class CliVolumesTest {
   }
 
   /** Advances the clock in small steps, because the driver treats a large one as a stall. */
-  private void failOtherNode() {
-    manager.failNode(OTHER);
-    Polling.until(() -> {
-      manager.skipTime(Duration.ofMillis(200));
-      return node(OTHER).isDown();
-    });
-  }
-
   /** Runs a command that is rejected, and returns its error message. */
   private String error(String... arguments) {
     return exitsWith(1, arguments);
@@ -418,7 +405,7 @@ class CliVolumesTest {
   void serviceResumesIfTheTargetGoesDown() {
     startBlockedMove(Pass.FINAL);
 
-    failOtherNode();
+    manager.failNodeUntilDown(OTHER);
 
     awaitRunningOn(SELF);
     assertThat(cli.runOk("volume", "inspect", "--pretty", "data")).contains("node node-2 is down");
@@ -661,7 +648,7 @@ class CliVolumesTest {
   void releaseWarnsAboutTheDataThatTheTaskGets() {
     cli.runOk("volume", "move", "data", "node-2");
     assertThat(error("volume", "release", "data")).contains("in use by service db");
-    failOtherNode();
+    manager.failNodeUntilDown(OTHER);
     assertThat(rows()).contains("data node-2 bound (node down) - db");
 
     assertThat(cli.skep("volume", "release", "--force", "data").err())

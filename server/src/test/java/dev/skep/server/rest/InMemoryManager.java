@@ -38,6 +38,7 @@ import dev.skep.controllers.Observations;
 import dev.skep.controllers.runtime.ControllerDriver;
 import dev.skep.controllers.runtime.DriverSettings;
 import dev.skep.controllers.runtime.StandardControllers;
+import dev.skep.server.InProcessCli;
 import dev.skep.server.audit.AuditLog;
 import dev.skep.server.audit.InMemoryAuditLog;
 import dev.skep.server.cluster.membership.InitRequest;
@@ -56,6 +57,8 @@ import dev.skep.server.cluster.tunnel.UnreachableException;
 import dev.skep.server.engineproxy.EngineAddress;
 import dev.skep.server.engineproxy.EngineAddressResolver;
 import dev.skep.server.leader.git.GitClient;
+import dev.skep.server.leader.runtime.LeaderTask;
+import dev.skep.server.leader.runtime.LeaderTaskRunner;
 import dev.skep.server.leader.volume.FakeStandbyCopies;
 import dev.skep.server.leader.volume.FakeVolumeCaptures;
 import dev.skep.server.leader.volume.FakeVolumeStore;
@@ -66,11 +69,14 @@ import dev.skep.server.ops.NodeEndpoints;
 import dev.skep.server.ops.Operations;
 import dev.skep.server.ops.images.ImageLookup;
 import dev.skep.server.ops.logs.ClusterLogs;
+import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import io.vertx.core.Vertx;
+import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -79,6 +85,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CopyOnWriteArraySet;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
@@ -119,6 +126,11 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
   /** Longer than the default monitor period of an update. */
   private static final int MAX_SETTLE_SECONDS = 10;
 
+  /** The shortest sleep in virtual time. Each poll of the CLI costs CPU time. */
+  private static final Duration MIN_VIRTUAL_SLEEP = Duration.ofMillis(500);
+
+  private final Thread testThread = Thread.currentThread();
+  private final List<LeaderTask<?>> backgroundTasks = new CopyOnWriteArrayList<>();
   private final AtomicBoolean reconcileQueued = new AtomicBoolean();
   private volatile Duration skipped = Duration.ZERO;
   private final CompletableFuture<Backup> restored = new CompletableFuture<>();
@@ -249,8 +261,40 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
     Revision before;
     do {
       before = store.state().revision();
-      CompletableFuture.runAsync(() -> driver.run(clock.instant()), thread).join();
+      CompletableFuture.runAsync(this::reconcile, thread).join();
     } while (!before.equals(store.state().revision()));
+  }
+
+  /** Returns the manager's clock, which is ahead of real time by all the skipped time. */
+  public InstantSource clock() {
+    return clock;
+  }
+
+  /**
+   * Sleeps on behalf of the CLI. This skips the time, unless the CLI may be waiting for work that
+   * needs real time: a background task that has a key, or the test itself if the CLI runs on
+   * another thread. A timeout therefore never expires early because the machine is slow.
+   */
+  public void sleep(Duration duration) throws InterruptedException {
+    skipTime(Duration.ZERO);
+    ClusterState state = store.state();
+    if (Thread.currentThread().equals(testThread)
+        && backgroundTasks.stream().allMatch(task -> task.keys(state).isEmpty())) {
+      skipTime(Collections.max(List.of(duration, MIN_VIRTUAL_SLEEP)));
+    } else {
+      Thread.sleep(duration);
+    }
+  }
+
+  /** Returns a CLI that shares the manager's clock, and waits with {@link #sleep}. */
+  public InProcessCli cli(Path directory, Map<String, String> environment) {
+    return new InProcessCli(directory, environment, clock, this::sleep);
+  }
+
+  /** Runs background tasks until the returned runner is closed. */
+  public LeaderTaskRunner run(LeaderTask<?>... tasks) {
+    backgroundTasks.addAll(List.of(tasks));
+    return new LeaderTaskRunner(cluster(), List.of(tasks), new PrometheusRegistry());
   }
 
   /**
@@ -448,6 +492,15 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
   /** Simulates a power failure: the node's lease expires and it sends no more reports. */
   public void failNode(Id node) {
     observe(node, Objects.requireNonNull(observations.get(node)).withLeaseExpiry(clock.instant()));
+  }
+
+  /** Simulates a power failure, and skips time until the cluster has marked the node as down. */
+  public void failNodeUntilDown(Id node) {
+    failNode(node);
+    Polling.until(() -> {
+      skipTime(Duration.ofMillis(200));
+      return store.state().node(node).orElseThrow().isDown();
+    });
   }
 
   /**

@@ -76,7 +76,8 @@ class PeerRequestFilterTest {
             new PeerTransport.Settings(
                 id,
                 known == null
-                    ? new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), ReservedPorts.reserve())
+                    ? new InetSocketAddress(
+                        InetAddress.ofLiteral("127.0.0.1"), ReservedPorts.reserve())
                     : known,
                 peer -> Optional.ofNullable(addresses.get(peer)),
                 authority.manager(id),

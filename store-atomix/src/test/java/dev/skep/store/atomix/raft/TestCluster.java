@@ -96,7 +96,8 @@ final class TestCluster implements AutoCloseable {
             new PeerTransport.Settings(
                 id,
                 new InetSocketAddress(
-                    InetAddress.ofLiteral("127.0.0.1"), known == null ? ReservedPorts.reserve() : known.getPort()),
+                    InetAddress.ofLiteral("127.0.0.1"),
+                    known == null ? ReservedPorts.reserve() : known.getPort()),
                 peer -> Optional.ofNullable(addresses.get(peer)),
                 authority.manager(id),
                 TestAuthority.verifier(),
