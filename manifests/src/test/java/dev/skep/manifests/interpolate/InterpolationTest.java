@@ -21,10 +21,13 @@ class InterpolationTest {
   private final Problems problems = new Problems();
 
   private String interpolate(String text) {
+    return YamlWriter.write(interpolateTree(text));
+  }
+
+  private Mapping interpolateTree(String text) {
     Mapping file = new YamlReader(problems).read("f.yml", text).orElseThrow();
-    Mapping result =
-        new Interpolation(Dialect.COMPOSE_SPEC, problems).apply(file, Environment.of(VARIABLES));
-    return YamlWriter.write(result);
+    return new Interpolation(Dialect.COMPOSE_SPEC, problems)
+        .apply(file, Environment.of(VARIABLES));
   }
 
   @Test
@@ -91,7 +94,7 @@ class InterpolationTest {
 
   @Test
   void limitsTotalSizeAfterInterpolation() {
-    interpolate("services: {a: {command: [" + "\"$LONG\",".repeat(1_000) + "]}}");
+    interpolateTree("services: {a: {command: [" + "\"$LONG\",".repeat(1_000) + "]}}");
     assertThat(problems.inSourceOrder(List.of("f.yml")).getFirst().message()).contains("too long");
   }
 }
