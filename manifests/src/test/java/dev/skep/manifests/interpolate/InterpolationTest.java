@@ -26,8 +26,7 @@ class InterpolationTest {
 
   private Mapping interpolateTree(String text) {
     Mapping file = new YamlReader(problems).read("f.yml", text).orElseThrow();
-    return new Interpolation(Dialect.COMPOSE_SPEC, problems)
-        .apply(file, Environment.of(VARIABLES));
+    return new Interpolation(Dialect.COMPOSE_SPEC, problems).apply(file, Environment.of(VARIABLES));
   }
 
   @Test

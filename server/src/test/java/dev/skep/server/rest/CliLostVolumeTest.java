@@ -115,7 +115,6 @@ class CliLostVolumeTest {
     Polling.until(() -> nodesWithATask().equals(List.of(node)));
   }
 
-  /** Advances the clock in small steps, because the driver treats a large one as a stall. */
   /** Waits until the service's problem in the status contains a string, and returns its message. */
   private String awaitProblem(String text) {
     Polling.until(() -> problem().contains(text));

@@ -90,7 +90,6 @@ class CliVolumesTest {
     Polling.until(() -> running().stream().map(Task::node).toList().equals(List.of(node)));
   }
 
-  /** Advances the clock in small steps, because the driver treats a large one as a stall. */
   /** Runs a command that is rejected, and returns its error message. */
   private String error(String... arguments) {
     return exitsWith(1, arguments);

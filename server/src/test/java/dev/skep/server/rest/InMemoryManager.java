@@ -494,7 +494,10 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
     observe(node, Objects.requireNonNull(observations.get(node)).withLeaseExpiry(clock.instant()));
   }
 
-  /** Simulates a power failure, and skips time until the cluster has marked the node as down. */
+  /**
+   * Simulates a power failure, and skips time until the cluster has marked the node as down. The
+   * steps are small, because the driver treats a large one as a stall.
+   */
   public void failNodeUntilDown(Id node) {
     failNode(node);
     Polling.until(() -> {
