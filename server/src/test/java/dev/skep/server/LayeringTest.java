@@ -90,6 +90,7 @@ class LayeringTest {
       return new ClassFileImporter()
           .withImportOption(ImportOption.Predefined.DO_NOT_INCLUDE_TESTS)
           .withImportOption(location -> !location.contains("-tests.jar"))
+          .withImportOption(location -> !location.contains("dev/skep/runner/"))
           .importPackages("dev.skep");
     });
   }

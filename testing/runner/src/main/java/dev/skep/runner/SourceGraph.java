@@ -13,6 +13,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * The references between the project's Java files, from which follows what a change can affect.
@@ -25,10 +26,14 @@ final class SourceGraph {
   private static final Pattern BUILD_FILE =
       Pattern.compile("(.*/)?pom\\.xml|\\.mvn/.*|testing/jvm\\.options");
 
-  /** Matches a path that leaves the module, such as {@code Path.of("..", "docs")}. */
+  /**
+   * Matches the literal start of a path that leaves the module, as in {@code Path.of("..", "docs")}
+   * or {@code Repository.resolve("docs")}.
+   */
   private static final Pattern OUTSIDE_PATH =
       Pattern.compile(
-          "(?:Path\\.of\\(\\s*\"|\"@?(?=\\.\\./))(\\.\\.[^\"\\n]*(?:\",\\s*\"[^\"\\n]*)*)\"");
+          "(?:(?<root>Repository\\.resolve)\\(\\s*\"|Path\\.of\\(\\s*\"(?=\\.\\.)|\"@?(?=\\.\\./))"
+              + "(?<parts>[^\"\\n]*(?:\",\\s*\"[^\"\\n]*)*)\"");
 
   /** Matches the packages whose classes an ArchUnit test reads. */
   private static final Pattern SCANNED_PACKAGE = Pattern.compile("importPackages\\(\"([\\w.]+)\"");
@@ -60,11 +65,13 @@ final class SourceGraph {
     for (String used : TypeReferences.in(code, type.substring(0, type.lastIndexOf('.') + 1))) {
       users.computeIfAbsent(used, _ -> new ArrayList<>()).add(file);
     }
+    // Few files read others, and a substring search is cheaper than the regular expressions.
     if (file.startsWith(module + "/src/test/")
-        && (code.contains("\"..") || code.contains("@..") || code.contains("importPackages"))) {
+        && Stream.of("\"..", "@..", "Repository.", "importPackages").anyMatch(code::contains)) {
       List<Pattern> patterns = inputs.computeIfAbsent(file, _ -> new ArrayList<>());
       for (Matcher path = OUTSIDE_PATH.matcher(code); path.find(); ) {
-        Path read = Path.of(module, path.group(1).split("\",\\s*\"")).normalize();
+        String from = path.group("root") == null ? module : "";
+Path read = Path.of(from, path.group("parts").split("\",\\s*\"")).normalize();
         patterns.add(Pattern.compile(Pattern.quote(read.toString()) + ".*"));
       }
       for (Matcher scanned = SCANNED_PACKAGE.matcher(code); scanned.find(); ) {

@@ -36,6 +36,7 @@ class SourceGraphTest {
         "char quote = '\"'; /* a */ String s = \"//\"; dev.core.Task task;",
         "String s = \"\"\"\n \" // \"\"\"; dev.core.Task task;",
         "classes = new ClassFileImporter().importPackages(\"dev.core\");",
+        "Files.walk(Repository.resolve(\"\"));",
         "Path sources = Path.of(\"..\", module, \"src\");",
         "Path sources = Path.of(\n  \"..\", \"core\", \"src\");"
       })
@@ -52,7 +53,7 @@ class SourceGraphTest {
         "import dev.core.Tasks;",
         "/** See {@link dev.core.Task}. */",
         "// dev.core.Task",
-        "Path page = Path.of(\"../docs/page.md\");",
+        "Path page = Path.of(\"../docs/page.txt\");",
         "assertRejected(\"..\");"
       })
   void changeDoesNotAffectTestThatOnlyResemblesAReference(String code) {
@@ -90,12 +91,12 @@ class SourceGraphTest {
 
   @Test
   void documentAffectsOnlyTheTestsThatReadIt() {
-    String reader = sample.source("app", "PageTest", "Path.of(\"..\", \"docs\", \"page.md\")");
+    String reader = sample.source("app", "PageTest", "Path.of(\"..\", \"docs\", \"page.txt\")");
     String options = sample.source("app", "HeapTest", "run(\"@../packaging/options\")");
 
-    assertThat(affectedBy("docs/page.md")).containsOnly(reader);
+    assertThat(affectedBy("docs/page.txt")).containsOnly(reader);
     assertThat(affectedBy("packaging/options")).containsOnly(options);
-    assertThat(affectedBy("docs/other.md")).isEmpty();
+    assertThat(affectedBy("docs/other.txt")).isEmpty();
   }
 
   @ParameterizedTest
