@@ -6,7 +6,7 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * Builds netlink queries and requests for nftables, bypassing libnftables
+ * Builds netlink queries and requests for nftables, without running nft
  * (linux/netfilter/nf_tables.h).
  */
 public final class NftablesNetlink {
@@ -115,7 +115,7 @@ public final class NftablesNetlink {
                 .map(number -> ByteBuffer.wrap(number).getInt()));
   }
 
-  /** Parses a notification. The result is present only for the commit of another program. */
+  /** Parses a notification. The result is present only for the commit of another process. That includes the nft processes of skep, after which a repair finds nothing to change. */
   static Optional<KernelEvent> parseEvent(NetlinkMessage message) {
     boolean external =
         message.type() == NEW_GENERATION

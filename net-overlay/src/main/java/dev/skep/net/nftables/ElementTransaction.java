@@ -13,7 +13,7 @@ import java.util.regex.Pattern;
 
 /**
  * Builds the netlink form of an edit that changes only the elements of address sets and round-robin
- * maps, as the start or stop of a task does. libnftables reads the whole table before every
+ * maps, as the start or stop of a task does. nft reads the whole table before every
  * transaction, which takes about 15 ms with 500 services.
  */
 final class ElementTransaction {
@@ -32,7 +32,7 @@ final class ElementTransaction {
     this.supported = Table.qualify(table).equals("ip " + table);
   }
 
-  /** Records that the edit has a change which only libnftables can apply. */
+  /** Records that the edit has a change which only nft can apply. */
   void markUnsupported() {
     supported = false;
   }
@@ -71,7 +71,7 @@ final class ElementTransaction {
     return bytes.array();
   }
 
-  /** Returns the requests, or an empty list if the edit needs libnftables. */
+  /** Returns the requests, or an empty list if the edit needs nft. */
   List<NetlinkRequest> requests() {
     return supported ? List.copyOf(requests) : List.of();
   }

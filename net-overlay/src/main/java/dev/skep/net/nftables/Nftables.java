@@ -1,87 +1,75 @@
 package dev.skep.net.nftables;
 
-import static java.lang.foreign.ValueLayout.ADDRESS;
-import static java.lang.foreign.ValueLayout.JAVA_INT;
-
-import dev.skep.net.netlink.NetlinkSocket;
-import java.lang.foreign.Arena;
-import java.lang.foreign.FunctionDescriptor;
-import java.lang.foreign.Linker;
-import java.lang.foreign.MemorySegment;
-import java.lang.foreign.SymbolLookup;
-import java.lang.invoke.MethodHandle;
+import dev.skep.net.netlink.IsolatedCommand;
+import dev.skep.net.netlink.IsolatedCommand.Result;
+import dev.skep.net.netlink.KernelException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
+import java.util.stream.Stream;
 
 /**
- * A binding for the host's libnftables (libnftables(3)), which is loaded on first use. Commands
- * apply to the network namespace of the calling thread.
- *
- * <p>This class is thread-safe. Calls are serialized because the library has process-wide state.
+ * Runs the host's {@code nft} program (nft(8)). Commands apply to the network namespace of the
+ * calling thread. This class is thread-safe.
  */
-@SuppressWarnings("restricted") // Calling native code is the purpose of this class.
 public final class Nftables {
-  private static final String LIBRARY = "libnftables.so.1";
+  /** Replacing the rules of 500 services takes less than a second on an idle host. */
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
-  /**
-   * Output flags that print protocols and priorities as numbers, so that the output is the same on
-   * every host.
-   */
-  private static final int NUMERIC = 1 << 7 | 1 << 8;
-
-  /**
-   * Output flag that prints each rule's handle as a trailing comment. The handle is needed to
-   * delete the rule.
-   */
-  private static final int HANDLES = 1 << 3;
+  /** A load balancer with 500 services prints about 1 MB. */
+  private static final int MAX_OUTPUT_BYTES = 64 << 20;
 
   private static final int MAX_ERROR_LENGTH = 500;
 
-  private @Nullable Library library;
+  /**
+   * After a timeout, commands get only this fraction of it for twice its duration. A reconciliation
+   * runs a command for each network, so an nft that always hangs would otherwise block it for many
+   * minutes. If nft hangs only on one network's rules, the others are still updated.
+   */
+  private static final int REDUCED_TIMEOUT_DIVISOR = 30;
 
-  /** Handles for the library functions, which are looked up once. */
-  private static final class Library {
-    /**
-     * The library's symbol lookup. Creating it throws IllegalArgumentException if the library is
-     * not installed.
-     */
-    private final SymbolLookup symbols = SymbolLookup.libraryLookup(LIBRARY, Arena.global());
+  /**
+   * Protocols and priorities are printed as numbers, so that the output is the same on every host.
+   * A rule's handle is needed to delete the rule.
+   */
+  private static final List<String> ARGUMENTS =
+      List.of("--numeric-protocol", "--numeric-priority", "--handle", "--file", "-");
 
-    final MethodHandle create = function("nft_ctx_new", FunctionDescriptor.of(ADDRESS, JAVA_INT));
-    final MethodHandle free = function("nft_ctx_free", FunctionDescriptor.ofVoid(ADDRESS));
-    final MethodHandle bufferOutput =
-        function("nft_ctx_buffer_output", FunctionDescriptor.of(JAVA_INT, ADDRESS));
-    final MethodHandle bufferErrors =
-        function("nft_ctx_buffer_error", FunctionDescriptor.of(JAVA_INT, ADDRESS));
-    final MethodHandle output =
-        function("nft_ctx_get_output_buffer", FunctionDescriptor.of(ADDRESS, ADDRESS));
-    final MethodHandle errors =
-        function("nft_ctx_get_error_buffer", FunctionDescriptor.of(ADDRESS, ADDRESS));
-    final MethodHandle setFlags =
-        function("nft_ctx_output_set_flags", FunctionDescriptor.ofVoid(ADDRESS, JAVA_INT));
-    final MethodHandle run =
-        function("nft_run_cmd_from_buffer", FunctionDescriptor.of(JAVA_INT, ADDRESS, ADDRESS));
+  /** The position that precedes an error in nft's output. */
+  private static final String POSITION = "^/dev/stdin:[\\d:-]+ ";
 
-    private MethodHandle function(String name, FunctionDescriptor type) {
-      return Linker.nativeLinker().downcallHandle(symbols.findOrThrow(name), type);
-    }
+  private final List<Path> searchPath;
+  private final Duration timeout;
+  private volatile long reducedUntilNanos = System.nanoTime();
+
+  /** Creates an instance that finds {@code nft} in the PATH or in the system's directories. */
+  public Nftables() {
+    this(
+        Stream.of((System.getenv().getOrDefault("PATH", "") + ":/usr/sbin:/sbin").split(":"))
+            .map(Path::of)
+            .filter(Path::isAbsolute)
+            .toList(),
+        TIMEOUT);
   }
 
-  private Library library() {
-    if (library == null) {
-      try {
-        library = new Library();
-      } catch (IllegalArgumentException e) {
-        throw new NftablesException(
-            LIBRARY
-                + " is required for virtual IPs and published ports but is not installed; on Debian"
-                + " or Ubuntu, run 'apt-get install libnftables1'");
-      }
-    }
-    return library;
+  /**
+   * Creates an instance with custom settings.
+   *
+   * @param searchPath the directories in which each command searches for {@code nft}
+   * @param timeout the time after which {@code nft} is killed
+   */
+  public Nftables(List<Path> searchPath, Duration timeout) {
+    this.searchPath = List.copyOf(searchPath);
+    this.timeout = timeout;
   }
 
-  /** Returns the table with the given {@link Table#name}, or empty if it does not exist. */
+  /**
+   * Returns the table with the given {@link Table#name}, or empty if it does not exist.
+   *
+   * @throws NftablesException if the table cannot be read
+   */
   public Optional<KernelTable> table(String name) {
     String table = "table " + Table.qualify(name);
     return run("list tables").lines().anyMatch(table::equals)
@@ -94,53 +82,65 @@ public final class Nftables {
    *
    * @param commands the commands, in nft(8) script syntax
    * @return the output of the commands, including rule handles
-   * @throws NftablesException if a command fails or the library is not installed. In the latter
-   *     case, the message names the package to install.
-   * @throws dev.skep.net.netlink.KernelException if the kernel does not support netfilter
+   * @throws NftablesException if a command fails, or if nft is missing, crashes or hangs. After a
+   *     crash or a hang, the transaction may have been committed.
    */
   public String run(String commands) {
-    synchronized (Nftables.class) {
-      return runLocked(commands);
+    Path program = findProgram();
+    return switch (execute(program, commands)) {
+      case Result.Exited exited when exited.code() == 0 -> exited.output();
+      case Result.Exited exited when !exited.errors().isBlank() ->
+          throw new NftablesException("nftables rejected the rules: " + excerpt(exited.errors()));
+      case Result.Exited exited -> throw malfunction(program, "exited with code " + exited.code());
+      case Result.Signaled signaled ->
+          throw malfunction(program, "was ended by signal " + signaled.signal());
+      case Result.TimedOut _ -> throw malfunction(program, "timed out");
+      case Result.OutputTooLarge _ ->
+          throw malfunction(program, "printed more than " + (MAX_OUTPUT_BYTES >> 20) + " MiB");
+    };
+  }
+
+  private Path findProgram() {
+    return searchPath.stream()
+        .map(directory -> directory.resolve("nft"))
+        .filter(file -> Files.isRegularFile(file) && Files.isExecutable(file))
+        .findFirst()
+        .orElseThrow(() ->
+            new NftablesException(
+                "nft is not installed; run 'apt-get install nftables' or 'dnf install nftables' on"
+                    + " this node"));
+  }
+
+  private Result execute(Path program, String commands) {
+    boolean reduced = System.nanoTime() - reducedUntilNanos < 0;
+    Duration limit = reduced ? timeout.dividedBy(REDUCED_TIMEOUT_DIVISOR) : timeout;
+    try {
+      Result result =
+          new IsolatedCommand(program, ARGUMENTS, limit, MAX_OUTPUT_BYTES).run(commands + "\n");
+      if (result instanceof Result.TimedOut && !reduced) {
+        reducedUntilNanos = System.nanoTime() + 2 * timeout.toNanos();
+      }
+      return result;
+    } catch (KernelException e) {
+      throw new NftablesException(String.valueOf(e.getMessage()));
     }
   }
 
-  private String runLocked(String commands) {
-    // Check first that a netfilter socket can be opened. If the library fails to open one, it
-    // terminates the process with exit(3).
-    NetlinkSocket.open(NetlinkSocket.Family.NETFILTER).close();
-    Library nft = library();
-    try (Arena arena = Arena.ofConfined()) {
-      MemorySegment context = (MemorySegment) nft.create.invokeExact(0);
-      try {
-        int ignored =
-            (int) nft.bufferOutput.invokeExact(context)
-                | (int) nft.bufferErrors.invokeExact(context);
-        nft.setFlags.invokeExact(context, NUMERIC | HANDLES);
-        if ((int) nft.run.invokeExact(context, arena.allocateFrom(commands)) != 0) {
-          throw toException(readString((MemorySegment) nft.errors.invokeExact(context)));
-        }
-        return readString((MemorySegment) nft.output.invokeExact(context));
-      } finally {
-        nft.free.invokeExact(context);
-      }
-    } catch (RuntimeException | Error e) {
-      throw e;
-    } catch (Throwable e) {
-      throw new IllegalStateException(LIBRARY, e);
-    }
+  /** The message becomes a node condition, so it must be the same after each attempt. */
+  private static NftablesException malfunction(Path program, String problem) {
+    return new NftablesException(
+        "%s %s; if this persists, check the node's load and upgrade its nftables package"
+            .formatted(program, problem));
   }
 
   /**
-   * Creates an exception from the start of nft's error output, which contains the first error, the
-   * failed command and a line that marks the position.
+   * Returns the start of nft's error output, which contains the first error, the failed command and
+   * a line that marks the position.
    */
-  private static NftablesException toException(String errorOutput) {
-    String truncated =
-        errorOutput.substring(0, Math.min(MAX_ERROR_LENGTH, errorOutput.length())).strip();
-    return new NftablesException("nftables rejected the rules: " + truncated);
-  }
-
-  private static String readString(MemorySegment start) {
-    return start.reinterpret(Long.MAX_VALUE).getString(0);
+  private static String excerpt(String errors) {
+    return errors
+        .substring(0, Math.min(MAX_ERROR_LENGTH, errors.length()))
+        .replaceFirst(POSITION, "")
+        .strip();
   }
 }

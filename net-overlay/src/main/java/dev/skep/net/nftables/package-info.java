@@ -1,6 +1,6 @@
 /**
  * Manages nftables rules (nft(8)). {@link dev.skep.net.nftables.Nftables} runs commands through the
- * host's libnftables, without spawning an {@code nft} process for each one.
+ * host's {@code nft} program. Its library can abort, so it must never be loaded into the daemon.
  *
  * <p>{@link dev.skep.net.nftables.Table} is the desired state of a table, {@link
  * dev.skep.net.nftables.KernelTable} is its actual state, and {@link
@@ -8,8 +8,7 @@
  * comment with a hash of its text, so rules can be compared regardless of how the installed nft
  * version prints them. Updates are atomic: packets see either the old table or the new one.
  *
- * <p>libnftables is licensed under the GPL, so it is loaded from the host and never distributed
- * with skep.
+ * <p>nft is licensed under the GPL, and is never distributed with skep.
  */
 @NullMarked
 package dev.skep.net.nftables;

@@ -15,6 +15,7 @@ import dev.skep.net.netlink.KernelException;
 import dev.skep.net.netlink.KernelMonitor;
 import dev.skep.net.netlink.NamespaceDirectory;
 import dev.skep.net.netlink.NetworkNamespace;
+import dev.skep.net.nftables.Nftables;
 import dev.skep.net.overlay.Reconciler.Scope;
 import java.net.InetAddress;
 import java.nio.file.Path;
@@ -38,7 +39,7 @@ import org.slf4j.LoggerFactory;
  * that arrive during a reconciliation are coalesced: only the latest state is applied, and all of
  * those calls complete with its result.
  *
- * <p>Requires root and the host's libnftables.
+ * <p>Requires root and the host's {@code nft} program.
  */
 public final class KernelDataPlane implements DataPlane, Bridges {
   /** Delay between a kernel event and the repair, so that related events are handled together. */
@@ -93,7 +94,7 @@ public final class KernelDataPlane implements DataPlane, Bridges {
    */
   public KernelDataPlane(
       NetworkNamespace node, Path namespaces, InetAddress local, LoadBalancerMode mode) {
-    this(node, namespaces, local, mode, new HostNameServers());
+    this(node, namespaces, local, mode, new HostNameServers(), new Nftables());
   }
 
   KernelDataPlane(
@@ -101,10 +102,11 @@ public final class KernelDataPlane implements DataPlane, Bridges {
       Path namespaces,
       InetAddress local,
       LoadBalancerMode mode,
-      Supplier<List<Ipv4>> nameServers) {
+      Supplier<List<Ipv4>> nameServers,
+      Nftables nftables) {
     this.node = node;
     this.loadBalancerNamespaces = new NamespaceDirectory(namespaces);
-    this.reconciler = new Reconciler(node, loadBalancerNamespaces, local, mode, nameServers);
+    this.reconciler = new Reconciler(node, loadBalancerNamespaces, local, mode, nameServers, nftables);
   }
 
   /**

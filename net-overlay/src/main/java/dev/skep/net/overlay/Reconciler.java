@@ -56,7 +56,7 @@ final class Reconciler {
   private final InetAddress local;
   private final LoadBalancerMode mode;
   private final Supplier<List<Ipv4>> nameServers;
-  private final Nftables nftables = new Nftables();
+  private final Nftables nftables;
   private final Map<String, TableCache> tables = new HashMap<>();
   private final LoadBalancerNamespaces loadBalancers;
   private final ProbeNetwork probes;
@@ -87,7 +87,9 @@ final class Reconciler {
       NamespaceDirectory namespaces,
       InetAddress local,
       LoadBalancerMode mode,
-      Supplier<List<Ipv4>> nameServers) {
+      Supplier<List<Ipv4>> nameServers,
+      Nftables nftables) {
+    this.nftables = nftables;
     this.node = node;
     this.loadBalancers = new LoadBalancerNamespaces(namespaces);
     this.engineRules = new EngineRulesMarker(namespaces.path().resolve("engine-rules"));

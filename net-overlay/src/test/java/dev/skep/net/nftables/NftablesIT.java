@@ -11,6 +11,8 @@ import dev.skep.net.netlink.NetworkNamespace;
 import dev.skep.net.nftables.Table.Chain;
 import dev.skep.net.nftables.Table.NamedSet;
 import dev.skep.testbed.process.Prerequisites;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -22,7 +24,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests the host's libnftables against the real kernel, in a dedicated network namespace. */
+/** Tests the host's nft against the real kernel, in a dedicated network namespace. */
 class NftablesIT {
   private final Nftables nftables = new Nftables();
 
@@ -177,6 +179,15 @@ class NftablesIT {
       cache.remove();
       assertThat(cache.read()).isEmpty();
     });
+  }
+
+  @Test
+  void rulesGoToTheThreadsNamespaceWithoutLoadingTheLibrary() throws IOException {
+    run("add table ip t");
+
+    assertThat(readTable()).isPresent();
+    assertThat(namespaces.create("other").call(() -> nftables.table("t"))).isEmpty();
+    assertThat(Files.readString(Path.of("/proc/self/maps"))).doesNotContain("libnftables");
   }
 
   @Test

@@ -15,6 +15,7 @@ import dev.skep.net.netlink.NetlinkRequest;
 import dev.skep.net.netlink.NetlinkSocket;
 import dev.skep.net.netlink.NetlinkSocket.Family;
 import dev.skep.net.netlink.NetworkNamespace;
+import dev.skep.net.nftables.Nftables;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -136,12 +137,17 @@ final class Lan implements AutoCloseable {
     }
 
     KernelDataPlane newDataPlane(LoadBalancerMode mode) {
+      return newDataPlane(mode, new Nftables());
+    }
+
+    KernelDataPlane newDataPlane(LoadBalancerMode mode, Nftables nftables) {
       return new KernelDataPlane(
           namespace,
           directory.resolve("balancers-" + name),
           InetAddress.ofLiteral(address.toString()),
           mode,
-          List::of);
+          List::of,
+          nftables);
     }
 
     /** Returns one of the namespaces that the data plane has created. */

@@ -255,6 +255,7 @@ final class Daemon implements AutoCloseable {
       }
       resume(node);
       listen(vertx, settings.socket(), settings.socketGroup());
+      networks.logProblems();
       if (!settings.simulated()) {
         remountInBackground(settings.taskSocket());
       }

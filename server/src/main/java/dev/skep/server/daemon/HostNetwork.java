@@ -79,11 +79,14 @@ record HostNetwork(
     default Optional<NodeNetworkStatus> inspect() {
       return Optional.empty();
     }
+
+    /** Logs each missing prerequisite and the features that it affects. Does not block. */
+    default void logProblems() {}
   }
 
   /**
    * Returns a factory for a host network that configures the kernel and serves DNS for the cluster
-   * networks. If a prerequisite is missing, a log message explains which features are affected.
+   * networks.
    *
    * @param namespaces the directory for the load balancers' network namespaces
    * @param sockets the directory for the marker files of the socket holders
@@ -97,7 +100,6 @@ record HostNetwork(
       return address -> none();
     }
     LoadBalancerMode loadBalancerMode = NetworkSupport.loadBalancerMode();
-    NetworkSupport.findProblems(NetworkNamespace.CURRENT, loadBalancerMode).forEach(LOG::warn);
     LOG.info("service load balancer: {}", loadBalancerMode.description());
     return new KernelFactory(namespaces, sockets, metrics, loadBalancerMode);
   }
@@ -145,6 +147,16 @@ record HostNetwork(
               loadBalancerMode)) {
         return Optional.of(kernel.status().withMtu(0));
       }
+    }
+
+    @Override
+    public void logProblems() {
+      Thread.ofPlatform()
+          .name("skep-network-check")
+          .daemon()
+          .start(() ->
+              NetworkSupport.findProblems(NetworkNamespace.CURRENT, loadBalancerMode)
+                  .forEach(LOG::warn));
     }
   }
 

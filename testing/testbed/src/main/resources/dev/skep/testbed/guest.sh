@@ -46,7 +46,6 @@ cp "$3" bin/busybox
 for program in dash ip bridge nft nsenter; do add "$(command -v $program)" bin; done
 add "$(find_extracted sbin/ipvsadm)" bin
 add "$(find_extracted libsctp.so.1)" lib
-add "$(ldconfig -p | sed -n 's/.*libnftables.so.1 .*=> //p' | head -n 1)" lib
 "$2/bin/jlink" --add-modules java.logging,java.management,java.xml,jdk.net,jdk.sctp,jdk.unsupported \
   --strip-debug --no-header-files --no-man-pages --generate-cds-archive --output java
 rm -f java/lib/server/classes_nocoops.jsa

@@ -84,7 +84,7 @@ is_engine_stopped() { [ -z "$(setting engine '')" ] && has dockerd && ! systemct
 has_previous_files() { [ -s $config ] || [ -d /var/lib/skep ]; }
 
 has_rsync() { has rsync; }
-has_nftables() { ldconfig -p | grep -q 'libnftables\.so\.1 '; }
+has_nftables() { has nft; }
 
 has_module() { # Tests for the kernel module $1. If it is built in, the kernel has the symbol $2.
   [ -d "/sys/module/$1" ] || modprobe -qn "$1" 2> /dev/null || grep -qw "$2" /proc/kallsyms
@@ -170,7 +170,7 @@ check() { # Prints one line for each requirement that this host does not meet. C
   for program in flock gzip sha256sum tar; do
     has $program || echo "$program is missing; install it"
   done
-  has_nftables || has apt-get || has dnf || echo 'libnftables.so.1 is missing; install nftables'
+  has_nftables || has apt-get || has dnf || echo 'nft is missing; install nftables'
   has_rsync || has apt-get || has dnf || echo 'rsync is missing; install it'
   check_engine
   check_package
@@ -203,11 +203,16 @@ install_engine() {
   if systemctl --quiet is-active docker; then start_service reload docker; fi
 }
 
+# Installs the programs that skepd runs. The nftables package does not enable its service, which would flush all rules.
+install_programs() {
+  has_nftables || install_package nftables nftables
+  has_rsync || install_package rsync rsync
+}
+
 install_dependencies() {
   # The engine is first, so that nothing has changed if the distribution has no package for it.
   has_engine || install_engine
-  has_nftables || install_package libnftables1 nftables
-  has_rsync || install_package rsync rsync
+  install_programs
   if [ -z "$(setting engine '')" ] && systemctl cat docker.service > /dev/null 2>&1; then
     quietly systemctl enable docker.service
     start_service start docker
@@ -264,6 +269,8 @@ install_tarball() {
 }
 
 install_archive() { # Installs the deb or tarball at the absolute path $1, and waits until skepd accepts requests.
+  # An upgrade can need a program that the previous release did not.
+  install_programs
   case $1 in
     *.deb) apt_get install --reinstall --allow-downgrades --no-install-recommends --no-remove "$1" ;;
     *) install_tarball "$1" ;;

@@ -125,6 +125,20 @@ class InstallScriptTest {
     assertThat(result.output().strip()).isEqualTo(settings);
   }
 
+  @Test
+  void upgradeFirstInstallsAProgramThatTheOldReleaseDidNotNeed() throws Exception {
+    Result result =
+        run(
+            """
+            has_nftables() { false; }
+            install_package() { echo "package $1"; }
+            install_tarball() { echo tarball; }
+            install_archive /skep.tar.gz
+            """);
+
+    assertThat(result.output().lines()).containsExactly("package nftables", "tarball");
+  }
+
   private Result install(String difference) throws IOException, InterruptedException {
     return run(difference + "\ninstall_release root");
   }
