@@ -60,8 +60,9 @@ final class SkepdProcess implements AutoCloseable {
   }
 
   /** Starts a command that accepts skepd's flags, without waiting for it to become ready. */
-  static SkepdProcess launch(List<String> executable, Path directory) throws IOException {
-    return new SkepdProcess(executable, directory, List.of());
+  static SkepdProcess launch(List<String> executable, Path directory, String... runtime)
+      throws IOException {
+    return new SkepdProcess(executable, directory, List.of(runtime));
   }
 
   private Process launch() throws IOException {
