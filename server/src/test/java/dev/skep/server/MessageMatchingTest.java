@@ -40,7 +40,7 @@ class MessageMatchingTest {
               List.of("DockerEngine", "Invocation", "TlsFailure", "UnixSocketConnector")),
           Map.entry("HAProxy", List.of("MasterSocket", "ServerSync")),
           Map.entry("lego", List.of("LegoOutput")),
-          Map.entry("nftables", List.of("HostFirewall", "KernelTable", "Nftables")),
+          Map.entry("nftables", List.of("HostFirewall", "KernelTable")),
           Map.entry("restic", List.of("ResticOutput")),
           Map.entry("rsync and find", List.of("HostPrograms", "RsyncErrors", "Sandbox")),
           Map.entry("JGit", List.of("GitConnection")),

@@ -115,7 +115,10 @@ public final class NftablesNetlink {
                 .map(number -> ByteBuffer.wrap(number).getInt()));
   }
 
-  /** Parses a notification. The result is present only for the commit of another process. That includes the nft processes of skep, after which a repair finds nothing to change. */
+  /**
+   * Parses a notification. The result is present only for the commit of another process. That
+   * includes the nft processes of skep, after which a repair finds nothing to change.
+   */
   static Optional<KernelEvent> parseEvent(NetlinkMessage message) {
     boolean external =
         message.type() == NEW_GENERATION

@@ -13,8 +13,8 @@ import java.util.regex.Pattern;
 
 /**
  * Builds the netlink form of an edit that changes only the elements of address sets and round-robin
- * maps, as the start or stop of a task does. nft reads the whole table before every
- * transaction, which takes about 15 ms with 500 services.
+ * maps, as the start or stop of a task does. nft reads the whole table before every transaction,
+ * which takes about 15 ms with 500 services.
  */
 final class ElementTransaction {
   private static final Pattern SUPPORTED_TYPES =

@@ -106,7 +106,8 @@ public final class KernelDataPlane implements DataPlane, Bridges {
       Nftables nftables) {
     this.node = node;
     this.loadBalancerNamespaces = new NamespaceDirectory(namespaces);
-    this.reconciler = new Reconciler(node, loadBalancerNamespaces, local, mode, nameServers, nftables);
+    this.reconciler =
+        new Reconciler(node, loadBalancerNamespaces, local, mode, nameServers, nftables);
   }
 
   /**

@@ -34,7 +34,8 @@ class HangingNftIT {
     Path started = directory.resolve("nft.started");
     List<String> command =
         new ArrayList<>(
-            List.of("unshare", "--net", "sh", "-ec", "ip link set lo up; PATH=$0:$PATH exec \"$@\""));
+            List.of(
+                "unshare", "--net", "sh", "-ec", "ip link set lo up; PATH=$0:$PATH exec \"$@\""));
     command.add(directory.toString());
     command.addAll(SkepdCommand.commandLine());
 
