@@ -26,10 +26,6 @@ DEMO = $(JAVA) -cp testing/testbed/target/classes dev.skep.testbed.demo.Demo
 CHAOS = $(JAVA) @testing/jvm.options -cp "testing/e2e/target/test-classes:$$(cat testing/e2e/target/test.classpath)" \
   dev.skep.server.e2e.chaos.Chaos
 
-# The first round of this seed reboots, prunes, fills and floods the database's node during a move, an apply, a bad commit
-# and a rollback.
-E2E_SEED = 102615
-
 # With 500 or more seeds, the C2 compiler and a large young generation pay off. On two CPUs, JIT
 # compilation competes with the simulation, so these options limit inlining.
 LONG_SIMULATION = -XX:TieredStopAtLevel=4 -Xmn200m -XX:MaxInlineLevel=7 -XX:FreqInlineSize=120 -XX:InlineSmallCode=700 \
@@ -65,7 +61,7 @@ format: ## Format the source code
 
 e2e: require-root ## Run the core of the integration tests, this commit's share of the others, and a chaos round (needs root)
 	@$(call tests,rotation) --share=$(SHARE) '-Dskep.dist.output=$(abspath target/dist)' \
-	  '--chaos=$(CHAOS) target/dist/skep $(E2E_SEED) 0 target'
+	  '--chaos=$(CHAOS) target/dist/skep scripted 0 target'
 
 soak: require-root ## Run the long tests that have not passed at this commit (GROUP=store, simulation, hosts, data, or release; needs root)
 	@MAKE='$(MAKE)' testing/soak run $(SOAK_PARTS)

@@ -8,8 +8,10 @@ import dev.skep.server.e2e.chaos.Operation.Resource;
 import dev.skep.server.e2e.chaos.Schedule.Step;
 import dev.skep.testbed.Host;
 import dev.skep.testbed.process.ExecResult;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 import tools.jackson.databind.JsonNode;
 
 /** The operator actions of the chaos test. They use only the distribution's CLI and Git. */
@@ -29,15 +31,25 @@ final class Actions {
   /** Limits the wait of a command. The operation that it started continues afterward. */
   private static final String TIMEOUT = "--timeout=40s";
 
+  private static final Duration MOVE_POLL_INTERVAL = Duration.ofMillis(500);
+
   private Actions() {}
 
+  /** Returns the action with the given name. */
+  static Operation named(String name) {
+    return ALL.stream().filter(action -> action.name().equals(name)).findFirst().orElseThrow();
+  }
+
   private static void apply(Workload workload, Host host, Step step) {
+    Instant start = Instant.now();
     deploy(workload, false);
+    workload.recorder().effect(step, start);
   }
 
   /** Rolls back past a revision that has failed: the operator had fixed it, but not well. */
   private static void rollBack(Workload workload, Host host, Step step) {
-    deploy(workload, true);
+    Instant begin = Instant.now();
+    boolean hasBrokenRevision = deploy(workload, true).stdout().contains("Updating service");
     deploy(workload, false);
     Instant start = Instant.now();
     ExecResult rollback = workload.cluster().operate("rollback", "stack", Workload.STACK);
@@ -48,9 +60,12 @@ final class Actions {
     workload
         .recorder()
         .add(new Deployment(start, "skep stack rollback", broken, rollback.succeeded()));
+    if (hasBrokenRevision && rollback.succeeded()) {
+      workload.recorder().effect(step, begin);
+    }
   }
 
-  private static void deploy(Workload workload, boolean broken) {
+  private static ExecResult deploy(Workload workload, boolean broken) {
     String file = workload.writeStack(broken).toString();
     Instant start = Instant.now();
     ExecResult apply = workload.cluster().operate("apply", "-f", file, "--wait", TIMEOUT);
@@ -59,13 +74,18 @@ final class Actions {
       // The command may have failed before it replaced a broken revision.
       workload.cluster().operateUntilAccepted("apply", "-f", file);
     }
+    return apply;
   }
 
   private static void commitAndRevert(Workload workload, Host host, Step step) {
-    workload.commit(true);
+    String commit = workload.commit(true);
     Instant start = Instant.now();
     ExecResult sync = workload.cluster().operate("git", "sync", Workload.SOURCE, TIMEOUT);
     workload.recorder().add(new Deployment(start, "skep git sync", true, sync.succeeded()));
+    if (workload.cluster().getFromAny("/gitsources").stream()
+        .anyMatch(sources -> sources.toString().contains(commit))) {
+      workload.recorder().effect(step, start);
+    }
     workload.commit(false);
   }
 
@@ -76,10 +96,23 @@ final class Actions {
   }
 
   private static void move(Workload workload, Host host, Step step) {
-    Host target = step.choose(workload.cluster().otherThan(workload.databaseHost()));
-    workload
-        .cluster()
-        .operate("volume", "move", "--replace", TIMEOUT, Workload.VOLUME, target.name());
+    ChaosCluster cluster = workload.cluster();
+    Host target = step.choose(cluster.otherThan(workload.databaseHost()));
+    Instant start = Instant.now();
+    AtomicBoolean begun = new AtomicBoolean();
+    ExecResult move =
+        cluster.operate(
+            cluster.availableManager(),
+            List.of("volume", "move", "--replace", TIMEOUT, Workload.VOLUME, target.name()),
+            cli -> {
+              while (cli.isAlive() && !begun.get()) {
+                sleep(MOVE_POLL_INTERVAL);
+                begun.set(workload.isDatabaseMoving());
+              }
+            });
+    if (begun.get() || move.succeeded()) {
+      workload.recorder().effect(step, start);
+    }
   }
 
   private static void backUp(Workload workload, Host host, Step step) {

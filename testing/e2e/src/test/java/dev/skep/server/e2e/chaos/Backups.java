@@ -4,6 +4,7 @@ import static dev.skep.server.e2e.chaos.ChaosCluster.await;
 import static dev.skep.server.e2e.chaos.ChaosCluster.docker;
 import static dev.skep.server.e2e.chaos.ChaosCluster.retryLater;
 
+import dev.skep.server.e2e.chaos.Event.JournalSnapshot;
 import dev.skep.server.e2e.chaos.Event.Restore;
 import dev.skep.server.e2e.chaos.Event.Snapshot;
 import dev.skep.testbed.Host;
@@ -16,10 +17,14 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.function.BiFunction;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
-/** Restores the ledger's snapshots, and records the results. */
+/** Restores the snapshots of the ledger and the journal, and records the results. */
 record Backups(ChaosCluster cluster, Recorder recorder, String postgresImage) {
   private static final Set<String> FINAL_PHASES = Set.of("succeeded", "failed");
 
@@ -54,7 +59,8 @@ record Backups(ChaosCluster cluster, Recorder recorder, String postgresImage) {
         String id = restore.path("snapshot").asString();
         Instant time =
             Objects.requireNonNull(
-                listComplete().get(id), "restored snapshot " + id + " is not listed as complete");
+                listComplete(Workload.VOLUME).get(id),
+                "restored snapshot " + id + " is not listed as complete");
         recorder.add(new Restore(start, end, time, consent));
         recorder.note("restored snapshot %s of %s".formatted(id, Timeline.time(time)));
       }
@@ -62,14 +68,49 @@ record Backups(ChaosCluster cluster, Recorder recorder, String postgresImage) {
     return result;
   }
 
-  /** Restores each complete snapshot that has not been tested yet, and reads its database. */
+  /** Restores each complete snapshot that has not been tested yet, and reads its content. */
   void testNewSnapshots() {
-    Map<String, Instant> snapshots = listComplete();
-    recorder.history().all(Snapshot.class).forEach(tested -> snapshots.remove(tested.id()));
-    snapshots.forEach(this::test);
+    try (ExecutorService thread = Executors.newSingleThreadExecutor()) {
+      CompletableFuture<Void> journal = CompletableFuture.runAsync(this::testJournal, thread);
+      testLedger();
+      journal.join();
+    }
   }
 
-  private void test(String id, Instant time) {
+  private void testLedger() {
+    Map<String, Instant> snapshots = listComplete(Workload.VOLUME);
+    recorder.history().all(Snapshot.class).forEach(tested -> snapshots.remove(tested.id()));
+    snapshots.forEach((id, time) ->
+        read(Workload.VOLUME, id, time, this::queryLedger)
+            .ifPresent(result -> {
+              Optional<Rows> rows = Rows.parse(result.stdout());
+              recorder.add(
+                  new Snapshot(time, id, rows, rows.isPresent() ? "" : result.stderr().strip()));
+            }));
+  }
+
+  private void testJournal() {
+    Map<String, Instant> snapshots = listComplete(Journal.VOLUME);
+    recorder.history().all(JournalSnapshot.class).forEach(tested -> snapshots.remove(tested.id()));
+    snapshots.forEach((id, time) ->
+        read(Journal.VOLUME, id, time, Journal::readFile)
+            .ifPresent(result -> {
+              Optional<Set<String>> entries =
+                  result.succeeded()
+                      ? Optional.of(Set.copyOf(Journal.parse(result.stdout())))
+                      : Optional.empty();
+              recorder.add(new JournalSnapshot(time, id, entries, result.stderr().strip()));
+            }));
+  }
+
+  /**
+   * Restores a snapshot into a scratch volume, and runs a command that reads it.
+   *
+   * @return the result of the reader or of the failed restore, or empty if the retention policy has
+   *     removed the snapshot
+   */
+  private Optional<ExecResult> read(
+      String volume, String id, Instant time, BiFunction<Host, String, ExecResult> reader) {
     Host host = cluster.bed().host(1);
     String scratch = "scratch-" + id;
     ExecResult result;
@@ -81,39 +122,41 @@ record Backups(ChaosCluster cluster, Recorder recorder, String postgresImage) {
               "volume",
               "restore",
               "--from",
-              Workload.VOLUME,
+              volume,
               "--snapshot",
               id,
               "--node",
               host.name(),
               scratch);
-      if (!result.succeeded() && !listComplete().containsKey(id)) {
-        return; // The retention policy has removed it.
+      if (!result.succeeded() && !listComplete(volume).containsKey(id)) {
+        return Optional.empty();
       }
     } while (!result.succeeded() && ++attempts < MAX_ATTEMPTS);
     if (result.succeeded()) {
-      result =
-          docker(
-              host,
-              "run",
-              "--rm",
-              "--network=none",
-              "--user=nobody",
-              "--entrypoint=sh",
-              "--volume=" + scratch + ":/data",
-              postgresImage,
-              "-c",
-              "echo \"$0\" | postgres --single -F -D /data/main postgres",
-              Rows.QUERY);
+      result = reader.apply(host, scratch);
       cluster.skep(host, "volume", "rm", scratch);
     }
-    Optional<Rows> rows = Rows.parse(result.stdout());
-    recorder.add(new Snapshot(time, id, rows, rows.isPresent() ? "" : result.stderr().strip()));
-    recorder.note("tested snapshot %s of %s".formatted(id, Timeline.time(time)));
+    recorder.note("tested snapshot %s of %s at %s".formatted(id, volume, Timeline.time(time)));
+    return Optional.of(result);
   }
 
-  /** Returns the time of each snapshot of the ledger that is listed as complete, by its ID. */
-  private Map<String, Instant> listComplete() {
+  private ExecResult queryLedger(Host host, String volume) {
+    return docker(
+        host,
+        "run",
+        "--rm",
+        "--network=none",
+        "--user=nobody",
+        "--entrypoint=sh",
+        "--volume=" + volume + ":/data",
+        postgresImage,
+        "-c",
+        "echo \"$0\" | postgres --single -F -D /data/main postgres",
+        Rows.QUERY);
+  }
+
+  /** Returns the time of each snapshot of a volume that is listed as complete, by its ID. */
+  private Map<String, Instant> listComplete(String volume) {
     Map<String, Instant> snapshots = new LinkedHashMap<>();
     await(
         "the list of snapshots",
@@ -125,7 +168,7 @@ record Backups(ChaosCluster cluster, Recorder recorder, String postgresImage) {
           }
           for (JsonNode each : JsonMapper.shared().readTree(listed.stdout())) {
             if (each.path("complete").asBoolean(false)
-                && each.path("target").asString().equals(Workload.VOLUME)) {
+                && each.path("target").asString().equals(volume)) {
               snapshots.put(
                   each.path("id").asString(), Instant.parse(each.path("time").asString()));
             }

@@ -1,6 +1,7 @@
 package dev.skep.server.e2e.chaos;
 
 import static dev.skep.server.e2e.chaos.ChaosCluster.await;
+import static dev.skep.server.e2e.chaos.ChaosCluster.retryLater;
 import static dev.skep.server.e2e.chaos.ChaosCluster.sleep;
 import static dev.skep.server.e2e.chaos.ChaosCluster.write;
 
@@ -9,6 +10,7 @@ import dev.skep.server.e2e.chaos.Check.Violation;
 import dev.skep.server.e2e.chaos.Event.Delivery;
 import dev.skep.server.e2e.chaos.Event.Disturbance;
 import dev.skep.server.e2e.chaos.Event.Interrupted;
+import dev.skep.server.e2e.chaos.Event.JournalSnapshot;
 import dev.skep.server.e2e.chaos.Event.Request;
 import dev.skep.server.e2e.chaos.Event.Snapshot;
 import dev.skep.server.e2e.chaos.Event.Write;
@@ -20,6 +22,7 @@ import dev.skep.testbed.TestBed;
 import dev.skep.testbed.process.Command;
 import dev.skep.testbed.process.Prerequisites;
 import dev.skep.testbed.process.TestBedException;
+import dev.skep.testbed.process.Wait;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -28,6 +31,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
@@ -44,6 +48,9 @@ public final class Chaos {
   /** Long enough for {@link HealthyMeansServingCheck} to apply to some requests of each round. */
   private static final Duration QUIET_PERIOD = Duration.ofSeconds(40);
 
+  /** The time for which a scripted step is repeated. It outlasts the round's faults. */
+  private static final Duration EFFECT_TIMEOUT = Duration.ofMinutes(2);
+
   private final Workload workload;
   private final ChaosCluster cluster;
   private final Recorder recorder;
@@ -58,21 +65,26 @@ public final class Chaos {
   /**
    * Runs the test.
    *
-   * @param arguments the directory of the distribution, the seed, the minutes after which no
-   *     further round starts, the directory for cached packages and for the report, and optionally
-   *     the faults to {@linkplain Schedule#favoring favor}
+   * @param arguments the directory of the distribution, the seed or {@link ScriptedRound#NAME}, the
+   *     minutes after which no further round starts, the directory for cached packages and for the
+   *     report, and optionally the faults to {@linkplain Schedule#favoring favor}
    */
   public static void main(String[] arguments) throws IOException {
+    String favored = arguments.length == 5 ? arguments[4] : "";
     if (arguments.length < 4
         || arguments.length > 5
-        || !(arguments[1] + " " + arguments[2]).matches("\\d{1,18} \\d{1,5}")) {
+        || !String.join(" ", arguments[1], arguments[2], favored)
+            .matches("\\d{1,18} \\d{1,5} .*|" + ScriptedRound.NAME + " 0 ")) {
       System.err.println(
-          "usage: Chaos DISTRIBUTION SEED MINUTES TARGET_DIRECTORY [FAVOR]; SEED and MINUTES are whole numbers");
+          "usage: Chaos DISTRIBUTION SEED MINUTES TARGET_DIRECTORY [FAVOR]; SEED and MINUTES are whole numbers,"
+              + " or 'scripted 0' without FAVOR");
       System.exit(2);
     }
-    String favored = arguments.length == 5 ? arguments[4] : "";
-    long seed = Long.parseLong(arguments[1]);
-    Schedule schedule = Schedule.favoring(seed, favored);
+    String seed = arguments[1];
+    Optional<Schedule> schedule =
+        seed.equals(ScriptedRound.NAME)
+            ? Optional.empty()
+            : Optional.of(Schedule.favoring(Long.parseLong(seed), favored));
     Prerequisites.requireRoot("the chaos test");
     Prerequisites.ensureForChaos();
     Path distribution = Path.of(arguments[0]).toAbsolutePath();
@@ -80,7 +92,7 @@ public final class Chaos {
     Path target = Path.of(arguments[3]).toAbsolutePath();
     Path report = target.resolve("chaos-reports/seed-" + seed);
     Recorder recorder = new Recorder();
-    recorder.note("seed %d, %d minutes, distribution %s".formatted(seed, minutes, distribution));
+    recorder.note("seed %s, %d minutes, distribution %s".formatted(seed, minutes, distribution));
 
     List<Violation> violations = new ArrayList<>();
     Path directory = Files.createTempDirectory("chaos");
@@ -110,6 +122,9 @@ public final class Chaos {
 
     History history = recorder.history();
     violations.addAll(Check.runAll(history));
+    if (schedule.isEmpty()) {
+      violations.addAll(ScriptedRound.missedSituations(history));
+    }
     String timeline = Timeline.format(history, violations);
     write(report.resolve("timeline.txt"), timeline);
     write(
@@ -123,15 +138,15 @@ public final class Chaos {
       violations.forEach(each -> System.out.println(Timeline.line(each.time(), each.message())));
     }
     System.out.printf(
-        "%nSeed %d %s: %d faults, actions and remedies, %d requests, %d acknowledged rows, %d tested snapshots,"
+        "%nSeed %s %s: %d faults, actions and remedies, %d requests, %d acknowledged rows, %d tested snapshots,"
             + " %d interrupted transfers, %d delivered POST requests.%n"
-            + "The timeline and the logs are in %s.%nTo repeat the schedule, run: make chaos SEED=%1$d MINUTES=%d%s%n",
+            + "The timeline and the logs are in %s.%nTo repeat the schedule, run: make chaos SEED=%1$s MINUTES=%d%s%n",
         seed,
         violations.isEmpty() ? "passed" : "FAILED",
         history.all(Disturbance.class).size(),
         history.all(Request.class).size(),
         history.all(Write.class).size(),
-        history.all(Snapshot.class).size(),
+        history.all(Snapshot.class).size() + history.all(JournalSnapshot.class).size(),
         history.all(Interrupted.class).size(),
         history.all(Delivery.class).size(),
         report,
@@ -140,7 +155,8 @@ public final class Chaos {
     System.exit(violations.isEmpty() ? 0 : 1);
   }
 
-  private void run(Schedule schedule, Duration duration, Path packages) {
+  /** Runs the rounds of a schedule, or the scripted round if there is none. */
+  private void run(Optional<Schedule> schedule, Duration duration, Path packages) {
     CompletableFuture<Void> images =
         CompletableFuture.runAsync(() -> workload.publishImages(packages));
     cluster.form();
@@ -148,7 +164,10 @@ public final class Chaos {
     recorder.note("deploying the workload");
     workload.deploy();
     try (Clients _ = new Clients(cluster, recorder, workload.orders());
-        Footprints _ = schedule.isSteady() ? new Footprints(cluster, recorder) : null) {
+        Footprints _ =
+            schedule.filter(Schedule::isSteady).isPresent()
+                ? new Footprints(cluster, recorder)
+                : null) {
       await("the first row", () -> !recorder.history().all(Write.class).isEmpty());
       recorder.disturb("the first backup", workload::startBackups);
       await("the first POST request", workload.orders()::hasResponses);
@@ -157,7 +176,7 @@ public final class Chaos {
       for (int round = 1; recovered && (round == 1 || Instant.now().isBefore(end)); round++) {
         recorder.note("round " + round);
         Preview preview = Preview.prepare(workload, round);
-        runConcurrently(schedule.nextRound(), preview);
+        runConcurrently(schedule.map(this::nextRound).orElseGet(this::scriptedRound), preview);
         printNewViolations();
         cluster.hosts().forEach(cluster::requireDaemon);
         recovered = recover();
@@ -193,12 +212,38 @@ public final class Chaos {
     return new Recovery(workload).await(QUIET_PERIOD);
   }
 
-  private void runConcurrently(List<Step> steps, Preview preview) {
+  private Stream<Runnable> nextRound(Schedule schedule) {
+    return schedule.nextRound().stream()
+        .map(step ->
+            () -> {
+              sleep(step.offset());
+              run(step);
+            });
+  }
+
+  private Stream<Runnable> scriptedRound() {
+    return ScriptedRound.SEQUENCES.stream().map(steps -> () -> steps.forEach(this::runScripted));
+  }
+
+  /** Repeats a step while other faults prevent its effect. The round fails if it never has one. */
+  private void runScripted(Step step) {
+    sleep(step.offset());
+    var _ =
+        Wait.until(
+            EFFECT_TIMEOUT,
+            () -> {
+              // A step would otherwise fall back to another node.
+              await(
+                  "the database's node", () -> !workload.databaseNode().isEmpty() || retryLater());
+              run(step);
+              return !ScriptedRound.effects(step, recorder.history()).isEmpty() || retryLater();
+            });
+  }
+
+  private void runConcurrently(Stream<Runnable> tasks, Preview preview) {
     try (ExecutorService threads = Executors.newCachedThreadPool()) {
       CompletableFuture.allOf(
-              Stream.<Runnable>concat(
-                      Stream.of(preview::deployAndRenew),
-                      steps.stream().map(step -> () -> run(step)))
+              Stream.<Runnable>concat(Stream.of(preview::deployAndRenew), tasks)
                   .map(task -> CompletableFuture.runAsync(task, threads))
                   .toArray(CompletableFuture[]::new))
           .join();
@@ -206,7 +251,6 @@ public final class Chaos {
   }
 
   private void run(Step step) {
-    sleep(step.offset());
     Host host = resolve(step.target());
     Operation operation = step.operation();
     cluster.withResources(

@@ -17,6 +17,7 @@ interface Check {
           new OutageIsReportedCheck(),
           new FullDiskIsReportedCheck(),
           new SnapshotCheck(),
+          new JournalSnapshotCheck(),
           new ScheduledRunCheck(),
           new SafeRemedyCheck(),
           new DeploymentCheck(),

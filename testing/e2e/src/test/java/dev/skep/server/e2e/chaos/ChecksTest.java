@@ -14,6 +14,7 @@ import dev.skep.server.e2e.chaos.Event.ImageRun;
 import dev.skep.server.e2e.chaos.Event.JobLogEntry;
 import dev.skep.server.e2e.chaos.Event.JournalCopies;
 import dev.skep.server.e2e.chaos.Event.JournalEntry;
+import dev.skep.server.e2e.chaos.Event.JournalSnapshot;
 import dev.skep.server.e2e.chaos.Event.Leftovers;
 import dev.skep.server.e2e.chaos.Event.Note;
 import dev.skep.server.e2e.chaos.Event.Page;
@@ -77,7 +78,7 @@ class ChecksTest {
     events.clear();
     for (int minute = 0; minute <= 90; minute++) {
       int memory = mebibytesAtMinute.applyAsInt(minute);
-      events.add(new Event.Footprint(at(60 * minute), "node-1", memory, 40, 100, 60, 500));
+      events.add(new Event.Footprint(at(60 * minute), "node-1", memory, 40, 100, 60, 2, 500));
     }
   }
 
@@ -88,6 +89,25 @@ class ChecksTest {
 
     sampleMemory(minute -> 150 + minute);
     assertViolation("FootprintCheck", "node-1: memory (MiB) from 202 to 232");
+  }
+
+  /** Samples a layer store that holds a temporary image ever more often. */
+  private void sampleLayers(IntUnaryOperator leakedMebibytesAtMinute) {
+    events.clear();
+    for (int minute = 0; minute <= 90; minute++) {
+      int temporary = minute % 10 < minute / 10 - 1 ? 30 : 0;
+      int layers = 2 + temporary + leakedMebibytesAtMinute.applyAsInt(minute);
+      events.add(new Event.Footprint(at(60 * minute), "node-1", 150, 40, 100, 60, layers, 500));
+    }
+  }
+
+  @Test
+  void layerStoreMayHoldTemporaryImagesButMustNotLeakALayer() {
+    sampleLayers(_ -> 0);
+    assertThat(violations()).isEmpty();
+
+    sampleLayers(minute -> minute < 70 ? 0 : 10);
+    assertViolation("FootprintCheck", "node-1: layer store (MiB) from 2 to 12");
   }
 
   private void read(int second, String ranges) {
@@ -134,6 +154,29 @@ class ChecksTest {
   void divergedCopyMustKeepTheEntriesThatAFailoverGaveUp() {
     failOver(15, Set.of());
     assertViolation("JournalCheck", "a/2", "diverged copy");
+  }
+
+  private void snapshotJournal(int second, String... entries) {
+    events.add(new JournalSnapshot(at(second), "s" + second, Optional.of(Set.of(entries)), ""));
+  }
+
+  @Test
+  void journalSnapshotMayLackOnlyLaterEntriesAndThoseThatAFailoverGaveUp() {
+    failOver(15, Set.of("a/1", "a/2"));
+    snapshotJournal(25, "a/1", "a/2");
+    snapshotJournal(55, "a/1");
+    snapshotJournal(65, "a/1", "b/1");
+    assertThat(violations()).isEmpty();
+
+    // The former primary's copy has only the entries from before the failover.
+    snapshotJournal(85, "a/1", "a/2");
+    assertViolation("JournalSnapshotCheck", "s85 lacks entry b/1");
+  }
+
+  @Test
+  void journalSnapshotMustBeReadable() {
+    events.add(new JournalSnapshot(at(5), "empty", Optional.empty(), "no such file"));
+    assertViolation("JournalSnapshotCheck", "empty", "no such file");
   }
 
   @Test

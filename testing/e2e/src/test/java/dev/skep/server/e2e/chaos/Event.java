@@ -1,5 +1,6 @@
 package dev.skep.server.e2e.chaos;
 
+import dev.skep.server.e2e.chaos.Schedule.Step;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -14,6 +15,16 @@ sealed interface Event {
 
   /** A fault, an operator action, or a remedy, including the time that it took to undo it. */
   record Disturbance(Instant start, Instant end, String description) implements Event {}
+
+  /**
+   * A period in which a step has verifiably done what it is for. Only the operations of the {@link
+   * ScriptedRound} record it.
+   */
+  record Effect(Instant start, Instant end, Step step) implements Event {
+    boolean overlaps(Effect other) {
+      return start.isBefore(other.end) && other.start.isBefore(end);
+    }
+  }
 
   /** A line of the timeline that no check reads. */
   record Note(Instant start, String text) implements Event {}
@@ -195,6 +206,16 @@ sealed interface Event {
    */
   record JournalCopies(Instant start, Set<String> current, Set<String> diverged) implements Event {}
 
+  /**
+   * The test restore of a snapshot of the journal that is listed as complete.
+   *
+   * @param start the time of the snapshot
+   * @param entries the IDs in the restored volume, or empty if it could not be read
+   * @param detail why it could not be read, or empty
+   */
+  record JournalSnapshot(Instant start, String id, Optional<Set<String>> entries, String detail)
+      implements Event {}
+
   /** A fault that hit a transfer in the intended phase. */
   record Interrupted(Instant start) implements Event {}
 
@@ -218,7 +239,8 @@ sealed interface Event {
    * The resources that a node's daemon uses.
    *
    * @param memory the resident set size in MiB
-   * @param data the size of its data directory in MiB
+   * @param data the size of its data directory without the layer store, in MiB
+   * @param layers the size of its layer store in MiB
    * @param engine the size of the engine's directory without the volumes, in MiB
    */
   record Footprint(
@@ -228,6 +250,7 @@ sealed interface Event {
       long threads,
       long descriptors,
       long data,
+      long layers,
       long engine)
       implements Event {}
 

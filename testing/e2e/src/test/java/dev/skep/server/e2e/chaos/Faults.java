@@ -107,7 +107,9 @@ final class Faults {
       case "partial" -> bed.partition(Set.of(host), Set.of(others.getFirst()));
       default -> others.forEach(other -> bed.drop(host, other));
     }
+    Instant start = Instant.now();
     sleep(step.duration());
+    workload.recorder().effect(step, start);
     bed.healPartitions();
   }
 
@@ -124,9 +126,11 @@ final class Faults {
         .recorder()
         .note(
             "the shutdown of %s is %s".formatted(host, announced ? "announced" : "not announced"));
+    Instant start = Instant.now();
     workload.cluster().shutDown(host, announced);
     sleep(step.duration());
     workload.cluster().boot(host);
+    workload.recorder().effect(step, start);
   }
 
   /** The engines have no live restore, which is Docker's default, so their containers stop. */
@@ -141,14 +145,19 @@ final class Faults {
     workload.recorder().add(new Prune(Instant.now(), host.name()));
     Instant end = Instant.now().plus(step.duration());
     do {
+      Instant start = Instant.now();
+      ExecResult prune = docker(host, "system", "prune", "--all", "--force", "--volumes");
       String output =
-          docker(host, "system", "prune", "--all", "--force", "--volumes").stdout()
+          prune.stdout()
               // From Docker Engine 23, the first command keeps named volumes.
               + docker(host, "volume", "prune", "--force", "--filter=all=true").stdout();
       if (output.lines().anyMatch(Workload.VOLUME::equals)) {
         workload.recorder().note("the prune deleted %s on %s".formatted(Workload.VOLUME, host));
       }
       sleep(PRUNE_INTERVAL);
+      if (prune.succeeded()) {
+        workload.recorder().effect(step, start);
+      }
     } while (Instant.now().isBefore(end));
   }
 

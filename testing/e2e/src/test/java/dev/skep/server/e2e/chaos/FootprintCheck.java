@@ -9,30 +9,37 @@ import java.util.function.ToLongFunction;
 
 /**
  * Under steady change, no daemon's use of resources grows in the second half of a run. The check
- * compares the medians of that half's first and last third, which ignores short peaks.
+ * compares that half's first and last third, by their medians to ignore short peaks. The layer
+ * store is compared by its minimum, because it holds the workload's temporary images for a part of
+ * the time.
  */
 final class FootprintCheck implements Check {
   /** In a shorter run, caches and histories are still filling. */
   private static final Duration MIN_DURATION = Duration.ofMinutes(60);
 
   private static final double MAX_GROWTH = 1.1;
+  private static final int MEDIAN = 50;
+  private static final int MINIMUM = 0;
 
   /**
    * One resource.
    *
+   * @param percentile the rank of the sample that represents a period, from 0 to 99
    * @param slack the further growth that is accepted, because tasks and images move between nodes
    */
-  private record Measure(String name, ToLongFunction<Footprint> value, long slack) {}
+  private record Measure(
+      String name, ToLongFunction<Footprint> value, int percentile, long slack) {}
 
   private static final List<Measure> MEASURES =
       List.of(
-          new Measure("memory (MiB)", Footprint::memory, 0),
-          new Measure("threads", Footprint::threads, 4),
-          new Measure("file descriptors", Footprint::descriptors, 20),
-          new Measure("data directory (MiB)", Footprint::data, 16),
-          new Measure("engine directory (MiB)", Footprint::engine, 64));
+          new Measure("memory (MiB)", Footprint::memory, MEDIAN, 0),
+          new Measure("threads", Footprint::threads, MEDIAN, 4),
+          new Measure("file descriptors", Footprint::descriptors, MEDIAN, 20),
+          new Measure("data directory (MiB)", Footprint::data, MEDIAN, 16),
+          new Measure("layer store (MiB)", Footprint::layers, MINIMUM, 4),
+          new Measure("engine directory (MiB)", Footprint::engine, MEDIAN, 64));
 
-  /** The medians of one resource on one node; -1 if there was no sample. */
+  /** The levels of one resource on one node; -1 if there was no sample. */
   record Trend(String node, Measure measure, long early, long late) {
     boolean isFlat() {
       return Math.min(early, late) >= 0 && late <= early * MAX_GROWTH + measure.slack();
@@ -62,7 +69,7 @@ final class FootprintCheck implements Check {
     for (String node : samples.stream().map(Footprint::node).distinct().sorted().toList()) {
       List<Footprint> early = sixth(samples, node, 3);
       List<Footprint> late = sixth(samples, node, 5);
-      MEASURES.forEach(it -> trends.add(new Trend(node, it, median(early, it), median(late, it))));
+      MEASURES.forEach(it -> trends.add(new Trend(node, it, level(early, it), level(late, it))));
     }
     return trends;
   }
@@ -82,11 +89,11 @@ final class FootprintCheck implements Check {
         .toList();
   }
 
-  private static long median(List<Footprint> samples, Measure measure) {
+  private static long level(List<Footprint> samples, Measure measure) {
     return samples.stream()
         .mapToLong(measure.value())
         .sorted()
-        .skip(samples.size() / 2)
+        .skip((long) samples.size() * measure.percentile() / 100)
         .findFirst()
         .orElse(-1);
   }

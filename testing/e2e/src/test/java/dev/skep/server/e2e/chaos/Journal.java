@@ -10,6 +10,7 @@ import com.google.common.base.Splitter;
 import dev.skep.server.e2e.chaos.Event.JournalCopies;
 import dev.skep.server.e2e.chaos.Event.JournalEntry;
 import dev.skep.testbed.Host;
+import dev.skep.testbed.process.ExecResult;
 import dev.skep.testbed.process.Wait;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -62,6 +63,11 @@ final class Journal {
         .map(volume -> volume.path("standby").path("target").asString(""))
         .filter(name -> !name.isEmpty())
         .map(cluster.bed()::host);
+  }
+
+  /** Returns whether the writer has acknowledged an entry. */
+  boolean hasEntries() {
+    return !read(shared.resolve("journal.log")).isEmpty();
   }
 
   /** Makes the writer also rewrite a large file while an operation runs. */
@@ -117,10 +123,18 @@ final class Journal {
   }
 
   private static List<String> entries(Host host, String volume) {
+    return parse(readFile(host, volume).stdout());
+  }
+
+  /** Prints the file with the entries in one of a host's volumes. */
+  static ExecResult readFile(Host host, String volume) {
     String data = docker(host, "volume", "inspect", "--format={{.Mountpoint}}", volume).text();
-    return Splitter.on(CharMatcher.whitespace())
-        .omitEmptyStrings()
-        .splitToList(exec(host, "cat", data + "/entries").stdout());
+    return exec(host, "cat", data + "/entries");
+  }
+
+  /** Returns the IDs in the content of the file with the entries. */
+  static List<String> parse(String content) {
+    return Splitter.on(CharMatcher.whitespace()).omitEmptyStrings().splitToList(content);
   }
 
   /** Parses the seconds at the start of a line. */

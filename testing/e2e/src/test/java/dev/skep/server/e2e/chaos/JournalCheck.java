@@ -14,7 +14,7 @@ import java.util.Optional;
  */
 final class JournalCheck implements Check {
   /** The entries' times come from the machine's uptime, which has steps of 10 ms. */
-  private static final Duration CLOCK_ERROR = Duration.ofMillis(100);
+  static final Duration CLOCK_ERROR = Duration.ofMillis(100);
 
   @Override
   public List<Violation> violations(History history) {

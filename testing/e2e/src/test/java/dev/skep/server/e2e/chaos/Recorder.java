@@ -1,7 +1,9 @@
 package dev.skep.server.e2e.chaos;
 
 import dev.skep.server.e2e.chaos.Event.Disturbance;
+import dev.skep.server.e2e.chaos.Event.Effect;
 import dev.skep.server.e2e.chaos.Event.Note;
+import dev.skep.server.e2e.chaos.Schedule.Step;
 import java.time.Instant;
 import java.util.List;
 import java.util.Queue;
@@ -31,6 +33,11 @@ final class Recorder {
       add(new Disturbance(start, Instant.now(), description));
       note("end " + description);
     }
+  }
+
+  /** Records that a step has had its effect from the given time until now. */
+  void effect(Step step, Instant start) {
+    add(new Effect(start, Instant.now(), step));
   }
 
   History history() {

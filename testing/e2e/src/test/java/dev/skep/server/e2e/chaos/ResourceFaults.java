@@ -1,16 +1,18 @@
 package dev.skep.server.e2e.chaos;
 
-import static dev.skep.server.e2e.chaos.ChaosCluster.await;
 import static dev.skep.server.e2e.chaos.ChaosCluster.docker;
+import static dev.skep.server.e2e.chaos.ChaosCluster.exec;
 import static dev.skep.server.e2e.chaos.ChaosCluster.retryLater;
 import static dev.skep.server.e2e.chaos.ChaosCluster.sleep;
 
 import dev.skep.server.e2e.chaos.Event.FullDisk;
 import dev.skep.server.e2e.chaos.Schedule.Step;
 import dev.skep.testbed.Host;
+import dev.skep.testbed.process.Wait;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.regex.Pattern;
 
 /** The faults that exhaust a host's disk or memory. Its small disk and its cgroup bound them. */
 final class ResourceFaults {
@@ -24,6 +26,8 @@ final class ResourceFaults {
 
   /** Enough for the host's other processes, and less than the memory hog allocates. */
   private static final int HEADROOM_MEBIBYTES = 768;
+
+  private static final Pattern NEARLY_FULL = Pattern.compile("\\b(9\\d|100)%");
 
   private ResourceFaults() {}
 
@@ -45,6 +49,10 @@ final class ResourceFaults {
       host.fillDisk(free);
     }
     workload.recorder().add(new FullDisk(start, end, host.name()));
+    String usage = exec(host, "df", "--output=pcent", host.disk().toString()).stdout();
+    if (NEARLY_FULL.matcher(usage).find()) {
+      workload.recorder().effect(step, start);
+    }
     host.freeDisk();
   }
 
@@ -65,14 +73,17 @@ final class ResourceFaults {
     String stack = "neighbor" + step.choice();
     cluster.operateUntilAccepted(
         "apply", "-f", workload.writeNeighbor(stack, host, script).toString());
-    Instant deadline = Instant.now().plus(START_TIMEOUT);
-    await(
-        "the task to start",
-        () ->
-            Instant.now().isAfter(deadline)
-                || !docker(host, "ps", "--quiet", "--filter=name=" + stack).stdout().isBlank()
-                || retryLater());
+    boolean started =
+        Wait.until(
+            START_TIMEOUT,
+            () ->
+                !docker(host, "ps", "--quiet", "--filter=name=" + stack).stdout().isBlank()
+                    || retryLater());
+    Instant start = Instant.now();
     sleep(step.duration());
+    if (started) {
+      workload.recorder().effect(step, start);
+    }
     cluster.removeStack(stack);
   }
 }

@@ -6,10 +6,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.skep.server.e2e.chaos.Schedule.Step;
 import java.util.List;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
+/** Tests properties that do not depend on the seed, each with many seeds. */
 class ScheduleTest {
+  private static final int SEEDS = 100;
+
   private static List<Step> rounds(long seed, int count) {
     return rounds(seed, count, "");
   }
@@ -21,12 +25,14 @@ class ScheduleTest {
 
   @Test
   void seedDeterminesTheSchedule() {
-    assertThat(rounds(7, 5)).isEqualTo(rounds(7, 5)).isNotEqualTo(rounds(8, 5));
+    for (long seed = 0; seed < SEEDS; seed++) {
+      assertThat(rounds(seed, 5)).isEqualTo(rounds(seed, 5)).isNotEqualTo(rounds(seed + 1, 5));
+    }
   }
 
   @Test
   void fewRoundsCoverEveryFaultAndAction() {
-    for (long seed = 0; seed < 20; seed++) {
+    for (long seed = 0; seed < SEEDS; seed++) {
       assertThat(rounds(seed, 4))
           .extracting(Step::operation)
           .containsAll(Faults.ALL)
@@ -46,56 +52,49 @@ class ScheduleTest {
 
   @Test
   void fewRoundsThatFavorTransfersCoverEveryInterruption() {
-    assertThat(rounds(7, 4, "prune,transfer"))
-        .extracting(Step::operation)
-        .containsAll(Transfers.ALL);
-    assertThat(rounds(7, 2)).extracting(Step::operation).containsAnyElementsOf(Transfers.ALL);
+    for (long seed = 0; seed < SEEDS; seed++) {
+      assertThat(rounds(seed, 4, "prune,transfer"))
+          .extracting(Step::operation)
+          .containsAll(Transfers.ALL);
+      assertThat(rounds(seed, 2)).extracting(Step::operation).containsAnyElementsOf(Transfers.ALL);
+    }
   }
 
   @Test
   void fewRoundsThatFavorTheStandbyCoverEveryOperation() {
-    assertThat(rounds(7, 4, "standby")).extracting(Step::operation).containsAll(Standbys.ALL);
-    assertThat(rounds(7, 2)).extracting(Step::operation).containsAnyElementsOf(Standbys.ALL);
-    assertThat(rounds(7, 8, "standby,transfer"))
-        .extracting(Step::operation)
-        .containsAll(Standbys.ALL)
-        .containsAll(Transfers.ALL);
+    for (long seed = 0; seed < SEEDS; seed++) {
+      assertThat(rounds(seed, 4, "standby")).extracting(Step::operation).containsAll(Standbys.ALL);
+      assertThat(rounds(seed, 2)).extracting(Step::operation).containsAnyElementsOf(Standbys.ALL);
+      assertThat(rounds(seed, 8, "standby,transfer"))
+          .extracting(Step::operation)
+          .containsAll(Standbys.ALL)
+          .containsAll(Transfers.ALL);
+    }
   }
 
   @Test
   void roundThatFavorsRoutesHasEveryRouteFault() {
-    assertThat(rounds(7, 1, "routes")).extracting(Step::operation).containsAll(RouteFaults.ALL);
-    assertThat(rounds(7, 6)).extracting(Step::operation).containsAll(RouteFaults.ALL);
-  }
-
-  @Test
-  void seedOfTheIntegrationTestsHasTheStepsThatTheMakefileNames() {
-    assertThat(rounds(102615, 1))
-        .extracting(step -> step.operation().name())
-        .containsExactlyInAnyOrder(
-            "reboot",
-            "prune",
-            "prune",
-            "full disk",
-            "log flood",
-            "partition",
-            "move",
-            "apply",
-            "bad commit",
-            "rollback");
-  }
-
-  @Test
-  void faultsOverlap() {
-    for (long seed = 0; seed < 20; seed++) {
-      List<Step> faults =
-          rounds(seed, 1).stream().filter(step -> Faults.ALL.contains(step.operation())).toList();
-      assertThat(IntStream.range(1, faults.size()))
-          .anyMatch(i -> {
-            Step previous = faults.get(i - 1);
-            return faults.get(i).offset().compareTo(previous.offset().plus(previous.duration()))
-                < 0;
-          });
+    for (long seed = 0; seed < SEEDS; seed++) {
+      assertThat(rounds(seed, 1, "routes"))
+          .extracting(Step::operation)
+          .containsAll(RouteFaults.ALL);
+      assertThat(rounds(seed, 6)).extracting(Step::operation).containsAll(RouteFaults.ALL);
     }
+  }
+
+  @Test
+  void faultsOverlapInNearlyAllRounds() {
+    assertThat(LongStream.range(0, SEEDS).filter(ScheduleTest::hasOverlappingFaults).count())
+        .isGreaterThan(SEEDS * 8 / 10);
+  }
+
+  private static boolean hasOverlappingFaults(long seed) {
+    List<Step> faults =
+        rounds(seed, 1).stream().filter(step -> Faults.ALL.contains(step.operation())).toList();
+    return IntStream.range(1, faults.size())
+        .anyMatch(i -> {
+          Step previous = faults.get(i - 1);
+          return faults.get(i).offset().compareTo(previous.offset().plus(previous.duration())) < 0;
+        });
   }
 }

@@ -21,6 +21,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -38,7 +39,7 @@ final class Workload implements AutoCloseable {
   static final String VOLUME = "shop_data";
 
   static final String JOB = "shop_report";
-  static final String BACKUP = "ledger";
+  static final String BACKUP = "data";
   static final String SOURCE = "site";
 
   static final String LEDGER_ROUTE = "ledger.internal";
@@ -162,8 +163,9 @@ final class Workload implements AutoCloseable {
     cluster.skep(host, "wait", "stack", STACK, "--timeout=3m").orThrow();
   }
 
-  /** Creates the backup and its first snapshot. The ledger must have its table by now. */
+  /** Creates the backup and its first snapshots. The ledger must have its table by now. */
   void startBackups() {
+    ChaosCluster.await("the first entry of the journal", journal::hasEntries);
     Command.of("mkdir", shared.resolve("repository").toString()).run().orThrow();
     cluster.skep("apply", "-f", render("backup.yml").toString()).orThrow();
     // The command is rejected if a scheduled run has just started.
@@ -193,11 +195,12 @@ final class Workload implements AutoCloseable {
             .replace("@SCRIPT@", script));
   }
 
-  /** Pushes a new version of the Git source's stack. */
-  void commit(boolean broken) {
+  /** Pushes a new version of the Git source's stack, and returns the commit's ID. */
+  String commit(boolean broken) {
     newVersion("site.yml", SITE_ROUTE, broken).forEach(repository::write);
     String commit = repository.push("Change the site");
     recorder.note("pushed %s commit %.8s".formatted(broken ? "the broken" : "the working", commit));
+    return commit;
   }
 
   /** Returns whether the API's view of a service shows a broken version of the web service. */
@@ -217,11 +220,21 @@ final class Workload implements AutoCloseable {
    * Returns the host to which the ledger's volume is bound, or the first host if that is unknown.
    */
   Host databaseHost() {
-    return cluster.hostOrFirst(
-        cluster
-            .getFromAny("/volumes/" + VOLUME)
-            .map(volume -> volume.path("node").asString(""))
-            .orElse(""));
+    return cluster.hostOrFirst(databaseNode());
+  }
+
+  /** Returns the name of the ledger's node, or an empty string if it is unknown. */
+  String databaseNode() {
+    return databaseVolume().map(volume -> volume.path("node").asString("")).orElse("");
+  }
+
+  /** Returns whether a manager reports a move of the ledger's volume. */
+  boolean isDatabaseMoving() {
+    return databaseVolume().filter(it -> it.path("move").path("phase").isString()).isPresent();
+  }
+
+  private Optional<JsonNode> databaseVolume() {
+    return cluster.getFromAny("/volumes/" + VOLUME);
   }
 
   /** Adds the runs of the job and the backup to the history. */
