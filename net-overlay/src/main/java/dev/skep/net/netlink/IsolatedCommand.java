@@ -45,7 +45,7 @@ public record IsolatedCommand(
   private static final long EVENTS = 4;
   private static final long REVENTS = 6;
 
-  /** Interval of the checks for the exit, which usually follows the end of the output at once. */
+  /** Interval of the checks for the exit, which usually follows soon after the output ends. */
   private static final Duration EXIT_POLL_INTERVAL = Duration.ofNanos(250_000);
 
   private static final MethodHandle MEMFD_CREATE =

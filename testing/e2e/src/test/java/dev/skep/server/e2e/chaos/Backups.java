@@ -26,6 +26,9 @@ import tools.jackson.databind.json.JsonMapper;
 
 /** Restores the snapshots of the ledger and the journal, and records the results. */
 record Backups(ChaosCluster cluster, Recorder recorder, String postgresImage) {
+  /** The prefix of the volumes into which snapshots are restored for a test. */
+  static final String SCRATCH = "scratch-";
+
   private static final Set<String> FINAL_PHASES = Set.of("succeeded", "failed");
 
   /** The number of attempts to restore a snapshot. A busy machine can fail one. */
@@ -112,7 +115,7 @@ record Backups(ChaosCluster cluster, Recorder recorder, String postgresImage) {
   private Optional<ExecResult> read(
       String volume, String id, Instant time, BiFunction<Host, String, ExecResult> reader) {
     Host host = cluster.bed().host(1);
-    String scratch = "scratch-" + id;
+    String scratch = SCRATCH + id;
     ExecResult result;
     int attempts = 0;
     do {

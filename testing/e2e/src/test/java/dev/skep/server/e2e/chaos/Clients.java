@@ -121,12 +121,20 @@ final class Clients implements AutoCloseable {
         });
   }
 
-  /** A running job is not a problem. Ignoring it subjects more of the run to the checks. */
+  /**
+   * A running job and the test of a snapshot are not problems. Ignoring them subjects more of the
+   * run to the checks, and lets the quiet period include the tests.
+   */
+  private static boolean isRoutine(JsonNode health) {
+    return health.path("reason").asString().equals("JobRunning")
+        || health.path("message").asString("").startsWith("restoring volume " + Backups.SCRATCH);
+  }
+
   private static List<Problem> problems(JsonNode status) {
     return status
         .path("problems")
         .valueStream()
-        .filter(problem -> !problem.path("health").path("reason").asString().equals("JobRunning"))
+        .filter(problem -> !isRoutine(problem.path("health")))
         .map(problem ->
             new Problem(
                 "%s %s: %s (%s)"

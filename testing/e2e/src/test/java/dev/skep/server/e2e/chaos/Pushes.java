@@ -106,9 +106,10 @@ final class Pushes {
   /** Pushes a new image, and removes it again. */
   void pushAndRemove() {
     Attempt push = new Attempt();
-    if (push.run(cluster.availableManager(), _ -> {}).isEmpty()) {
-      await("the removal of " + push.reference, () -> remove(push) || retryLater());
-    }
+    // The layers of an unfinished push are kept for an hour, which would look like a leak.
+    await(
+        "the push", () -> push.run(cluster.availableManager(), _ -> {}).isEmpty() || retryLater());
+    await("the removal of " + push.reference, () -> remove(push) || retryLater());
   }
 
   /**
