@@ -168,8 +168,20 @@ final class Workload implements AutoCloseable {
     ChaosCluster.await("the first entry of the journal", journal::hasEntries);
     Command.of("mkdir", shared.resolve("repository").toString()).run().orThrow();
     cluster.skep("apply", "-f", render("backup.yml").toString()).orThrow();
-    // The command is rejected if a scheduled run has just started.
-    cluster.operateUntilAccepted("backup", "run", "--wait", BACKUP);
+    ChaosCluster.await(
+        "the first run of the backup",
+        () -> {
+          // A scheduled run that starts first makes the manual one unnecessary.
+          List<String> states =
+              cluster.getFromAny("/backups/" + BACKUP).stream()
+                  .flatMap(view -> view.path("runs").valueStream())
+                  .map(run -> run.path("state").asString())
+                  .toList();
+          return states.contains("succeeded")
+              || (!states.contains("running")
+                  && cluster.operate("backup", "run", "--wait", BACKUP).succeeded())
+              || ChaosCluster.retryLater();
+        });
   }
 
   /** Writes the stack file with a new version of its web service, and returns the file. */
