@@ -37,7 +37,7 @@ class HangingNftIT {
             List.of(
                 "unshare", "--net", "sh", "-ec", "ip link set lo up; PATH=$0:$PATH exec \"$@\""));
     command.add(directory.toString());
-    command.addAll(SkepdCommand.commandLine());
+    command.addAll(SkepdCommand.uncached());
 
     try (SkepdProcess daemon =
         SkepdProcess.launch(
