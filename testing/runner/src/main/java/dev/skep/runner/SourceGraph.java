@@ -71,7 +71,7 @@ final class SourceGraph {
       List<Pattern> patterns = inputs.computeIfAbsent(file, _ -> new ArrayList<>());
       for (Matcher path = OUTSIDE_PATH.matcher(code); path.find(); ) {
         String from = path.group("root") == null ? module : "";
-Path read = Path.of(from, path.group("parts").split("\",\\s*\"")).normalize();
+        Path read = Path.of(from, path.group("parts").split("\",\\s*\"")).normalize();
         patterns.add(Pattern.compile(Pattern.quote(read.toString()) + ".*"));
       }
       for (Matcher scanned = SCANNED_PACKAGE.matcher(code); scanned.find(); ) {
