@@ -49,7 +49,7 @@ class AutoscaleSimulationTest implements FeatureSimulation {
 
   @Test
   void replicasFollowTheLoadWithinBoundsAndDoNotOscillate() {
-    checkSeeds(0, 6, "up", "down");
+    checkOutcomes("up", "down");
   }
 
   @Override

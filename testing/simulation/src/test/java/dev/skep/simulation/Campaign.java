@@ -14,6 +14,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongFunction;
 import java.util.stream.Collectors;
 
@@ -115,6 +116,20 @@ final class Campaign {
     }
   }
 
+  /**
+   * Runs the seeds in order on the calling thread, until one fails or the condition holds. The
+   * seeds that run therefore do not depend on the number of processors.
+   */
+  void runUntil(BooleanSupplier done) {
+    for (long seed = nextSeed(); seed < end; seed = nextSeed()) {
+      Result result = simulation.apply(seed);
+      recordResult(result);
+      if (result.violation().isPresent() || done.getAsBoolean()) {
+        return;
+      }
+    }
+  }
+
   private void work() {
     for (long seed = nextSeed(); seed < end; seed = nextSeed()) {
       recordResult(simulation.apply(seed));
@@ -195,7 +210,9 @@ final class Campaign {
             + test.getSimpleName()
             + " FROM="
             + first.seed()
-            + " SEEDS=1\n",
+            + " SEEDS=1"
+            + (SimRandom.SALT == 0 ? "" : " MVN_FLAGS=-Dskep.sim.salt=" + SimRandom.SALT)
+            + "\n",
         first.violation().orElseThrow());
   }
 }

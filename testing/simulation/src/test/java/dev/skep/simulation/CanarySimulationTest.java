@@ -56,8 +56,8 @@ class CanarySimulationTest implements FeatureSimulation {
 
   @Test
   void onlyBadReleasesFailAndNoReplicaChangesBeforeThePromotion() {
-    checkSeeds(
-        0, 4, "promoted", "completed", "bad release failed", "replica created during a canary");
+    checkOutcomes(
+        "promoted", "completed", "bad release failed", "replica created during a canary");
   }
 
   @Override

@@ -42,9 +42,7 @@ class CertificateSimulationTest implements FeatureSimulation {
 
   @Test
   void routedHostsGetAndKeepValidCertificatesDespiteFaults() {
-    checkSeeds(
-        0,
-        10,
+    checkOutcomes(
         "renewed",
         "new source",
         "continued",

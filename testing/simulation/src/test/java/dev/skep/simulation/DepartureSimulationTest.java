@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 class DepartureSimulationTest implements FeatureSimulation {
   @Test
   void rebootsAndPlannedRestartsKeepTheInvariantsDespiteFaults() {
-    checkSeeds(0, 4, "SHUTDOWN confirmed", "SHUTDOWN timed out", "RESTART confirmed");
+    checkOutcomes("SHUTDOWN confirmed", "SHUTDOWN timed out", "RESTART confirmed");
   }
 
   @Override

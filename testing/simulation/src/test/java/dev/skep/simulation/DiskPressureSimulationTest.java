@@ -15,7 +15,7 @@ class DiskPressureSimulationTest implements FeatureSimulation {
 
   @Test
   void tasksAvoidNodesUnderDiskPressureAndServicesStillConverge() {
-    checkSeeds(0, 4, "avoided", "assigned under pressure");
+    checkOutcomes("avoided", "assigned under pressure");
   }
 
   @Override

@@ -129,7 +129,7 @@ final class DispatcherSession {
     changedTasks.add(task);
     if (!sendScheduled) {
       sendScheduled = true;
-      process.schedule(world.random().between(1, MAX_SEND_DELAY), this::sendChanges);
+      process.schedule(world.latencyRandom().between(1, MAX_SEND_DELAY), this::sendChanges);
     }
   }
 

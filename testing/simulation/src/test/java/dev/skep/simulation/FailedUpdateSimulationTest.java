@@ -23,7 +23,7 @@ class FailedUpdateSimulationTest implements FeatureSimulation {
 
   @Test
   void failedUpdateEndsDespiteSlowPullsAndPortConflicts() {
-    checkSeeds(0, 4, "PAUSED");
+    checkOutcomes("PAUSED");
   }
 
   @Override

@@ -36,7 +36,7 @@ final class FaultInjector {
 
   FaultInjector(SimWorld world) {
     this.world = world;
-    SimRandom random = world.random();
+    SimRandom random = world.faultRandom();
     maxInterval = random.pick(List.of(6_000L, 15_000L, 40_000L));
     minInterval = maxInterval / 10;
     severity = random.pick(List.of(0.02, 0.15, 0.4));
@@ -51,7 +51,7 @@ final class FaultInjector {
   }
 
   void scheduleNext() {
-    world.eventQueue().schedule(world.random().between(minInterval, maxInterval), this::inject);
+    world.eventQueue().schedule(world.faultRandom().between(minInterval, maxInterval), this::inject);
   }
 
   private void inject() {
@@ -59,7 +59,7 @@ final class FaultInjector {
       return;
     }
     faults++;
-    world.random().weighted(faultKinds, Fault::weight).inject().run();
+    world.faultRandom().weighted(faultKinds, Fault::weight).inject().run();
     scheduleNext();
   }
 
@@ -68,16 +68,16 @@ final class FaultInjector {
   }
 
   private void crashAgent() {
-    SimHost host = world.random().pick(world.hosts());
+    SimHost host = world.faultRandom().pick(world.hosts());
     note(host.name(), "agent crashes");
     host.stopAgent();
     // Occasionally keep the agent down for much longer than the grace period of a reachable host.
-    after(200, world.random().withProbability(0.3) ? 70_000 : 20_000, host::startAgent);
+    after(200, world.faultRandom().withProbability(0.3) ? 70_000 : 20_000, host::startAgent);
   }
 
   /** Reduces the resources of a virtual machine while its containers keep running. */
   private void shrink() {
-    SimHost host = world.random().pick(world.hosts());
+    SimHost host = world.faultRandom().pick(world.hosts());
     note(host.name(), "loses CPU and memory capacity");
     host.resize(world.machine(host.name(), 2, 2));
     host.stopAgent();
@@ -85,38 +85,38 @@ final class FaultInjector {
   }
 
   private void crashHost() {
-    SimHost host = world.random().pick(world.hosts());
+    SimHost host = world.faultRandom().pick(world.hosts());
     if (host.isUp()) {
-      boolean losesContainers = world.random().withProbability(0.3);
+      boolean losesContainers = world.faultRandom().withProbability(0.3);
       note(host.name(), "loses power" + (losesContainers ? " and its containers" : ""));
       world.managerAt(host.name()).ifPresent(SimManager::kill);
       host.crash(losesContainers);
-      if (world.random().withProbability(0.3)) {
+      if (world.faultRandom().withProbability(0.3)) {
         host.resize(world.machine(host.name()));
       }
       // Occasionally keep the host down for long enough that its tasks are orphaned.
-      after(500, world.random().withProbability(0.2) ? 240_000 : 70_000, () -> world.boot(host));
+      after(500, world.faultRandom().withProbability(0.2) ? 240_000 : 70_000, () -> world.boot(host));
     }
   }
 
   private void stopEngine() {
-    SimHost host = world.random().pick(world.hosts());
+    SimHost host = world.faultRandom().pick(world.hosts());
     if (host.engine().isAvailable()) {
-      boolean liveRestore = world.random().withProbability(0.5);
+      boolean liveRestore = world.faultRandom().withProbability(0.5);
       note(host.name(), "engine stops" + (liveRestore ? " with live restore" : ""));
       host.engine().beginOutage(liveRestore);
-      after(500, world.random().withProbability(0.5) ? 8_000 : 70_000, host.engine()::endOutage);
+      after(500, world.faultRandom().withProbability(0.5) ? 8_000 : 70_000, host.engine()::endOutage);
     }
   }
 
   /** Deletes all unused volumes of a host along with their guards, and may create them again. */
   void deleteVolumes() {
-    SimHost host = world.random().pick(world.hosts());
+    SimHost host = world.faultRandom().pick(world.hosts());
     if (host.isUp() && host.engine().isAvailable()) {
       for (SimVolume volume : host.engine().pruneVolumes(true)) {
         note(host.name(), "a user deletes volume " + volume.name);
         world.invariants().onVolumeDeleted(host, volume);
-        if (world.random().withProbability(0.3)) {
+        if (world.faultRandom().withProbability(0.3)) {
           note(host.name(), "a user creates volume " + volume.name + " again");
           host.engine().createCopy(volume.name, "").recreated = true;
         }
@@ -125,7 +125,7 @@ final class FaultInjector {
   }
 
   private void crashManager() {
-    crash(world.random().pick(world.managers()));
+    crash(world.faultRandom().pick(world.managers()));
   }
 
   void crash(SimManager manager) {
@@ -135,14 +135,14 @@ final class FaultInjector {
   }
 
   private void freeze() {
-    long millis = world.random().between(500, 10_000);
-    if (world.random().withProbability(0.5)) {
-      SimManager manager = world.random().pick(world.managers());
+    long millis = world.faultRandom().between(500, 10_000);
+    if (world.faultRandom().withProbability(0.5)) {
+      SimManager manager = world.faultRandom().pick(world.managers());
       note(manager.host().name(), "manager freezes for " + millis + " ms");
       manager.freeze(millis);
       disturbLeader(millis);
     } else {
-      SimHost host = world.random().pick(world.hosts());
+      SimHost host = world.faultRandom().pick(world.hosts());
       note(host.name(), "agent freezes for " + millis + " ms");
       host.freezeAgent(millis);
     }
@@ -174,7 +174,7 @@ final class FaultInjector {
     FaultSettings settings = world.faultSettings();
     settings.messageLossRate = severity / 5;
     settings.duplicationRate = severity;
-    settings.latency = world.random().between(5, 2_000);
+    settings.latency = world.faultRandom().between(5, 2_000);
     note("network", "degraded; messages take up to " + settings.latency + " ms");
     after(2_000, 30_000, settings::resetNetwork);
     disturbLeader(30_000);
@@ -185,7 +185,7 @@ final class FaultInjector {
     settings.conflictRate = severity;
     settings.unknownOutcomeRate = severity;
     settings.noLeaderRate = severity;
-    settings.commitTime = world.random().between(5, 1_500);
+    settings.commitTime = world.faultRandom().between(5, 1_500);
     note("managers", "store degraded; commits take up to " + settings.commitTime + " ms");
     after(2_000, 40_000, settings::resetStore);
     disturbLeader(40_000);
@@ -197,10 +197,10 @@ final class FaultInjector {
         world
             .consensus()
             .leader()
-            .filter(leader -> world.random().withProbability(0.7))
+            .filter(leader -> world.faultRandom().withProbability(0.7))
             .flatMap(s -> world.managerAt(s.host().name()))
-            .orElseGet(() -> world.random().pick(world.managers()));
-    long millis = world.random().between(100, 120_000);
+            .orElseGet(() -> world.faultRandom().pick(world.managers()));
+    long millis = world.faultRandom().between(100, 120_000);
     note(manager.host().name(), "clock jumps forward by " + millis + " ms");
     manager.clock().jump(millis);
     disturbLeader(0);
@@ -211,8 +211,8 @@ final class FaultInjector {
    * Sets a host's clock forward or backward. Only processes that start afterward see the change.
    */
   private void setClock() {
-    SimHost host = world.random().pick(world.hosts());
-    host.setClockOffset(world.random().between(-MAX_CLOCK_SKEW, MAX_CLOCK_SKEW));
+    SimHost host = world.faultRandom().pick(world.hosts());
+    host.setClockOffset(world.faultRandom().between(-MAX_CLOCK_SKEW, MAX_CLOCK_SKEW));
     note(host.name(), "clock offset set to " + host.clockOffset() + " ms");
   }
 
@@ -223,6 +223,6 @@ final class FaultInjector {
   }
 
   private void after(long minDelay, long maxDelay, Runnable repair) {
-    world.eventQueue().schedule(world.random().between(minDelay, maxDelay), repair);
+    world.eventQueue().schedule(world.faultRandom().between(minDelay, maxDelay), repair);
   }
 }

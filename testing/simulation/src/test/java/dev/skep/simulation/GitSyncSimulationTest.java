@@ -44,7 +44,7 @@ class GitSyncSimulationTest implements FeatureSimulation {
 
   @Test
   void commitsAreAppliedOnceAndInOrderDespiteFaults() {
-    checkSeeds(0, 10, "Converged", "Failed", "RolledBack", "Rejected", "self-heal");
+    checkOutcomes("Converged", "Failed", "RolledBack", "Rejected", "self-heal");
   }
 
   /**

@@ -36,7 +36,7 @@ class InterruptionSimulationTest implements FeatureSimulation {
 
   @Test
   void workIsNeitherEndedNorRepeatedSilentlyDespiteFaults() {
-    checkSeeds(0, 2, "INTERRUPTED", "DRAIN_TIMEOUT_EXCEEDED");
+    checkOutcomes("INTERRUPTED", "DRAIN_TIMEOUT_EXCEEDED");
   }
 
   @Override

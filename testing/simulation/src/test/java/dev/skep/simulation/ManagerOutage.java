@@ -21,7 +21,7 @@ final class ManagerOutage {
 
   private ManagerOutage(SimWorld world) {
     this.world = world;
-    this.random = world.random();
+    this.random = world.faultRandom();
   }
 
   /** Starts an outage of a random kind. */

@@ -112,7 +112,7 @@ final class NodeOperations {
   }
 
   private Operation add(SimHost host) {
-    Id id = world.random().id();
+    Id id = world.newId();
     NewNode node =
         new NewNode(
             id, Node.Role.WORKER, Availability.ACTIVE, host.description(), Optional.empty());

@@ -14,7 +14,7 @@ import java.util.stream.Collectors;
 record Partition(String description, List<Link> links) {
   /** Returns a partition with a random topology. */
   static Partition random(SimWorld world) {
-    SimRandom random = world.random();
+    SimRandom random = world.faultRandom();
     Partition complete =
         switch (random.below(7)) {
           case 0, 1 -> halves(world);
@@ -34,7 +34,7 @@ record Partition(String description, List<Link> links) {
     world.network().cut(links);
     world
         .eventQueue()
-        .schedule(world.random().between(15_000, maxMillis), () -> world.network().heal(links));
+        .schedule(world.faultRandom().between(15_000, maxMillis), () -> world.network().heal(links));
   }
 
   private Partition partial(SimRandom random) {
@@ -45,16 +45,16 @@ record Partition(String description, List<Link> links) {
 
   /** Splits the hosts into two groups that cannot communicate in either direction. */
   private static Partition halves(SimWorld world) {
-    List<SimHost> hosts = world.random().shuffled(world.hosts());
-    List<SimHost> one = hosts.subList(0, 1 + world.random().below(hosts.size() - 1));
+    List<SimHost> hosts = world.faultRandom().shuffled(world.hosts());
+    List<SimHost> one = hosts.subList(0, 1 + world.faultRandom().below(hosts.size() - 1));
     List<SimHost> rest = hosts.subList(one.size(), hosts.size());
     return new Partition(names(one) + " | " + names(rest), bidirectionalLinks(one, rest));
   }
 
   /** Drops the outgoing traffic of some hosts, while they still receive all incoming traffic. */
   private static Partition oneWay(SimWorld world) {
-    List<SimHost> hosts = world.random().shuffled(world.hosts());
-    List<SimHost> senders = hosts.subList(0, 1 + world.random().below(hosts.size() - 1));
+    List<SimHost> hosts = world.faultRandom().shuffled(world.hosts());
+    List<SimHost> senders = hosts.subList(0, 1 + world.faultRandom().below(hosts.size() - 1));
     List<SimHost> rest = hosts.subList(senders.size(), hosts.size());
     return new Partition(names(senders) + " -/-> " + names(rest), from(senders, rest));
   }
@@ -63,11 +63,11 @@ record Partition(String description, List<Link> links) {
    * Separates some managers from the others, while the remaining hosts can still reach all of them.
    */
   private static Partition betweenManagers(SimWorld world) {
-    List<SimHost> managers = world.random().shuffled(managers(world));
-    List<SimHost> one = managers.subList(0, 1 + world.random().below(managers.size()));
+    List<SimHost> managers = world.faultRandom().shuffled(managers(world));
+    List<SimHost> one = managers.subList(0, 1 + world.faultRandom().below(managers.size()));
     List<SimHost> rest = managers.subList(one.size(), managers.size());
     List<Link> links =
-        world.random().withProbability(0.5) ? bidirectionalLinks(one, rest) : from(one, rest);
+        world.faultRandom().withProbability(0.5) ? bidirectionalLinks(one, rest) : from(one, rest);
     return new Partition("managers " + names(one) + " | " + names(rest), links);
   }
 
@@ -84,7 +84,7 @@ record Partition(String description, List<Link> links) {
   /** Cuts some hosts off from all managers except one, which may or may not be the leader. */
   private static Partition reachesOneManager(SimWorld world) {
     List<SimHost> hosts = randomHosts(world);
-    SimHost reached = world.random().pick(managers(world));
+    SimHost reached = world.faultRandom().pick(managers(world));
     List<SimHost> others = managers(world).stream().filter(host -> host != reached).toList();
     return new Partition(
         names(hosts) + " | all managers except " + reached.name(),
@@ -93,17 +93,17 @@ record Partition(String description, List<Link> links) {
 
   /** Cuts random one-way links between any pairs of hosts. */
   private static Partition randomLinks(SimWorld world) {
-    double density = world.random().pick(List.of(0.1, 0.3, 0.6));
+    double density = world.faultRandom().pick(List.of(0.1, 0.3, 0.6));
     List<Link> links =
         bidirectionalLinks(world.hosts(), world.hosts()).stream()
-            .filter(link -> world.random().withProbability(density))
+            .filter(link -> world.faultRandom().withProbability(density))
             .toList();
     return new Partition("random links", links);
   }
 
   private static List<SimHost> randomHosts(SimWorld world) {
-    List<SimHost> hosts = world.random().shuffled(world.hosts());
-    return hosts.subList(0, 1 + world.random().below(2));
+    List<SimHost> hosts = world.faultRandom().shuffled(world.hosts());
+    return hosts.subList(0, 1 + world.faultRandom().below(2));
   }
 
   private static List<SimHost> managers(SimWorld world) {

@@ -24,7 +24,7 @@ class RebalanceSimulationTest implements FeatureSimulation {
 
   @Test
   void rebalancingEndsAndKeepsTasksServingDespiteFaults() {
-    checkSeeds(0, 4, "moved", "COMPLETED");
+    checkOutcomes("moved", "COMPLETED");
   }
 
   @Test

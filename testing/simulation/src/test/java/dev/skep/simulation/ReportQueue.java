@@ -39,7 +39,7 @@ final class ReportQueue {
     pending.add(new Entry(session, reports));
     if (!busy) {
       busy = true;
-      schedule(world.random().between(1, MAX_BATCH_DELAY), this::commitNextBatch);
+      schedule(world.latencyRandom().between(1, MAX_BATCH_DELAY), this::commitNextBatch);
     }
   }
 
@@ -83,7 +83,7 @@ final class ReportQueue {
             new Mutation.ReportTask(report.task(), entry.session().node(), report.status()));
       }
     }
-    Id id = world.random().id();
+    Id id = world.newId();
     commit(Transaction.of(id, mutations), batch);
   }
 
@@ -111,12 +111,12 @@ final class ReportQueue {
     // remembers that outcome, so the retry needs a new transaction ID.
     Transaction next =
         cause instanceof StoreException.Conflict
-            ? Transaction.of(world.random().id(), transaction.mutations())
+            ? Transaction.of(world.newId(), transaction.mutations())
             : transaction;
     retry(() -> commit(next, batch));
   }
 
   private void retry(Runnable step) {
-    schedule(world.random().between(20, MAX_BACKOFF), step);
+    schedule(world.latencyRandom().between(20, MAX_BACKOFF), step);
   }
 }

@@ -29,7 +29,7 @@ class RevertedUpdateSimulationTest implements FeatureSimulation {
 
   @Test
   void revertedUpdateKeepsTheOriginalTasks() {
-    checkSeeds(0, 4, "overlapped");
+    checkOutcomes("overlapped");
   }
 
   @Override

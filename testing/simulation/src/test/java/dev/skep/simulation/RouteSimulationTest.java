@@ -17,7 +17,7 @@ class RouteSimulationTest implements FeatureSimulation {
 
   @Test
   void routesHaveOneOwnerAndTheProxyFollowsThemDespiteFaults() {
-    checkSeeds(0, 8, "created", "updated", "removed");
+    checkOutcomes("created", "updated", "removed");
   }
 
   @Test

@@ -172,7 +172,7 @@ final class SimAgent {
   }
 
   private void scheduleWithJitter(Runnable action) {
-    process.schedule(world.random().between(50, 1_500), action);
+    process.schedule(world.latencyRandom().between(50, 1_500), action);
   }
 
   private void connect() {
@@ -203,7 +203,7 @@ final class SimAgent {
   private Optional<SimManager> nextManager() {
     untried.retainAll(world.managers());
     if (untried.isEmpty()) {
-      untried.addAll(world.random().shuffled(world.managers()));
+      untried.addAll(world.latencyRandom().shuffled(world.managers()));
       world.managerAt(lastFailedManager).filter(untried::remove).ifPresent(untried::add);
       lastFailedManager = "";
     }

@@ -76,6 +76,6 @@ final class SimCertificateAuthority {
   }
 
   boolean isUnlucky(double probability) {
-    return !world.isFaultFree() && world.random().withProbability(probability);
+    return !world.isFaultFree() && world.failureRandom().withProbability(probability);
   }
 }

@@ -168,7 +168,7 @@ final class SimCertificateTask {
 
   private void afterLatency(Runnable action) {
     long max = authority.isUnlucky(0.4) ? SLOW_REQUEST : 2_000;
-    process.schedule(world.random().between(10, max), action);
+    process.schedule(world.latencyRandom().between(10, max), action);
   }
 
   private void fail(CertificateAttempt attempt, CertificateProblem problem) {
@@ -185,7 +185,7 @@ final class SimCertificateTask {
   /** Commits in this term. After any failure, including an unknown outcome, it plans again. */
   private void commit(
       BiFunction<ClusterState, Request, AdmittedRequest> admission, Runnable onCommitted) {
-    Request request = new Request(world.random().id(), now(), RouteCertificate.EVENT_SOURCE);
+    Request request = new Request(world.newId(), now(), RouteCertificate.EVENT_SOURCE);
     AdmittedRequest admitted = admission.apply(manager.store().state(), request);
     if (admitted.changesNothing()) {
       stepLater();

@@ -84,7 +84,7 @@ final class SimConnection {
       if (broken) {
         return;
       }
-      if (world.random().withProbability(world.faultSettings().messageLossRate)) {
+      if (world.failureRandom().withProbability(world.faultSettings().messageLossRate)) {
         fail();
         return;
       }
@@ -93,7 +93,7 @@ final class SimConnection {
         other.deliveryScheduled = true;
         world
             .eventQueue()
-            .schedule(world.random().between(0, world.faultSettings().latency), other::deliver);
+            .schedule(world.latencyRandom().between(0, world.faultSettings().latency), other::deliver);
       }
     }
 
@@ -115,13 +115,13 @@ final class SimConnection {
         fail();
         return;
       }
-      boolean duplicate = world.random().withProbability(world.faultSettings().duplicationRate);
+      boolean duplicate = world.failureRandom().withProbability(world.faultSettings().duplicationRate);
       SessionMessage message = duplicate ? inbound.element() : inbound.remove();
       process.run(() -> messageHandler.accept(message));
       if (inbound.isEmpty()) {
         deliveryScheduled = false;
       } else {
-        world.eventQueue().schedule(world.random().between(0, 1), this::deliver);
+        world.eventQueue().schedule(world.latencyRandom().between(0, 1), this::deliver);
       }
     }
 
@@ -136,7 +136,7 @@ final class SimConnection {
       world
           .eventQueue()
           .schedule(
-              world.random().between(0, MAX_CLOSE_DETECTION_DELAY),
+              world.latencyRandom().between(0, MAX_CLOSE_DETECTION_DELAY),
               () -> process.run(() -> closeHandler.run()));
     }
   }

@@ -144,7 +144,7 @@ final class SimConsensus {
   private void scheduleDelivery(FaultyStore member) {
     if (member.claimDelivery()) {
       long maxDelay = member == leader ? 1 : 10 + world.faultSettings().latency;
-      world.eventQueue().schedule(world.random().between(0, maxDelay), () -> deliver(member));
+      world.eventQueue().schedule(world.latencyRandom().between(0, maxDelay), () -> deliver(member));
     }
   }
 
@@ -223,7 +223,7 @@ final class SimConsensus {
 
   private void runElectionTimer() {
     if (electionAt < 0) {
-      electionAt = world.eventQueue().millis() + world.random().between(300, 2_000);
+      electionAt = world.eventQueue().millis() + world.latencyRandom().between(300, 2_000);
     } else if (world.eventQueue().millis() >= electionAt) {
       elect();
     }
@@ -238,7 +238,7 @@ final class SimConsensus {
   void elect() {
     List<FaultyStore> candidates = members.stream().filter(this::canLead).toList();
     if (!candidates.isEmpty()) {
-      startTerm(world.random().pick(candidates));
+      startTerm(world.failureRandom().pick(candidates));
       electionAt = -1;
     }
   }
@@ -253,7 +253,7 @@ final class SimConsensus {
     if (before != null && before != next && before.isResponsive()) {
       SimProcess staleLeader = before.process();
       staleLeader.schedule(
-          world.random().between(0, MAX_STEP_DOWN_DELAY), () -> before.stepDown(oldTerm));
+          world.latencyRandom().between(0, MAX_STEP_DOWN_DELAY), () -> before.stepDown(oldTerm));
     }
     term++;
     leader = next;
@@ -310,7 +310,7 @@ final class SimConsensus {
   }
 
   private long commitTime() {
-    return world.random().between(1, world.faultSettings().commitTime);
+    return world.latencyRandom().between(1, world.faultSettings().commitTime);
   }
 
   private boolean canReachLeader(FaultyStore from) {
@@ -318,12 +318,12 @@ final class SimConsensus {
   }
 
   private void handleCommit(Attempt attempt) {
-    SimRandom random = world.random();
+    SimRandom random = world.failureRandom();
     FaultSettings faults = world.faultSettings();
     if (isLeaderBlockedByFullDisks(attempt.from()) && !diskFull.contains(leader)) {
       uncommitted.add(attempt);
       attempt.fail(
-          world.random().between(100, MAX_FAILURE_DELAY),
+          world.latencyRandom().between(100, MAX_FAILURE_DELAY),
           new StoreException.OutcomeUnknown("the followers are out of disk space"));
     } else if (!canReachLeader(attempt.from())) {
       if (random.withProbability(0.5)) {
@@ -351,33 +351,33 @@ final class SimConsensus {
 
   private void failWithoutLeader(Attempt attempt) {
     StoreException reason =
-        world.random().withProbability(0.5)
+        world.failureRandom().withProbability(0.5)
             ? new StoreException.NoQuorum()
             : new StoreException.NotLeader("there is no leader");
-    attempt.fail(world.random().between(1, MAX_FAILURE_DELAY), reason);
+    attempt.fail(world.latencyRandom().between(1, MAX_FAILURE_DELAY), reason);
   }
 
   private void loseRequest(Attempt attempt) {
     attempt.fail(
-        world.random().between(100, MAX_FAILURE_DELAY),
+        world.latencyRandom().between(100, MAX_FAILURE_DELAY),
         new StoreException.OutcomeUnknown("the request was lost"));
   }
 
   private void loseResponse(Attempt attempt) {
     apply(attempt);
     attempt.fail(
-        world.random().between(100, MAX_FAILURE_DELAY),
+        world.latencyRandom().between(100, MAX_FAILURE_DELAY),
         new StoreException.OutcomeUnknown("the response was lost"));
   }
 
   private void applyLate(Attempt attempt) {
     attempt.fail(
-        world.random().between(100, MAX_FAILURE_DELAY),
+        world.latencyRandom().between(100, MAX_FAILURE_DELAY),
         new StoreException.OutcomeUnknown("the commit timed out"));
     world
         .eventQueue()
         .schedule(
-            world.random().between(0, MAX_LATE_APPLY_DELAY),
+            world.latencyRandom().between(0, MAX_LATE_APPLY_DELAY),
             () -> {
               if (canCommit()) {
                 apply(attempt);

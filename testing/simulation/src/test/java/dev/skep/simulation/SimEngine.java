@@ -152,14 +152,14 @@ final class SimEngine {
    * string on success.
    */
   void create(AssignedTask task, Consumer<String> done) {
-    boolean fails = world.random().withProbability(world.faultSettings().startFailureRate);
-    if (world.random().withProbability(world.faultSettings().pullStallRate)) {
+    boolean fails = world.failureRandom().withProbability(world.faultSettings().startFailureRate);
+    if (world.failureRandom().withProbability(world.faultSettings().pullStallRate)) {
       stalledPulls.add(task.id());
       stallPull(task, done, world.eventQueue().millis() + world.faultSettings().pullStallTimeout);
       return;
     }
     schedule(
-        world.random().between(5, MAX_CREATE_TIME),
+        world.latencyRandom().between(5, MAX_CREATE_TIME),
         () -> {
           boolean incomplete =
               volumeOf(task).flatMap(this::volume).filter(it -> it.incomplete).isPresent();
@@ -368,11 +368,11 @@ final class SimEngine {
     container.phase = Phase.STARTING;
     String image = container.task.spec().container().image();
     boolean fails =
-        world.random().withProbability(world.faultSettings().startFailureRate)
+        world.failureRandom().withProbability(world.faultSettings().startFailureRate)
             || image.equals(world.faultSettings().brokenImage)
             || image.equals(SimRepository.CRASHING_IMAGE);
     schedule(
-        world.random().between(5, MAX_START_TIME),
+        world.latencyRandom().between(5, MAX_START_TIME),
         () -> {
           if (container.phase != Phase.STARTING) {
             return;
@@ -396,9 +396,9 @@ final class SimEngine {
       scheduleCompletion(container);
       return;
     }
-    if (world.random().withProbability(world.faultSettings().earlyExitRate)) {
-      int exitCode = world.random().below(2);
-      long lifetime = world.random().between(10, MAX_TIME_TO_EARLY_EXIT);
+    if (world.failureRandom().withProbability(world.faultSettings().earlyExitRate)) {
+      int exitCode = world.failureRandom().below(2);
+      long lifetime = world.latencyRandom().between(10, MAX_TIME_TO_EARLY_EXIT);
       schedule(
           lifetime,
           () -> {
@@ -414,9 +414,9 @@ final class SimEngine {
    * successfully.
    */
   private void scheduleCompletion(Container container) {
-    boolean fails = world.random().withProbability(world.faultSettings().earlyExitRate);
+    boolean fails = world.failureRandom().withProbability(world.faultSettings().earlyExitRate);
     schedule(
-        world.random().between(10, MAX_JOB_DURATION),
+        world.latencyRandom().between(10, MAX_JOB_DURATION),
         () -> {
           if (container.phase == Phase.RUNNING) {
             exit(container, fails && !world.isFaultFree() ? 1 : 0);
@@ -431,7 +431,7 @@ final class SimEngine {
       container.stopping = true;
       world.onContainerStop(container.task);
       schedule(
-          world.random().between(5, MAX_STOP_TIME),
+          world.latencyRandom().between(5, MAX_STOP_TIME),
           () -> {
             if (container.phase == Phase.RUNNING) {
               // A database writes until the end of its shutdown.

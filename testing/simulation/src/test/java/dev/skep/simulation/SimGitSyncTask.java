@@ -146,7 +146,7 @@ final class SimGitSyncTask {
   private void checkDrift(ClusterState state, GitSource source) {
     Content content = repository.commit(source.latest().orElseThrow().commit().id());
     AdmittedRequest dryRun =
-        admit(state, new Request(world.random().id(), now(), "git"), content, false);
+        admit(state, new Request(world.newId(), now(), "git"), content, false);
     List<GitSource.Difference> drift = new DriftReport(state, source).of(dryRun.changes());
     submit(
         source,
@@ -187,11 +187,11 @@ final class SimGitSyncTask {
   }
 
   private long fetchTime() {
-    return world.random().between(10, isUnlucky(0.1) ? SLOW_FETCH : 500);
+    return world.latencyRandom().between(10, isUnlucky(0.1) ? SLOW_FETCH : 500);
   }
 
   private boolean isUnlucky(double probability) {
-    return !world.isFaultFree() && world.random().withProbability(probability);
+    return !world.isFaultFree() && world.failureRandom().withProbability(probability);
   }
 
   private Instant now() {

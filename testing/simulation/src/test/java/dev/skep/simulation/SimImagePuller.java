@@ -49,9 +49,9 @@ final class SimImagePuller {
 
   private void pull(AssignedTask template) {
     if (pulls.containsKey(template.id())) {
-      boolean stalls = world.random().withProbability(world.faultSettings().pullStallRate);
+      boolean stalls = world.failureRandom().withProbability(world.faultSettings().pullStallRate);
       process.schedule(
-          stalls ? STALL_TIMEOUT : world.random().between(5, MAX_PULL_TIME),
+          stalls ? STALL_TIMEOUT : world.latencyRandom().between(5, MAX_PULL_TIME),
           () -> finish(template, stalls ? "the registry is not responding" : ""));
     }
   }

@@ -6,12 +6,22 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.function.ToIntFunction;
 
-/** The only source of randomness in a simulation run. */
+/**
+ * A named stream of random values that is derived from the seed of a simulation run. A draw from
+ * one stream does not change the values of another.
+ */
 final class SimRandom {
+  /**
+   * A number that changes the values of every stream. The tests must pass with any salt, which
+   * shows that none of them depends on particular values.
+   */
+  static final int SALT = Integer.getInteger("skep.sim.salt", 0);
+
   private final SplittableRandom random;
 
-  SimRandom(long seed) {
-    random = new SplittableRandom(seed);
+  SimRandom(long seed, String stream) {
+    long key = ((long) SALT << Integer.SIZE) + stream.hashCode();
+    random = new SplittableRandom(new SplittableRandom(key).nextLong() + seed);
   }
 
   /** Returns true with the given probability. */

@@ -27,7 +27,7 @@ final class SimWatchdog {
   SimWatchdog(SimWorld world, SimEngine engine) {
     this.world = world;
     this.engine = engine;
-    this.rate = 1 + (world.random().between(-MAX_DRIFT_PPM, MAX_DRIFT_PPM) / (double) MILLION);
+    this.rate = 1 + (world.latencyRandom().between(-MAX_DRIFT_PPM, MAX_DRIFT_PPM) / (double) MILLION);
   }
 
   /** Returns the time on the host's boot clock, in milliseconds. */
@@ -50,7 +50,7 @@ final class SimWatchdog {
       world
           .eventQueue()
           .schedule(
-              remaining + world.random().between(1, MAX_KILL_DELAY),
+              remaining + world.latencyRandom().between(1, MAX_KILL_DELAY),
               () -> killIfExpired(task, deadline));
     }
   }

@@ -45,6 +45,10 @@ final class SimWorld {
   private static final long CPU = 1_000_000_000L;
 
   private final SimRandom random;
+  private final SimRandom faultRandom;
+  private final SimRandom failureRandom;
+  private final SimRandom latencyRandom;
+  private final SimRandom idRandom;
   private final EventQueue eventQueue;
   private final Trace trace;
   private final FaultSettings faultSettings = new FaultSettings();
@@ -65,8 +69,12 @@ final class SimWorld {
   private @Nullable InvariantViolation violation;
 
   SimWorld(long seed, int traceLines) {
-    random = new SimRandom(seed);
-    eventQueue = new EventQueue(random);
+    random = new SimRandom(seed, "operations");
+    faultRandom = new SimRandom(seed, "faults");
+    failureRandom = new SimRandom(seed, "failures");
+    latencyRandom = new SimRandom(seed, "latencies");
+    idRandom = new SimRandom(seed, "ids");
+    eventQueue = new EventQueue(latencyRandom);
     invariants = new Invariants(seed, eventQueue);
     trace = new Trace(eventQueue, traceLines);
     createHosts(MIN_HOSTS + random.below(2));
@@ -88,7 +96,7 @@ final class SimWorld {
   private void createHosts(int count) {
     for (int i = 1; i <= count; i++) {
       String name = "h" + i;
-      SimHost host = new SimHost(this, name, machine(name), random.id());
+      SimHost host = new SimHost(this, name, machine(name), newId());
       host.setClockOffset(random.between(-MAX_CLOCK_SKEW, MAX_CLOCK_SKEW));
       hosts.add(host);
     }
@@ -142,7 +150,7 @@ final class SimWorld {
               Node.Availability.ACTIVE,
               host.description(),
               isManager ? Optional.of(SimMembershipReconciler.addresses(host)) : Optional.empty());
-      Request request = new Request(random.id(), eventQueue.now(), "bootstrap");
+      Request request = new Request(newId(), eventQueue.now(), "bootstrap");
       Operation operation =
           Operation.of(
               "add " + host.name(),
@@ -220,7 +228,7 @@ final class SimWorld {
   void boot(SimHost host) {
     if (!host.isUp()) {
       trace.log(host.name(), "rebooted");
-      host.boot(random.withProbability(0.4));
+      host.boot(faultRandom.withProbability(0.4));
     } else {
       host.startAgent();
     }
@@ -362,8 +370,29 @@ final class SimWorld {
     return eventQueue;
   }
 
+  /** Returns the random stream for the initial cluster and the operations of its users. */
   SimRandom random() {
     return random;
+  }
+
+  /** Returns the random stream for the kinds, targets and times of injected faults. */
+  SimRandom faultRandom() {
+    return faultRandom;
+  }
+
+  /** Returns the random stream that decides whether a single call, message or container fails. */
+  SimRandom failureRandom() {
+    return failureRandom;
+  }
+
+  /** Returns the random stream for latencies, and for the order of simultaneous events. */
+  SimRandom latencyRandom() {
+    return latencyRandom;
+  }
+
+  /** Returns a new ID, without a draw from any of the other streams. */
+  Id newId() {
+    return idRandom.id();
   }
 
   Trace trace() {

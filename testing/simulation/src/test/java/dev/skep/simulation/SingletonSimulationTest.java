@@ -19,7 +19,7 @@ class SingletonSimulationTest implements FeatureSimulation {
 
   @Test
   void orphanedSingletonIsNotReplacedBeforeItsLeaseExpires() {
-    checkSeeds(0, 2, "ORPHANED");
+    checkOutcomes("ORPHANED");
   }
 
   @Override

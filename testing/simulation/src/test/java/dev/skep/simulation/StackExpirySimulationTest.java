@@ -41,8 +41,8 @@ class StackExpirySimulationTest implements FeatureSimulation {
 
   @Test
   void onlyTheVolumesOfEndedStacksAreDeletedDespiteFaults() {
-    checkSeeds(
-        0, 2, "stack expired", "stack removed", "stack renewed", "volume deleted", "volume kept");
+    checkOutcomes(
+        "stack expired", "stack removed", "stack renewed", "volume deleted", "volume kept");
   }
 
   @Override

@@ -53,11 +53,11 @@ final class Submission {
   }
 
   private SimManager anyManager() {
-    return world.random().pick(world.managers());
+    return world.latencyRandom().pick(world.managers());
   }
 
   private void admitOn(ClusterState state, SimManager manager) {
-    Request request = new Request(world.random().id(), manager.clock().instant(), actor);
+    Request request = new Request(world.newId(), manager.clock().instant(), actor);
     AdmittedRequest admitted;
     try {
       admitted = operation.admission().apply(state, request);
@@ -142,7 +142,7 @@ final class Submission {
   }
 
   private void retryLater(Runnable step) {
-    world.eventQueue().schedule(world.random().between(20, 500), step);
+    world.eventQueue().schedule(world.latencyRandom().between(20, 500), step);
   }
 
   private void note(String message) {

@@ -42,7 +42,7 @@ class TriggeredJobSimulationTest implements FeatureSimulation {
 
   @Test
   void eachDueTimeStartsOneRunDespiteFaults() {
-    checkSeeds(2, 2, "queued", "succeeded", "failed", "timed-out");
+    checkOutcomes("queued", "succeeded", "failed", "timed-out");
   }
 
   @Override

@@ -4,7 +4,7 @@
  * network, replication and clocks are simulated.
  *
  * <p>Every action is an event on the {@link dev.skep.simulation.EventQueue}, and every random
- * choice comes from one {@link dev.skep.simulation.SimRandom}. The seed therefore determines the
+ * choice comes from a {@link dev.skep.simulation.SimRandom} stream. The seed therefore determines the
  * entire run, and any failure can be replayed. The simulation must never depend on the wall clock
  * or on hash table iteration order.
  *
