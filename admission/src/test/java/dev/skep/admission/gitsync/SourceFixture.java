@@ -67,15 +67,19 @@ record SourceFixture(AdmissionFixture cluster) {
   }
 
   void sync(String name, DesiredObjects objects, Set<ObjectName> transferred) {
+    cluster.request(syncOperation(name, objects, transferred));
+  }
+
+  Operation syncOperation(String name, DesiredObjects objects, Set<ObjectName> transferred) {
     GitSource source = source(name);
     GitCommit commit = new GitCommit("ab".repeat(20), "anna", "Deploy");
     SyncAdmission sync = new SyncAdmission(new SyncAttempt(source, commit.id(), false), commit);
-    cluster.request((state, user) -> {
+    return (state, user) -> {
       Request request =
           new Request(user.transaction(), user.receivedAt(), source.actor(commit.id()));
       AdmittedRequest manifests = apply(name, objects, transferred).apply(state, request);
       return sync.applied(state, request, manifests, "digest", List.of());
-    });
+    };
   }
 
   GitSource source(String name) {

@@ -1,5 +1,8 @@
 package dev.skep.admission.gitsync;
 
+import dev.skep.admission.decision.AdmittedRequest;
+import dev.skep.admission.service.ServiceAdmission;
+import dev.skep.api.state.TransactionOutcome;
 import static dev.skep.admission.gitsync.SourceFixture.stacks;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -28,6 +31,22 @@ class SourceRulesTest {
         .contains("both use the apply set prod");
     assertThat(cluster.rejection(SourceFixture.apply("infra", manifests, Set.of())).message())
         .contains("both use the apply set prod");
+  }
+
+  /** Otherwise a commit is recorded as applied although a rollback has just reverted it. */
+  @Test
+  void syncWithoutChangesConflictsWithAConcurrentChangeOfItsService() {
+    sources.add("prod", stacks("shop"));
+    AdmittedRequest sync =
+        cluster.evaluate(sources.syncOperation("prod", stacks("shop"), Set.of()));
+    assertThat(sync.changed()).isEmpty();
+    GitSource before = sources.source("prod");
+
+    cluster.request((state, request) -> ServiceAdmission.scale(state, request, "shop_web", 2));
+
+    assertThat(sources.source("prod")).isEqualTo(before);
+    assertThat(cluster.commit(sync.transaction()))
+        .isInstanceOf(TransactionOutcome.Conflicted.class);
   }
 
   @Test

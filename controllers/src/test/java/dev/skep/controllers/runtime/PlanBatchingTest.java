@@ -1,5 +1,6 @@
 package dev.skep.controllers.runtime;
 
+import dev.skep.controllers.ClusterFixture;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.Id;
@@ -184,6 +185,21 @@ class PlanBatchingTest {
       assertThat(batch.add(work, List.of(), List.of(new Mutation.Put(Samples.task("db", 1)))))
           .isTrue();
     }
+  }
+
+  /** The proxy's controller removes its service while another controller creates its tasks. */
+  @Test
+  void doesNotBatchRemovalOfServiceWithPlanThatRequiresItUnchanged() {
+    Service service = ClusterFixture.nodes().service("web", 1).service("web");
+    List<Precondition> unchanged = List.of(Precondition.unchanged(service));
+    List<Mutation> remove = List.of(new Mutation.Put(service.markRemoving()));
+    List<Mutation> other = List.of(FakeController.event("a"));
+    WorkItem<?, ?> work = new WorkItem<>(FakeController.emittingOneEventPerKey("a"), "a");
+    PlanBatch batch = new PlanBatch(9, 1 << 20);
+
+    assertThat(batch.add(work, unchanged, remove)).isTrue();
+    assertThat(batch.add(work, unchanged, other)).isFalse();
+    assertThat(batch.add(work, List.of(), other)).isTrue();
   }
 
   /** Otherwise the outcome of a revision would undo the expiry of its stack. */

@@ -1,5 +1,12 @@
 package dev.skep.controllers.slots;
 
+import static org.assertj.core.api.Assertions.tuple;
+import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.Service;
+import dev.skep.api.model.ServiceRevision;
+import dev.skep.api.model.Task;
+import dev.skep.api.value.Kind;
+import dev.skep.api.value.TaskState;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.Id;
@@ -186,5 +193,30 @@ class HeldUpdateTest {
     updateBoth();
     fixture.reconcile(new ReplicatedServiceController(), WEB);
     assertThat(fixture.tasks("web")).containsExactly("1 pending -> ready");
+  }
+
+  @Test
+  void doesNotRecoverSpecThatConvergedOnlyInAnEarlierServiceWithTheSameName() {
+    deploy(Condition.SERVICE_HEALTHY, RolloutOutcome.CONVERGED);
+    ServiceSpec converged = fixture.state().spec(WEB).orElseThrow();
+    fixture.apply(new Mutation.Delete(Kind.SERVICE, WEB));
+    Id again = Samples.id("web again");
+    ServiceRevision first = ServiceRevision.of(Samples.id("first"), again, 1, converged);
+    ServiceRevision second =
+        ServiceRevision.of(
+            Samples.id("second"), again, 2, SpecModifier.image("web:2").apply(converged));
+    fixture.apply(
+        new Mutation.Put(first),
+        new Mutation.Put(second),
+        new Mutation.Put(Service.create(Metadata.of(again, "web", converged.labels()), first.id()).startRollout(second)));
+    fixture.updateService("db", SpecModifier.image("db:2"));
+    assertThat(ServiceSlots.of(fixture.state(), again).orElseThrow().gate().isOpen()).isFalse();
+    assertThat(StackHistory.of(fixture.state(), converged).hasConvergedWith(converged)).isTrue();
+
+    fixture.reconcile(new ReplicatedServiceController(), again);
+
+    assertThat(fixture.state().tasksOfService(again))
+        .extracting(Task::revision, Task::desired)
+        .containsExactly(tuple(second.id(), TaskState.READY));
   }
 }

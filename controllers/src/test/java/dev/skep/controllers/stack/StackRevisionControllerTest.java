@@ -91,6 +91,16 @@ class StackRevisionControllerTest {
   }
 
   @Test
+  void revisionConvergesIfTheClockOfTheManagerThatAdmittedItIsAhead() {
+    cluster.advanceTime(Duration.ofSeconds(10)).service("api", 1).tasks("api", "1 running@n1");
+    apply(List.of("web"), List.of());
+
+    assertThat(cluster.state().stack(SHOP).flatMap(Stack::current).map(Stack.Revision::appliedAt))
+        .contains(cluster.now());
+    assertThat(outcomeAfter(Duration.ofSeconds(10))).isEqualTo(RolloutOutcome.CONVERGED);
+  }
+
+  @Test
   void laterFailureDoesNotChangeTheOutcome() {
     assertThat(outcomeAfter(Duration.ofSeconds(10))).isEqualTo(RolloutOutcome.CONVERGED);
     cluster.advanceTime(Duration.ofMinutes(3));

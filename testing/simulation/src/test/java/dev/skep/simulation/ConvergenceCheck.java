@@ -82,7 +82,7 @@ final class ConvergenceCheck {
         if (node.get().status().heldUntil() != null) {
           addProblem("node " + host.name() + " is still held back by flap damping");
         }
-        if (leader()
+        if (leader(world)
             .filter(dispatcher -> dispatcher.heartbeatAge(host.node()) < MAX_HEARTBEAT_AGE)
             .isEmpty()) {
           addProblem("node " + host.name() + " has not sent a recent heartbeat");
@@ -139,7 +139,8 @@ final class ConvergenceCheck {
     }
   }
 
-  private Optional<SimDispatcher> leader() {
+  /** Returns the dispatcher of the leader, if a manager knows that it is the leader. */
+  static Optional<SimDispatcher> leader(SimWorld world) {
     return world
         .consensus()
         .leader()
@@ -149,7 +150,7 @@ final class ConvergenceCheck {
   }
 
   private void checkPlans() {
-    Optional<SimDispatcher> leader = leader();
+    Optional<SimDispatcher> leader = leader(world);
     if (leader.isEmpty()) {
       addProblem("the cluster has no leader");
       return;

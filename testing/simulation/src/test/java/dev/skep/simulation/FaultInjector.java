@@ -79,7 +79,7 @@ final class FaultInjector {
   private void shrink() {
     SimHost host = world.faultRandom().pick(world.hosts());
     note(host.name(), "loses CPU and memory capacity");
-    host.resize(world.machine(host.name(), 2, 2));
+    host.resize(SimWorld.machine(world.faultRandom(), host.name(), 2, 2));
     host.stopAgent();
     after(200, 1_500, host::startAgent);
   }
@@ -92,7 +92,7 @@ final class FaultInjector {
       world.managerAt(host.name()).ifPresent(SimManager::kill);
       host.crash(losesContainers);
       if (world.faultRandom().withProbability(0.3)) {
-        host.resize(world.machine(host.name()));
+        host.resize(SimWorld.machine(world.faultRandom(), host.name()));
       }
       // Occasionally keep the host down for long enough that its tasks are orphaned.
       after(500, world.faultRandom().withProbability(0.2) ? 240_000 : 70_000, () -> world.boot(host));

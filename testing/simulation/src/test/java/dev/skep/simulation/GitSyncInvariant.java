@@ -43,6 +43,15 @@ final class GitSyncInvariant implements Invariant {
   public void check(Commit commit) {
     List<Change> changes = commit.committed().changes();
     for (Change change : changes) {
+      if (change instanceof Change.Updated(Service before, Service after)
+          && before.hasPausedUpdate()
+          && !after.hasPausedUpdate()) {
+        ServiceSpec paused = commit.before().spec(before.id()).orElseThrow();
+        ServiceSpec resumed = commit.after().spec(after.id()).orElseThrow();
+        if (resumed.hasSameTaskConfig(paused) && !resumed.mode().equals(paused.mode())) {
+          observed.add("resumed and scaled");
+        }
+      }
       if (change instanceof Change.Updated(GitSource before, GitSource after)
           && after.latest().isPresent()) {
         GitSync sync = after.latest().orElseThrow();

@@ -44,21 +44,7 @@ class GitSyncSimulationTest implements FeatureSimulation {
 
   @Test
   void commitsAreAppliedOnceAndInOrderDespiteFaults() {
-    checkOutcomes("Converged", "Failed", "RolledBack", "Rejected", "self-heal");
-  }
-
-  /**
-   * An automatic rollback commits between the admission and the commit of a sync without changes.
-   */
-  @Test
-  void syncWithoutChangesConflictsWithConcurrentRollback() {
-    checkSeed(187);
-  }
-
-  @Test
-  void requestedSyncResumesAPausedUpdateAndCorrectsItsReplicas() {
-    checkSeed(402);
-    checkSeed(459);
+    checkOutcomes("Converged", "Failed", "RolledBack", "Rejected", "self-heal", "resumed and scaled");
   }
 
   @Override
@@ -127,7 +113,7 @@ class GitSyncSimulationTest implements FeatureSimulation {
       assertThat(settle().outcome()).isEqualTo(RolloutOutcome.FAILED);
       world.faultSettings().brokenImage = "";
       if (world.random().withProbability(0.5)) {
-        requestSync();
+        world.submit(ServiceOperations.scale(WEB, 3).then(this::requestSync));
       } else {
         world.submit(
             "resume the update",

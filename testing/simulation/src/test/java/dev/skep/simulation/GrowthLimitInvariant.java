@@ -1,5 +1,6 @@
 package dev.skep.simulation;
 
+import java.util.List;
 import dev.skep.api.Id;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.Reason;
@@ -38,6 +39,7 @@ final class GrowthLimitInvariant implements Invariant {
               commit.planned().map(PlannedTransaction::baseState).orElse(commit.before());
           checkHistory(commit.after(), task);
           if (!isDisplacement(plannedState, task)) {
+            checkCountsAsAttempt(plannedState, task);
             checkAttempts(commit.after(), task, lastShutdownVersion(plannedState, task));
           }
         }
@@ -72,8 +74,33 @@ final class GrowthLimitInvariant implements Invariant {
     return state
         .tasksInSlot(task.service(), task.slotKey())
         .filter(Task::shouldRun)
-        .map(other -> PlacedTask.of(other, state))
-        .anyMatch(other -> other.isDisplaced() || other.isInterrupted());
+        .anyMatch(other -> isInterrupted(state, other) || PlacedTask.of(other, state).isDisplaced());
+  }
+
+  /** Returns whether a task's agent reported an interruption, or its host is or goes down. */
+  private static boolean isInterrupted(ClusterState state, Task task) {
+    return task.state().isTerminal()
+        ? task.status().cause() == Task.StatusCause.INTERRUPTED
+        : task.node() != null
+            && state
+                .node(task.node())
+                .filter(node -> !node.isDown() && !node.isShuttingDown())
+                .isEmpty();
+  }
+
+  /**
+   * Checks that the replacement of a task that failed on its own uses up an attempt. The other
+   * checks rely on the task's record of that.
+   */
+  private static void checkCountsAsAttempt(ClusterState state, Task task) {
+    List<Task> replaced =
+        state.tasksInSlot(task.service(), task.slotKey()).filter(Task::shouldRun).toList();
+    if (task.displacement()
+        && !replaced.isEmpty()
+        && replaced.stream().allMatch(other -> other.state() == TaskState.FAILED)) {
+      throw new InvariantViolation(
+          "only an interruption needs no restart attempt", TraceFormatter.describe(task));
+    }
   }
 
   private static void checkHistory(ClusterState state, Task task) {

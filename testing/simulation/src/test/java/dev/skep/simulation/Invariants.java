@@ -25,6 +25,7 @@ final class Invariants {
   private final Map<Id, PlannedTransaction> planned = new HashMap<>();
   private final Set<Id> seen = new HashSet<>();
   private final OperationInvariant operations = new OperationInvariant();
+  private final RollingUpdateInvariant rollingUpdates = new RollingUpdateInvariant();
   private final List<Invariant> invariants = new ArrayList<>();
   private ClusterState before = ClusterState.EMPTY;
   private boolean containerCheckNeeded;
@@ -39,7 +40,7 @@ final class Invariants {
             new AllocationInvariant(),
             new RetainedAddressInvariant(),
             new SingletonInvariant(eventQueue),
-            new RollingUpdateInvariant(),
+            rollingUpdates,
             new UpdateAvailabilityInvariant(),
             new ImagePullInvariant(),
             new RollbackInvariant(),
@@ -68,6 +69,10 @@ final class Invariants {
   /** Adds an invariant that only one test checks. */
   void add(Invariant invariant) {
     invariants.add(invariant);
+  }
+
+  RollingUpdateInvariant rollingUpdates() {
+    return rollingUpdates;
   }
 
   OperationInvariant operations() {

@@ -18,7 +18,6 @@ import java.util.stream.Stream;
  * @param file the name of the source file to modify, which is in one of the {@link #MODULES}
  * @param simulation the {@link FeatureSimulation} class that detects the bug, or empty for the main
  *     simulation
- * @param seed the seed that last detected the bug, which is tried first; 0 if none is recorded
  * @param replacements the edits that introduce the bug
  */
 record PlantedBug(
@@ -26,13 +25,12 @@ record PlantedBug(
     String effect,
     String file,
     String simulation,
-    long seed,
     List<Replacement> replacements) {
   private static final Path BUGS = Path.of("src", "test", "mutations");
   private static final List<String> MODULES = List.of("controllers", "admission", "api");
+  private static final List<Path> SOURCES = MODULES.stream().flatMap(PlantedBug::sourcesOf).toList();
   private static final String SUFFIX = ".bug";
   private static final String FILE = "file: ";
-  private static final String SEED = "seed: ";
   private static final String SIMULATION = "simulation: ";
   private static final String RIGHT = "--- right\n";
   private static final String WRONG = "\n+++ wrong\n";
@@ -67,7 +65,6 @@ record PlantedBug(
         header.substring(0, header.indexOf("\n\n")),
         field(header, FILE).orElseThrow(),
         field(header, SIMULATION).orElse(""),
-        field(header, SEED).map(Long::parseLong).orElse(0L),
         List.copyOf(replacements));
   }
 
@@ -93,26 +90,21 @@ record PlantedBug(
     return source;
   }
 
-  /** Writes a seed that detects the bug to the bug's file. */
-  void recordSeed(long detecting) throws IOException {
-    Path path = BUGS.resolve(name + SUFFIX);
-    Files.writeString(
-        path,
-        text(path).replaceFirst("(" + SEED + ".*\n)?" + RIGHT, SEED + detecting + "\n" + RIGHT));
+  private Path sourceFile() {
+    Path suffix = Path.of(file);
+    return SOURCES.stream()
+        .filter(path -> path.endsWith(suffix))
+        .findFirst()
+        .orElseThrow(() ->
+            new IllegalStateException(name + ": " + file + " is not in the modules " + MODULES));
   }
 
-  private Path sourceFile() {
-    for (String module : MODULES) {
-      try (Stream<Path> files = Files.walk(Path.of("../..", module, "src", "main", "java"))) {
-        Optional<Path> found = files.filter(path -> path.endsWith(file)).findAny();
-        if (found.isPresent()) {
-          return found.get();
-        }
-      } catch (IOException e) {
-        throw new UncheckedIOException(e);
-      }
+  private static Stream<Path> sourcesOf(String module) {
+    try (Stream<Path> files = Files.walk(Path.of("../..", module, "src", "main", "java"))) {
+      return files.toList().stream();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
-    throw new IllegalStateException(name + ": " + file + " is not in the modules " + MODULES);
   }
 
   private static String text(Path path) {

@@ -1,17 +1,29 @@
 package dev.skep.simulation;
 
+import java.util.Objects;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.io.File;
+import dev.skep.simulation.DetectionCache.Detection;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
+import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.Objects;
+import java.util.Map;
+import java.util.Optional;
+import java.util.PrimitiveIterator;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
+import java.util.function.LongFunction;
+import java.util.stream.LongStream;
 import javax.tools.ToolProvider;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -19,66 +31,64 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Mutation tests that verify that the simulation detects every planted bug. */
 class PlantedBugsTest {
-  /** Maximum number of seeds to search if a bug's recorded seed does not detect it. */
+  /** Maximum number of seeds to search if a bug's cached seed does not detect it. */
   private static final int SEEDS = Integer.getInteger("skep.mutations.seeds", 2_000);
-
-  /** Whether to write each detecting seed to its bug's file. */
-  private static final boolean RECORD = !System.getProperty("skep.mutations.record", "").isEmpty();
 
   /** Comma-separated names of the bugs to test, or empty to test all of them. */
   private static final String SELECTED_BUGS = System.getProperty("skep.mutations.bugs", "");
 
   /**
-   * Limit of the processor time per search, because a bug can also make the simulation run forever.
-   * A limit of the elapsed time would report survivors on a busy machine.
+   * Limit of the processor time per bug, because a bug can also make the simulation run forever. A
+   * limit of the elapsed time would report survivors on a busy machine.
    */
   private static final Duration CPU_LIMIT = Duration.ofMinutes(20);
 
   /** Ends a search that is blocked, or whose processor time the system does not report. */
   private static final Duration TIMEOUT = Duration.ofHours(3);
 
+  /** The result without a bug, by simulation and seed. Many bugs are detected by the same seed. */
+  private final Map<String, Optional<String>> originalResults = new ConcurrentHashMap<>();
+
   @TempDir Path directory;
+
+  /** The result of injecting one bug. */
+  private record Verdict(boolean detected, String details) {}
 
   @Test
   void everyBugCanBePlantedInCurrentSources() {
     assertThat(PlantedBug.all())
         .hasSizeGreaterThan(10)
         .allSatisfy(bug -> assertThat(bug.source()).isNotEmpty())
-        .allSatisfy(bug -> assertThat(FailingSeedSearch.scenario(bug.simulation())).isNotNull());
-  }
-
-  /** Reports every bug that no longer compiles, without waiting for the simulation. */
-  @Test
-  @Tag("slow")
-  void everyBugCompiles() {
-    assertThat(selectedBugs()).allSatisfy(this::compile);
+        .allSatisfy(bug -> new SeedRunner(bug.simulation()));
   }
 
   @Test
+  void cachedSeedIsCurrentOnlyForTheSameCodeAndBug() throws IOException {
+    PlantedBug bug = new PlantedBug("bug", "", "A.java", "", List.of());
+    PlantedBug edited = new PlantedBug("bug", "", "B.java", "", List.of());
+    DetectionCache cache = new DetectionCache(directory, "code");
+    assertThat(cache.find(bug)).isEmpty();
+
+    cache.put(bug, 7);
+
+    assertThat(cache.find(bug)).contains(new Detection(7, true));
+    assertThat(cache.find(edited)).contains(new Detection(7, false));
+    assertThat(new DetectionCache(directory, "new").find(bug)).contains(new Detection(7, false));
+    Files.writeString(directory.resolve("bug"), "damaged\nfile\n");
+    assertThat(cache.find(bug)).isEmpty();
+  }
+
+  @Test
   @Tag("slow")
-  void simulationDetectsEveryBug()
-      throws IOException, InterruptedException, ReflectiveOperationException {
+  void simulationDetectsEveryBug() throws IOException, InterruptedException, ExecutionException {
+    DetectionCache cache = DetectionCache.open();
+    List<Callable<Optional<String>>> checks = new ArrayList<>();
+    selectedBugs().forEach(bug -> checks.add(() -> check(bug, cache)));
     List<String> survivors = new ArrayList<>();
-    for (PlantedBug bug : selectedBugs()) {
-      long start = System.nanoTime();
-      String found = searchForFailure(bug);
-      System.out.printf(
-          Locale.ROOT,
-          "%-36s %5.1f s  %s%n",
-          bug.name(),
-          (System.nanoTime() - start) / 1e9,
-          found.isEmpty() ? "SURVIVED" : "seed " + found);
-      if (found.isEmpty()) {
-        survivors.add(bug.name() + ": " + bug.effect());
-        continue;
-      }
-      long seed = Long.parseLong(found.substring(0, found.indexOf(':')));
-      if (Simulation.run(seed, Trace.DEFAULT_LIMIT, FailingSeedSearch.scenario(bug.simulation()))
-          .violation()
-          .isPresent()) {
-        survivors.add(bug.name() + ": seed " + seed + " also fails without the bug");
-      } else if (RECORD) {
-        bug.recordSeed(seed);
+    try (ExecutorService pool =
+        Executors.newFixedThreadPool(Runtime.getRuntime().availableProcessors())) {
+      for (Future<Optional<String>> result : pool.invokeAll(checks)) {
+        result.get().ifPresent(survivors::add);
       }
     }
     assertThat(survivors).isEmpty();
@@ -95,48 +105,78 @@ class PlantedBugsTest {
     return selected;
   }
 
-  /**
-   * Tries the recorded seed, and then searches. The optimizing JIT compiler pays off only in a
-   * search.
-   */
-  private String searchForFailure(PlantedBug bug) throws IOException, InterruptedException {
-    Path classes = compile(bug);
-    String found = search(bug, classes, 0, "-XX:TieredStopAtLevel=1");
-    return found.isEmpty() ? search(bug, classes, SEEDS, "-Xmn200m") : found;
+  /** Prints the verdict on a bug, and returns a description of the bug if it survives. */
+  private Optional<String> check(PlantedBug bug, DetectionCache cache) throws InterruptedException {
+    long start = System.nanoTime();
+    Verdict verdict = withinLimits(() -> search(bug, cache));
+    System.out.printf(
+        Locale.ROOT,
+        "%-36s %5.1f s  %s%s%n",
+        bug.name(),
+        (System.nanoTime() - start) / 1e9,
+        verdict.detected() ? "" : "SURVIVED: ",
+        verdict.details());
+    return verdict.detected()
+        ? Optional.empty()
+        : Optional.of("%s (%s): %s".formatted(bug.name(), verdict.details(), bug.effect()));
   }
 
-  /**
-   * Runs {@link FailingSeedSearch} in a separate process with the mutated class first on the class
-   * path, and returns its output, or an empty string after a timeout.
-   */
-  private static String search(PlantedBug bug, Path classes, int seeds, String jvmOption)
-      throws IOException, InterruptedException {
-    Process process =
-        new ProcessBuilder(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                jvmOption,
-                "-XX:+UseSerialGC",
-                "-Xmx1g",
-                "-cp",
-                classes + File.pathSeparator + System.getProperty("java.class.path"),
-                FailingSeedSearch.class.getName(),
-                String.valueOf(seeds),
-                String.valueOf(bug.seed()),
-                bug.simulation())
-            .redirectError(ProcessBuilder.Redirect.INHERIT)
-            .redirectOutput(classes.resolve("found").toFile())
-            .start();
+  /** Runs a search on a daemon thread, which is abandoned if it exceeds a limit. */
+  private static Verdict withinLimits(Callable<Verdict> search) throws InterruptedException {
+    FutureTask<Verdict> task = new FutureTask<>(search);
+    Thread thread = Thread.ofPlatform().daemon().start(task);
     long start = System.nanoTime();
-    while (!process.waitFor(Duration.ofSeconds(10))) {
-      Duration cpu = process.info().totalCpuDuration().orElse(Duration.ZERO);
-      if (cpu.compareTo(CPU_LIMIT) > 0 || System.nanoTime() - start > TIMEOUT.toNanos()) {
-        process.destroyForcibly().waitFor();
-        System.out.println(bug.name() + ": no result after " + cpu.toMinutes() + " CPU minutes");
-        return "";
+    while (!thread.join(Duration.ofSeconds(10))) {
+      long cpuNanos = ManagementFactory.getThreadMXBean().getThreadCpuTime(thread.threadId());
+      if (cpuNanos > CPU_LIMIT.toNanos() || System.nanoTime() - start > TIMEOUT.toNanos()) {
+        thread.interrupt();
+        return new Verdict(false, "no result within the time limit");
       }
     }
-    assertThat(process.exitValue()).as(bug.name()).isZero();
-    return Files.readString(classes.resolve("found"), StandardCharsets.UTF_8).strip();
+    try {
+      return task.get();
+    } catch (ExecutionException e) {
+      return new Verdict(false, String.valueOf(e.getCause()));
+    }
+  }
+
+  /** Tries the cached seed, and then the seeds from 0. */
+  private Verdict search(PlantedBug bug, DetectionCache cache)
+      throws IOException, ReflectiveOperationException {
+    Optional<Detection> cached = cache.find(bug);
+    if (cached.filter(Detection::current).isPresent()) {
+      return new Verdict(true, "seed " + cached.orElseThrow().seed() + ": cached");
+    }
+    LongFunction<Optional<String>> mutant = load(bug);
+    SeedRunner original = new SeedRunner(bug.simulation());
+    PrimitiveIterator.OfLong seeds =
+        LongStream.concat(cached.stream().mapToLong(Detection::seed), LongStream.range(0, SEEDS))
+            .iterator();
+    while (seeds.hasNext() && !Thread.currentThread().isInterrupted()) {
+      long seed = seeds.nextLong();
+      Optional<String> violated = mutant.apply(seed);
+      if (violated.isPresent()) {
+        if (originalResults
+            .computeIfAbsent(bug.simulation() + " " + seed, _ -> original.apply(seed))
+            .isPresent()) {
+          return new Verdict(false, "seed " + seed + " also fails without the bug");
+        }
+        cache.put(bug, seed);
+        return new Verdict(true, "seed " + seed + ": " + violated.get());
+      }
+    }
+    return new Verdict(false, SEEDS + " seeds pass");
+  }
+
+  /** Returns a {@link SeedRunner} whose code contains the bug. */
+  @SuppressWarnings("unchecked") // The class is a copy of SeedRunner.
+  private LongFunction<Optional<String>> load(PlantedBug bug)
+      throws IOException, ReflectiveOperationException {
+    return (LongFunction<Optional<String>>)
+        new MutantLoader(compile(bug))
+            .loadClass(SeedRunner.class.getName())
+            .getConstructor(String.class)
+            .newInstance(bug.simulation());
   }
 
   private Path compile(PlantedBug bug) throws IOException {
@@ -151,12 +191,13 @@ class PlantedBugsTest {
                 null,
                 "-nowarn",
                 "-proc:none",
+                "-parameters",
                 "-cp",
                 System.getProperty("java.class.path"),
                 "-d",
                 classes.toString(),
                 source.toString());
-    assertThat(status).as("compiling " + bug.name()).isZero();
+    assertThat(status).as("the exit status of the compiler").isZero();
     return classes;
   }
 }

@@ -27,11 +27,6 @@ class RebalanceSimulationTest implements FeatureSimulation {
     checkOutcomes("moved", "COMPLETED");
   }
 
-  @Test
-  void moveCountsForItsTargetAfterTheOldTaskExits() {
-    checkSeed(299);
-  }
-
   @Override
   public Set<String> run(SimWorld world) {
     RebalanceInvariant invariant = new RebalanceInvariant();

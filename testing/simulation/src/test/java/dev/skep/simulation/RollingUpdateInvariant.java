@@ -1,5 +1,7 @@
 package dev.skep.simulation;
 
+import java.util.Set;
+import java.util.HashSet;
 import dev.skep.api.Id;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
@@ -31,6 +33,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class RollingUpdateInvariant implements Invariant {
   private final Map<Id, UpdateProgress> updates = new HashMap<>();
+  private final Set<Id> retries = new HashSet<>();
 
   /** The progress of one update, recorded as the first task that it created in each slot. */
   private static final class UpdateProgress {
@@ -67,6 +70,14 @@ final class RollingUpdateInvariant implements Invariant {
       @Nullable Instant since = task.status().runningSince();
       return exited && (since == null || !task.status().at().isAfter(since.plus(policy.monitor())));
     }
+  }
+
+  /**
+   * Records that a user requested a transaction as a retry, such as {@code skep git sync}. It may
+   * resume a paused update even if it also corrects the number of replicas.
+   */
+  void expectRetry(Id transaction) {
+    retries.add(transaction);
   }
 
   @Override
@@ -115,7 +126,7 @@ final class RollingUpdateInvariant implements Invariant {
           !earlier.equals(later)
               && later.update().equals(earlier.update())
               && later.rollback().equals(earlier.rollback())
-              && !isResumedOnRequest(after, commit));
+              && !retries.contains(commit.committed().transaction()));
     }
     boolean isRollback =
         after.update() != null
@@ -124,16 +135,6 @@ final class RollingUpdateInvariant implements Invariant {
     if (isPaused(before) || isRollback || !sameTaskConfig) {
       updates.remove(after.id());
     }
-  }
-
-  /** A retry, such as {@code skep git sync}, can also correct the number of replicas. */
-  private static boolean isResumedOnRequest(Service service, Commit commit) {
-    return commit
-        .after()
-        .events()
-        .filter(event -> event.revision() == commit.after().revision().value())
-        .anyMatch(
-            event -> event.object().equals(service.id()) && event.reason().equals("UpdateResumed"));
   }
 
   private static boolean isUnfinished(Service service) {

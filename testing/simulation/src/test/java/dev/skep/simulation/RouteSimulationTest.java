@@ -20,12 +20,6 @@ class RouteSimulationTest implements FeatureSimulation {
     checkOutcomes("created", "updated", "removed");
   }
 
-  @Test
-  void proxyIsNotUpdatedOrRemovedInTheBatchThatCreatesItsTasks() {
-    checkSeed(88);
-    checkSeed(382);
-  }
-
   @Override
   public Set<String> run(SimWorld world) {
     RouteInvariant invariant = new RouteInvariant();

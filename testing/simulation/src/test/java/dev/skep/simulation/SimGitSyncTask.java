@@ -116,6 +116,9 @@ final class SimGitSyncTask {
     return Operation.of(
         "sync " + content,
         (state, request) -> {
+          if (attempt.isRequested()) {
+            world.invariants().rollingUpdates().expectRetry(request.transaction());
+          }
           AdmittedRequest manifests;
           try {
             manifests = admit(state, request, content, attempt.isRequested());

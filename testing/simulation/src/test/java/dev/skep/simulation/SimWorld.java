@@ -96,7 +96,7 @@ final class SimWorld {
   private void createHosts(int count) {
     for (int i = 1; i <= count; i++) {
       String name = "h" + i;
-      SimHost host = new SimHost(this, name, machine(name), newId());
+      SimHost host = new SimHost(this, name, machine(random, name), newId());
       host.setClockOffset(random.between(-MAX_CLOCK_SKEW, MAX_CLOCK_SKEW));
       hosts.add(host);
     }
@@ -105,8 +105,8 @@ final class SimWorld {
   /**
    * Returns a random machine description. Machines are small, so that placement decisions matter.
    */
-  Node.Description machine(String name) {
-    return machine(name, 6, 16);
+  static Node.Description machine(SimRandom random, String name) {
+    return machine(random, name, 6, 16);
   }
 
   /**
@@ -115,7 +115,7 @@ final class SimWorld {
    * @param cpus the maximum number of CPUs
    * @param gibibytes the maximum amount of memory, in GiB
    */
-  Node.Description machine(String name, int cpus, int gibibytes) {
+  static Node.Description machine(SimRandom random, String name, int cpus, int gibibytes) {
     return new Node.Description(
         name,
         "linux",

@@ -1,5 +1,6 @@
 package dev.skep.simulation;
 
+import java.util.Set;
 import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Stack;
 import dev.skep.api.state.ClusterState;
@@ -59,6 +60,12 @@ final class Simulation {
   /** Maximum restart back-off of a task, in milliseconds. */
   private static final long MAX_BACK_OFF = 30_000;
 
+  /**
+   * Time in milliseconds after the last commit within which a failed stack revision can converge.
+   * It is longer than a task must run to end a crash loop.
+   */
+  private static final long RECOVERY_TIME = 130_000;
+
   private Simulation() {}
 
   /**
@@ -109,7 +116,12 @@ final class Simulation {
       world.runUntil(world.eventQueue().millis() + FAULT_PHASE_EXTENSION);
     }
     world.stopFaults();
-    long convergedAfter = converge(world);
+    WakeUpCheck wakeUps = new WakeUpCheck(world);
+    long convergedAfter = converge(world, wakeUps);
+    for (int i = 0; i < SpecGenerator.STACKS.size() && awaitRecovery(world, wakeUps); i++) {
+      converge(world, wakeUps);
+    }
+    StackRevisionInvariant.checkRecovered(world.consensus().state());
     checkSteadyState(world);
     return convergedAfter;
   }
@@ -153,17 +165,17 @@ final class Simulation {
    * Runs the simulation until the cluster has stayed converged for the quiet period. Returns the
    * time it took to converge, in milliseconds.
    */
-  private static long converge(SimWorld world) {
+  private static long converge(SimWorld world, WakeUpCheck wakeUps) {
     long start = world.eventQueue().millis();
     long convergedSince = start;
     long lastExpectedDelay = start;
     while (world.eventQueue().millis() - convergedSince < QUIET_PERIOD) {
-      world.runUntil(world.eventQueue().millis() + POLL_INTERVAL);
+      world.runFor(POLL_INTERVAL);
+      wakeUps.poll();
       List<String> problems = ConvergenceCheck.problems(world);
       if (!problems.isEmpty()
           || hasTaskInBackOff(world.consensus().state())
-          || hasUnassignedTaskInBackOff(world)
-          || hasRecoveringRevision(world.consensus().state())) {
+          || hasUnassignedTaskInBackOff(world)) {
         convergedSince = world.eventQueue().millis();
       }
       convergedSince = Math.max(convergedSince, world.lastCommitAt());
@@ -177,7 +189,7 @@ final class Simulation {
           world.eventQueue().millis() - Math.max(lastExpectedDelay, world.lastCommitAt());
       if (!problems.isEmpty() && idleMillis > MAX_IDLE_TIME) {
         throw new InvariantViolation(
-            "controllers make progress without waiting for a resync",
+            "a cluster that has not converged makes progress",
             String.join("\n  ", problems));
       }
     }
@@ -185,22 +197,28 @@ final class Simulation {
   }
 
   /**
-   * A failed stack revision converges when its restarted tasks have run for long enough, which can
-   * take longer than the quiet period, as in seed 1229800033.
+   * Gives failed stack revisions time to converge, which they do when their restarted tasks have
+   * run for long enough. No other change may come first.
+   *
+   * @return whether the outcome of a revision has changed
    */
-  private static boolean hasRecoveringRevision(ClusterState state) {
-    ClusterHealth settled =
-        new ClusterHealth(state, state.time().plus(ClusterHealth.MAX_SETTLE_TIME));
-    return state
-        .resources(Kind.STACK)
-        .map(Stack.class::cast)
-        .filter(stack -> !stack.isRemoving())
-        .flatMap(stack -> stack.current().stream())
-        .filter(latest -> latest.status().outcome().isFailure())
-        .anyMatch(latest -> !RolloutProgress.statusOf(settled, latest).equals(latest.status()));
+  private static boolean awaitRecovery(SimWorld world, WakeUpCheck wakeUps) {
+    Set<Stack.Revision> failed = StackRevisionInvariant.failedRevisions(world.consensus().state());
+    long commits = world.commits();
+    while (!failed.isEmpty()
+        && world.commits() == commits
+        && world.eventQueue().millis() - world.lastCommitAt() < RECOVERY_TIME) {
+      world.runFor(POLL_INTERVAL);
+      wakeUps.poll();
+    }
+    if (failed.equals(StackRevisionInvariant.failedRevisions(world.consensus().state()))) {
+      checkNoCommitsSince(commits, world);
+      return false;
+    }
+    return true;
   }
 
-  /** A job can wait for its next attempt for longer than the quiet period, as in seed 339. */
+  /** A job can wait for its next attempt for longer than the quiet period. */
   private static boolean hasTaskInBackOff(ClusterState state) {
     return state
         .tasks()
@@ -223,13 +241,12 @@ final class Simulation {
   }
 
   /**
-   * Returns whether a flapping node, a recovering stack revision, a stalled image pull or an old
-   * task justifies a longer period without commits.
+   * Returns whether a flapping node, a stalled image pull or an old task justifies a longer period
+   * without commits. {@link WakeUpCheck} has no such exemptions.
    */
   private static boolean isDelayExpected(SimWorld world) {
     ClusterState state = world.consensus().state();
     return state.nodes().anyMatch(node -> node.status().heldUntil() != null)
-        || hasRecoveringRevision(state)
         || state.tasks().anyMatch(task -> ServiceConvergenceCheck.waitsForOldTask(state, task))
         || world.hosts().stream().anyMatch(SimHost::isPulling);
   }
@@ -242,11 +259,15 @@ final class Simulation {
     if (!problems.isEmpty()) {
       throw new InvariantViolation("the cluster stays converged", String.join("\n  ", problems));
     }
+    checkNoCommitsSince(commits, world);
+    world.invariants().checkState(world.consensus().state());
+  }
+
+  private static void checkNoCommitsSince(long commits, SimWorld world) {
     if (world.commits() != commits) {
       throw new InvariantViolation(
           "a converged cluster produces no commits",
           (world.commits() - commits) + " commits after convergence");
     }
-    world.invariants().checkState(world.consensus().state());
   }
 }

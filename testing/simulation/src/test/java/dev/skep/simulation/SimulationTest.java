@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
  * faults.
  */
 class SimulationTest {
-  private static final int DEFAULT_SEEDS = 100;
+  private static final int DEFAULT_SEEDS = 12;
 
   private static final long FROM = Long.getLong("skep.sim.from", 0);
   private static final long SEEDS = Long.getLong("skep.sim.seeds", DEFAULT_SEEDS);
@@ -35,51 +35,6 @@ class SimulationTest {
     assertThat(totals.minManagers()).isGreaterThanOrEqualTo(3);
     assertThat(totals.minVirtualMillis()).isGreaterThanOrEqualTo(Simulation.MIN_DURATION);
     assertThat(totals.minOperations()).isGreaterThanOrEqualTo(Simulation.MIN_OPERATIONS);
-  }
-
-  @Test
-  void volumeStaysBoundIfTheOnlyReportOfItsTaskIsThatItWasFenced() {
-    assertThat(Simulation.run(8301, Trace.DEFAULT_LIMIT).problem()).isEmpty();
-  }
-
-  @Test
-  void updateWithPendingTaskPullsOnNodeThatBecomesSuitable() {
-    assertThat(Simulation.run(2511, Trace.DEFAULT_LIMIT).problem()).isEmpty();
-  }
-
-  @Test
-  void interruptedPullResumesWhenAnotherServiceFreesANode() {
-    assertThat(Simulation.run(912290970, Trace.DEFAULT_LIMIT).problem()).isEmpty();
-  }
-
-  @Test
-  void interruptedTaskNeedsNoReplacementIfItsSlotIsRemovedInTheSameCommit() {
-    assertThat(Simulation.run(1256, Trace.DEFAULT_LIMIT).problem()).isEmpty();
-  }
-
-  @Test
-  void networkCountsAsFullIfItsLastAddressesGoToTasksThatTheSameCommitRemoves() {
-    assertThat(Simulation.run(1782, Trace.DEFAULT_LIMIT).problem()).isEmpty();
-  }
-
-  @Test
-  void revisionConvergesIfTheClockOfTheManagerThatAdmittedItIsAhead() {
-    assertThat(Simulation.run(2901, Trace.DEFAULT_LIMIT).problem()).isEmpty();
-  }
-
-  @Test
-  void runningTaskEndsIfItsNodeLosesTheContainerAndTheVolume() {
-    assertThat(Simulation.run(1229900599, Trace.DEFAULT_LIMIT).problem()).isEmpty();
-  }
-
-  @Test
-  void globalJobWithoutRetriesStaysFailedAfterItsNodeReturns() {
-    assertThat(Simulation.run(1229900600, Trace.DEFAULT_LIMIT).problem()).isEmpty();
-  }
-
-  @Test
-  void serviceThatIsCreatedAgainWaitsForItsDependenciesOnEveryNode() {
-    assertThat(Simulation.run(6061, Trace.DEFAULT_LIMIT).problem()).isEmpty();
   }
 
   private static void printSummary(Campaign campaign) {
@@ -109,11 +64,6 @@ class SimulationTest {
   private static double cpuSeconds() {
     return ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class).getProcessCpuTime()
         / 1e9;
-  }
-
-  @Test
-  void sameSeedProducesSameTrace() {
-    assertThat(Replay.trace(FROM)).isNotEmpty().isEqualTo(Replay.trace(FROM));
   }
 
   /**

@@ -1,5 +1,12 @@
 package dev.skep.simulation;
 
+import java.util.Set;
+import java.util.List;
+import java.util.LinkedHashSet;
+import java.util.stream.Collectors;
+import dev.skep.api.model.Task;
+import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.value.TaskState;
 import dev.skep.api.Id;
 import dev.skep.api.model.RolloutOutcome;
 import dev.skep.api.model.Service;
@@ -99,6 +106,43 @@ final class StackRevisionInvariant implements Invariant {
                 .filter(latest -> latest.status().outcome() == RolloutOutcome.PROGRESSING)
                 .isPresent())
         .forEach(stack -> problem.accept("stack " + stack.meta().name() + " has no outcome"));
+  }
+
+  /** Returns the latest revisions that have failed or were rolled back. */
+  static Set<Stack.Revision> failedRevisions(ClusterState state) {
+    return state
+        .resources(Kind.STACK)
+        .map(Stack.class::cast)
+        .filter(stack -> !stack.isRemoving())
+        .flatMap(stack -> stack.current().stream())
+        .filter(latest -> latest.status().outcome().isFailure())
+        .collect(Collectors.toCollection(LinkedHashSet::new));
+  }
+
+  /**
+   * Checks that no revision is still failed although all its services run as they were applied. The
+   * tasks must have had time to become stable.
+   */
+  static void checkRecovered(ClusterState state) {
+    for (Stack.Revision failed : failedRevisions(state)) {
+      require(
+          !failed.services().values().stream().allMatch(id -> runsAsApplied(state, id)),
+          "a failed revision converges when its services recover",
+          failed);
+    }
+  }
+
+  private static boolean runsAsApplied(ClusterState state, Id revision) {
+    ServiceRevision applied = state.serviceRevision(revision).orElseThrow();
+    List<Task> tasks = state.tasksOfService(applied.service()).filter(Task::shouldRun).toList();
+    return state
+            .service(applied.service())
+            .filter(service -> service.revision().equals(revision) && !service.hasPausedUpdate())
+            .filter(service -> state.waitReason(service.id()).isEmpty())
+            .isPresent()
+        && applied.spec().mode().equals(new ServiceSpec.Mode.Replicated(tasks.size()))
+        && tasks.stream()
+            .allMatch(task -> task.state() == TaskState.RUNNING && task.revision().equals(revision));
   }
 
   private static void require(boolean holds, String invariant, Stack.Revision revision) {
