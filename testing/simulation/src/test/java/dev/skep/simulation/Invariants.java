@@ -52,6 +52,7 @@ final class Invariants {
             new GlobalTaskInvariant(),
             new ConstraintEnforcementInvariant(eventQueue),
             new StartDeadlineInvariant(eventQueue),
+            new WakeUpInvariant(),
             new FailureDetectionInvariant(),
             new GracePeriodInvariant(),
             new ClusterTimeInvariant(),

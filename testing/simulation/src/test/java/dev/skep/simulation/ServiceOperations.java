@@ -28,7 +28,7 @@ final class ServiceOperations {
   List<WeightedOperation> weightedOperations() {
     return List.of(
         new WeightedOperation(22, () -> anyService().map(this::scale)),
-        new WeightedOperation(4, () -> Optional.of(create(generator.standaloneService()))),
+        new WeightedOperation(4, () -> generator.standaloneService().map(this::create)),
         new WeightedOperation(8, () -> anyService().map(this::update)),
         new WeightedOperation(6, this::repeatUpdate),
         new WeightedOperation(6, () -> anyService().map(this::updateAndScale)),

@@ -116,10 +116,9 @@ final class Simulation {
       world.runUntil(world.eventQueue().millis() + FAULT_PHASE_EXTENSION);
     }
     world.stopFaults();
-    WakeUpCheck wakeUps = new WakeUpCheck(world);
-    long convergedAfter = converge(world, wakeUps);
-    for (int i = 0; i < SpecGenerator.STACKS.size() && awaitRecovery(world, wakeUps); i++) {
-      converge(world, wakeUps);
+    long convergedAfter = converge(world);
+    for (int i = 0; i < world.generator().stacks().size() && awaitRecovery(world); i++) {
+      converge(world);
     }
     StackRevisionInvariant.checkRecovered(world.consensus().state());
     checkSteadyState(world);
@@ -165,13 +164,12 @@ final class Simulation {
    * Runs the simulation until the cluster has stayed converged for the quiet period. Returns the
    * time it took to converge, in milliseconds.
    */
-  private static long converge(SimWorld world, WakeUpCheck wakeUps) {
+  private static long converge(SimWorld world) {
     long start = world.eventQueue().millis();
     long convergedSince = start;
     long lastExpectedDelay = start;
     while (world.eventQueue().millis() - convergedSince < QUIET_PERIOD) {
       world.runFor(POLL_INTERVAL);
-      wakeUps.poll();
       List<String> problems = ConvergenceCheck.problems(world);
       if (!problems.isEmpty()
           || hasTaskInBackOff(world.consensus().state())
@@ -202,14 +200,13 @@ final class Simulation {
    *
    * @return whether the outcome of a revision has changed
    */
-  private static boolean awaitRecovery(SimWorld world, WakeUpCheck wakeUps) {
+  private static boolean awaitRecovery(SimWorld world) {
     Set<Stack.Revision> failed = StackRevisionInvariant.failedRevisions(world.consensus().state());
     long commits = world.commits();
     while (!failed.isEmpty()
         && world.commits() == commits
         && world.eventQueue().millis() - world.lastCommitAt() < RECOVERY_TIME) {
       world.runFor(POLL_INTERVAL);
-      wakeUps.poll();
     }
     if (failed.equals(StackRevisionInvariant.failedRevisions(world.consensus().state()))) {
       checkNoCommitsSince(commits, world);
@@ -242,7 +239,7 @@ final class Simulation {
 
   /**
    * Returns whether a flapping node, a stalled image pull or an old task justifies a longer period
-   * without commits. {@link WakeUpCheck} has no such exemptions.
+   * without commits. {@link WakeUpInvariant} has no such exemptions.
    */
   private static boolean isDelayExpected(SimWorld world) {
     ClusterState state = world.consensus().state();

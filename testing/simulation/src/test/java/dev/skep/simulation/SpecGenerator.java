@@ -1,5 +1,6 @@
 package dev.skep.simulation;
 
+import java.util.Optional;
 import dev.skep.admission.service.ServiceEdit;
 import dev.skep.api.Bytes;
 import dev.skep.api.intent.DesiredNetwork;
@@ -37,13 +38,10 @@ import java.util.Map;
  * that otherwise rare combinations occur frequently in some seeds.
  */
 final class SpecGenerator {
-  static final List<String> STACKS = List.of("a", "b", "c");
-
   /** The placeholder that gives each slot its own volume. */
   static final String SLOT = "{{.Task.Slot}}";
 
   private static final List<String> SERVICES = List.of("web", "db", "job");
-  private static final List<String> STANDALONE_NAMES = List.of("lone", "solo");
   private static final List<String> CONSTRAINTS =
       List.of(
           "node.labels.zone == east",
@@ -63,6 +61,9 @@ final class SpecGenerator {
   private final double publishProbability;
   private final double volumeProbability;
   private final Map<String, List<Mount>> mounts = new HashMap<>();
+  private List<String> stacks = List.of("a", "b", "c");
+  private List<String> stackServices = SERVICES;
+  private List<String> standaloneNames = List.of("lone", "solo");
   private int manifestCount;
   private double routeProbability;
 
@@ -86,6 +87,18 @@ final class SpecGenerator {
     routeProbability = random.pick(List.of(0.15, 0.5));
   }
 
+  /** Generates only one stack with one replicated service from now on. */
+  void limitToOneService() {
+    stacks = List.of("a");
+    stackServices = List.of("web");
+    standaloneNames = List.of();
+  }
+
+  /** Returns the names that stacks can have. */
+  List<String> stacks() {
+    return stacks;
+  }
+
   /** Returns the history of recent requests. */
   RecentRequests recent() {
     return recent;
@@ -106,8 +119,8 @@ final class SpecGenerator {
             : List.of();
     boolean secret = random.withProbability(0.5);
     List<ServiceSpec> services = new ArrayList<>();
-    int count = 1 + random.below(SERVICES.size());
-    for (String service : random.shuffled(SERVICES).subList(0, count)) {
+    int count = 1 + random.below(stackServices.size());
+    for (String service : random.shuffled(stackServices).subList(0, count)) {
       services.add(
           service(
               name,
@@ -137,9 +150,12 @@ final class SpecGenerator {
   }
 
   /** Generates a service that does not belong to a stack. */
-  ServiceSpec standaloneService() {
-    String name = random.pick(STANDALONE_NAMES);
-    return service("", name, List.of(), List.of(), List.of(), List.of()).withLabels(Map.of());
+  Optional<ServiceSpec> standaloneService() {
+    if (standaloneNames.isEmpty()) {
+      return Optional.empty();
+    }
+    String name = random.pick(standaloneNames);
+    return Optional.of(service("", name, List.of(), List.of(), List.of(), List.of()).withLabels(Map.of()));
   }
 
   /** Generates a manual edit that can be applied to any service. */

@@ -78,7 +78,7 @@ final class StackOperations {
   }
 
   private String anyStack() {
-    return world.random().pick(SpecGenerator.STACKS);
+    return world.random().pick(generator.stacks());
   }
 
   /**
@@ -87,7 +87,7 @@ final class StackOperations {
    */
   private String stackToRepeat() {
     List<String> rolledBack =
-        SpecGenerator.STACKS.stream().filter(stack -> hasRolledBackService(stack + "_")).toList();
+        generator.stacks().stream().filter(stack -> hasRolledBackService(stack + "_")).toList();
     return rolledBack.isEmpty() ? anyStack() : world.random().pick(rolledBack);
   }
 

@@ -1,5 +1,6 @@
 package dev.skep.simulation;
 
+import java.util.Optional;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
 import dev.skep.controllers.Controller;
@@ -14,7 +15,7 @@ import java.util.Map;
  * plan mutations must be reconciled long before the next resync. Each key is checked separately, so
  * neither the commits nor the delays of other objects hide a missed wake-up.
  */
-final class WakeUpCheck {
+final class WakeUpInvariant implements Invariant {
   /**
    * Maximum time for which a plan stays uncommitted, in milliseconds. It is longer than a process
    * freeze and the driver's back-off together, but much shorter than the resync interval.
@@ -24,46 +25,38 @@ final class WakeUpCheck {
   /** Planning all keys is expensive, so the polls in between plan only those that had a plan. */
   private static final int POLLS_PER_SCAN = 4;
 
-  private final SimWorld world;
-  private final long startedAt;
-
   /** The time since which each poll has found a plan for a key, in milliseconds. */
   private Map<Work, Long> plannedSince = Map.of();
+
+  /** The time of the last poll during fault injection, in milliseconds. */
+  private long lastFaultAt;
 
   private int polls;
 
   private record Work(String controller, Object key) {}
 
-  WakeUpCheck(SimWorld world) {
-    this.world = world;
-    startedAt = world.eventQueue().millis();
-  }
-
-  /**
-   * Looks for uncommitted plans. Call it every few seconds.
-   *
-   * @throws InvariantViolation if a key has had a plan for too long
-   */
-  void poll() {
+  @Override
+  public void checkProgress(SimWorld world, long stableMillis) {
+    if (!world.isFaultFree()) {
+      lastFaultAt = world.eventQueue().millis();
+      return;
+    }
     Map<Work, Long> earlier = plannedSince;
     plannedSince = new HashMap<>();
     boolean scan = polls++ % POLLS_PER_SCAN == 0;
-    if (!scan && earlier.isEmpty()) {
+    Optional<SimDispatcher> leader = ConvergenceCheck.leader(world);
+    if (leader.isEmpty() || stableMillis <= 0 || (!scan && earlier.isEmpty())) {
       return;
     }
-    long stableMillis =
-        Math.min(world.consensus().stableMillis(), world.eventQueue().millis() - startedAt);
-    ConvergenceCheck.leader(world)
-        .filter(_ -> stableMillis > 0)
-        .ifPresent(leader -> {
-          // Deadlines count from the last fault, as they do for the driver.
-          Observations observations =
-              leader.observations().withSince(leader.now().minusMillis(stableMillis));
-          world.controllers().forEach(it -> poll(it, observations, leader.now(), earlier, scan));
-        });
+    // Deadlines count from the last fault, as they do for the driver.
+    Instant now = leader.get().now();
+    long undisturbed = Math.min(stableMillis, world.eventQueue().millis() - lastFaultAt);
+    Observations observations = leader.get().observations().withSince(now.minusMillis(undisturbed));
+    world.controllers().forEach(it -> poll(world, it, observations, now, earlier, scan));
   }
 
   private <K, S> void poll(
+      SimWorld world,
       Controller<K, S> controller,
       Observations observations,
       Instant now,
