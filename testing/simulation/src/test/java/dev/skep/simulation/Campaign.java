@@ -211,7 +211,7 @@ final class Campaign {
             + " FROM="
             + first.seed()
             + " SEEDS=1"
-            + (SimRandom.SALT == 0 ? "" : " MVN_FLAGS=-Dskep.sim.salt=" + SimRandom.SALT)
+            + (SimRandom.SALT == 0 ? "" : " TEST_FLAGS=-Dskep.sim.salt=" + SimRandom.SALT)
             + "\n",
         first.violation().orElseThrow());
   }

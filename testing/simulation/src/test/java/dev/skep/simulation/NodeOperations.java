@@ -47,7 +47,7 @@ final class NodeOperations {
         effect);
   }
 
-  private Operation availability(Node node) {
+  Operation availability(Node node) {
     Availability desired =
         world.random().withProbability(0.5)
             ? Availability.ACTIVE
@@ -61,7 +61,12 @@ final class NodeOperations {
 
   private Operation label(Node node) {
     boolean remove = world.random().withProbability(0.3);
-    String zone = world.random().pick(List.of("east", "west"));
+    return label(node, remove ? "" : world.random().pick(List.of("east", "west")));
+  }
+
+  /** Returns an operation that sets a node's zone, or removes it if the argument is empty. */
+  static Operation label(Node node, String zone) {
+    boolean remove = zone.isEmpty();
     NodeUpdate update =
         new NodeUpdate(
             Optional.empty(),
@@ -70,7 +75,7 @@ final class NodeOperations {
             remove ? List.of("zone") : List.of());
     return update(
         node,
-        "label " + node.meta().name() + " zone=" + (remove ? "" : zone),
+        "label " + node.meta().name() + " zone=" + zone,
         update,
         expected -> {
           if (remove) {
@@ -111,7 +116,7 @@ final class NodeOperations {
     return world.hosts().stream().filter(host -> !host.isMember()).findFirst().map(this::add);
   }
 
-  private Operation add(SimHost host) {
+  Operation add(SimHost host) {
     Id id = world.newId();
     NewNode node =
         new NewNode(

@@ -44,6 +44,7 @@ final class SimWorld {
   private static final long GIB = 1L << 30;
   private static final long CPU = 1_000_000_000L;
 
+  private final long seed;
   private final SimRandom random;
   private final SimRandom faultRandom;
   private final SimRandom failureRandom;
@@ -69,6 +70,7 @@ final class SimWorld {
   private @Nullable InvariantViolation violation;
 
   SimWorld(long seed, int traceLines) {
+    this.seed = seed;
     random = new SimRandom(seed, "operations");
     faultRandom = new SimRandom(seed, "faults");
     failureRandom = new SimRandom(seed, "failures");
@@ -87,6 +89,10 @@ final class SimWorld {
     operators =
         List.of(new Operator(this, "anna", generator), new Operator(this, "ben", generator));
     faultInjector = new FaultInjector(this);
+  }
+
+  long seed() {
+    return seed;
   }
 
   SpecGenerator generator() {

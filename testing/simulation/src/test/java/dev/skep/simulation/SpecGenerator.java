@@ -149,7 +149,7 @@ final class SpecGenerator {
         secret ? List.of() : payloads);
   }
 
-  /** Generates a service that does not belong to a stack. */
+  /** Generates a service that does not belong to a stack, unless only one service may exist. */
   Optional<ServiceSpec> standaloneService() {
     if (standaloneNames.isEmpty()) {
       return Optional.empty();

@@ -1,5 +1,7 @@
 package dev.skep.simulation;
 
+import dev.skep.admission.decision.AdmittedRequest;
+import dev.skep.admission.decision.Request;
 import dev.skep.admission.applyset.ApplyOptions;
 import dev.skep.admission.applyset.ApplySetAdmission;
 import dev.skep.admission.decision.ObjectLookup;
@@ -105,7 +107,7 @@ final class StackOperations {
   }
 
   /** Returns an operation that applies a new or previously applied stack definition. */
-  private Operation apply(DesiredStack stack) {
+  Operation apply(DesiredStack stack) {
     generator.recent().recordApply(stack);
     return Stream.concat(stack.secrets().stream(), stack.configs().stream())
         .findFirst()
@@ -159,7 +161,10 @@ final class StackOperations {
   }
 
   private Optional<Operation> remove() {
-    String stack = anyStack();
+    return Optional.of(remove(anyStack()));
+  }
+
+  Operation remove(String stack) {
     Operation operation =
         Operation.of(
             "remove stack " + stack,
@@ -170,7 +175,7 @@ final class StackOperations {
                   .keySet()
                   .removeIf(key -> key.startsWith(OperationInvariant.service(stack + "_")));
             });
-    return Optional.of(operation.then(() -> removed = stack));
+    return operation.then(() -> removed = stack);
   }
 
   /**
@@ -194,7 +199,7 @@ final class StackOperations {
             Operation.stateDependent(
                 "roll back stack " + name + " to " + to,
                 (state, request) ->
-                    StackAdmission.rollback(state, request, name, OptionalLong.of(to)),
+                    admitRollback(state, request, name, OptionalLong.of(to)),
                 (state, expected) -> {
                   Stack stack = ObjectLookup.stack(state, name);
                   Stack.Revision target = stack.revision(to).orElseThrow();
@@ -206,7 +211,7 @@ final class StackOperations {
     return Optional.of(
         Operation.stateDependent(
             "roll back stack " + name,
-            (state, request) -> StackAdmission.rollback(state, request, name, OptionalLong.empty()),
+            (state, request) -> admitRollback(state, request, name, OptionalLong.empty()),
             (state, expected) -> {
               if (!state.activeStackNames().contains(name)
                   && ObjectLookup.findByName(state, Kind.REMOVED_STACK, name).orElse(null)
@@ -225,6 +230,13 @@ final class StackOperations {
                               "a rollback restores a revision that converged", name));
               expect(expected, name, services(state, before), stack.manifestOf(before));
             }));
+  }
+
+  /** A rollback also retries the paused updates of the services that it restores. */
+  private AdmittedRequest admitRollback(
+      ClusterState state, Request request, String name, OptionalLong to) {
+    world.invariants().rollingUpdates().expectRetry(request.transaction());
+    return StackAdmission.rollback(state, request, name, to);
   }
 
   private static boolean restoresOnlyWorkingSpecs(Stack stack, Stack.Revision target) {

@@ -37,8 +37,10 @@ final class WakeUpInvariant implements Invariant {
 
   @Override
   public void checkProgress(SimWorld world, long stableMillis) {
-    if (!world.isFaultFree()) {
+    if (!world.isFaultFree()
+        || world.eventQueue().millis() < world.faultSettings().leaderDisturbedUntil) {
       lastFaultAt = world.eventQueue().millis();
+      plannedSince = Map.of();
       return;
     }
     Map<Work, Long> earlier = plannedSince;

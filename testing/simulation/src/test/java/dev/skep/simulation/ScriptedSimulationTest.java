@@ -1,0 +1,336 @@
+package dev.skep.simulation;
+
+import java.util.concurrent.atomic.AtomicBoolean;
+import static dev.skep.api.state.SpecModifier.constraints;
+import static dev.skep.api.state.SpecModifier.image;
+import static dev.skep.api.state.SpecModifier.onFailure;
+import static dev.skep.api.state.SpecModifier.replicas;
+import static dev.skep.api.state.SpecModifier.startFirst;
+import static dev.skep.api.state.SpecModifier.volume;
+import static java.util.Objects.requireNonNull;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.skep.api.Id;
+import dev.skep.api.intent.DesiredStack;
+import dev.skep.api.model.Node;
+import dev.skep.api.model.ReasonCode;
+import dev.skep.api.model.RolloutOutcome;
+import dev.skep.api.model.Service;
+import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.ServiceSpec.Dependency;
+import dev.skep.api.model.ServiceSpec.UpdatePolicy.FailureAction;
+import dev.skep.api.model.Stack;
+import dev.skep.api.model.Task;
+import dev.skep.api.model.TaskSpec.RestartPolicy;
+import dev.skep.api.model.UpdateStatus;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.Samples;
+import dev.skep.api.state.SpecModifier;
+import dev.skep.api.value.TaskState;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Scripts situations that random operations rarely produce. The seeds take turns running the
+ * scripts, and vary their latencies. A script fails if its situation does not occur.
+ */
+class ScriptedSimulationTest implements FeatureSimulation {
+  private static final List<Consumer<Script>> SCRIPTS =
+      List.of(
+          Script::pausedUpdateStaysPausedWhenItIsScaled,
+          Script::rolledBackUpdateIsAttemptedAgain,
+          Script::abandonedReplacementIsReported,
+          Script::evictionDoesNotAdvanceAnUpdate,
+          Script::failedRevisionConvergesAfterItsServiceRecovers,
+          Script::dependentStartsWithoutAResync,
+          Script::requestsOvertakeSlowPlans,
+          Script::stackIsAppliedAgainWhileItIsDeleted,
+          Script::volumeIsNotSharedWithAStoppingTask,
+          Script::deletedVolumeIsNotCreatedAgain,
+          Script::hostThatJoinsAgainKeepsItsVolume,
+          Script::nodeFailuresGetTheirGracePeriods);
+
+  @Test
+  void everyScriptPasses() {
+    checkOutcomes();
+  }
+
+  @Override
+  public int minSeeds() {
+    return SCRIPTS.size();
+  }
+
+  @Override
+  public Set<String> run(SimWorld world) {
+    world.startWithoutOperators();
+    world.stopFaults();
+    SCRIPTS.get(Math.floorMod(world.seed(), SCRIPTS.size())).accept(new Script(world));
+    return Set.of();
+  }
+
+  private static final class Script {
+    private static final String STACK = "shop";
+    private static final String WEB = "shop_web";
+    private static final String DATA = "data";
+    private static final SpecModifier CRASHING = image(SimRepository.CRASHING_IMAGE);
+    private static final SpecModifier ON_WORKER = constraints("node.role == worker");
+
+    /** Maximum time in milliseconds that a script waits for a situation. */
+    private static final long TIMEOUT = 180_000;
+
+    /** Time in milliseconds after which the leader has no reason to delay a decision. */
+    private static final long CALM_TIME = 40_000;
+
+    private final SimWorld world;
+    private final StackOperations stacks;
+    private final ServiceOperations services;
+    private final NodeOperations nodes;
+
+    Script(SimWorld world) {
+      this.world = world;
+      stacks = new StackOperations(world, world.generator());
+      services = new ServiceOperations(world, world.generator());
+      nodes = new NodeOperations(world);
+      await("all nodes are ready", () -> state().nodes().allMatch(Node::acceptsTasks));
+    }
+
+    void pausedUpdateStaysPausedWhenItIsScaled() {
+      deploy(web());
+      commit(apply(web(CRASHING)));
+      awaitUpdate(UpdateStatus.State.PAUSED);
+
+      commit(apply(web(CRASHING, replicas(3))));
+      commit(ServiceOperations.scale(WEB, 4));
+
+      assertThat(service().hasPausedUpdate()).isTrue();
+    }
+
+    void rolledBackUpdateIsAttemptedAgain() {
+      SpecModifier rollsBack = onFailure(FailureAction.ROLLBACK, 0);
+      SpecModifier noRestart = SpecModifier.restart(RestartPolicy.Condition.NONE);
+      deploy(web(startFirst(), rollsBack, noRestart, replicas(1)));
+      for (int attempt = 0; attempt < 2; attempt++) {
+        commit(services.update(WEB, CRASHING::apply));
+        Id requested = service().revision();
+        await(
+            "the update creates a task",
+            () -> state().tasks().anyMatch(task -> task.revision().equals(requested)));
+        awaitUpdate(UpdateStatus.State.ROLLBACK_COMPLETED);
+      }
+    }
+
+    void abandonedReplacementIsReported() {
+      deploy(
+          web(
+              startFirst(),
+              onFailure(FailureAction.CONTINUE, 0),
+              SpecModifier.restart(RestartPolicy.Condition.NONE)));
+
+      commit(services.update(WEB, CRASHING::apply));
+
+      await(
+          "the abandoned replacements are reported",
+          () ->
+              state()
+                  .waitReason(service().id())
+                  .filter(reason -> reason.has(ReasonCode.REPLACEMENTS_ABANDONED))
+                  .isPresent());
+    }
+
+    void evictionDoesNotAdvanceAnUpdate() {
+      deploy(web(constraints("node.labels.zone != west"), SpecModifier.delay(Duration.ofHours(1))));
+      Id old = service().revision();
+      commit(services.update(WEB, image("web:2")::apply));
+      await(
+          "one slot is updated",
+          () -> running().stream().anyMatch(task -> !task.revision().equals(old)));
+      Task outdated =
+          running().stream().filter(task -> task.revision().equals(old)).findFirst().orElseThrow();
+
+      commit(NodeOperations.label(node(hostOf(outdated)), "west"));
+
+      await("the task is evicted", () -> isReplaced(outdated));
+      assertThat(running()).anyMatch(task -> task.revision().equals(old));
+    }
+
+    void failedRevisionConvergesAfterItsServiceRecovers() {
+      world.faultSettings().brokenImage = "web:2";
+      commit(apply(web(image("web:2"))));
+      await("the revision fails", () -> outcome() == RolloutOutcome.FAILED);
+
+      world.faultSettings().brokenImage = "";
+
+      await("the revision converges", () -> outcome() == RolloutOutcome.CONVERGED);
+    }
+
+    void dependentStartsWithoutAResync() {
+      Dependency onDb =
+          new Dependency("shop_db", Dependency.Condition.SERVICE_HEALTHY, true, false);
+      deploy(spec("shop_db"), web(SpecModifier.dependsOn(onDb)));
+    }
+
+    /** A request can commit between the time at which a plan is made and its commit. */
+    void requestsOvertakeSlowPlans() {
+      deploy(web(SpecModifier.parallelism(0)));
+      slowDownCommits();
+      SimRandom random = world.random();
+      for (int i = 0; i < 60; i++) {
+        world.submit(
+            switch (random.below(3)) {
+              case 0 -> ServiceOperations.scale(WEB, random.between(1, 5));
+              case 1 -> services.update(WEB, image(SpecGenerator.image(random.below(4)))::apply);
+              default -> nodes.availability(node(random.pick(world.hosts())));
+            });
+        world.runFor(random.between(0, 2_000));
+      }
+    }
+
+    void stackIsAppliedAgainWhileItIsDeleted() {
+      slowDownCommits();
+      for (int i = 0; i < 10; i++) {
+        commit(apply(web(replicas(0))));
+        commit(stacks.remove(STACK));
+        world.runFor(world.random().between(0, 2_000));
+      }
+    }
+
+    void volumeIsNotSharedWithAStoppingTask() {
+      deploy(web(replicas(1), volume(DATA)));
+      Task old = running().getFirst();
+
+      commit(services.remove(WEB));
+      commit(services.create(spec("shop_next", replicas(1), volume(DATA))));
+
+      await("the next service uses the volume", () -> isReplaced(old));
+      assertThat(running().getFirst().node()).isEqualTo(old.node());
+    }
+
+    void deletedVolumeIsNotCreatedAgain() {
+      deploy(web(replicas(1), volume(DATA)));
+      SimHost host = hostOf(running().getFirst());
+      commit(ServiceOperations.scale(WEB, 0));
+      await("the container is removed", () -> host.engine().containers().isEmpty());
+      assertThat(host.engine().pruneVolumes(true)).hasSize(1);
+      await("the node reports the loss", () -> node(host).description().volumes().equals(host.engine().inventory()));
+
+      commit(ServiceOperations.scale(WEB, 1));
+      world.runFor(CALM_TIME);
+
+      assertThat(running()).isEmpty();
+    }
+
+    void hostThatJoinsAgainKeepsItsVolume() {
+      deploy(web(replicas(1), volume(DATA), ON_WORKER));
+      SimHost host = hostOf(running().getFirst());
+      host.leave();
+      await("the node is down", () -> node(host).isDown());
+
+      commit(nodes.add(host));
+
+      await(
+          "the task runs on the new node",
+          () -> running().stream().anyMatch(task -> host.node().equals(task.node())));
+    }
+
+    void nodeFailuresGetTheirGracePeriods() {
+      deploy(web(replicas(1), ON_WORKER));
+      world.runFor(CALM_TIME);
+      Task first = running().getFirst();
+      SimEngine engine = hostOf(first).engine();
+      engine.beginOutage(true);
+      world.runFor(5_000);
+      assertThat(running()).as("tasks during a short outage").containsExactly(first);
+      await("a long outage replaces the task", () -> isReplaced(first));
+      engine.endOutage();
+
+      Task second = running().getFirst();
+      hostOf(second).stopAgent();
+      await("the task of a silent agent is replaced", () -> isReplaced(second));
+    }
+
+    private static ServiceSpec spec(String name, SpecModifier... modifiers) {
+      return SpecModifier.applyAll(
+          Samples.spec(name, 2).withLabels(Map.of(Stack.NAMESPACE_LABEL, STACK)), modifiers);
+    }
+
+    private static ServiceSpec web(SpecModifier... modifiers) {
+      return spec(WEB, modifiers);
+    }
+
+    private Operation apply(ServiceSpec... specs) {
+      String manifest = "manifest " + world.commits();
+      return stacks.apply(
+          new DesiredStack(STACK, manifest, List.of(specs), List.of(), List.of(), List.of()));
+    }
+
+    private void deploy(ServiceSpec... specs) {
+      commit(apply(specs));
+      await("the stack converges", () -> outcome() == RolloutOutcome.CONVERGED);
+    }
+
+    private void commit(Operation operation) {
+      AtomicBoolean finished = new AtomicBoolean();
+      new Submission(world, "anna", operation, _ -> finished.set(true)).admit();
+      await(operation.description(), finished::get);
+    }
+
+    private void slowDownCommits() {
+      world.faultSettings().commitTime = 1_500;
+      world.faultSettings().leaderDisturbedUntil = Long.MAX_VALUE;
+    }
+
+    private void awaitUpdate(UpdateStatus.State expected) {
+      await(
+          "the update is " + expected,
+          () -> service().update() != null && requireNonNull(service().update()).state() == expected);
+    }
+
+    private void await(String situation, BooleanSupplier occurred) {
+      long deadline = world.eventQueue().millis() + TIMEOUT;
+      while (!occurred.getAsBoolean()) {
+        if (world.eventQueue().millis() > deadline) {
+          throw new InvariantViolation(situation, "not within " + TIMEOUT + " ms");
+        }
+        world.runFor(100);
+      }
+    }
+
+    private boolean isReplaced(Task task) {
+      return running().stream().filter(it -> it.slot() == task.slot()).map(Task::id).anyMatch(id -> !id.equals(task.id()));
+    }
+
+    private List<Task> running() {
+      return state()
+          .tasks()
+          .filter(task -> task.shouldRun() && task.state() == TaskState.RUNNING)
+          .sorted(Comparator.comparing(Task::id))
+          .toList();
+    }
+
+    private RolloutOutcome outcome() {
+      return state().stackByName(STACK).flatMap(Stack::current).orElseThrow().status().outcome();
+    }
+
+    private Service service() {
+      return state().serviceByName(WEB).orElseThrow();
+    }
+
+    private SimHost hostOf(Task task) {
+      return world.hostOf(requireNonNull(task.node())).orElseThrow();
+    }
+
+    private Node node(SimHost host) {
+      return state().node(host.node()).orElseThrow();
+    }
+
+    private ClusterState state() {
+      return world.consensus().state();
+    }
+  }
+}
