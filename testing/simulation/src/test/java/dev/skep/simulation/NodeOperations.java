@@ -52,6 +52,10 @@ final class NodeOperations {
         world.random().withProbability(0.5)
             ? Availability.ACTIVE
             : world.random().pick(List.of(Availability.DRAIN, Availability.PAUSE));
+    return availability(node, desired);
+  }
+
+  static Operation availability(Node node, Availability desired) {
     return update(
         node,
         desired.name().toLowerCase(Locale.ROOT) + " " + node.meta().name(),
@@ -99,13 +103,16 @@ final class NodeOperations {
   }
 
   private Operation remove(Node node) {
-    boolean force = world.random().withProbability(0.5);
+    return remove(node, world.random().withProbability(0.5))
+        .then(() -> world.hostOf(node.id()).ifPresent(this::scheduleLeave));
+  }
+
+  static Operation remove(Node node, boolean force) {
     return Operation.of(
             "remove " + node.meta().name(),
             (state, request) -> NodeAdmission.remove(state, request, node.id().toString(), force),
             expected ->
-                expected.keySet().removeIf(key -> key.startsWith("node " + node.id() + " ")))
-        .then(() -> world.hostOf(node.id()).ifPresent(this::scheduleLeave));
+                expected.keySet().removeIf(key -> key.startsWith("node " + node.id() + " ")));
   }
 
   private void scheduleLeave(SimHost host) {

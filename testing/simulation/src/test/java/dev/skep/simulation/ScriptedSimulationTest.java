@@ -1,5 +1,7 @@
 package dev.skep.simulation;
 
+import dev.skep.api.model.IsolationPolicy;
+import dev.skep.api.model.TaskSpec.Amount;
 import java.util.concurrent.atomic.AtomicBoolean;
 import static dev.skep.api.state.SpecModifier.constraints;
 import static dev.skep.api.state.SpecModifier.image;
@@ -47,6 +49,10 @@ class ScriptedSimulationTest implements FeatureSimulation {
           Script::rolledBackUpdateIsAttemptedAgain,
           Script::abandonedReplacementIsReported,
           Script::evictionDoesNotAdvanceAnUpdate,
+          Script::updateMovesTasksThatViolateNewConstraints,
+          Script::drainMovesTasksInTheOrderOfTheirUpdatePolicy,
+          Script::globalTaskLeavesANodeThatLosesMemory,
+          Script::singletonOfARemovedNodeIsReplacedAfterItsLease,
           Script::failedRevisionConvergesAfterItsServiceRecovers,
           Script::dependentStartsWithoutAResync,
           Script::requestsOvertakeSlowPlans,
@@ -157,6 +163,53 @@ class ScriptedSimulationTest implements FeatureSimulation {
 
       await("the task is evicted", () -> isReplaced(outdated));
       assertThat(running()).anyMatch(task -> task.revision().equals(old));
+    }
+
+    void updateMovesTasksThatViolateNewConstraints() {
+      deploy(web());
+      Task task = running().getFirst();
+
+      commit(services.update(WEB, constraints("node.hostname != " + hostOf(task).name())::apply));
+
+      await("the task moves", () -> isReplaced(task));
+    }
+
+    void drainMovesTasksInTheOrderOfTheirUpdatePolicy() {
+      for (SpecModifier order : List.of(startFirst(), SpecModifier.stopFirst())) {
+        deploy(web(replicas(1), order));
+        Task task = running().getFirst();
+        commit(NodeOperations.availability(node(hostOf(task)), Node.Availability.DRAIN));
+        await("the task leaves the drained node", () -> isReplaced(task) && running().size() == 1);
+      }
+    }
+
+    void globalTaskLeavesANodeThatLosesMemory() {
+      Amount overOneGib = new Amount(0, (1L << 30) + 1, 0, Map.of());
+      commit(
+          apply(web(SpecModifier.mode(new ServiceSpec.Mode.Global()), SpecModifier.reservation(overOneGib))));
+      await("a task runs", () -> !running().isEmpty());
+      SimHost host = hostOf(running().getFirst());
+
+      host.stopAgent();
+      host.resize(SimWorld.machine(world.faultRandom(), host.name(), 1, 1));
+      host.startAgent();
+
+      await("the task is evicted", () -> running().stream().noneMatch(task -> host.node().equals(task.node())));
+    }
+
+    void singletonOfARemovedNodeIsReplacedAfterItsLease() {
+      IsolationPolicy lease = new IsolationPolicy(null, Duration.ofSeconds(40));
+      deploy(web(replicas(1), ON_WORKER, spec -> spec.withTask(spec.task().withIsolation(lease))));
+      Task task = running().getFirst();
+      SimHost host = hostOf(task);
+      host.stopAgent();
+      await("the node is down", () -> node(host).isDown());
+
+      commit(NodeOperations.remove(node(host), true));
+
+      assertThat(host.engine().container(task.id()).map(SimEngine.Container::phase))
+          .contains(SimEngine.Phase.RUNNING);
+      await("the singleton is replaced", () -> isReplaced(task));
     }
 
     void failedRevisionConvergesAfterItsServiceRecovers() {
