@@ -1,16 +1,16 @@
 package dev.skep.admission.gitsync;
 
-import dev.skep.admission.decision.AdmittedRequest;
-import dev.skep.admission.service.ServiceAdmission;
-import dev.skep.api.state.TransactionOutcome;
 import static dev.skep.admission.gitsync.SourceFixture.stacks;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.admission.AdmissionFixture;
+import dev.skep.admission.decision.AdmittedRequest;
+import dev.skep.admission.service.ServiceAdmission;
 import dev.skep.api.intent.DesiredGitSource;
 import dev.skep.api.intent.DesiredObjects;
 import dev.skep.api.model.GitSource;
 import dev.skep.api.model.GitSync;
+import dev.skep.api.state.TransactionOutcome;
 import dev.skep.api.value.Kind;
 import java.util.Map;
 import java.util.Set;

@@ -1,6 +1,5 @@
 package dev.skep.controllers.runtime;
 
-import dev.skep.controllers.ClusterFixture;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.Id;
@@ -14,6 +13,7 @@ import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
 import dev.skep.api.state.Transaction.Precondition;
 import dev.skep.api.value.Kind;
+import dev.skep.controllers.ClusterFixture;
 import dev.skep.controllers.Plan;
 import dev.skep.controllers.runtime.ScriptedStore.Response;
 import dev.skep.controllers.task.SchedulerController;

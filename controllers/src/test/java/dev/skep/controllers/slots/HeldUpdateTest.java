@@ -1,28 +1,28 @@
 package dev.skep.controllers.slots;
 
-import static org.assertj.core.api.Assertions.tuple;
-import dev.skep.api.model.ServiceSpec;
-import dev.skep.api.model.Service;
-import dev.skep.api.model.ServiceRevision;
-import dev.skep.api.model.Task;
-import dev.skep.api.value.Kind;
-import dev.skep.api.value.TaskState;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.RolloutOutcome;
+import dev.skep.api.model.Service;
+import dev.skep.api.model.ServiceRevision;
+import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.Dependency;
 import dev.skep.api.model.ServiceSpec.Dependency.Condition;
 import dev.skep.api.model.Stack;
+import dev.skep.api.model.Task;
 import dev.skep.api.model.TaskSpec.RestartPolicy;
 import dev.skep.api.model.UpdateStatus;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
 import dev.skep.api.state.SpecModifier;
+import dev.skep.api.value.Kind;
+import dev.skep.api.value.TaskState;
 import dev.skep.controllers.ClusterFixture;
 import dev.skep.controllers.rollback.RollbackController;
 import dev.skep.controllers.service.ReplicatedServiceController;
@@ -208,7 +208,9 @@ class HeldUpdateTest {
     fixture.apply(
         new Mutation.Put(first),
         new Mutation.Put(second),
-        new Mutation.Put(Service.create(Metadata.of(again, "web", converged.labels()), first.id()).startRollout(second)));
+        new Mutation.Put(
+            Service.create(Metadata.of(again, "web", converged.labels()), first.id())
+                .startRollout(second)));
     fixture.updateService("db", SpecModifier.image("db:2"));
     assertThat(ServiceSlots.of(fixture.state(), again).orElseThrow().gate().isOpen()).isFalse();
     assertThat(StackHistory.of(fixture.state(), converged).hasConvergedWith(converged)).isTrue();

@@ -56,8 +56,7 @@ class CanarySimulationTest implements FeatureSimulation {
 
   @Test
   void onlyBadReleasesFailAndNoReplicaChangesBeforeThePromotion() {
-    checkOutcomes(
-        "promoted", "completed", "bad release failed", "replica created during a canary");
+    checkOutcomes("promoted", "completed", "bad release failed", "replica created during a canary");
   }
 
   @Override

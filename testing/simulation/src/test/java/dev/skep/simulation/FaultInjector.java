@@ -51,7 +51,9 @@ final class FaultInjector {
   }
 
   void scheduleNext() {
-    world.eventQueue().schedule(world.faultRandom().between(minInterval, maxInterval), this::inject);
+    world
+        .eventQueue()
+        .schedule(world.faultRandom().between(minInterval, maxInterval), this::inject);
   }
 
   private void inject() {
@@ -95,7 +97,8 @@ final class FaultInjector {
         host.resize(SimWorld.machine(world.faultRandom(), host.name()));
       }
       // Occasionally keep the host down for long enough that its tasks are orphaned.
-      after(500, world.faultRandom().withProbability(0.2) ? 240_000 : 70_000, () -> world.boot(host));
+      after(
+          500, world.faultRandom().withProbability(0.2) ? 240_000 : 70_000, () -> world.boot(host));
     }
   }
 
@@ -105,7 +108,8 @@ final class FaultInjector {
       boolean liveRestore = world.faultRandom().withProbability(0.5);
       note(host.name(), "engine stops" + (liveRestore ? " with live restore" : ""));
       host.engine().beginOutage(liveRestore);
-      after(500, world.faultRandom().withProbability(0.5) ? 8_000 : 70_000, host.engine()::endOutage);
+      after(
+          500, world.faultRandom().withProbability(0.5) ? 8_000 : 70_000, host.engine()::endOutage);
     }
   }
 

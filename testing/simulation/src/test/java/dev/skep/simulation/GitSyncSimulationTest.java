@@ -44,7 +44,8 @@ class GitSyncSimulationTest implements FeatureSimulation {
 
   @Test
   void commitsAreAppliedOnceAndInOrderDespiteFaults() {
-    checkOutcomes("Converged", "Failed", "RolledBack", "Rejected", "self-heal", "resumed and scaled");
+    checkOutcomes(
+        "Converged", "Failed", "RolledBack", "Rejected", "self-heal", "resumed and scaled");
   }
 
   @Override

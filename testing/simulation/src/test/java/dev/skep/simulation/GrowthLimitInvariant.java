@@ -1,6 +1,5 @@
 package dev.skep.simulation;
 
-import java.util.List;
 import dev.skep.api.Id;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.Reason;
@@ -15,6 +14,7 @@ import dev.skep.api.value.TaskState;
 import dev.skep.controllers.placement.EvictionReason;
 import dev.skep.controllers.slots.PlacedTask;
 import dev.skep.controllers.slots.RestartRule;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -74,7 +74,8 @@ final class GrowthLimitInvariant implements Invariant {
     return state
         .tasksInSlot(task.service(), task.slotKey())
         .filter(Task::shouldRun)
-        .anyMatch(other -> isInterrupted(state, other) || PlacedTask.of(other, state).isDisplaced());
+        .anyMatch(
+            other -> isInterrupted(state, other) || PlacedTask.of(other, state).isDisplaced());
   }
 
   /** Returns whether a task's agent reported an interruption, or its host is or goes down. */

@@ -1,6 +1,5 @@
 package dev.skep.simulation;
 
-import dev.skep.api.value.Kind;
 import static dev.skep.api.state.Samples.id;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -23,6 +22,7 @@ import dev.skep.api.state.TransactionOutcome;
 import dev.skep.api.store.CommitResult;
 import dev.skep.api.value.Cidr;
 import dev.skep.api.value.Ipv4;
+import dev.skep.api.value.Kind;
 import dev.skep.api.value.SlotKey;
 import dev.skep.api.value.TaskState;
 import dev.skep.simulation.Invariant.Commit;
@@ -101,11 +101,11 @@ class InvariantExemptionTest {
   void networkCountsAsFullIfItsLastAddressGoesToATaskThatTheSameCommitRemoves() {
     Network ingress =
         new Network(
-            Metadata.of(id(Network.INGRESS), Network.INGRESS, Map.of()), new Network.Spec("overlay", false, false, false, Map.of(), List.of()));
+            Metadata.of(id(Network.INGRESS), Network.INGRESS, Map.of()),
+            new Network.Spec("overlay", false, false, false, Map.of(), List.of()));
     apply(
         new Mutation.Put(ingress),
-        new Mutation.AllocateNetwork(
-            ingress.id(), 4096, List.of(Network.Subnet.of(INGRESS_RANGE))),
+        new Mutation.AllocateNetwork(ingress.id(), 4096, List.of(Network.Subnet.of(INGRESS_RANGE))),
         new Mutation.AllocateLoadBalancers(
             ingress.id(), List.of(new Network.LoadBalancer(NODE, address(2), null)), List.of()));
     create(Samples.spec("web", 5, SpecModifier.ingressPort(80, 80)));
@@ -115,7 +115,10 @@ class InvariantExemptionTest {
     apply(allocate(1, 3), allocate(2, 4), allocate(3, 5));
     Invariant invariant = new RetainedAddressInvariant();
     invariant.check(reportNode(Node.State.DOWN));
-    invariant.check(apply(new Mutation.ReportTask(newTask(1).id(), null, Task.Status.of(TaskState.REJECTED, ""))));
+    invariant.check(
+        apply(
+            new Mutation.ReportTask(
+                newTask(1).id(), null, Task.Status.of(TaskState.REJECTED, ""))));
     Mutation reuse = allocate(4, 3);
     Mutation removeOther = new Mutation.Delete(Kind.TASK, newTask(5).id());
 

@@ -109,10 +109,9 @@ final class NodeOperations {
 
   static Operation remove(Node node, boolean force) {
     return Operation.of(
-            "remove " + node.meta().name(),
-            (state, request) -> NodeAdmission.remove(state, request, node.id().toString(), force),
-            expected ->
-                expected.keySet().removeIf(key -> key.startsWith("node " + node.id() + " ")));
+        "remove " + node.meta().name(),
+        (state, request) -> NodeAdmission.remove(state, request, node.id().toString(), force),
+        expected -> expected.keySet().removeIf(key -> key.startsWith("node " + node.id() + " ")));
   }
 
   private void scheduleLeave(SimHost host) {

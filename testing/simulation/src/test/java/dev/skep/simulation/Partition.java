@@ -34,7 +34,8 @@ record Partition(String description, List<Link> links) {
     world.network().cut(links);
     world
         .eventQueue()
-        .schedule(world.faultRandom().between(15_000, maxMillis), () -> world.network().heal(links));
+        .schedule(
+            world.faultRandom().between(15_000, maxMillis), () -> world.network().heal(links));
   }
 
   private Partition partial(SimRandom random) {

@@ -21,14 +21,11 @@ import java.util.stream.Stream;
  * @param replacements the edits that introduce the bug
  */
 record PlantedBug(
-    String name,
-    String effect,
-    String file,
-    String simulation,
-    List<Replacement> replacements) {
+    String name, String effect, String file, String simulation, List<Replacement> replacements) {
   private static final Path BUGS = Path.of("src", "test", "mutations");
   private static final List<String> MODULES = List.of("controllers", "admission", "api");
-  private static final List<Path> SOURCES = MODULES.stream().flatMap(PlantedBug::sourcesOf).toList();
+  private static final List<Path> SOURCES =
+      MODULES.stream().flatMap(PlantedBug::sourcesOf).toList();
   private static final String SUFFIX = ".bug";
   private static final String FILE = "file: ";
   private static final String SIMULATION = "simulation: ";

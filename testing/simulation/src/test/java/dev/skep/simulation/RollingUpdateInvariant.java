@@ -1,7 +1,5 @@
 package dev.skep.simulation;
 
-import java.util.Set;
-import java.util.HashSet;
 import dev.skep.api.Id;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
@@ -19,9 +17,11 @@ import dev.skep.controllers.slots.PlacedTask;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 

@@ -1,8 +1,5 @@
 package dev.skep.simulation;
 
-import dev.skep.api.model.IsolationPolicy;
-import dev.skep.api.model.TaskSpec.Amount;
-import java.util.concurrent.atomic.AtomicBoolean;
 import static dev.skep.api.state.SpecModifier.constraints;
 import static dev.skep.api.state.SpecModifier.image;
 import static dev.skep.api.state.SpecModifier.onFailure;
@@ -14,6 +11,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.Id;
 import dev.skep.api.intent.DesiredStack;
+import dev.skep.api.model.IsolationPolicy;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.RolloutOutcome;
@@ -23,6 +21,7 @@ import dev.skep.api.model.ServiceSpec.Dependency;
 import dev.skep.api.model.ServiceSpec.UpdatePolicy.FailureAction;
 import dev.skep.api.model.Stack;
 import dev.skep.api.model.Task;
+import dev.skep.api.model.TaskSpec.Amount;
 import dev.skep.api.model.TaskSpec.RestartPolicy;
 import dev.skep.api.model.UpdateStatus;
 import dev.skep.api.state.ClusterState;
@@ -34,6 +33,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
@@ -186,7 +186,10 @@ class ScriptedSimulationTest implements FeatureSimulation {
     void globalTaskLeavesANodeThatLosesMemory() {
       Amount overOneGib = new Amount(0, (1L << 30) + 1, 0, Map.of());
       commit(
-          apply(web(SpecModifier.mode(new ServiceSpec.Mode.Global()), SpecModifier.reservation(overOneGib))));
+          apply(
+              web(
+                  SpecModifier.mode(new ServiceSpec.Mode.Global()),
+                  SpecModifier.reservation(overOneGib))));
       await("a task runs", () -> !running().isEmpty());
       SimHost host = hostOf(running().getFirst());
 
@@ -194,7 +197,9 @@ class ScriptedSimulationTest implements FeatureSimulation {
       host.resize(SimWorld.machine(world.faultRandom(), host.name(), 1, 1));
       host.startAgent();
 
-      await("the task is evicted", () -> running().stream().noneMatch(task -> host.node().equals(task.node())));
+      await(
+          "the task is evicted",
+          () -> running().stream().noneMatch(task -> host.node().equals(task.node())));
     }
 
     void singletonOfARemovedNodeIsReplacedAfterItsLease() {
@@ -270,7 +275,9 @@ class ScriptedSimulationTest implements FeatureSimulation {
       commit(ServiceOperations.scale(WEB, 0));
       await("the container is removed", () -> host.engine().containers().isEmpty());
       assertThat(host.engine().pruneVolumes(true)).hasSize(1);
-      await("the node reports the loss", () -> node(host).description().volumes().equals(host.engine().inventory()));
+      await(
+          "the node reports the loss",
+          () -> node(host).description().volumes().equals(host.engine().inventory()));
 
       commit(ServiceOperations.scale(WEB, 1));
       world.runFor(CALM_TIME);
@@ -341,7 +348,8 @@ class ScriptedSimulationTest implements FeatureSimulation {
     private void awaitUpdate(UpdateStatus.State expected) {
       await(
           "the update is " + expected,
-          () -> service().update() != null && requireNonNull(service().update()).state() == expected);
+          () ->
+              service().update() != null && requireNonNull(service().update()).state() == expected);
     }
 
     private void await(String situation, BooleanSupplier occurred) {
@@ -355,7 +363,10 @@ class ScriptedSimulationTest implements FeatureSimulation {
     }
 
     private boolean isReplaced(Task task) {
-      return running().stream().filter(it -> it.slot() == task.slot()).map(Task::id).anyMatch(id -> !id.equals(task.id()));
+      return running().stream()
+          .filter(it -> it.slot() == task.slot())
+          .map(Task::id)
+          .anyMatch(id -> !id.equals(task.id()));
     }
 
     private List<Task> running() {

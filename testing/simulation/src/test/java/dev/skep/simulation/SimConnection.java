@@ -93,7 +93,8 @@ final class SimConnection {
         other.deliveryScheduled = true;
         world
             .eventQueue()
-            .schedule(world.latencyRandom().between(0, world.faultSettings().latency), other::deliver);
+            .schedule(
+                world.latencyRandom().between(0, world.faultSettings().latency), other::deliver);
       }
     }
 
@@ -115,7 +116,8 @@ final class SimConnection {
         fail();
         return;
       }
-      boolean duplicate = world.failureRandom().withProbability(world.faultSettings().duplicationRate);
+      boolean duplicate =
+          world.failureRandom().withProbability(world.faultSettings().duplicationRate);
       SessionMessage message = duplicate ? inbound.element() : inbound.remove();
       process.run(() -> messageHandler.accept(message));
       if (inbound.isEmpty()) {

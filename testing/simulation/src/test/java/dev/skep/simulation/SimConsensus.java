@@ -144,7 +144,9 @@ final class SimConsensus {
   private void scheduleDelivery(FaultyStore member) {
     if (member.claimDelivery()) {
       long maxDelay = member == leader ? 1 : 10 + world.faultSettings().latency;
-      world.eventQueue().schedule(world.latencyRandom().between(0, maxDelay), () -> deliver(member));
+      world
+          .eventQueue()
+          .schedule(world.latencyRandom().between(0, maxDelay), () -> deliver(member));
     }
   }
 

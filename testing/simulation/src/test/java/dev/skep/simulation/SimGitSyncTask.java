@@ -148,8 +148,7 @@ final class SimGitSyncTask {
 
   private void checkDrift(ClusterState state, GitSource source) {
     Content content = repository.commit(source.latest().orElseThrow().commit().id());
-    AdmittedRequest dryRun =
-        admit(state, new Request(world.newId(), now(), "git"), content, false);
+    AdmittedRequest dryRun = admit(state, new Request(world.newId(), now(), "git"), content, false);
     List<GitSource.Difference> drift = new DriftReport(state, source).of(dryRun.changes());
     submit(
         source,

@@ -27,7 +27,8 @@ final class SimWatchdog {
   SimWatchdog(SimWorld world, SimEngine engine) {
     this.world = world;
     this.engine = engine;
-    this.rate = 1 + (world.latencyRandom().between(-MAX_DRIFT_PPM, MAX_DRIFT_PPM) / (double) MILLION);
+    this.rate =
+        1 + (world.latencyRandom().between(-MAX_DRIFT_PPM, MAX_DRIFT_PPM) / (double) MILLION);
   }
 
   /** Returns the time on the host's boot clock, in milliseconds. */

@@ -1,16 +1,13 @@
 package dev.skep.simulation;
 
-import java.util.Set;
 import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Stack;
 import dev.skep.api.state.ClusterState;
-import dev.skep.api.value.Kind;
 import dev.skep.api.value.TaskState;
-import dev.skep.controllers.health.ClusterHealth;
-import dev.skep.controllers.health.RolloutProgress;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.ToLongFunction;
 
@@ -187,8 +184,7 @@ final class Simulation {
           world.eventQueue().millis() - Math.max(lastExpectedDelay, world.lastCommitAt());
       if (!problems.isEmpty() && idleMillis > MAX_IDLE_TIME) {
         throw new InvariantViolation(
-            "a cluster that has not converged makes progress",
-            String.join("\n  ", problems));
+            "a cluster that has not converged makes progress", String.join("\n  ", problems));
       }
     }
     return convergedSince - start;

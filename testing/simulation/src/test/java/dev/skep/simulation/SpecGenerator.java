@@ -1,6 +1,5 @@
 package dev.skep.simulation;
 
-import java.util.Optional;
 import dev.skep.admission.service.ServiceEdit;
 import dev.skep.api.Bytes;
 import dev.skep.api.intent.DesiredNetwork;
@@ -31,6 +30,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * Generates random stacks, services and edits with widely varying settings. It uses a small set of
@@ -155,7 +155,8 @@ final class SpecGenerator {
       return Optional.empty();
     }
     String name = random.pick(standaloneNames);
-    return Optional.of(service("", name, List.of(), List.of(), List.of(), List.of()).withLabels(Map.of()));
+    return Optional.of(
+        service("", name, List.of(), List.of(), List.of(), List.of()).withLabels(Map.of()));
   }
 
   /** Generates a manual edit that can be applied to any service. */

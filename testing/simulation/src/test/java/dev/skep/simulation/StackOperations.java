@@ -1,10 +1,10 @@
 package dev.skep.simulation;
 
-import dev.skep.admission.decision.AdmittedRequest;
-import dev.skep.admission.decision.Request;
 import dev.skep.admission.applyset.ApplyOptions;
 import dev.skep.admission.applyset.ApplySetAdmission;
+import dev.skep.admission.decision.AdmittedRequest;
 import dev.skep.admission.decision.ObjectLookup;
+import dev.skep.admission.decision.Request;
 import dev.skep.admission.payload.PayloadAdmission;
 import dev.skep.admission.payload.StagedPayloads;
 import dev.skep.admission.stack.StackAdmission;
@@ -198,8 +198,7 @@ final class StackOperations {
         .map(to ->
             Operation.stateDependent(
                 "roll back stack " + name + " to " + to,
-                (state, request) ->
-                    admitRollback(state, request, name, OptionalLong.of(to)),
+                (state, request) -> admitRollback(state, request, name, OptionalLong.of(to)),
                 (state, expected) -> {
                   Stack stack = ObjectLookup.stack(state, name);
                   Stack.Revision target = stack.revision(to).orElseThrow();

@@ -1,24 +1,24 @@
 package dev.skep.simulation;
 
-import java.util.Set;
-import java.util.List;
-import java.util.LinkedHashSet;
-import java.util.stream.Collectors;
-import dev.skep.api.model.Task;
-import dev.skep.api.model.ServiceSpec;
-import dev.skep.api.value.TaskState;
 import dev.skep.api.Id;
 import dev.skep.api.model.RolloutOutcome;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
+import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Stack;
+import dev.skep.api.model.Task;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.Kind;
+import dev.skep.api.value.TaskState;
 import dev.skep.api.wire.rest.HealthView;
 import dev.skep.controllers.health.ClusterHealth;
+import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 
 /**
  * Checks the recorded outcomes of stack revisions. {@link OperationInvariant} checks which revision
@@ -142,7 +142,8 @@ final class StackRevisionInvariant implements Invariant {
             .isPresent()
         && applied.spec().mode().equals(new ServiceSpec.Mode.Replicated(tasks.size()))
         && tasks.stream()
-            .allMatch(task -> task.state() == TaskState.RUNNING && task.revision().equals(revision));
+            .allMatch(
+                task -> task.state() == TaskState.RUNNING && task.revision().equals(revision));
   }
 
   private static void require(boolean holds, String invariant, Stack.Revision revision) {

@@ -1,6 +1,5 @@
 package dev.skep.simulation;
 
-import java.util.Optional;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
 import dev.skep.controllers.Controller;
@@ -9,6 +8,7 @@ import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * Detects missed wake-ups after fault injection has stopped. A key for which a controller would
@@ -62,7 +62,8 @@ final class WakeUpInvariant implements Invariant {
       Controller<K, S> controller,
       Observations observations,
       Instant now,
-      Map<Work, Long> earlier, boolean scan) {
+      Map<Work, Long> earlier,
+      boolean scan) {
     ClusterState state = world.consensus().state();
     long millis = world.eventQueue().millis();
     for (K key : controller.allKeys(state, observations).toList()) {
