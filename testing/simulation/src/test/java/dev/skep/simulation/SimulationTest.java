@@ -77,6 +77,7 @@ class SimulationTest {
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-XX:TieredStopAtLevel=1",
                 "-XX:+UseSerialGC",
+                "-Dskep.sim.salt=" + SimRandom.SALT,
                 "-cp",
                 System.getProperty("java.class.path"),
                 Replay.class.getName(),
