@@ -233,7 +233,7 @@ class ScriptedSimulationTest implements FeatureSimulation {
       deploy(spec("shop_db"), web(SpecModifier.dependsOn(onDb)));
     }
 
-    /** A request can commit between the time at which a plan is made and its commit. */
+    /** A request can commit after a controller has planned, and before the plan commits. */
     void requestsOvertakeSlowPlans() {
       deploy(web(SpecModifier.parallelism(0)));
       slowDownCommits();
@@ -277,7 +277,7 @@ class ScriptedSimulationTest implements FeatureSimulation {
       assertThat(host.engine().pruneVolumes(true)).hasSize(1);
       await(
           "the node reports the loss",
-          () -> node(host).description().volumes().equals(host.engine().inventory()));
+          () -> host.engine().inventory().equals(node(host).description().volumes()));
 
       commit(ServiceOperations.scale(WEB, 1));
       world.runFor(CALM_TIME);
