@@ -179,6 +179,9 @@ class ScriptedSimulationTest implements FeatureSimulation {
         deploy(web(replicas(1), order));
         Task task = running().getFirst();
         commit(NodeOperations.availability(node(hostOf(task)), Node.Availability.DRAIN));
+        // A change of the node makes the controller plan again while the replacement starts.
+        world.runFor(200);
+        commit(NodeOperations.label(node(hostOf(task)), "east"));
         await("the task leaves the drained node", () -> isReplaced(task) && running().size() == 1);
       }
     }
@@ -265,6 +268,15 @@ class ScriptedSimulationTest implements FeatureSimulation {
       commit(services.remove(WEB));
       commit(services.create(spec("shop_next", replicas(1), volume(DATA))));
 
+      await(
+          "the old task stops",
+          () -> {
+            boolean stopping = state().task(old.id()).filter(Task::occupiesNode).isPresent();
+            assertThat(state().tasks().filter(Task::occupiesNode))
+                .as("the tasks that can write to the volume")
+                .hasSizeLessThan(2);
+            return !stopping;
+          });
       await("the next service uses the volume", () -> isReplaced(old));
       assertThat(running().getFirst().node()).isEqualTo(old.node());
     }
@@ -311,6 +323,11 @@ class ScriptedSimulationTest implements FeatureSimulation {
 
       Task second = running().getFirst();
       hostOf(second).stopAgent();
+      await("the silent node is down", () -> node(hostOf(second)).isDown());
+      world.runFor(5_000);
+      assertThat(state().task(second.id()).filter(Task::shouldRun))
+          .as("a desired task on a node that is down")
+          .isEmpty();
       await("the task of a silent agent is replaced", () -> isReplaced(second));
     }
 
