@@ -1,0 +1,108 @@
+package dev.skep.simulation;
+
+import dev.skep.api.model.ScheduledBackup;
+import dev.skep.api.model.Volume;
+import dev.skep.api.model.VolumeRestore;
+import dev.skep.api.state.Change;
+import dev.skep.api.state.ClusterState;
+import dev.skep.simulation.SimVolume.Content;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/**
+ * Checks that a restore of the cluster state does not return a volume to an outdated copy. The data
+ * that was current before it must survive, and the next task must start with that data, unless a
+ * user or a failover gives it up.
+ */
+final class ClusterRestoreInvariant implements Invariant {
+  private final SimWorld world;
+  private final Set<String> observed = new TreeSet<>();
+
+  /** The data that the next task of each volume must have, by the volume's name. */
+  private final Map<String, Current> current = new TreeMap<>();
+
+  private record Current(SimHost host, SimVolume volume, Content content) {}
+
+  ClusterRestoreInvariant(SimWorld world) {
+    this.world = world;
+  }
+
+  /** Returns the outcomes that have occurred. */
+  Set<String> observed() {
+    return observed;
+  }
+
+  @Override
+  public void onClusterRestored(ClusterState lost, ClusterState restored) {
+    observed.add("cluster restored");
+    for (Volume volume : lost.volumes().filter(it -> it.node() != null && it.stamped()).toList()) {
+      SimHost host = world.hostOf(java.util.Objects.requireNonNull(volume.node())).orElseThrow();
+      host.engine()
+          .volume(volume.name())
+          .filter(copy -> volume.matches(copy.stamp) && copy.content != Content.EMPTY)
+          .ifPresent(copy -> current.put(volume.name(), new Current(host, copy, copy.content)));
+    }
+  }
+
+  @Override
+  public void onVolumeDeleted(SimHost host, SimVolume volume) {
+    current.values().removeIf(data -> data.volume().name.equals(volume.name) && volume.content.includes(data.content()));
+  }
+
+  @Override
+  public void check(Commit commit) {
+    for (Change change : commit.committed().changes()) {
+      switch (change) {
+        case Change.Updated(Volume before, Volume after) -> checkBinding(before, after);
+        case Change.Updated(ScheduledBackup _, ScheduledBackup after) ->
+            after
+                .activeRestores()
+                .filter(restore -> restore.phase() == VolumeRestore.Phase.SWITCHING)
+                .forEach(restore -> current.remove(restore.volume()));
+        default -> {}
+      }
+    }
+  }
+
+  private void checkBinding(Volume before, Volume after) {
+    Current data = current.get(after.name());
+    if (data == null) {
+      return;
+    }
+    if (after.newer() != null) {
+      observed.add("outdated binding detected");
+    }
+    if (before.node() != null && after.node() == null) {
+      current.remove(after.name());
+    } else if (before.failover().isPresent() && before.generation() != after.generation()) {
+      current.remove(after.name());
+      if (!before.hostname().equals(data.host().name())) {
+        throw new InvariantViolation("an outdated binding does not fail over", before.toString());
+      }
+    }
+  }
+
+  @Override
+  public void checkContainers(ClusterState state, List<SimHost> hosts) {
+    current.forEach((name, data) -> {
+      if (hosts.stream()
+          .flatMap(host -> host.engine().volumes().stream())
+          .noneMatch(volume -> !volume.incomplete && volume.content.includes(data.content()))) {
+        throw new InvariantViolation("the current data survives a restore of the cluster", name);
+      }
+    });
+  }
+
+  @Override
+  public void onVolumeOpened(SimVolume volume) {
+    Current data = current.remove(volume.name);
+    if (data != null && !volume.content.includes(data.content())) {
+      throw new InvariantViolation(
+          "no task starts on an outdated copy after a restore of the cluster",
+          volume.name + " has newer data on " + data.host().name());
+    }
+  }
+}

@@ -1,0 +1,205 @@
+package dev.skep.simulation;
+
+import static dev.skep.simulation.BackupOperations.backup;
+import static dev.skep.simulation.BackupOperations.service;
+
+import dev.skep.admission.decision.RejectedException;
+import dev.skep.admission.volume.VolumeAdmission;
+import dev.skep.api.model.IsolationPolicy;
+import dev.skep.api.model.Node;
+import dev.skep.api.model.ScheduledBackup;
+import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.StandbySpec;
+import dev.skep.api.model.Volume;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.SpecModifier;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.BooleanSupplier;
+import java.util.stream.LongStream;
+
+/**
+ * A simulated cluster whose services write to volumes. It runs all volume tasks of the leader with
+ * their real planners, and checks all volume invariants.
+ */
+final class VolumeCluster {
+  /** The backup from which users restore volumes. It always exists, but can be suspended. */
+  static final String RESTORED_BACKUP = "offsite";
+
+  private static final long POLL_INTERVAL = 1_000;
+
+  private static final StandbySpec STANDBY =
+      StandbySpec.every(Duration.ofSeconds(5)).withMaxAge(Duration.ofMinutes(10));
+
+  private final SimWorld world;
+  private final Set<VolumeFeature> features;
+  private final SimVolumeTasks volumeTasks;
+  private final SimStandbyTasks standbyTasks;
+  private final VolumeInstanceInvariant instances = new VolumeInstanceInvariant();
+  private final ClusterRestoreInvariant clusterRestores;
+  private final List<ServiceSpec> services = new ArrayList<>();
+  private final List<ScheduledBackup> backups = new ArrayList<>();
+
+  /** Creates the services and backups that the features need, in a world that has not started. */
+  VolumeCluster(SimWorld world, Set<VolumeFeature> features) {
+    this.world = world;
+    this.features = features;
+    volumeTasks = new SimVolumeTasks(world);
+    standbyTasks = new SimStandbyTasks(world);
+    clusterRestores = new ClusterRestoreInvariant(world);
+    world.invariants().add(instances);
+    world.invariants().add(clusterRestores);
+    defineServices();
+    backups.add(backup(RESTORED_BACKUP, "s3:remote", "db"));
+    if (has(VolumeFeature.BACKUPS)) {
+      backups.add(backup("files", "/local", "files"));
+      backups.add(backup("shards", "/local", "shard-*"));
+    }
+
+    world.startWithoutOperators();
+    ServiceOperations operations = new ServiceOperations(world, world.generator());
+    services.forEach(spec -> world.submit(operations.create(spec)));
+    backups.forEach(this::apply);
+    volumeTasks.start();
+    standbyTasks.start();
+  }
+
+  private void defineServices() {
+    ServiceSpec db = SpecModifier.volume("db-wal").apply(service("db", 1, "db"));
+    services.add(db);
+    services.add(service("files", 1, "files"));
+    services.add(service("live", 1, "shard-live").withBackup(null));
+    if (has(VolumeFeature.STANDBYS) || has(VolumeFeature.SWITCHOVERS) || has(VolumeFeature.FAILOVERS)) {
+      services.replaceAll(spec -> spec.withStandby(STANDBY));
+    }
+    if (has(VolumeFeature.FAILOVERS)) {
+      services.set(
+          0,
+          db.withTask(db.task().withIsolation(new IsolationPolicy(null, Duration.ofSeconds(15))))
+              .withStandby(STANDBY.withFailover(StandbySpec.Failover.AUTOMATIC)));
+    }
+    if (has(VolumeFeature.BACKUPS)) {
+      services.add(service("shard", 2, "shard-" + SpecGenerator.SLOT));
+    }
+  }
+
+  boolean has(VolumeFeature feature) {
+    return features.contains(feature);
+  }
+
+  /** Returns the specs with which the services were created. */
+  List<ServiceSpec> services() {
+    return services;
+  }
+
+  List<ScheduledBackup> backups() {
+    return backups;
+  }
+
+  /** Returns the names of the volumes that the tasks of the services mount, one list per task. */
+  List<List<String>> volumesByTask() {
+    return services.stream()
+        .flatMap(spec ->
+            LongStream.rangeClosed(1, replicas(spec))
+                .mapToObj(slot ->
+                    spec.task().container().mounts().stream()
+                        .map(mount -> mount.source().replace(SpecGenerator.SLOT, "" + slot))
+                        .toList()))
+        .toList();
+  }
+
+  List<String> volumes() {
+    return volumesByTask().stream().flatMap(Collection::stream).toList();
+  }
+
+  static long replicas(ServiceSpec spec) {
+    return ((ServiceSpec.Mode.Replicated) spec.mode()).replicas();
+  }
+
+  ClusterState state() {
+    return world.consensus().state();
+  }
+
+  /** Returns the host of the node to which a volume is bound. */
+  Optional<SimHost> hostOf(String volume) {
+    return state().volumeByName(volume).map(Volume::node).flatMap(world::hostOf);
+  }
+
+  /** Returns the outcomes that have occurred. */
+  Set<String> observed() {
+    Set<String> all = new TreeSet<>(volumeTasks.observed());
+    all.addAll(standbyTasks.observed());
+    all.addAll(clusterRestores.observed());
+    return all;
+  }
+
+  /** Runs the world until a condition holds, and returns false if the deadline passes first. */
+  boolean runUntil(long deadlineMillis, BooleanSupplier condition) {
+    while (!condition.getAsBoolean()) {
+      if (world.eventQueue().millis() >= deadlineMillis) {
+        return false;
+      }
+      world.runFor(POLL_INTERVAL);
+    }
+    return true;
+  }
+
+  /** Creates a backup. It is suspended unless backups are enabled and faults are injected. */
+  void apply(ScheduledBackup backup) {
+    world.submit(BackupOperations.apply(backup, !has(VolumeFeature.BACKUPS) || world.isFaultFree()));
+  }
+
+  /** Prunes a host. The invariants check the result before they accept it as a user's deletion. */
+  void prune(SimHost host) {
+    if (host.isUp() && host.engine().isAvailable()) {
+      for (SimVolume volume : host.engine().pruneVolumes(false)) {
+        world.trace().log(host.name(), "a prune deletes volume " + volume.name);
+        if (host.node().equals(volume.stampedBy)) {
+          instances.checkPruned(state(), volume);
+        }
+        standbyTasks.checkPruned(host, volume);
+        world.invariants().onVolumeDeleted(host, volume);
+      }
+    }
+  }
+
+  /** Follows {@code skep volume rm --force --node}. */
+  void remove(String name, SimHost host) {
+    Node node;
+    try {
+      node = VolumeAdmission.selectForRemoval(state(), name, host.name(), false, true).getFirst();
+    } catch (RejectedException _) {
+      return;
+    }
+    if (delete(name, host, false)) {
+      world.submit(
+          "record the removal of " + name,
+          (state, request) -> VolumeAdmission.recordRemoval(state, request, name, node));
+    }
+  }
+
+  /**
+   * Deletes a volume and its guard with Docker, and returns false if that is impossible.
+   *
+   * @param recreate whether to create an empty volume with the same name
+   */
+  boolean delete(String name, SimHost host, boolean recreate) {
+    SimEngine engine = host.engine();
+    Optional<SimVolume> volume = engine.volume(name);
+    if (volume.isEmpty() || !host.isUp() || !engine.isAvailable() || engine.isInUse(name)) {
+      return false;
+    }
+    world.trace().log("! " + host.name(), (recreate ? "a user re-creates volume " : "a user deletes volume ") + name);
+    engine.removeVolume(name);
+    world.invariants().onVolumeDeleted(host, volume.get());
+    if (recreate) {
+      engine.createCopy(name, "").recreated = true;
+    }
+    return true;
+  }
+}

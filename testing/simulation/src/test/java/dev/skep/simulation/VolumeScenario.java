@@ -1,0 +1,280 @@
+package dev.skep.simulation;
+
+import dev.skep.admission.volume.FailoverAdmission;
+import dev.skep.admission.volume.SwitchoverAdmission;
+import dev.skep.api.Id;
+import dev.skep.api.model.Node;
+import dev.skep.api.model.Node.Availability;
+import dev.skep.api.model.ScheduledBackup;
+import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.Task;
+import dev.skep.api.model.TaskSpec;
+import dev.skep.api.model.Volume;
+import dev.skep.api.model.VolumeRestore;
+import dev.skep.api.state.Backup;
+import dev.skep.api.state.Change;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.Failovers;
+import dev.skep.api.state.Standbys;
+import dev.skep.api.state.VolumeUse;
+import dev.skep.api.value.TaskState;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * Performs the operations of some {@linkplain VolumeFeature features} at random times while faults
+ * are injected. It also watches the commits, and aims faults at moments that random ones rarely hit.
+ */
+final class VolumeScenario implements Invariant {
+  private static final long FAULT_PHASE_DURATION = 240_000;
+
+  /** Time in milliseconds for the first tasks and rounds, before any operation starts. */
+  private static final long START_TIME = 15_000;
+
+  private final SimWorld world;
+  private final SimRandom random;
+  private final SimRandom faults;
+  private final VolumeCluster cluster;
+  private final ServiceOperations services;
+  private final List<String> volumes;
+
+  private VolumeScenario(SimWorld world, Set<VolumeFeature> features) {
+    this.world = world;
+    random = world.random();
+    faults = world.random();
+    cluster = new VolumeCluster(world, features);
+    services = new ServiceOperations(world, world.generator());
+    volumes = cluster.volumes();
+  }
+
+  /** Runs a random set of features in a world that has not started, and returns the outcomes. */
+  static Set<String> run(SimWorld world) {
+    Set<VolumeFeature> features = VolumeFeature.randomSubset(world.random());
+    world.trace().log("world", "features: " + features);
+    VolumeScenario scenario = new VolumeScenario(world, features);
+    world.invariants().add(scenario);
+    world.runUntil(START_TIME);
+    scenario.repeat(20_000, scenario::scale);
+    features.forEach(scenario::start);
+    world.runUntil(FAULT_PHASE_DURATION);
+    world.stopFaults();
+    new VolumeRecoveryCheck(world, scenario.cluster).run();
+    return scenario.cluster.observed();
+  }
+
+  private void start(VolumeFeature feature) {
+    switch (feature) {
+      case MOVES -> repeat(8_000, this::move);
+      case BACKUPS -> repeat(15_000, this::backUp);
+      case RESTORES -> repeat(20_000, this::restore);
+      case RELEASES -> repeat(20_000, () -> world.submit(VolumeOperations.release(anyVolume())));
+      case DELETIONS -> repeat(10_000, this::delete);
+      case STANDBYS -> repeat(20_000, this::changeStandby);
+      case SWITCHOVERS -> repeat(10_000, this::switchOver);
+      case FAILOVERS -> repeat(6_000, this::failOver);
+      case CLUSTER_RESTORES -> world.eventQueue().schedule(faults.between(0, 60_000), this::backUpCluster);
+    }
+  }
+
+  /** Repeats an action until the faults stop. In some runs, it is rare enough not to interfere. */
+  private void repeat(long maxInterval, Runnable action) {
+    scheduleNext(maxInterval * random.pick(List.of(1, 1, 3)), action);
+  }
+
+  private void scheduleNext(long maxInterval, Runnable action) {
+    duringFaults(
+        random.between(100, maxInterval),
+        () -> {
+          action.run();
+          scheduleNext(maxInterval, action);
+        });
+  }
+
+  private void duringFaults(long delay, Runnable action) {
+    world.eventQueue().schedule(delay, () -> {
+      if (!world.isFaultFree()) {
+        action.run();
+      }
+    });
+  }
+
+  private void scale() {
+    ServiceSpec spec = random.pick(cluster.services());
+    // Only a volume that no task uses can be deleted.
+    boolean stop = random.withProbability(cluster.has(VolumeFeature.DELETIONS) ? 0.45 : 0.2);
+    world.submit(ServiceOperations.scale(spec.name(), stop ? 0 : VolumeCluster.replicas(spec)));
+  }
+
+  private void move() {
+    String volume = anyVolume();
+    world.submit(
+        random.withProbability(0.25)
+            ? VolumeOperations.cancelMove(volume)
+            : VolumeOperations.startMove(volume, moveTarget(volume).name(), random.withProbability(0.7)));
+  }
+
+  /** Prefers a host that has an earlier copy. */
+  private SimHost moveTarget(String volume) {
+    Optional<SimHost> bound = cluster.hostOf(volume);
+    return world.hosts().stream()
+        .filter(host -> host.engine().hasVolume(volume) && !bound.equals(Optional.of(host)))
+        .findFirst()
+        .filter(_ -> random.withProbability(0.7))
+        .orElseGet(this::anyHost);
+  }
+
+  private void backUp() {
+    ScheduledBackup backup = random.pick(cluster.backups());
+    switch (random.below(6)) {
+      case 0 -> world.submit(BackupOperations.cancel(backup.meta().name()));
+      case 1 -> replace(backup);
+      case 2 -> updateImage(random.pick(cluster.services()), SpecGenerator.image(random.below(3)));
+      default -> world.submit(BackupOperations.run(backup.meta().name()));
+    }
+  }
+
+  /** Deleting a backup ends its runs and restores in any phase. */
+  private void replace(ScheduledBackup backup) {
+    world.submit(BackupOperations.delete(backup.meta().name()).then(() -> cluster.apply(backup)));
+  }
+
+  private void updateImage(ServiceSpec spec, String image) {
+    TaskSpec task = spec.task().withContainer(spec.task().container().withImage(image));
+    world.submit(services.update(spec.name(), current -> current.withTask(task)));
+  }
+
+  private void restore() {
+    String volume = anyVolume();
+    SimHost host = cluster.hostOf(volume).filter(_ -> random.withProbability(0.5)).orElseGet(this::anyHost);
+    switch (random.below(10)) {
+      case 0 -> replace(cluster.backups().getFirst());
+      case 1, 2 -> world.submit(BackupOperations.cancelRestore(volume));
+      default -> world.submit(BackupOperations.restore(VolumeCluster.RESTORED_BACKUP, volume, host.name()));
+    }
+  }
+
+  private void delete() {
+    switch (random.below(5)) {
+      case 0 -> world.faultInjector().deleteVolumes();
+      case 1, 2 -> cluster.prune(anyHost());
+      default -> cluster.remove(anyVolume(), anyHost());
+    }
+  }
+
+  private void changeStandby() {
+    ServiceSpec spec = random.pick(cluster.services());
+    boolean remove = random.withProbability(0.4);
+    world.submit(services.update(spec.name(), current -> current.withStandby(remove ? null : spec.standby())));
+  }
+
+  private void switchOver() {
+    String name = anyVolume();
+    switch (random.below(11)) {
+      case 0, 1, 2, 3 ->
+          world.submit(
+              "switch over " + name,
+              (state, request) -> SwitchoverAdmission.start(state, request, name));
+      case 4, 5 ->
+          cluster.hostOf(name).ifPresent(host -> world.submit(VolumeOperations.setAvailability(host.node(), Availability.DRAIN)));
+      case 6, 7, 8 ->
+          state().nodesById().stream()
+              .filter(Node::isDrained)
+              .findFirst()
+              .ifPresent(node -> world.submit(VolumeOperations.setAvailability(node.id(), Availability.ACTIVE)));
+      default -> world.submit(VolumeOperations.cancelMove(name));
+    }
+  }
+
+  private void failOver() {
+    String name = anyVolume();
+    Optional<SimHost> primary =
+        cluster.hostOf(name).filter(_ -> state().volumeByName(name).filter(this::canFailOver).isPresent());
+    switch (random.below(14)) {
+      case 0, 1 -> primary.ifPresent(this::cutPower);
+      case 2, 3, 4 -> primary.ifPresent(host -> Partition.isolate(world, host, 80_000));
+      case 5 -> world.submit(VolumeOperations.cancelMove(name));
+      case 6, 7, 8 -> cluster.prune(anyHost());
+      default -> {
+        // The singleton mostly fails over without a user.
+        if (!name.startsWith("db") || random.withProbability(0.2)) {
+          world.submit(
+              "fail over " + name,
+              (state, request) -> FailoverAdmission.start(state, request, name, null));
+        }
+      }
+    }
+  }
+
+  private boolean canFailOver(Volume volume) {
+    return Standbys.isPrimaryIntact(state(), volume)
+        && Failovers.latestRound(state(), volume)
+            .flatMap(round -> state().node(round.copy().node()))
+            .filter(node -> !node.isDown())
+            .isPresent();
+  }
+
+  private void cutPower(SimHost host) {
+    if (host.isUp()) {
+      world.trace().log("! " + host.name(), "loses power");
+      world.managerAt(host.name()).ifPresent(SimManager::kill);
+      host.crash(false);
+      world.eventQueue().schedule(faults.between(15_000, 80_000), () -> world.boot(host));
+    }
+  }
+
+  private void backUpCluster() {
+    Backup backup = SimClusterRestore.backUp(world);
+    duringFaults(faults.between(1_000, 100_000), () -> SimClusterRestore.start(world, backup));
+  }
+
+  @Override
+  public void check(Commit commit) {
+    for (Change change : commit.committed().changes()) {
+      switch (change) {
+        case Change.Updated(Task before, Task after)
+            when before.state() != after.state() && after.state() == TaskState.PREPARING ->
+            VolumeUse.bindings(commit.after(), after).forEach(volume -> mayDelete(0.1, volume.name(), Objects.requireNonNull(after.node())));
+        case Change.Updated(Volume before, Volume after) when before.move() == null && after.move() != null ->
+            mayDelete(0.2, after.name(), Objects.requireNonNull(after.node()));
+        case Change.Updated(Volume before, Volume after)
+            when Standbys.of(before).inherited() == null && Standbys.of(after).inherited() != null ->
+            mayFailAfterSwitchover(after);
+        case Change.Updated(ScheduledBackup before, ScheduledBackup after) ->
+            after
+                .activeRestores()
+                .filter(restore -> restore.phase() != VolumeRestore.Phase.DOWNLOADING)
+                .filter(restore -> !before.restores().contains(restore))
+                .forEach(restore -> mayDelete(0.2, restore.stagingVolume(), restore.node()));
+        default -> {}
+      }
+    }
+  }
+
+  private void mayDelete(double probability, String name, Id node) {
+    if (cluster.has(VolumeFeature.DELETIONS) && faults.withProbability(probability)) {
+      duringFaults(
+          faults.between(0, 3_000),
+          () -> world.hostOf(node).ifPresent(host -> cluster.delete(name, host, faults.withProbability(0.6))));
+    }
+  }
+
+  private void mayFailAfterSwitchover(Volume volume) {
+    if (cluster.has(VolumeFeature.FAILOVERS) && faults.withProbability(0.4)) {
+      duringFaults(faults.between(0, 500), () -> cluster.hostOf(volume.name()).ifPresent(this::cutPower));
+    }
+  }
+
+  private String anyVolume() {
+    return random.pick(volumes);
+  }
+
+  private SimHost anyHost() {
+    return random.pick(world.hosts());
+  }
+
+  private ClusterState state() {
+    return cluster.state();
+  }
+}
