@@ -88,9 +88,9 @@ public final class InMemoryStore implements Store {
    * retains little history and skips the transaction size check, which would be the most expensive
    * part of a commit.
    */
-  public static InMemoryStore lightweight(Id self, InstantSource clock, Executor executor) {
-    return new InMemoryStore(
-        self, ClusterState.EMPTY, clock, executor, LIGHTWEIGHT_HISTORY_SIZE, false);
+  public static InMemoryStore lightweight(
+      Id self, ClusterState start, InstantSource clock, Executor executor) {
+    return new InMemoryStore(self, start, clock, executor, LIGHTWEIGHT_HISTORY_SIZE, false);
   }
 
   @Override

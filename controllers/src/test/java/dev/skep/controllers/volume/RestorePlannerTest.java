@@ -128,6 +128,11 @@ class RestorePlannerTest {
           STOPPING,    STARTED,    complete,         incomplete s, Advance
           STOPPING,    DOWNLOADED, complete,         none,         Abort VolumeCopyDeleted
           STOPPING,    DOWNLOADED, device,           incomplete s, Abort VolumeNotReplaceable
+          # A staging volume without a copy ID was deleted and created again.
+          STOPPING,    DOWNLOADED, complete,         complete,     Abort VolumeCopyDeleted
+          SWITCHING,   STARTED,    complete,         complete,     Abort VolumeCopyDeleted
+          SWITCHING,   STARTED,    none,             complete,     Abort VolumeCopyDeleted
+          SWITCHING,   CREATED,    incomplete ID,    complete,     Abort VolumeCopyDeleted
           # A new leader cannot know whether the data has been exchanged.
           SWITCHING,   STARTED,    complete ID,      incomplete s, Exchange
           SWITCHING,   STARTED,    complete ID,      none,         Exchange

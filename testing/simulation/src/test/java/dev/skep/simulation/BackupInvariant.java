@@ -150,6 +150,13 @@ final class BackupInvariant implements Invariant {
     }
   }
 
+  /** The restored state does not have the later runs, so their due times start again. */
+  @Override
+  public void onClusterRestored(ClusterState lost, ClusterState restored) {
+    runByDueTime.clear();
+    obsoleteSince.clear();
+  }
+
   private void checkRuns(ScheduledBackup backup, ClusterState state) {
     for (Run run : backup.history().runs()) {
       observed.add("run " + run.state().wireName());

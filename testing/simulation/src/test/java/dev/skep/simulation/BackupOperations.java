@@ -75,6 +75,11 @@ final class BackupOperations {
         "run " + name, (state, request) -> BackupAdmission.run(state, request, name), _ -> {});
   }
 
+  static Operation verify(String name) {
+    return Operation.of(
+        "verify " + name, (state, request) -> BackupAdmission.verify(state, request, name), _ -> {});
+  }
+
   static Operation cancel(String name) {
     return Operation.of(
         "cancel " + name,

@@ -50,6 +50,19 @@ final class FailoverInvariant implements Invariant {
     observed.add(outcome);
   }
 
+  /** Called when a standby copy with a retained round becomes an ordinary volume. */
+  void onSetAside(SimVolume copy) {
+    observe("retained round renamed");
+    rounds.excuse(copy);
+  }
+
+  /** Checks a volume that a prune has deleted. */
+  void checkPruned(SimHost host, SimVolume volume) {
+    if (diverged.stream().anyMatch(copy -> copy.host().equals(host) && copy.isIn(volume))) {
+      throw new InvariantViolation("a diverged copy survives a prune", volume.name + " on " + host.name());
+    }
+  }
+
   @Override
   public void check(Commit commit) {
     for (Change change : commit.committed().changes()) {
@@ -77,7 +90,7 @@ final class FailoverInvariant implements Invariant {
             .hostOf(move.target())
             .flatMap(host -> host.engine().volume(volume.name()))
             .filter(copy -> !copy.recreated)
-            .filter(copy -> copy.incomplete || !hasRound(copy, failover))
+            .filter(copy -> copy.incomplete || !hasRound(volume, copy, failover))
             .isPresent();
     if (wrong) {
       throw new InvariantViolation(
@@ -92,10 +105,10 @@ final class FailoverInvariant implements Invariant {
             diverged.add(new Diverged(primary, original, original.content, !failover.forced())));
   }
 
-  private boolean hasRound(SimVolume copy, Failover failover) {
+  private boolean hasRound(Volume volume, SimVolume copy, Failover failover) {
     return copy.round(failover.capture())
         .filter(round -> round.content() == copy.content)
-        .filter(round -> rounds.findMissingWrite(round, failover.capturedAt()).isEmpty())
+        .filter(round -> rounds.findMissingWrite(volume, round, failover.capturedAt()).isEmpty())
         .isPresent();
   }
 

@@ -44,6 +44,16 @@ interface Invariant {
   /** Called when a user deletes a volume on a host, for example with a prune. */
   default void onVolumeDeleted(SimHost host, SimVolume volume) {}
 
+  /** Called when a container starts, before its first write to a volume. */
+  default void onVolumeOpened(SimVolume volume) {}
+
+  /**
+   * Called when the cluster continues from a backup, without a commit that leads to that state.
+   *
+   * @param lost the last committed state
+   */
+  default void onClusterRestored(ClusterState lost, ClusterState restored) {}
+
   /** Called when the running containers or the state of a node may have changed. */
   default void checkContainers(ClusterState state, List<SimHost> hosts) {}
 

@@ -146,6 +146,18 @@ final class Invariants {
     invariants.forEach(invariant -> invariant.onVolumeDeleted(host, volume));
   }
 
+  void onVolumeOpened(SimVolume volume) {
+    invariants.forEach(invariant -> invariant.onVolumeOpened(volume));
+  }
+
+  void onClusterRestored(ClusterState restored) {
+    invariants.forEach(invariant -> invariant.onClusterRestored(before, restored));
+    before = restored;
+    // The new history can derive the same transaction IDs.
+    planned.clear();
+    seen.clear();
+  }
+
   void onContainerStarted() {
     containerCheckNeeded = true;
   }

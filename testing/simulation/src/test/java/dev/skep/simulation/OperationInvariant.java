@@ -75,6 +75,13 @@ final class OperationInvariant implements Invariant {
   }
 
   @Override
+  public void onClusterRestored(ClusterState lost, ClusterState restored) {
+    descriptions.clear();
+    expected.clear();
+    expected.putAll(of(restored));
+  }
+
+  @Override
   public void check(Commit commit) {
     @Nullable Consumer<Map<String, String>> effect =
         pendingEffects.remove(commit.committed().transaction());

@@ -175,7 +175,7 @@ final class SimBackupRun extends SimLeaderActivity {
       SavedSnapshot snapshot =
           new SavedSnapshot(
               target,
-              world.random().id().toString(),
+              world.newId().toString(),
               host.node(),
               state().time(),
               false,

@@ -40,15 +40,15 @@ final class SimClusterRestore {
   }
 
   private static void restore(SimWorld world, Backup backup, List<SimManager> lost) {
-    SimHost host = world.random().pick(lost).host();
+    SimHost host = world.faultRandom().pick(lost).host();
     world.trace().log(host.name(), "restores the cluster");
     lost.forEach(world::removeManager);
     host.crash(false);
-    Id node = world.random().id();
+    Id node = world.newId();
     ClusterState restored =
         RestoreAdmission.restore(
             backup,
-            new Request(world.random().id(), world.eventQueue().now().plusMillis(host.clockOffset()), "restore"),
+            new Request(world.newId(), world.eventQueue().now().plusMillis(host.clockOffset()), "restore"),
             new NewNode(
                 node,
                 Node.Role.MANAGER,

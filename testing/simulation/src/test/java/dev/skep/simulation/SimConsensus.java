@@ -41,7 +41,9 @@ final class SimConsensus {
   private static final long READ_TIMEOUT = 8_000;
 
   private final SimWorld world;
-  private final InMemoryStore history;
+  private final Consumer<CommitResult> listener;
+  private InMemoryStore history;
+  private int restores;
   private final List<FaultyStore> members = new ArrayList<>();
 
   /**
@@ -60,8 +62,22 @@ final class SimConsensus {
 
   SimConsensus(SimWorld world, Id first, Consumer<CommitResult> listener) {
     this.world = world;
-    history = InMemoryStore.lightweight(first, this::time, Runnable::run);
-    history.watch(Revision.ZERO, listener.andThen(this::replicate));
+    this.listener = listener.andThen(this::replicate);
+    history = InMemoryStore.lightweight(first, ClusterState.EMPTY, this::time, Runnable::run);
+    history.watch(Revision.ZERO, this.listener);
+  }
+
+  /** Begins another history from a restored state. All members must have been removed. */
+  void restore(Id manager, ClusterState restored) {
+    restores++;
+    history = InMemoryStore.lightweight(manager, restored, this::time, Runnable::run);
+    world.invariants().onClusterRestored(state());
+    history.watch(state().revision(), listener);
+  }
+
+  /** Returns how often the cluster has been restored. */
+  int restores() {
+    return restores;
   }
 
   /** Returns the commit timestamp, which comes from the leader's clock. */

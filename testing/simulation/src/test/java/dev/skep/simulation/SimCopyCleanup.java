@@ -25,10 +25,10 @@ final class SimCopyCleanup extends SimLeaderActivity {
     }
     List<Abandoned> copies = CleanupPlanner.abandoned(state());
     if (copies.isEmpty()) {
-      stepAfter(POLL_INTERVAL);
+      stepAfterChange();
       return;
     }
-    Abandoned abandoned = world.random().pick(copies);
+    Abandoned abandoned = world.latencyRandom().pick(copies);
     disturb(0.1);
     call(() -> inspect(abandoned), _ -> stepAfter(RETRY_DELAY));
   }

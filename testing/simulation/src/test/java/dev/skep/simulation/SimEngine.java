@@ -66,6 +66,7 @@ final class SimEngine {
   /** A simulated container and the task that it belongs to. */
   static final class Container {
     private final AssignedTask task;
+    private final List<String> volumes;
     private Phase phase = Phase.CREATED;
     private int exitCode;
     private boolean stopping;
@@ -74,6 +75,7 @@ final class SimEngine {
 
     private Container(AssignedTask task) {
       this.task = task;
+      volumes = mountsOf(task).map(Mount::source).toList();
     }
 
     AssignedTask task() {
@@ -162,7 +164,7 @@ final class SimEngine {
         world.latencyRandom().between(5, MAX_CREATE_TIME),
         () -> {
           boolean incomplete =
-              volumeOf(task).flatMap(this::volume).filter(it -> it.incomplete).isPresent();
+              mountsOf(task).flatMap(mount -> volume(mount.source()).stream()).anyMatch(it -> it.incomplete);
           if (!fails && !incomplete) {
             containers.putIfAbsent(task.id(), new Container(task));
             mountsOf(task).forEach(mount -> createVolume(mount, task.service()));
@@ -314,12 +316,25 @@ final class SimEngine {
     return containers.values().stream()
         // A container that a crash has killed can be started again.
         .filter(it -> it.phase != Phase.EXITED || it.exitCode == KILLED_EXIT_CODE)
-        .anyMatch(it -> mountsOf(it.task).anyMatch(mount -> mount.source().equals(name)));
+        .anyMatch(it -> it.volumes.contains(name));
   }
 
   boolean hasWriter(String volume) {
     return containers.values().stream()
-        .anyMatch(it -> it.phase == Phase.RUNNING && volumeOf(it.task).equals(Optional.of(volume)));
+        .anyMatch(it -> it.phase == Phase.RUNNING && it.volumes.contains(volume));
+  }
+
+  /** Lets each running container write to its volumes. */
+  void write() {
+    containers.values().stream().filter(it -> it.phase == Phase.RUNNING).forEach(this::write);
+  }
+
+  private void write(Container container) {
+    volumesOf(container).forEach(volume -> volume.write(world.eventQueue().now()));
+  }
+
+  private Stream<SimVolume> volumesOf(Container container) {
+    return container.volumes.stream().flatMap(name -> volume(name).stream());
   }
 
   Optional<SimVolume> volume(String name) {
@@ -330,11 +345,6 @@ final class SimEngine {
     return volumes.values();
   }
 
-  private static Optional<String> volumeOf(AssignedTask task) {
-    return mountOf(task).map(Mount::source);
-  }
-
-  /** A container itself writes only to the first of these volumes. */
   private static Stream<Mount> mountsOf(AssignedTask task) {
     return Stream.concat(mountOf(task).stream(), task.spec().container().mounts().stream().skip(1));
   }
@@ -381,9 +391,8 @@ final class SimEngine {
             exit(container, 127);
           } else {
             container.phase = Phase.RUNNING;
-            volumeOf(container.task)
-                .flatMap(this::volume)
-                .ifPresent(volume -> volume.content = volume.content.modified());
+            volumesOf(container).forEach(world::onVolumeOpened);
+            write(container);
             world.onContainerStarted();
             scheduleExit(container);
             listener.accept(task);
@@ -435,9 +444,7 @@ final class SimEngine {
           () -> {
             if (container.phase == Phase.RUNNING) {
               // A database writes until the end of its shutdown.
-              volumeOf(container.task)
-                  .flatMap(this::volume)
-                  .ifPresent(volume -> volume.content = volume.content.modified());
+              write(container);
               exit(container, 143);
             }
           });

@@ -1,5 +1,10 @@
 package dev.skep.simulation;
 
+import dev.skep.api.state.Standbys;
+import dev.skep.api.model.DivergedCopy;
+import dev.skep.api.model.Node;
+import dev.skep.api.model.Standby;
+import dev.skep.admission.volume.StandbyAdmission;
 import dev.skep.admission.volume.FailoverAdmission;
 import dev.skep.api.Id;
 import dev.skep.api.model.Reason;
@@ -19,7 +24,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Renames the diverged copies of one volume during one term, and performs the failovers of the
+ * Renames the diverged copies and the retained rounds of one volume during one term, and performs the failovers of the
  * group that begins with it.
  */
 final class SimFailoverActivity extends SimLeaderActivity {
@@ -36,7 +41,7 @@ final class SimFailoverActivity extends SimLeaderActivity {
 
   @Override
   long stepTime() {
-    return world.random().between(10, isUnlucky(0.03) ? SLOW_STEP : 700);
+    return world.latencyRandom().between(10, isUnlucky(0.03) ? SLOW_STEP : 700);
   }
 
   @Override
@@ -52,8 +57,8 @@ final class SimFailoverActivity extends SimLeaderActivity {
             .orElse(List.of());
     if (!group.isEmpty() && group.getFirst().name().equals(name)) {
       failOver(group);
-    } else if (!renameDivergedCopy()) {
-      stepAfter(POLL_INTERVAL);
+    } else if (!renameDivergedCopy() && !setAsideRetainedRound()) {
+      stepAfterChange();
     }
   }
 
@@ -165,6 +170,44 @@ final class SimFailoverActivity extends SimLeaderActivity {
         own(DivergedCopyPlanner.renamable(state())).filter(_ -> finished.isEmpty());
     due.ifPresent(entry -> perform(List.of(entry), this::rename, _ -> stepAfter(RETRY_DELAY)));
     return finished.isPresent() || due.isPresent();
+  }
+
+  /** Follows {@code RetainedRoundTask}, which has no planner. */
+  private boolean setAsideRetainedRound() {
+    Optional<Standby.Round> due =
+        state().volumeByName(name).stream()
+            .flatMap(volume -> Standbys.of(volume).retained().stream())
+            .filter(round -> state().node(round.copy().node()).filter(node -> node.status().state() == Node.State.READY).isPresent())
+            .findFirst();
+    due.ifPresent(round ->
+        call(
+            () -> {
+              Optional<String> newName = setAside(round);
+              respond();
+              submit(
+                  "record the retained round of " + name,
+                  (state, request) -> StandbyAdmission.recordSetAside(state, request, name, round, newName));
+            },
+            _ -> stepAfter(RETRY_DELAY)));
+    return due.isPresent();
+  }
+
+  private Optional<String> setAside(Standby.Round round) {
+    SimEngine engine = connect(round.copy().node()).engine();
+    String newName = DivergedCopy.nameAt(name, round.capturedAt());
+    engine
+        .volume(name)
+        .filter(copy -> copy.incomplete && copy.copy.equals(round.copy().id()) && !copy.rounds.isEmpty())
+        .ifPresent(copy -> {
+          if (engine.hasVolume(newName)) {
+            throw new EngineException("volume " + newName + " already exists", false);
+          }
+          note("renames the standby copy of " + name + " to " + newName);
+          invariant.onSetAside(copy);
+          copy.content = copy.round(round.capture()).orElse(copy.rounds.getFirst()).content();
+          engine.renameVolume(name, newName);
+        });
+    return Optional.of(newName).filter(engine::hasVolume);
   }
 
   private Optional<DivergedCopyPlanner.Entry> own(List<DivergedCopyPlanner.Entry> entries) {

@@ -1,5 +1,6 @@
 package dev.skep.simulation;
 
+import java.time.Instant;
 import dev.skep.admission.decision.AdmittedRequest;
 import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.decision.Request;
@@ -55,6 +56,29 @@ abstract class SimLeaderActivity {
 
   final ClusterState state() {
     return manager.store().state();
+  }
+
+  /**
+   * Returns the time on the reference clock. The activities date their rounds with it, so that an
+   * invariant can compare a round with the times of the writes.
+   */
+  final Instant now() {
+    return world.eventQueue().now();
+  }
+
+  /** Performs the next step once the manager's state has changed. */
+  final void stepAfterChange() {
+    awaitChange(state());
+  }
+
+  private void awaitChange(ClusterState seen) {
+    schedule(POLL_INTERVAL, () -> {
+      if (state().revision().equals(seen.revision())) {
+        awaitChange(seen);
+      } else {
+        step();
+      }
+    });
   }
 
   final void stepAfter(long millis) {
@@ -121,7 +145,7 @@ abstract class SimLeaderActivity {
   /** Occasionally fails a call that has had its effect. */
   final void respond() {
     if (isUnlucky(0.08)) {
-      throw new EngineException("the call failed", world.random().withProbability(0.5));
+      throw new EngineException("the call failed", world.failureRandom().withProbability(0.5));
     }
   }
 
@@ -203,14 +227,14 @@ abstract class SimLeaderActivity {
   }
 
   long stepTime() {
-    return world.random().between(10, isUnlucky(0.15) ? SLOW_STEP : 1_500);
+    return world.latencyRandom().between(10, isUnlucky(0.15) ? SLOW_STEP : 1_500);
   }
 
   /** Sometimes crashes this manager or starts an election while a step is in progress. */
   final void disturb(double probability) {
     if (!isDeposed() && isUnlucky(probability)) {
-      if (world.random().withProbability(0.3)) {
-        schedule(world.random().between(0, 1_500), () -> world.faultInjector().crash(manager));
+      if (world.faultRandom().withProbability(0.3)) {
+        schedule(world.faultRandom().between(0, 1_500), () -> world.faultInjector().crash(manager));
       } else {
         world.faultInjector().changeLeader();
       }
@@ -218,7 +242,7 @@ abstract class SimLeaderActivity {
   }
 
   final boolean isUnlucky(double probability) {
-    return !world.isFaultFree() && world.random().withProbability(probability);
+    return !world.isFaultFree() && world.failureRandom().withProbability(probability);
   }
 
   final void note(String message) {

@@ -233,15 +233,11 @@ final class SimStandbyRounds extends SimLeaderActivity {
 
   @Override
   long stepTime() {
-    return world.random().between(10, isUnlucky(0.02) ? SLOW_STEP : 400);
+    return world.latencyRandom().between(10, isUnlucky(0.02) ? SLOW_STEP : 400);
   }
 
   private void fail(StandbyStep.Call step, StepFailure failure) {
     progress.afterFailure(step, failure, now());
     stepAfter(0);
-  }
-
-  private Instant now() {
-    return world.eventQueue().now();
   }
 }

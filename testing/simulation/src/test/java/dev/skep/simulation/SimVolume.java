@@ -1,5 +1,7 @@
 package dev.skep.simulation;
 
+import java.util.TreeMap;
+import java.util.NavigableMap;
 import dev.skep.api.Id;
 import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.value.StoredVolume;
@@ -48,6 +50,9 @@ final class SimVolume {
 
   Content content = Content.EMPTY;
 
+  /** The versions that writes and restores have produced on this volume, by their time. */
+  private final NavigableMap<Instant, Content> versions = new TreeMap<>();
+
   /** The latest standby capture of this volume, or null. */
   @Nullable Round capture;
 
@@ -56,6 +61,23 @@ final class SimVolume {
 
   /** A capture of the content of an original, and the time that a copy records for it. */
   record Round(Id capture, SimVolume original, Content content, Instant capturedAt) {}
+
+  /** Records a write that a container has acknowledged. */
+  void write(Instant now) {
+    replace(content.modified(), now);
+  }
+
+  /** Replaces the files, as a restore does. That supersedes the earlier writes. */
+  void replace(Content files, Instant now) {
+    content = files;
+    versions.put(now, files);
+  }
+
+  /** Returns the time of the last write before a time, unless a copy has it or a later version. */
+  Optional<Instant> findWriteMissingFrom(Content copied, Instant before) {
+    return Optional.ofNullable(versions.lowerKey(before))
+        .filter(last -> versions.tailMap(last).values().stream().noneMatch(copied::includes));
+  }
 
   Optional<Round> round(Id id) {
     return rounds.stream().filter(it -> it.capture().equals(id)).findFirst();
@@ -89,7 +111,7 @@ final class SimVolume {
     }
 
     /** Returns the content after a container has written to it. */
-    Content modified() {
+    private Content modified() {
       return new Content(this, "");
     }
 

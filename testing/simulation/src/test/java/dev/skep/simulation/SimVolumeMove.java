@@ -14,7 +14,6 @@ import dev.skep.controllers.volume.MovePlanner;
 import dev.skep.controllers.volume.MoveProgress;
 import dev.skep.controllers.volume.MoveStep;
 import dev.skep.controllers.volume.StepFailure;
-import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BiFunction;
@@ -76,7 +75,7 @@ final class SimVolumeMove extends SimLeaderActivity {
           commit(
               step, (state, request) -> MoveAdmission.abort(state, request, move.attempt(), cause));
       case MoveStep.Complete _ ->
-          commit(step, (state, request) -> MoveAdmission.complete(state, request, move.attempt()));
+          commit(step, (state, request) -> MoveAdmission.complete(state, new Request(request.transaction(), now(), request.requester()), move.attempt()));
       case MoveStep.Inspect inspect -> inspect(inspect);
       case MoveStep.InspectCopies _ ->
           inspect(
@@ -108,7 +107,7 @@ final class SimVolumeMove extends SimLeaderActivity {
   /** A move has many steps, so most must be short for it to finish before a user cancels it. */
   @Override
   long stepTime() {
-    return world.random().between(10, isUnlucky(0.04) ? SLOW_STEP : 500);
+    return world.latencyRandom().between(10, isUnlucky(0.04) ? SLOW_STEP : 500);
   }
 
   private void commit(MoveStep step, BiFunction<ClusterState, Request, AdmittedRequest> admission) {
@@ -177,7 +176,7 @@ final class SimVolumeMove extends SimLeaderActivity {
                 }
                 respond();
                 if (step instanceof MoveStep.LivePass) {
-                  long bytes = world.random().between(0, 12) << 20;
+                  long bytes = world.latencyRandom().between(0, 12) << 20;
                   progress = progress.afterLivePass(new MoveProgress.Pass(bytes, bytes, now()));
                 }
                 succeed(step);
@@ -199,7 +198,7 @@ final class SimVolumeMove extends SimLeaderActivity {
         state().volumeByName(name).flatMap(it -> Switchovers.roundToKeep(it, copy.copy)));
     if (connect(source).engine().hasWriter(name)) {
       invariant.observe("write during a pass");
-      original.content = content.modified();
+      original.write(now());
     }
     return content;
   }
@@ -240,9 +239,5 @@ final class SimVolumeMove extends SimLeaderActivity {
   private void fail(MoveStep step, StepFailure failure) {
     progress = progress.afterFailure(step, failure, now());
     stepAfter(0);
-  }
-
-  private Instant now() {
-    return world.eventQueue().now();
   }
 }

@@ -18,6 +18,7 @@ final class SimVolumeRestore extends SimLeaderActivity {
   private final String id;
   private RestoreProgress progress;
   private boolean ended;
+  private long inspectedAt;
 
   SimVolumeRestore(
       SimWorld world, SimManager manager, VolumeDataInvariant invariant, VolumeRestore restore) {
@@ -92,6 +93,7 @@ final class SimVolumeRestore extends SimLeaderActivity {
   private void inspect(RestoreStep step) {
     call(
         () -> {
+          inspectedAt = world.eventQueue().millis();
           RestoreProgress.Observation observed =
               new RestoreProgress.Observation(
                   inspect(node, name), inspect(node, staging), containers(node, name));
@@ -122,11 +124,11 @@ final class SimVolumeRestore extends SimLeaderActivity {
       if (!other.exchanges.add(id)) {
         throw new EngineException("the restored data was deleted", false);
       }
+      invariant.checkExchange(other, inspectedAt);
       SimVolume.Content previous = volume.content;
-      volume.content = other.content;
+      volume.replace(other.content, now());
       other.content = previous;
       volume.exchanges.add(id);
-      // A user can also replace the staging volume just before the exchange.
       volume.recreated = other.recreated;
     }
   }

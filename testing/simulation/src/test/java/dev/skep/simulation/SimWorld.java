@@ -368,6 +368,11 @@ final class SimWorld {
     invariants.onImagePulled(request, node);
   }
 
+  /** Called when a container starts, before its first write to a volume. */
+  void onVolumeOpened(SimVolume volume) {
+    runCheck(() -> invariants.onVolumeOpened(volume));
+  }
+
   void onContainerStarted() {
     invariants.onContainerStarted();
   }

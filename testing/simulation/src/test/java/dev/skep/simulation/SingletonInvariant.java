@@ -39,6 +39,11 @@ final class SingletonInvariant implements Invariant {
   }
 
   @Override
+  public void onClusterRestored(ClusterState lost, ClusterState restored) {
+    shutdownRequestedAt.clear();
+  }
+
+  @Override
   public void onLeaseRenewed(Id task, long requestedAt) {
     @Nullable Long since = shutdownRequestedAt.get(task);
     if (since != null && since < requestedAt) {

@@ -1,18 +1,18 @@
 package dev.skep.simulation;
 
+import java.util.stream.Stream;
+import java.util.Objects;
+import dev.skep.api.state.Switchovers;
+import dev.skep.api.Id;
 import dev.skep.api.model.Standby;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Standbys;
 import java.time.Instant;
-import java.util.HashMap;
 import java.util.HashSet;
-import java.util.Map;
-import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
@@ -25,8 +25,10 @@ final class StandbyInvariant implements Invariant {
 
   private final SimWorld world;
   private final Set<String> observed = new TreeSet<>();
-  private final Set<String> deletedByUsers = new HashSet<>();
-  private final Map<SimVolume, NavigableMap<Instant, SimVolume.Content>> writes = new HashMap<>();
+  private final Set<String> excused = new HashSet<>();
+
+  /** The rounds in a restored cluster state, which the lost history may have replaced. */
+  private final Set<Id> restoredRounds = new HashSet<>();
 
   StandbyInvariant(SimWorld world) {
     this.world = world;
@@ -41,16 +43,23 @@ final class StandbyInvariant implements Invariant {
     observed.add(outcome);
   }
 
-  /** Records that the writes in a volume's current content have been acknowledged. */
-  void acknowledge(SimVolume volume) {
-    writes
-        .computeIfAbsent(volume, _ -> new TreeMap<>())
-        .put(world.eventQueue().now(), volume.content);
+  @Override
+  public void onVolumeDeleted(SimHost host, SimVolume volume) {
+    excuse(volume);
+  }
+
+  /** Records that a user has deleted a copy, or that its round continues under another name. */
+  void excuse(SimVolume copy) {
+    excused.add(copy.name + " " + copy.copy);
   }
 
   @Override
-  public void onVolumeDeleted(SimHost host, SimVolume volume) {
-    deletedByUsers.add(volume.name + " " + volume.copy);
+  public void onClusterRestored(ClusterState lost, ClusterState restored) {
+    restored
+        .volumes()
+        .map(Standbys::of)
+        .flatMap(standby -> Stream.concat(standby.rounds(), Stream.ofNullable(standby.inherited())))
+        .forEach(round -> restoredRounds.add(round.capture()));
   }
 
   /** Checks that each copy holds its committed round. A move may complete or replace a copy. */
@@ -64,8 +73,13 @@ final class StandbyInvariant implements Invariant {
               throw new InvariantViolation(KEPT, volume.name() + " has lost " + round);
             }
           });
+      // A round whose time is too late lacks no write until the service makes the next one.
+      Standby.@Nullable Round latest = Standbys.of(volume).latest();
+      if (latest != null) {
+        find(volume, latest).ifPresent(round -> checkWrites(volume, round, latest.capturedAt()));
+      }
       Standby.@Nullable Round inherited = Standbys.of(volume).inherited();
-      if (inherited != null && isOverwritten(volume, inherited)) {
+      if (inherited != null && isOverwritten(volume, inherited) && !restoredRounds.contains(inherited.capture())) {
         throw new InvariantViolation(KEPT, "the former primary has lost " + volume.name());
       }
     }
@@ -85,6 +99,9 @@ final class StandbyInvariant implements Invariant {
     for (Change change : commit.committed().changes()) {
       if (change instanceof Change.Updated(Volume before, Volume after)) {
         checkKept(before, Standbys.of(after));
+        if (Switchovers.isInProgress(before) && after.move() == null) {
+          observeSwitchover(state, before, after);
+        }
         Standby.@Nullable Round latest = Standbys.of(after).latest();
         if (latest != null && !latest.equals(Standbys.of(before).latest())) {
           checkComplete(state, before, after, latest);
@@ -93,6 +110,15 @@ final class StandbyInvariant implements Invariant {
         checkKept(before, Standby.NONE);
       }
     }
+  }
+
+  private void observeSwitchover(ClusterState state, Volume before, Volume after) {
+    boolean drained =
+        Optional.ofNullable(before.node()).flatMap(state::node).filter(Switchovers::isDraining).isPresent();
+    observe(
+        Objects.equals(before.node(), after.node())
+            ? "switchover failed"
+            : drained ? "drain switched over" : "switched over");
   }
 
   /** The state must keep naming the round of a missing volume, until a failover promotes it. */
@@ -124,11 +150,7 @@ final class StandbyInvariant implements Invariant {
         find(volume, latest)
             .orElseThrow(
                 () -> new InvariantViolation(COMPLETE, volume.name() + " does not hold " + latest));
-    Optional<Instant> missing = findMissingWrite(round, latest.capturedAt());
-    if (missing.isPresent()) {
-      throw new InvariantViolation(
-          COMPLETE, volume.name() + " lacks the write at " + missing.get());
-    }
+    checkWrites(volume, round, latest.capturedAt());
     // The volumes of a switchover inherit their round one after another.
     boolean isNew =
         (previous == null || !previous.capture().equals(latest.capture()))
@@ -142,17 +164,31 @@ final class StandbyInvariant implements Invariant {
 
   /**
    * Returns the time of the last write that was acknowledged before a time, if a round lacks it.
+   * After a switchover, the primary is not the volume from which the round was taken.
    */
-  Optional<Instant> findMissingWrite(SimVolume.Round round, Instant before) {
-    return Optional.ofNullable(
-            writes.getOrDefault(round.original(), new TreeMap<>()).lowerEntry(before))
-        .filter(write -> !round.content().includes(write.getValue()))
-        .map(Map.Entry::getKey);
+  Optional<Instant> findMissingWrite(Volume volume, SimVolume.Round round, Instant before) {
+    Optional<SimVolume> primary =
+        Optional.ofNullable(volume.node())
+            .flatMap(world::hostOf)
+            .flatMap(host -> host.engine().volume(volume.name()))
+            .filter(it -> it.stamp != null && it.stamp.isSameInstance(volume.stamp()));
+    return Stream.concat(Stream.of(round.original()), primary.stream())
+        .flatMap(source -> source.findWriteMissingFrom(round.content(), before).stream())
+        .findFirst();
+  }
+
+  private void checkWrites(Volume volume, SimVolume.Round round, Instant capturedAt) {
+    Optional<Instant> missing = findMissingWrite(volume, round, capturedAt);
+    if (missing.isPresent()) {
+      throw new InvariantViolation(
+          COMPLETE, volume.name() + " lacks the write at " + missing.get());
+    }
   }
 
   private boolean isExcused(Volume volume, Standby.Round round) {
-    return deletedByUsers.contains(volume.name() + " " + round.copy().id())
-        || world.hostOf(round.copy().node()).isEmpty();
+    return excused.contains(volume.name() + " " + round.copy().id())
+        || world.hostOf(round.copy().node()).isEmpty()
+        || restoredRounds.contains(round.capture());
   }
 
   private Optional<SimVolume.Round> find(Volume volume, Standby.Round round) {

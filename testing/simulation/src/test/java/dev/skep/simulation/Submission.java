@@ -27,6 +27,9 @@ final class Submission {
   private final Consumer<Optional<Operation>> onFinished;
   private int attempt;
 
+  /** The number of cluster restores before the latest admission. */
+  private int restores;
+
   /**
    * Creates a submission.
    *
@@ -58,6 +61,7 @@ final class Submission {
 
   private void admitOn(ClusterState state, SimManager manager) {
     Request request = new Request(world.newId(), manager.clock().instant(), actor);
+    restores = world.consensus().restores();
     AdmittedRequest admitted;
     try {
       admitted = operation.admission().apply(state, request);
@@ -81,6 +85,10 @@ final class Submission {
   }
 
   private void commit(Transaction transaction) {
+    if (restores != world.consensus().restores()) {
+      admit();
+      return;
+    }
     SimManager manager = anyManager();
     if (!manager.isRunning()) {
       retryLater(() -> commit(transaction));

@@ -119,6 +119,17 @@ final class VolumeDataInvariant implements Invariant {
     }
   }
 
+  /**
+   * Checks the staging volume to which a restore switches. A restore cannot notice that a user has
+   * replaced it since the latest inspection, whose time is in milliseconds.
+   */
+  void checkExchange(SimVolume staging, long inspectedAt) {
+    if (staging.recreated && staging.createdAt < inspectedAt) {
+      throw new InvariantViolation(
+          "a restore does not switch to a re-created staging volume", staging.name);
+    }
+  }
+
   private static void requireOtherCopy(SimVolume volume, Stream<SimVolume> copies) {
     if (volume.content != Content.EMPTY
         && copies.noneMatch(other -> other != volume && !other.incomplete)) {

@@ -36,7 +36,7 @@ final class VolumeInvariant implements Invariant {
   /** The node that has reported the deletion of each bound volume, by volume name. */
   private final Map<String, Id> deletedVolumes = new HashMap<>();
 
-  /** Returns a task's mount with the slot number expanded. Simulated tasks have at most one. */
+  /** Returns a task's first mount with the slot number expanded. */
   static Optional<Mount> mountOf(List<Mount> mounts, int slot) {
     return mounts.stream()
         .findFirst()
@@ -118,6 +118,14 @@ final class VolumeInvariant implements Invariant {
                 .volumeByName(deleted.getKey())
                 .map(Volume::node)
                 .equals(Optional.of(deleted.getValue())));
+  }
+
+  /** {@link ClusterRestoreInvariant} checks the data of the first tasks after a restore. */
+  @Override
+  public void onClusterRestored(ClusterState lost, ClusterState restored) {
+    dataHosts.clear();
+    pinnedTasks.clear();
+    deletedVolumes.clear();
   }
 
   private void onAssigned(Task task, Mount mount) {

@@ -1,5 +1,9 @@
 package dev.skep.simulation;
 
+import dev.skep.admission.node.NodeUpdate;
+import dev.skep.admission.node.NodeAdmission;
+import dev.skep.api.model.Node.Availability;
+import dev.skep.api.Id;
 import dev.skep.admission.decision.AdmittedRequest;
 import dev.skep.admission.decision.Request;
 import dev.skep.admission.decision.TransactionBuilder;
@@ -98,6 +102,15 @@ final class VolumeOperations {
     }
     world.hostOf(move.target()).ifPresent(host -> host.engine().createVolume(volume.name()));
     return MoveAdmission.complete(state, request, move.attempt());
+  }
+
+  static Operation setAvailability(Id node, Availability availability) {
+    return Operation.of(
+        "set node " + node + " to " + availability,
+        (state, request) ->
+            NodeAdmission.update(
+                state, request, node.toString(), NodeUpdate.availability(availability)),
+        expected -> expected.put(OperationInvariant.availability(node), availability.name()));
   }
 
   static Operation release(String name) {

@@ -43,7 +43,7 @@ final class VolumeScenario implements Invariant {
   private VolumeScenario(SimWorld world, Set<VolumeFeature> features) {
     this.world = world;
     random = world.random();
-    faults = world.random();
+    faults = world.faultRandom();
     cluster = new VolumeCluster(world, features);
     services = new ServiceOperations(world, world.generator());
     volumes = cluster.volumes();
