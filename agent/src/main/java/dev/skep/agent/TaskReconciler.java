@@ -66,6 +66,7 @@ final class TaskReconciler {
   private final CoalescingTask reconcileAction;
   private final StartupProbe startupProbe;
   private final RemovalDelay removalDelay;
+  private final BooleanSupplier anyUnassignedRunning;
 
   /** Lock held while a report is sent, to keep reports in order. */
   private final Object reportLock = new Object();
@@ -87,6 +88,7 @@ final class TaskReconciler {
    * yet.
    *
    * @param anyStopping returns whether a container on the node should stop but is still running
+   * @param anyUnassignedRunning returns whether the container of an unassigned task may be running
    * @param report receives the task's status changes
    * @param onFinished called when an unassigned task has been completely cleaned up
    */
@@ -97,6 +99,7 @@ final class TaskReconciler {
       AgentScheduler scheduler,
       HealthCheckRunner healthChecks,
       BooleanSupplier anyStopping,
+      BooleanSupplier anyUnassignedRunning,
       BiConsumer<Id, Task.Status> report,
       Consumer<TaskReconciler> onFinished) {
     this.id = handle.task();
@@ -104,6 +107,7 @@ final class TaskReconciler {
     this.taskExecutor = taskExecutor;
     this.leases = leases;
     this.scheduler = scheduler;
+    this.anyUnassignedRunning = anyUnassignedRunning;
     this.report = report;
     this.onFinished = onFinished;
     this.reconcileAction = scheduler.coalescing(this::reconcile);
@@ -325,7 +329,17 @@ final class TaskReconciler {
     record.updateLeaseStatus(updateLease(task));
     return task == null
         ? record.toContext("", "")
-        : record.toContext(taskExecutor.describeMissing(task), taskExecutor.holdReason(task));
+        : record.toContext(taskExecutor.describeMissing(task), holdReason(task));
+  }
+
+  /**
+   * The managers stop the previous writer of a pinned volume first, but only if they know its task.
+   * A restored cluster state can lack that task.
+   */
+  private String holdReason(AssignedTask task) {
+    return task.pinned() && anyUnassignedRunning.getAsBoolean()
+        ? "waiting for the container of an unassigned task to stop"
+        : taskExecutor.holdReason(task);
   }
 
   private LeaseStatus updateLease(@Nullable AssignedTask task) {

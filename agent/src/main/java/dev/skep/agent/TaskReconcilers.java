@@ -180,6 +180,7 @@ final class TaskReconcilers implements ProxyTasks {
                 scheduler,
                 healthChecks,
                 this::anyStopping,
+                this::anyUnassignedRunning,
                 this::report,
                 this::removeReconciler));
   }
@@ -188,6 +189,12 @@ final class TaskReconcilers implements ProxyTasks {
     return reconcilers.values().stream()
         .map(TaskReconciler::record)
         .anyMatch(record -> record.hasProcess() && !record.needsContainer());
+  }
+
+  private boolean anyUnassignedRunning() {
+    return reconcilers.values().stream()
+        .map(TaskReconciler::record)
+        .anyMatch(TaskRecord::mayRunUnassigned);
   }
 
   private void report(Id task, Task.Status status) {

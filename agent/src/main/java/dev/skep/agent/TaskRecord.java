@@ -33,6 +33,7 @@ final class TaskRecord {
   private ContainerHandle handle;
   private Task.Status lastStatus = Task.Status.of(TaskState.ASSIGNED, "");
   private ObservedContainer observed = new ObservedContainer.Absent();
+  private boolean inspected;
 
   /**
    * ID of the container that this agent process created, or an empty string if it has not created
@@ -138,6 +139,11 @@ final class TaskRecord {
 
   synchronized boolean hasProcess() {
     return observed instanceof ObservedContainer.Running;
+  }
+
+  /** Returns whether the task is not assigned, and its container may still be running. */
+  synchronized boolean mayRunUnassigned() {
+    return assigned == null && (!inspected || hasProcess());
   }
 
   /** Returns the host's ID of the main process, or empty unless the task is running. */
@@ -371,6 +377,7 @@ final class TaskRecord {
             || found instanceof ObservedContainer.Running
                 && observed instanceof ObservedContainer.Running;
     observed = found;
+    inspected = true;
     seenStarted |=
         found instanceof ObservedContainer.Running || found instanceof ObservedContainer.Exited;
     if (found instanceof ObservedContainer.Running) {

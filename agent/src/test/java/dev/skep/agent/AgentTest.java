@@ -32,6 +32,8 @@ import java.util.Objects;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.api.io.TempDir;
 
 class AgentTest {
@@ -196,6 +198,30 @@ class AgentTest {
     assertThat(node.state(ignoresSignal)).isEqualTo("shutdown");
     assertThat(node.status(ignoresSignal).container())
         .satisfies(container -> assertThat(container.exitCode()).isEqualTo(137));
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void pinnedTaskStartsOnlyAfterAnUnassignedContainerHasStopped(
+      boolean restartAgent, @TempDir Path directory) {
+    AssignmentCache cache = AssignmentCache.inFile(directory.resolve("assignments"));
+    SimulatedNode node = new SimulatedNode(_ -> new Behavior("", "", false, true, false), cache);
+    node.agent.assign(
+        fullAssignment(task(1, container -> container.stopGracePeriod(Duration.ofSeconds(3)))));
+    node.advance(Duration.ofMinutes(1));
+    if (restartAgent) {
+      node.replaceAgent(cache);
+    }
+    AssignedTask pinned = task(2).withPinned(true);
+
+    node.agent.assign(fullAssignment(pinned, task(3)));
+    node.advance(Duration.ofSeconds(2));
+    assertThat(node.state(task(3))).isEqualTo("running");
+    assertThat(node.status(pinned).message())
+        .isEqualTo("waiting for the container of an unassigned task to stop");
+
+    node.advance(Duration.ofSeconds(2));
+    assertThat(node.state(pinned)).isEqualTo("running");
   }
 
   @Test
