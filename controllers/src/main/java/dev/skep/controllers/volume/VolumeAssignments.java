@@ -189,6 +189,7 @@ public final class VolumeAssignments {
     boolean protect =
         (volume.move() != null && volume.move().target().equals(node.id()))
             || Switchovers.inheritedOn(volume, node.id()).isPresent()
+            || mayHaveCompletedStandbyCopy(volume)
             || ((sameHost || newer) && isMounted(volume.name()));
     @Nullable VolumeStamp stamp =
         !sameHost
@@ -200,6 +201,17 @@ public final class VolumeAssignments {
     return protect || stamp != null
         ? Optional.of(unbound(volume.name(), protect, stamp))
         : Optional.empty();
+  }
+
+  /**
+   * A switchover that fails can leave the standby copy marked as complete, even before the node has
+   * reported that. A prune would delete such a copy until it is reopened.
+   */
+  private boolean mayHaveCompletedStandbyCopy(Volume volume) {
+    return Optional.ofNullable(Standbys.of(volume).latest())
+            .filter(round -> round.copy().node().equals(node.id()))
+            .isPresent()
+        && (volume.moveFailure() != null || node.description().hasLocalVolume(volume.name()));
   }
 
   private static AssignedVolume unbound(String name, boolean protect, @Nullable VolumeStamp stamp) {

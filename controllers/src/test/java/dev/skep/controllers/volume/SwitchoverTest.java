@@ -237,6 +237,22 @@ class SwitchoverTest {
   }
 
   @Test
+  void copyThatAFailedSwitchoverMayHaveCompletedIsProtectedFromAPrune() {
+    assertThat(VolumeAssignments.of(fixture.state(), C)).as("an incomplete copy").isEmpty();
+
+    fixture.put(data().withMoveFailure(ReasonCode.VOLUME_OPERATION_CANCELED.of()));
+    assertThat(VolumeAssignments.of(fixture.state(), C))
+        .as("before the node's report")
+        .anyMatch(volume -> volume.name().equals("data") && volume.protect());
+
+    fixture.put(data().withMoveFailure(null));
+    cluster.hasVolumes("c", "data");
+    assertThat(VolumeAssignments.of(fixture.state(), C))
+        .as("after the node's report")
+        .anyMatch(volume -> volume.name().equals("data") && volume.protect());
+  }
+
+  @Test
   void previousCopyIsReusedOnlyAfterTheServiceHasStarted() {
     cluster.hasStamp(
         "c", "data", new VolumeStamp(data().id(), data().generation() - 1, "a", false));
