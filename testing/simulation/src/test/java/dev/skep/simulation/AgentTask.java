@@ -22,6 +22,7 @@ final class AgentTask {
   private final SimProcess process;
   private final BooleanSupplier hasBoundVolumes;
   private final BooleanSupplier stampVolumes;
+  private final BooleanSupplier anyUnassignedRunning;
   private final BiConsumer<Id, Status> report;
   private AssignedTask assigned;
   private TaskState state = TaskState.ASSIGNED;
@@ -37,6 +38,7 @@ final class AgentTask {
       SimProcess process,
       BooleanSupplier hasBoundVolumes,
       BooleanSupplier stampVolumes,
+      BooleanSupplier anyUnassignedRunning,
       BiConsumer<Id, Status> report) {
     this.assigned = assigned;
 
@@ -46,6 +48,7 @@ final class AgentTask {
     this.process = process;
     this.hasBoundVolumes = hasBoundVolumes;
     this.stampVolumes = stampVolumes;
+    this.anyUnassignedRunning = anyUnassignedRunning;
     this.report = report;
   }
 
@@ -162,6 +165,7 @@ final class AgentTask {
       transitionTo(TaskState.READY, "prepared", "");
       if (assigned.desired().isAfter(TaskState.READY)
           && watchdog.mayStart(assigned)
+          && !(assigned.pinned() && anyUnassignedRunning.getAsBoolean())
           && hasBoundVolumes.getAsBoolean()
           && stampVolumes.getAsBoolean()) {
         transitionTo(TaskState.STARTING, "starting", "");

@@ -1,5 +1,6 @@
 package dev.skep.simulation;
 
+import java.util.Objects;
 import dev.skep.admission.volume.BackupAdmission;
 import dev.skep.api.Id;
 import dev.skep.api.model.JobHistory;
@@ -134,7 +135,7 @@ final class BackupInvariant implements Invariant {
         case Change.Updated(Volume before, Volume after)
             when before.node() != null && (before.hold() != null || after.hold() != null) ->
             require(
-                before.node().equals(after.node()) || isRestored(after, commit.after()),
+                isSameInstance(before, after) || isRestored(after, commit.after()),
                 "only a successful restore changes the binding of a held volume",
                 after);
         case Change.Deleted(ScheduledBackup backup)
@@ -227,6 +228,11 @@ final class BackupInvariant implements Invariant {
               .toList();
       require(users.isEmpty(), "a restore switches after the tasks have stopped", users);
     }
+  }
+
+  /** A host that has joined again takes over its volumes under another node ID. */
+  private static boolean isSameInstance(Volume before, Volume after) {
+    return Objects.equals(before.node(), after.node()) || before.stamp().equals(after.stamp());
   }
 
   private static boolean isRestored(Volume volume, ClusterState state) {

@@ -1,5 +1,7 @@
 package dev.skep.simulation;
 
+import java.util.Objects;
+import java.util.Optional;
 import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeRestore;
@@ -39,7 +41,7 @@ final class ClusterRestoreInvariant implements Invariant {
   public void onClusterRestored(ClusterState lost, ClusterState restored) {
     observed.add("cluster restored");
     for (Volume volume : lost.volumes().filter(it -> it.node() != null && it.stamped()).toList()) {
-      SimHost host = world.hostOf(java.util.Objects.requireNonNull(volume.node())).orElseThrow();
+      SimHost host = world.hostOf(Objects.requireNonNull(volume.node())).orElseThrow();
       host.engine()
           .volume(volume.name())
           .filter(copy -> volume.matches(copy.stamp) && copy.content != Content.EMPTY)
@@ -56,7 +58,8 @@ final class ClusterRestoreInvariant implements Invariant {
   public void check(Commit commit) {
     for (Change change : commit.committed().changes()) {
       switch (change) {
-        case Change.Updated(Volume before, Volume after) -> checkBinding(before, after);
+        case Change.Updated(Volume before, Volume after) -> checkBinding(before, after, commit);
+        case Change.Created(Volume volume) when commit.planned().isEmpty() -> current.remove(volume.name());
         case Change.Updated(ScheduledBackup _, ScheduledBackup after) ->
             after
                 .activeRestores()
@@ -67,7 +70,7 @@ final class ClusterRestoreInvariant implements Invariant {
     }
   }
 
-  private void checkBinding(Volume before, Volume after) {
+  private void checkBinding(Volume before, Volume after, Commit commit) {
     Current data = current.get(after.name());
     if (data == null) {
       return;
@@ -75,14 +78,20 @@ final class ClusterRestoreInvariant implements Invariant {
     if (after.newer() != null) {
       observed.add("outdated binding detected");
     }
-    if (before.node() != null && after.node() == null) {
+    boolean released = before.node() != null && after.node() == null;
+    boolean chosenByUser = before.node() == null && after.node() != null && commit.planned().isEmpty();
+    if (released || chosenByUser) {
       current.remove(after.name());
     } else if (before.failover().isPresent() && before.generation() != after.generation()) {
       current.remove(after.name());
-      if (!before.hostname().equals(data.host().name())) {
+      if (copyOf(before).filter(copy -> copy.content.includes(data.content())).isEmpty()) {
         throw new InvariantViolation("an outdated binding does not fail over", before.toString());
       }
     }
+  }
+
+  private Optional<SimVolume> copyOf(Volume volume) {
+    return Optional.ofNullable(volume.node()).flatMap(world::hostOf).flatMap(host -> host.engine().volume(volume.name()));
   }
 
   @Override

@@ -117,6 +117,16 @@ final class FailoverInvariant implements Invariant {
     diverged.removeIf(copy -> copy.host().equals(host) && copy.isIn(volume));
   }
 
+  /** A restored state that lacks a failover binds the former primary again. */
+  @Override
+  public void onClusterRestored(ClusterState lost, ClusterState restored) {
+    diverged.removeIf(copy ->
+        copy.host().engine().volumes().contains(copy.original())
+            && restored.volumeByName(copy.original().name).stream()
+                .flatMap(volume -> volume.diverged().stream())
+                .noneMatch(known -> known.hostname().equals(copy.host().name())));
+  }
+
   @Override
   public void checkContainers(ClusterState state, List<SimHost> hosts) {
     for (Diverged copy : diverged) {

@@ -1,5 +1,6 @@
 package dev.skep.simulation;
 
+import dev.skep.api.state.ClusterState;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.state.Change;
@@ -40,6 +41,11 @@ final class FlapDampingInvariant implements Invariant {
         checkTransition(before, after, now);
       }
     }
+  }
+
+  @Override
+  public void onClusterRestored(ClusterState lost, ClusterState restored) {
+    outages.clear();
   }
 
   private void checkTransition(Node before, Node after, Instant now) {

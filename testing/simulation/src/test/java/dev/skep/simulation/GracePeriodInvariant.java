@@ -79,6 +79,7 @@ final class GracePeriodInvariant implements Invariant {
           .ifPresent(dispatcher ->
               world.consensus().state().nodesById().stream()
                   .filter(GracePeriodInvariant::isUp)
+                  .filter(node -> !node.isAwaited())
                   // A new node's grace period starts when it joins.
                   .filter(node -> !node.status().address().isEmpty())
                   .forEach(node -> checkNotLate(dispatcher, node)));

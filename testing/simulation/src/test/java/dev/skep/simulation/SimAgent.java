@@ -139,7 +139,15 @@ final class SimAgent {
         process,
         () -> hasBoundVolumes(assigned.id()),
         () -> stampVolumes(assigned.id()),
+        this::anyUnassignedRunning,
         this::report);
+  }
+
+  private boolean anyUnassignedRunning() {
+    return host.engine().containers().stream()
+        .filter(it -> it.phase() == SimEngine.Phase.STARTING || it.phase() == SimEngine.Phase.RUNNING)
+        .map(it -> tasks.get(it.task().id()))
+        .anyMatch(task -> task == null || task.isUnassigned());
   }
 
   private void reconcile() {
@@ -374,6 +382,8 @@ final class SimAgent {
       task.advance();
       if (task.isCleanedUp()) {
         tasks.remove(id);
+        // A pinned task may have waited for its container.
+        List.copyOf(tasks.values()).stream().filter(it -> it.assigned().pinned() && !it.isUnassigned()).forEach(AgentTask::advance);
       }
     }
   }

@@ -82,6 +82,11 @@ final class SimEngine {
       return task;
     }
 
+    /** Returns the names of the volumes that the container mounts. */
+    List<String> volumes() {
+      return volumes;
+    }
+
     Phase phase() {
       return phase;
     }

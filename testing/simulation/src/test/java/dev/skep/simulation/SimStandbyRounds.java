@@ -43,16 +43,19 @@ final class SimStandbyRounds extends SimLeaderActivity {
       progress.afterUpdate(submitted, state(), now());
       submitted = null;
     }
-    if (StandbyPlanner.next(state(), progress, now()) instanceof StandbyStep.Send
-        || StandbyPlanner.next(state(), progress, now()) instanceof StandbyStep.Reopen) {
-      confirm(this::perform, _ -> stepAfter(RETRY_DELAY));
+    StandbyStep step = plan();
+    if (step instanceof StandbyStep.Send || step instanceof StandbyStep.Reopen) {
+      confirm(() -> begin(plan()), _ -> stepAfter(RETRY_DELAY));
     } else {
-      perform();
+      begin(step);
     }
   }
 
-  private void perform() {
-    StandbyStep step = StandbyPlanner.next(state(), progress, now());
+  private StandbyStep plan() {
+    return StandbyPlanner.next(state(), progress, now());
+  }
+
+  private void begin(StandbyStep step) {
     progress.begin(step, now());
     token = token();
     switch (step) {

@@ -68,6 +68,14 @@ final class SlotInvariant implements Invariant {
     }
   }
 
+  /** The restored state cannot wait for the tasks that it lacks. */
+  @Override
+  public void onClusterRestored(ClusterState lost, ClusterState restored) {
+    lost.tasks()
+        .filter(task -> restored.task(task.id()).map(Task::node).isEmpty())
+        .forEach(task -> excluded.add(task.id()));
+  }
+
   private void checkSingleDesiredTask(Task task, Commit commit) {
     List<Task> desired =
         otherTasksInSlot(task, commit.after()).stream().filter(Task::shouldRun).toList();

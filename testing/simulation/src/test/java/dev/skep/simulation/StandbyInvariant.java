@@ -195,7 +195,8 @@ final class StandbyInvariant implements Invariant {
     return world
         .hostOf(round.copy().node())
         .flatMap(host -> host.engine().volume(volume.name()))
-        .filter(copy -> copy.copy.equals(round.copy().id()))
+        // A copy with a stamp has been bound, so it no longer holds a round.
+        .filter(copy -> copy.copy.equals(round.copy().id()) && copy.stamp == null)
         .flatMap(copy -> copy.round(round.capture()));
   }
 }

@@ -1,5 +1,6 @@
 package dev.skep.simulation;
 
+import dev.skep.api.model.Volume;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.Resource;
@@ -47,6 +48,8 @@ final class TraceFormatter {
                         + (after.isRemoving()
                             ? " is being removed"
                             : " has revision " + after.number() + describeUpdate(after)));
+        case Change.Updated(Volume _, Volume after) ->
+            trace.log(source, names -> "changed " + name(names, after) + describeBinding(after));
         case Change.Updated(Resource before, Resource after) ->
             trace.log(source, names -> "changed " + name(names, after));
         case Change.Deleted(Resource deleted) ->
@@ -100,6 +103,14 @@ final class TraceFormatter {
                 + after.status().state().name().toLowerCase(java.util.Locale.ROOT)
                 + " "
                 + after.status().message());
+  }
+
+  private static String describeBinding(Volume volume) {
+    return (volume.node() == null ? ": unbound" : ": generation " + volume.generation() + " on " + volume.hostname())
+        + (volume.stamped() ? ", stamped" : "")
+        + (volume.missing() ? ", missing" : "")
+        + (volume.newer() != null ? ", outdated" : "")
+        + (volume.isBusy() ? ", " + volume.activity() : "");
   }
 
   private static String describeUpdate(Service service) {

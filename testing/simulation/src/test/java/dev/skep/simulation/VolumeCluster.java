@@ -1,5 +1,6 @@
 package dev.skep.simulation;
 
+import dev.skep.api.value.Kind;
 import static dev.skep.simulation.BackupOperations.backup;
 import static dev.skep.simulation.BackupOperations.service;
 
@@ -30,6 +31,9 @@ import java.util.stream.LongStream;
 final class VolumeCluster {
   /** The backup from which users restore volumes. It always exists, but can be suspended. */
   static final String RESTORED_BACKUP = "offsite";
+
+  /** The volumes that can have a standby. The first two belong to one service. */
+  static final List<String> STANDBY_VOLUMES = List.of("db", "db-wal", "files");
 
   private static final long POLL_INTERVAL = 1_000;
 
@@ -62,28 +66,26 @@ final class VolumeCluster {
     }
 
     world.startWithoutOperators();
-    ServiceOperations operations = new ServiceOperations(world, world.generator());
-    services.forEach(spec -> world.submit(operations.create(spec)));
-    backups.forEach(this::apply);
+    applyMissing();
     volumeTasks.start();
     standbyTasks.start();
   }
 
   private void defineServices() {
     ServiceSpec db = SpecModifier.volume("db-wal").apply(service("db", 1, "db"));
-    services.add(db);
-    services.add(service("files", 1, "files"));
-    services.add(service("live", 1, "shard-live").withBackup(null));
-    if (has(VolumeFeature.STANDBYS) || has(VolumeFeature.SWITCHOVERS) || has(VolumeFeature.FAILOVERS)) {
-      services.replaceAll(spec -> spec.withStandby(STANDBY));
-    }
+    ServiceSpec files = service("files", 1, "files");
     if (has(VolumeFeature.FAILOVERS)) {
-      services.set(
-          0,
-          db.withTask(db.task().withIsolation(new IsolationPolicy(null, Duration.ofSeconds(15))))
-              .withStandby(STANDBY.withFailover(StandbySpec.Failover.AUTOMATIC)));
+      db = db.withTask(db.task().withIsolation(new IsolationPolicy(null, Duration.ofSeconds(15))))
+              .withStandby(STANDBY.withFailover(StandbySpec.Failover.AUTOMATIC));
+      files = files.withStandby(STANDBY);
+    } else if (has(VolumeFeature.STANDBYS) || has(VolumeFeature.SWITCHOVERS)) {
+      db = db.withStandby(STANDBY);
+      files = files.withStandby(STANDBY);
     }
+    services.add(db);
+    services.add(files);
     if (has(VolumeFeature.BACKUPS)) {
+      services.add(service("live", 1, "shard-live").withBackup(null));
       services.add(service("shard", 2, "shard-" + SpecGenerator.SLOT));
     }
   }
@@ -147,6 +149,19 @@ final class VolumeCluster {
       world.runFor(POLL_INTERVAL);
     }
     return true;
+  }
+
+  /** Creates the services and backups that the state lacks, and restores the replica counts. */
+  void applyMissing() {
+    for (ServiceSpec spec : services) {
+      Optional<ServiceSpec> current = state().serviceByName(spec.name()).flatMap(it -> state().spec(it.id()));
+      if (current.isEmpty()) {
+        world.submit(new ServiceOperations(world, world.generator()).create(spec));
+      } else if (!current.get().mode().equals(spec.mode())) {
+        world.submit(ServiceOperations.scale(spec.name(), replicas(spec)));
+      }
+    }
+    backups.stream().filter(it -> state().idByName(Kind.BACKUP, it.meta().name()).isEmpty()).forEach(this::apply);
   }
 
   /** Creates a backup. It is suspended unless backups are enabled and faults are injected. */

@@ -10,9 +10,9 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Checks that a prune never deletes a bound volume, and that no task runs on a volume that has
- * taken the place of the bound instance. It assumes that a single-replica service mounts each
- * volume.
+ * Checks that a prune never deletes a bound volume, that a copy has only one writer, and that no
+ * task runs on a volume that has taken the place of the bound instance. It assumes that one slot
+ * mounts each volume.
  */
 final class VolumeInstanceInvariant implements Invariant {
   /** The instances that their nodes know to be stamped. */
@@ -23,6 +23,15 @@ final class VolumeInstanceInvariant implements Invariant {
 
   /** The instances that have had no writer at some time since they were bound. */
   private final Set<VolumeStamp> wereIdle = new HashSet<>();
+
+  /** The stamps that were recorded before a restore of the cluster state, which can lack them. */
+  private final Set<VolumeStamp> recordedEarlier = new HashSet<>();
+
+  @Override
+  public void onClusterRestored(ClusterState lost, ClusterState restored) {
+    recordedEarlier.addAll(confirmed);
+    lost.volumes().filter(Volume::stamped).map(Volume::stamp).forEach(recordedEarlier::add);
+  }
 
   /** Checks a volume that a prune has deleted. */
   void checkPruned(ClusterState state, SimVolume pruned) {
@@ -48,9 +57,20 @@ final class VolumeInstanceInvariant implements Invariant {
     Optional.ofNullable(volume.stamp).filter(confirmed::contains).ifPresent(deleted::add);
   }
 
+  private static void checkSingleWriter(SimHost host) {
+    Set<String> written = new HashSet<>();
+    for (SimEngine.Container container : host.engine().containers()) {
+      if (container.phase() == SimEngine.Phase.RUNNING
+          && !container.volumes().stream().allMatch(written::add)) {
+        throw new InvariantViolation("a copy has only one writer", container.volumes() + " on " + host.name());
+      }
+    }
+  }
+
   @Override
   public void checkContainers(ClusterState state, List<SimHost> hosts) {
-    for (Volume volume : state.volumes().filter(it -> !it.stamped()).toList()) {
+    hosts.forEach(VolumeInstanceInvariant::checkSingleWriter);
+    for (Volume volume : state.volumes().filter(it -> !it.stamped() && !recordedEarlier.contains(it.stamp())).toList()) {
       for (SimHost host : hosts) {
         if (!host.node().equals(volume.node())) {
           continue;

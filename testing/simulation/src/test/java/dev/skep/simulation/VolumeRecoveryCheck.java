@@ -64,18 +64,24 @@ final class VolumeRecoveryCheck {
   private Stream<Standbys.Group> unprotectedGroups() {
     return Standbys.groups(state()).stream()
         .filter(group -> group.volumes().stream().allMatch(it -> Standbys.isPrimaryIntact(state(), it) && Standbys.of(it).target() != null))
+        .filter(group -> !awaitsService(group))
         .filter(group -> group.latest().isEmpty() || group.isStale(world.eventQueue().now()));
+  }
+
+  /** The data on a former primary is kept until the service has started, which can need a user. */
+  private boolean awaitsService(Standbys.Group group) {
+    return group.volumes().stream().anyMatch(it -> !Standbys.of(it).previousNodes().isEmpty())
+        && group.services().stream()
+            .flatMap(service -> state().tasksOfService(service.id()))
+            .anyMatch(task -> task.shouldRun() && task.node() == null);
   }
 
   private void checkServicesRun() {
     start = world.eventQueue().millis();
-    state().nodesById().stream()
-        .filter(Node::isDrained)
-        .forEach(node -> world.submit(VolumeOperations.setAvailability(node.id(), Node.Availability.ACTIVE)));
-    cluster.services().forEach(spec -> world.submit(ServiceOperations.scale(spec.name(), VolumeCluster.replicas(spec))));
     repair();
     awaitNone("the services run again", 180, () -> cluster.volumesByTask().stream().filter(volumes -> !isRunning(volumes.getFirst())));
     awaitNone("the cluster converges", 240, () -> ConvergenceCheck.problems(world).stream());
+    awaitNone("the repaired groups get a current round", 240, this::unprotectedGroups);
   }
 
   private boolean isRunning(String volume) {
@@ -86,7 +92,12 @@ final class VolumeRecoveryCheck {
         .anyMatch(mount -> mount.source().equals(volume));
   }
 
+  /** The repairs are repeated, because a request from the time of the faults can arrive late. */
   private void repair() {
+    state().nodesById().stream()
+        .filter(Node::isDrained)
+        .forEach(node -> world.submit(VolumeOperations.setAvailability(node.id(), Node.Availability.ACTIVE)));
+    cluster.applyMissing();
     cluster.volumesByTask().forEach(this::repair);
     world.eventQueue().schedule(REPAIR_INTERVAL, this::repair);
   }

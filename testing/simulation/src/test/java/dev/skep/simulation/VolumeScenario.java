@@ -28,10 +28,17 @@ import java.util.Set;
  * are injected. It also watches the commits, and aims faults at moments that random ones rarely hit.
  */
 final class VolumeScenario implements Invariant {
-  private static final long FAULT_PHASE_DURATION = 240_000;
+  private static final long FAULT_PHASE_DURATION = 180_000;
 
   /** Time in milliseconds for the first tasks and rounds, before any operation starts. */
   private static final long START_TIME = 15_000;
+
+  private static final long MIN_FAILURE_INTERVAL = 40_000;
+
+  /** The interval in milliseconds and the number of the polls with which a fault awaits a round. */
+  private static final long ROUND_POLL_INTERVAL = 100;
+
+  private static final int ROUND_POLLS = 60;
 
   private final SimWorld world;
   private final SimRandom random;
@@ -39,6 +46,7 @@ final class VolumeScenario implements Invariant {
   private final VolumeCluster cluster;
   private final ServiceOperations services;
   private final List<String> volumes;
+  private long nextFailureAt;
 
   private VolumeScenario(SimWorld world, Set<VolumeFeature> features) {
     this.world = world;
@@ -74,7 +82,7 @@ final class VolumeScenario implements Invariant {
       case STANDBYS -> repeat(20_000, this::changeStandby);
       case SWITCHOVERS -> repeat(10_000, this::switchOver);
       case FAILOVERS -> repeat(6_000, this::failOver);
-      case CLUSTER_RESTORES -> world.eventQueue().schedule(faults.between(0, 60_000), this::backUpCluster);
+      case CLUSTER_RESTORES -> world.eventQueue().schedule(faults.between(0, 45_000), this::backUpCluster);
     }
   }
 
@@ -164,15 +172,15 @@ final class VolumeScenario implements Invariant {
   }
 
   private void changeStandby() {
-    ServiceSpec spec = random.pick(cluster.services());
+    ServiceSpec spec = random.pick(cluster.services().stream().filter(it -> it.standby() != null).toList());
     boolean remove = random.withProbability(0.4);
     world.submit(services.update(spec.name(), current -> current.withStandby(remove ? null : spec.standby())));
   }
 
   private void switchOver() {
-    String name = anyVolume();
+    String name = random.pick(VolumeCluster.STANDBY_VOLUMES);
     switch (random.below(11)) {
-      case 0, 1, 2, 3 ->
+      case 0, 1, 2, 3, 9 ->
           world.submit(
               "switch over " + name,
               (state, request) -> SwitchoverAdmission.start(state, request, name));
@@ -188,22 +196,41 @@ final class VolumeScenario implements Invariant {
   }
 
   private void failOver() {
-    String name = anyVolume();
-    Optional<SimHost> primary =
-        cluster.hostOf(name).filter(_ -> state().volumeByName(name).filter(this::canFailOver).isPresent());
-    switch (random.below(14)) {
-      case 0, 1 -> primary.ifPresent(this::cutPower);
-      case 2, 3, 4 -> primary.ifPresent(host -> Partition.isolate(world, host, 80_000));
-      case 5 -> world.submit(VolumeOperations.cancelMove(name));
-      case 6, 7, 8 -> cluster.prune(anyHost());
-      default -> {
-        // The singleton mostly fails over without a user.
-        if (!name.startsWith("db") || random.withProbability(0.2)) {
-          world.submit(
-              "fail over " + name,
-              (state, request) -> FailoverAdmission.start(state, request, name, null));
-        }
+    String name = random.pick(VolumeCluster.STANDBY_VOLUMES);
+    switch (random.below(12)) {
+      case 0, 1, 2 -> failPrimary(name);
+      case 3, 4, 5 -> failPrimaryDuringRound(name, ROUND_POLLS);
+      case 6 -> world.submit(VolumeOperations.cancelMove(name));
+      case 7, 8, 9 -> cluster.prune(anyHost());
+      default -> requestFailover(name);
+    }
+  }
+
+  private void requestFailover(String name) {
+    world.submit("fail over " + name, (state, request) -> FailoverAdmission.start(state, request, name, null));
+  }
+
+  /** Fails one primary at a time, because a second failure usually ends the first failover. */
+  private void failPrimary(String name) {
+    if (state().volumeByName(name).filter(this::canFailOver).isPresent()
+        && world.eventQueue().millis() >= nextFailureAt) {
+      nextFailureAt = world.eventQueue().millis() + MIN_FAILURE_INTERVAL;
+      SimHost primary = cluster.hostOf(name).orElseThrow();
+      if (faults.withProbability(0.5)) {
+        cutPower(primary);
+      } else {
+        Partition.isolate(world, primary, 80_000);
       }
+    }
+  }
+
+  private void failPrimaryDuringRound(String name, int polls) {
+    if (world.hosts().stream()
+        .flatMap(host -> host.engine().volume(name).stream())
+        .anyMatch(copy -> !copy.rounds.isEmpty() && copy.content == SimVolume.Content.EMPTY)) {
+      failPrimary(name);
+    } else if (polls > 0) {
+      duringFaults(ROUND_POLL_INTERVAL, () -> failPrimaryDuringRound(name, polls - 1));
     }
   }
 
@@ -220,13 +247,13 @@ final class VolumeScenario implements Invariant {
       world.trace().log("! " + host.name(), "loses power");
       world.managerAt(host.name()).ifPresent(SimManager::kill);
       host.crash(false);
-      world.eventQueue().schedule(faults.between(15_000, 80_000), () -> world.boot(host));
+      world.eventQueue().schedule(faults.between(20_000, 80_000), () -> world.boot(host));
     }
   }
 
   private void backUpCluster() {
     Backup backup = SimClusterRestore.backUp(world);
-    duringFaults(faults.between(1_000, 100_000), () -> SimClusterRestore.start(world, backup));
+    duringFaults(faults.between(1_000, 90_000), () -> SimClusterRestore.start(world, backup));
   }
 
   @Override
@@ -241,6 +268,7 @@ final class VolumeScenario implements Invariant {
         case Change.Updated(Volume before, Volume after)
             when Standbys.of(before).inherited() == null && Standbys.of(after).inherited() != null ->
             mayFailAfterSwitchover(after);
+        case Change.Updated(Node before, Node after) when !before.isDown() && after.isDown() -> mayRequestFailover(after);
         case Change.Updated(ScheduledBackup before, ScheduledBackup after) ->
             after
                 .activeRestores()
@@ -261,8 +289,18 @@ final class VolumeScenario implements Invariant {
   }
 
   private void mayFailAfterSwitchover(Volume volume) {
-    if (cluster.has(VolumeFeature.FAILOVERS) && faults.withProbability(0.4)) {
+    if (cluster.has(VolumeFeature.FAILOVERS) && faults.withProbability(0.7)) {
+      nextFailureAt = world.eventQueue().millis() + MIN_FAILURE_INTERVAL;
       duringFaults(faults.between(0, 500), () -> cluster.hostOf(volume.name()).ifPresent(this::cutPower));
+    }
+  }
+
+  /** The singleton mostly fails over without a user. */
+  private void mayRequestFailover(Node down) {
+    if (cluster.has(VolumeFeature.FAILOVERS)
+        && state().volumeByName("files").filter(it -> down.id().equals(it.node())).isPresent()
+        && random.withProbability(0.8)) {
+      duringFaults(random.between(100, 8_000), () -> requestFailover("files"));
     }
   }
 
