@@ -1,5 +1,9 @@
 package dev.skep.simulation;
 
+import java.util.HashSet;
+import dev.skep.api.value.TaskState;
+import dev.skep.api.model.Task;
+import dev.skep.api.Id;
 import dev.skep.api.model.DivergedCopy;
 import dev.skep.api.model.Failover;
 import dev.skep.api.model.Volume;
@@ -22,6 +26,12 @@ final class FailoverInvariant implements Invariant {
   private final StandbyInvariant rounds;
   private final Set<String> observed = new TreeSet<>();
   private final List<Diverged> diverged = new ArrayList<>();
+
+  /**
+   * The tasks that the state has forgotten while they may be running: those that a user removed and
+   * that were then orphaned, and those that a restored state lacks.
+   */
+  private final Set<Id> forgotten = new HashSet<>();
 
   /**
    * The data of a former primary.
@@ -66,7 +76,11 @@ final class FailoverInvariant implements Invariant {
   @Override
   public void check(Commit commit) {
     for (Change change : commit.committed().changes()) {
-      if (change instanceof Change.Updated(Volume before, Volume after)) {
+      if (change instanceof Change.Updated(Task _, Task task)
+          && task.state() == TaskState.ORPHANED
+          && task.desired() == TaskState.REMOVE) {
+        forgotten.add(task.id());
+      } else if (change instanceof Change.Updated(Volume before, Volume after)) {
         if (after.move() == null && before.move() != null && before.failover().isPresent()) {
           if (before.move().target().equals(after.node())) {
             checkPromoted(before, before.move(), before.failover().get());
@@ -120,11 +134,20 @@ final class FailoverInvariant implements Invariant {
   /** A restored state that lacks a failover binds the former primary again. */
   @Override
   public void onClusterRestored(ClusterState lost, ClusterState restored) {
+    lost.tasks().map(Task::id).filter(id -> restored.task(id).isEmpty()).forEach(forgotten::add);
     diverged.removeIf(copy ->
         copy.host().engine().volumes().contains(copy.original())
             && restored.volumeByName(copy.original().name).stream()
                 .flatMap(volume -> volume.diverged().stream())
                 .noneMatch(known -> known.hostname().equals(copy.host().name())));
+  }
+
+  /** A singleton always counts, because its lease fences it. */
+  private boolean hasKnownWriter(SimEngine engine, String volume) {
+    return engine.containers().stream()
+        .filter(it -> it.phase() == SimEngine.Phase.RUNNING && it.volumes().contains(volume))
+        .map(SimEngine.Container::task)
+        .anyMatch(task -> task.spec().isolation().lease() != null || !forgotten.contains(task.id()));
   }
 
   @Override
@@ -136,7 +159,7 @@ final class FailoverInvariant implements Invariant {
       if (engine.volumes().stream().noneMatch(copy::isIn)) {
         throw new InvariantViolation("a diverged copy is never lost", location);
       } else if (copy.fenced()
-          && engine.hasWriter(name)
+          && hasKnownWriter(engine, name)
           && engine.volumes().contains(copy.original())) {
         throw new InvariantViolation(
             "a failover that is not forced leaves at most one writer", location);

@@ -1,5 +1,7 @@
 package dev.skep.simulation;
 
+import dev.skep.api.model.VolumeRestore;
+import dev.skep.api.model.ScheduledBackup;
 import java.util.stream.Stream;
 import java.util.Objects;
 import dev.skep.api.state.Switchovers;
@@ -98,7 +100,9 @@ final class StandbyInvariant implements Invariant {
     ClusterState state = commit.committed().state();
     for (Change change : commit.committed().changes()) {
       if (change instanceof Change.Updated(Volume before, Volume after)) {
-        checkKept(before, Standbys.of(after));
+        if (!isRestoringOntoStandby(state, before)) {
+          checkKept(before, Standbys.of(after));
+        }
         if (Switchovers.isInProgress(before) && after.move() == null) {
           observeSwitchover(state, before, after);
         }
@@ -110,6 +114,19 @@ final class StandbyInvariant implements Invariant {
         checkKept(before, Standby.NONE);
       }
     }
+  }
+
+  /** A user can choose the standby's node for a restore, whose staging volume receives the copy. */
+  private static boolean isRestoringOntoStandby(ClusterState state, Volume volume) {
+    Standby.@Nullable Round latest = Standbys.of(volume).latest();
+    return latest != null
+        && state
+            .backups()
+            .flatMap(ScheduledBackup::activeRestores)
+            .anyMatch(restore ->
+                restore.phase() == VolumeRestore.Phase.SWITCHING
+                    && restore.volume().equals(volume.name())
+                    && restore.node().equals(latest.copy().node()));
   }
 
   private void observeSwitchover(ClusterState state, Volume before, Volume after) {

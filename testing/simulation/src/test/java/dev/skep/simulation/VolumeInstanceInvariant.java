@@ -57,6 +57,11 @@ final class VolumeInstanceInvariant implements Invariant {
     Optional.ofNullable(volume.stamp).filter(confirmed::contains).ifPresent(deleted::add);
   }
 
+  /** A restored cluster state can name an instance that a release has replaced. */
+  private static boolean hasLaterInstance(SimHost host, Volume volume) {
+    return host.engine().volume(volume.name()).map(it -> it.stamp).filter(it -> it.supersedes(volume.stamp())).isPresent();
+  }
+
   private static void checkSingleWriter(SimHost host) {
     Set<String> written = new HashSet<>();
     for (SimEngine.Container container : host.engine().containers()) {
@@ -87,7 +92,7 @@ final class VolumeInstanceInvariant implements Invariant {
     }
     for (Volume volume : state.volumes().filter(it -> deleted.contains(it.stamp())).toList()) {
       for (SimHost host : hosts) {
-        if (host.name().equals(volume.hostname()) && host.engine().hasWriter(volume.name())) {
+        if (host.name().equals(volume.hostname()) && host.engine().hasWriter(volume.name()) && !hasLaterInstance(host, volume)) {
           throw new InvariantViolation(
               "no task runs on a re-created volume", volume.name() + " on " + host.name());
         }

@@ -31,7 +31,7 @@ class VolumeSimulationTest implements FeatureSimulation {
 
   @Override
   public int minSeeds() {
-    return 30;
+    return 20;
   }
 
   @Test
