@@ -58,31 +58,4 @@ interface FeatureSimulation {
     campaign.assertPassed(getClass());
     assertThat(missing).as("outcomes that did not occur in %d seeds", MAX_SEEDS).isEmpty();
   }
-
-  /**
-   * Checks that a range of seeds passes and covers the expected outcomes. The properties {@code
-   * skep.sim.from} and {@code skep.sim.feature.seeds} select another range, which can have any
-   * outcomes.
-   */
-  default void checkSeeds(long defaultFrom, long defaultSeeds, String... expectedOutcomes) {
-    long from = Long.getLong("skep.sim.from", defaultFrom);
-    long seeds = Long.getLong("skep.sim.feature.seeds", defaultSeeds);
-    int traceLines = seeds == 1 ? Integer.MAX_VALUE : Trace.DEFAULT_LIMIT;
-    Set<String> observed = new ConcurrentSkipListSet<>();
-    Campaign campaign =
-        new Campaign(
-            from,
-            seeds,
-            seed -> Simulation.run(seed, traceLines, world -> observed.addAll(run(world))));
-    campaign.run();
-    campaign.assertPassed(getClass());
-    if (from == defaultFrom && seeds == defaultSeeds) {
-      assertThat(observed).contains(expectedOutcomes);
-    }
-  }
-
-  /** Checks one seed that revealed a bug, regardless of the selected range. */
-  default void checkSeed(long seed) {
-    assertThat(Simulation.run(seed, Trace.DEFAULT_LIMIT, this::run).violation()).isEmpty();
-  }
 }
