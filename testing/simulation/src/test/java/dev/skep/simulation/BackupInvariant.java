@@ -1,6 +1,5 @@
 package dev.skep.simulation;
 
-import java.util.Objects;
 import dev.skep.admission.volume.BackupAdmission;
 import dev.skep.api.Id;
 import dev.skep.api.model.JobHistory;
@@ -21,6 +20,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;

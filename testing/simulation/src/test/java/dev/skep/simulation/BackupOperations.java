@@ -77,7 +77,9 @@ final class BackupOperations {
 
   static Operation verify(String name) {
     return Operation.of(
-        "verify " + name, (state, request) -> BackupAdmission.verify(state, request, name), _ -> {});
+        "verify " + name,
+        (state, request) -> BackupAdmission.verify(state, request, name),
+        _ -> {});
   }
 
   static Operation cancel(String name) {

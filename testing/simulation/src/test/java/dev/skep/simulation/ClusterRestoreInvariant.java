@@ -1,7 +1,5 @@
 package dev.skep.simulation;
 
-import java.util.Objects;
-import java.util.Optional;
 import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeRestore;
@@ -10,6 +8,8 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.simulation.SimVolume.Content;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -51,7 +51,10 @@ final class ClusterRestoreInvariant implements Invariant {
 
   @Override
   public void onVolumeDeleted(SimHost host, SimVolume volume) {
-    current.values().removeIf(data -> data.volume().name.equals(volume.name) && volume.content.includes(data.content()));
+    current
+        .values()
+        .removeIf(data ->
+            data.volume().name.equals(volume.name) && volume.content.includes(data.content()));
   }
 
   @Override
@@ -59,7 +62,8 @@ final class ClusterRestoreInvariant implements Invariant {
     for (Change change : commit.committed().changes()) {
       switch (change) {
         case Change.Updated(Volume before, Volume after) -> checkBinding(before, after, commit);
-        case Change.Created(Volume volume) when commit.planned().isEmpty() -> current.remove(volume.name());
+        case Change.Created(Volume volume) when commit.planned().isEmpty() ->
+            current.remove(volume.name());
         case Change.Updated(ScheduledBackup _, ScheduledBackup after) ->
             after
                 .activeRestores()
@@ -79,7 +83,8 @@ final class ClusterRestoreInvariant implements Invariant {
       observed.add("outdated binding detected");
     }
     boolean released = before.node() != null && after.node() == null;
-    boolean chosenByUser = before.node() == null && after.node() != null && commit.planned().isEmpty();
+    boolean chosenByUser =
+        before.node() == null && after.node() != null && commit.planned().isEmpty();
     if (released || chosenByUser) {
       current.remove(after.name());
     } else if (before.failover().isPresent() && before.generation() != after.generation()) {
@@ -91,7 +96,9 @@ final class ClusterRestoreInvariant implements Invariant {
   }
 
   private Optional<SimVolume> copyOf(Volume volume) {
-    return Optional.ofNullable(volume.node()).flatMap(world::hostOf).flatMap(host -> host.engine().volume(volume.name()));
+    return Optional.ofNullable(volume.node())
+        .flatMap(world::hostOf)
+        .flatMap(host -> host.engine().volume(volume.name()));
   }
 
   @Override

@@ -1,17 +1,17 @@
 package dev.skep.simulation;
 
-import java.util.HashSet;
-import dev.skep.api.value.TaskState;
-import dev.skep.api.model.Task;
 import dev.skep.api.Id;
 import dev.skep.api.model.DivergedCopy;
 import dev.skep.api.model.Failover;
+import dev.skep.api.model.Task;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Standbys;
+import dev.skep.api.value.TaskState;
 import dev.skep.simulation.SimVolume.Content;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -69,7 +69,8 @@ final class FailoverInvariant implements Invariant {
   /** Checks a volume that a prune has deleted. */
   void checkPruned(SimHost host, SimVolume volume) {
     if (diverged.stream().anyMatch(copy -> copy.host().equals(host) && copy.isIn(volume))) {
-      throw new InvariantViolation("a diverged copy survives a prune", volume.name + " on " + host.name());
+      throw new InvariantViolation(
+          "a diverged copy survives a prune", volume.name + " on " + host.name());
     }
   }
 
@@ -147,7 +148,8 @@ final class FailoverInvariant implements Invariant {
     return engine.containers().stream()
         .filter(it -> it.phase() == SimEngine.Phase.RUNNING && it.volumes().contains(volume))
         .map(SimEngine.Container::task)
-        .anyMatch(task -> task.spec().isolation().lease() != null || !forgotten.contains(task.id()));
+        .anyMatch(
+            task -> task.spec().isolation().lease() != null || !forgotten.contains(task.id()));
   }
 
   @Override

@@ -1,9 +1,9 @@
 package dev.skep.simulation;
 
-import dev.skep.api.state.ClusterState;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.state.Change;
+import dev.skep.api.state.ClusterState;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;

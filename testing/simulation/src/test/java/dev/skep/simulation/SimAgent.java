@@ -145,7 +145,8 @@ final class SimAgent {
 
   private boolean anyUnassignedRunning() {
     return host.engine().containers().stream()
-        .filter(it -> it.phase() == SimEngine.Phase.STARTING || it.phase() == SimEngine.Phase.RUNNING)
+        .filter(
+            it -> it.phase() == SimEngine.Phase.STARTING || it.phase() == SimEngine.Phase.RUNNING)
         .map(it -> tasks.get(it.task().id()))
         .anyMatch(task -> task == null || task.isUnassigned());
   }
@@ -383,7 +384,9 @@ final class SimAgent {
       if (task.isCleanedUp()) {
         tasks.remove(id);
         // A pinned task may have waited for its container.
-        List.copyOf(tasks.values()).stream().filter(it -> it.assigned().pinned() && !it.isUnassigned()).forEach(AgentTask::advance);
+        List.copyOf(tasks.values()).stream()
+            .filter(it -> it.assigned().pinned() && !it.isUnassigned())
+            .forEach(AgentTask::advance);
       }
     }
   }

@@ -48,7 +48,8 @@ final class SimClusterRestore {
     ClusterState restored =
         RestoreAdmission.restore(
             backup,
-            new Request(world.newId(), world.eventQueue().now().plusMillis(host.clockOffset()), "restore"),
+            new Request(
+                world.newId(), world.eventQueue().now().plusMillis(host.clockOffset()), "restore"),
             new NewNode(
                 node,
                 Node.Role.MANAGER,
@@ -66,7 +67,9 @@ final class SimClusterRestore {
     }
     for (SimManager manager : lost) {
       if (manager.host() != host) {
-        world.eventQueue().schedule(PROMOTION_DELAY, () -> world.submit(promote(manager.host().node())));
+        world
+            .eventQueue()
+            .schedule(PROMOTION_DELAY, () -> world.submit(promote(manager.host().node())));
       }
     }
   }
@@ -74,7 +77,9 @@ final class SimClusterRestore {
   private static Operation promote(Id node) {
     return Operation.of(
         "promote " + node,
-        (state, request) -> NodeAdmission.update(state, request, node.toString(), NodeUpdate.role(Node.Role.MANAGER)),
+        (state, request) ->
+            NodeAdmission.update(
+                state, request, node.toString(), NodeUpdate.role(Node.Role.MANAGER)),
         expected -> expected.put(OperationInvariant.role(node), Node.Role.MANAGER.name()));
   }
 }

@@ -169,7 +169,9 @@ final class SimEngine {
         world.latencyRandom().between(5, MAX_CREATE_TIME),
         () -> {
           boolean incomplete =
-              mountsOf(task).flatMap(mount -> volume(mount.source()).stream()).anyMatch(it -> it.incomplete);
+              mountsOf(task)
+                  .flatMap(mount -> volume(mount.source()).stream())
+                  .anyMatch(it -> it.incomplete);
           if (!fails && !incomplete) {
             containers.putIfAbsent(task.id(), new Container(task));
             mountsOf(task).forEach(mount -> createVolume(mount, task.service()));

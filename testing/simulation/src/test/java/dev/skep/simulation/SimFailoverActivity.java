@@ -1,14 +1,14 @@
 package dev.skep.simulation;
 
-import dev.skep.api.state.Standbys;
+import dev.skep.admission.volume.FailoverAdmission;
+import dev.skep.admission.volume.StandbyAdmission;
+import dev.skep.api.Id;
 import dev.skep.api.model.DivergedCopy;
 import dev.skep.api.model.Node;
-import dev.skep.api.model.Standby;
-import dev.skep.admission.volume.StandbyAdmission;
-import dev.skep.admission.volume.FailoverAdmission;
-import dev.skep.api.Id;
 import dev.skep.api.model.Reason;
+import dev.skep.api.model.Standby;
 import dev.skep.api.model.Volume;
+import dev.skep.api.state.Standbys;
 import dev.skep.api.state.VolumeMoves;
 import dev.skep.controllers.volume.DivergedCopyPlanner;
 import dev.skep.controllers.volume.FailoverPlanner;
@@ -24,8 +24,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Renames the diverged copies and the retained rounds of one volume during one term, and performs the failovers of the
- * group that begins with it.
+ * Renames the diverged copies and the retained rounds of one volume during one term, and performs
+ * the failovers of the group that begins with it.
  */
 final class SimFailoverActivity extends SimLeaderActivity {
   private final FailoverInvariant invariant;
@@ -177,7 +177,11 @@ final class SimFailoverActivity extends SimLeaderActivity {
     Optional<Standby.Round> due =
         state().volumeByName(name).stream()
             .flatMap(volume -> Standbys.of(volume).retained().stream())
-            .filter(round -> state().node(round.copy().node()).filter(node -> node.status().state() == Node.State.READY).isPresent())
+            .filter(round ->
+                state()
+                    .node(round.copy().node())
+                    .filter(node -> node.status().state() == Node.State.READY)
+                    .isPresent())
             .findFirst();
     due.ifPresent(round ->
         call(
@@ -186,7 +190,8 @@ final class SimFailoverActivity extends SimLeaderActivity {
               respond();
               submit(
                   "record the retained round of " + name,
-                  (state, request) -> StandbyAdmission.recordSetAside(state, request, name, round, newName));
+                  (state, request) ->
+                      StandbyAdmission.recordSetAside(state, request, name, round, newName));
             },
             _ -> stepAfter(RETRY_DELAY)));
     return due.isPresent();
@@ -197,7 +202,8 @@ final class SimFailoverActivity extends SimLeaderActivity {
     String newName = DivergedCopy.nameAt(name, round.capturedAt());
     engine
         .volume(name)
-        .filter(copy -> copy.incomplete && copy.copy.equals(round.copy().id()) && !copy.rounds.isEmpty())
+        .filter(copy ->
+            copy.incomplete && copy.copy.equals(round.copy().id()) && !copy.rounds.isEmpty())
         .ifPresent(copy -> {
           if (engine.hasVolume(newName)) {
             throw new EngineException("volume " + newName + " already exists", false);

@@ -1,6 +1,5 @@
 package dev.skep.simulation;
 
-import java.time.Instant;
 import dev.skep.admission.decision.AdmittedRequest;
 import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.decision.Request;
@@ -9,6 +8,7 @@ import dev.skep.api.model.Standby;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.StoredVolume;
 import dev.skep.controllers.volume.StepFailure;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BiFunction;
@@ -72,13 +72,15 @@ abstract class SimLeaderActivity {
   }
 
   private void awaitChange(ClusterState seen) {
-    schedule(POLL_INTERVAL, () -> {
-      if (state().revision().equals(seen.revision())) {
-        awaitChange(seen);
-      } else {
-        step();
-      }
-    });
+    schedule(
+        POLL_INTERVAL,
+        () -> {
+          if (state().revision().equals(seen.revision())) {
+            awaitChange(seen);
+          } else {
+            step();
+          }
+        });
   }
 
   final void stepAfter(long millis) {

@@ -71,6 +71,9 @@ final class SimStandbyRounds extends SimLeaderActivity {
       case StandbyStep.Call next -> {
         note("standby of " + progress.volume() + ": " + next.getClass().getSimpleName());
         invariant.observe("standby " + next.getClass().getSimpleName());
+        if (next instanceof StandbyStep.Inherit inherit) {
+          invariant.onInheriting(inherit.round());
+        }
         disturb(0.01);
         Instant start = now();
         call(() -> perform(next, start), failure -> fail(next, failure));

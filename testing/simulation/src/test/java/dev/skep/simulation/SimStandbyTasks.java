@@ -70,7 +70,10 @@ final class SimStandbyTasks {
     }
     state
         .volumes()
-        .filter(volume -> volume.standby() != null || !volume.diverged().isEmpty() || volume.failover().isPresent())
+        .filter(volume ->
+            volume.standby() != null
+                || !volume.diverged().isEmpty()
+                || volume.failover().isPresent())
         .map(volume -> volume.name())
         .sorted()
         .filter(volume -> started.add("failovers " + volume + " " + state.term()))

@@ -1,7 +1,5 @@
 package dev.skep.simulation;
 
-import java.util.TreeMap;
-import java.util.NavigableMap;
 import dev.skep.api.Id;
 import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.value.StoredVolume;
@@ -9,8 +7,10 @@ import java.time.Instant;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /** A volume on a simulated engine. Its content is the ground truth, which no planner can see. */

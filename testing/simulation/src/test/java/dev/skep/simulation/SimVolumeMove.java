@@ -75,7 +75,13 @@ final class SimVolumeMove extends SimLeaderActivity {
           commit(
               step, (state, request) -> MoveAdmission.abort(state, request, move.attempt(), cause));
       case MoveStep.Complete _ ->
-          commit(step, (state, request) -> MoveAdmission.complete(state, new Request(request.transaction(), now(), request.requester()), move.attempt()));
+          commit(
+              step,
+              (state, request) ->
+                  MoveAdmission.complete(
+                      state,
+                      new Request(request.transaction(), now(), request.requester()),
+                      move.attempt()));
       case MoveStep.Inspect inspect -> inspect(inspect);
       case MoveStep.InspectCopies _ ->
           inspect(

@@ -1,21 +1,21 @@
 package dev.skep.simulation;
 
-import dev.skep.api.model.VolumeRestore;
-import dev.skep.api.model.ScheduledBackup;
-import java.util.stream.Stream;
-import java.util.Objects;
-import dev.skep.api.state.Switchovers;
 import dev.skep.api.Id;
+import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.Standby;
 import dev.skep.api.model.Volume;
+import dev.skep.api.model.VolumeRestore;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Standbys;
+import dev.skep.api.state.Switchovers;
 import java.time.Instant;
 import java.util.HashSet;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Checks the rounds that the cluster state names against the content of the simulated volumes. */
@@ -31,6 +31,9 @@ final class StandbyInvariant implements Invariant {
 
   /** The rounds in a restored cluster state, which the lost history may have replaced. */
   private final Set<Id> restoredRounds = new HashSet<>();
+
+  /** The copies on former primaries that a leader has tried to turn into a round. */
+  private final Set<Standby.Copy> inheritAttempts = new HashSet<>();
 
   StandbyInvariant(SimWorld world) {
     this.world = world;
@@ -81,7 +84,9 @@ final class StandbyInvariant implements Invariant {
         find(volume, latest).ifPresent(round -> checkWrites(volume, round, latest.capturedAt()));
       }
       Standby.@Nullable Round inherited = Standbys.of(volume).inherited();
-      if (inherited != null && isOverwritten(volume, inherited) && !restoredRounds.contains(inherited.capture())) {
+      if (inherited != null
+          && isOverwritten(volume, inherited)
+          && !restoredRounds.contains(inherited.capture())) {
         throw new InvariantViolation(KEPT, "the former primary has lost " + volume.name());
       }
     }
@@ -103,6 +108,7 @@ final class StandbyInvariant implements Invariant {
         if (!isRestoringOntoStandby(state, before)) {
           checkKept(before, Standbys.of(after));
         }
+        checkInheritedKept(state, before, after);
         if (Switchovers.isInProgress(before) && after.move() == null) {
           observeSwitchover(state, before, after);
         }
@@ -129,9 +135,33 @@ final class StandbyInvariant implements Invariant {
                     && restore.node().equals(latest.copy().node()));
   }
 
+  /** Called when a leader begins to turn the data of a former primary into a round. */
+  void onInheriting(Standby.Round round) {
+    inheritAttempts.add(round.copy());
+  }
+
+  /** Once the state no longer names an inherited round, the next round overwrites its data. */
+  private void checkInheritedKept(ClusterState state, Volume before, Volume after) {
+    Standby.@Nullable Round inherited = Standbys.of(before).inherited();
+    Standby standby = Standbys.of(after);
+    if (inherited != null
+        && standby.inherited() == null
+        && standby.latest() == null
+        && inherited.copy().equals(standby.target())
+        && before.generation() == after.generation()
+        && state.node(inherited.copy().node()).isPresent()
+        && !inheritAttempts.contains(inherited.copy())) {
+      throw new InvariantViolation(
+          "the data of a former primary becomes a round if possible", after.name());
+    }
+  }
+
   private void observeSwitchover(ClusterState state, Volume before, Volume after) {
     boolean drained =
-        Optional.ofNullable(before.node()).flatMap(state::node).filter(Switchovers::isDraining).isPresent();
+        Optional.ofNullable(before.node())
+            .flatMap(state::node)
+            .filter(Switchovers::isDraining)
+            .isPresent();
     observe(
         Objects.equals(before.node(), after.node())
             ? "switchover failed"

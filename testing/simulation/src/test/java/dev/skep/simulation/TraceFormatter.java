@@ -1,12 +1,12 @@
 package dev.skep.simulation;
 
-import dev.skep.api.model.Volume;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.Resource;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.UpdateStatus;
+import dev.skep.api.model.Volume;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.HistoryEntry;
 import dev.skep.api.store.CommitResult;
@@ -106,7 +106,9 @@ final class TraceFormatter {
   }
 
   private static String describeBinding(Volume volume) {
-    return (volume.node() == null ? ": unbound" : ": generation " + volume.generation() + " on " + volume.hostname())
+    return (volume.node() == null
+            ? ": unbound"
+            : ": generation " + volume.generation() + " on " + volume.hostname())
         + (volume.stamped() ? ", stamped" : "")
         + (volume.missing() ? ", missing" : "")
         + (volume.newer() != null ? ", outdated" : "")

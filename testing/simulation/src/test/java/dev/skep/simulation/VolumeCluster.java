@@ -1,6 +1,5 @@
 package dev.skep.simulation;
 
-import dev.skep.api.value.Kind;
 import static dev.skep.simulation.BackupOperations.backup;
 import static dev.skep.simulation.BackupOperations.service;
 
@@ -14,6 +13,7 @@ import dev.skep.api.model.StandbySpec;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.SpecModifier;
+import dev.skep.api.value.Kind;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -75,7 +75,8 @@ final class VolumeCluster {
     ServiceSpec db = SpecModifier.volume("db-wal").apply(service("db", 1, "db"));
     ServiceSpec files = service("files", 1, "files");
     if (has(VolumeFeature.FAILOVERS)) {
-      db = db.withTask(db.task().withIsolation(new IsolationPolicy(null, Duration.ofSeconds(15))))
+      db =
+          db.withTask(db.task().withIsolation(new IsolationPolicy(null, Duration.ofSeconds(15))))
               .withStandby(STANDBY.withFailover(StandbySpec.Failover.AUTOMATIC));
       files = files.withStandby(STANDBY);
     } else if (has(VolumeFeature.STANDBYS) || has(VolumeFeature.SWITCHOVERS)) {
@@ -154,19 +155,23 @@ final class VolumeCluster {
   /** Creates the services and backups that the state lacks, and restores the replica counts. */
   void applyMissing() {
     for (ServiceSpec spec : services) {
-      Optional<ServiceSpec> current = state().serviceByName(spec.name()).flatMap(it -> state().spec(it.id()));
+      Optional<ServiceSpec> current =
+          state().serviceByName(spec.name()).flatMap(it -> state().spec(it.id()));
       if (current.isEmpty()) {
         world.submit(new ServiceOperations(world, world.generator()).create(spec));
       } else if (!current.get().mode().equals(spec.mode())) {
         world.submit(ServiceOperations.scale(spec.name(), replicas(spec)));
       }
     }
-    backups.stream().filter(it -> state().idByName(Kind.BACKUP, it.meta().name()).isEmpty()).forEach(this::apply);
+    backups.stream()
+        .filter(it -> state().idByName(Kind.BACKUP, it.meta().name()).isEmpty())
+        .forEach(this::apply);
   }
 
   /** Creates a backup. It is suspended unless backups are enabled and faults are injected. */
   void apply(ScheduledBackup backup) {
-    world.submit(BackupOperations.apply(backup, !has(VolumeFeature.BACKUPS) || world.isFaultFree()));
+    world.submit(
+        BackupOperations.apply(backup, !has(VolumeFeature.BACKUPS) || world.isFaultFree()));
   }
 
   /** Prunes a host. The invariants check the result before they accept it as a user's deletion. */
@@ -209,7 +214,11 @@ final class VolumeCluster {
     if (volume.isEmpty() || !host.isUp() || !engine.isAvailable() || engine.isInUse(name)) {
       return false;
     }
-    world.trace().log("! " + host.name(), (recreate ? "a user re-creates volume " : "a user deletes volume ") + name);
+    world
+        .trace()
+        .log(
+            "! " + host.name(),
+            (recreate ? "a user re-creates volume " : "a user deletes volume ") + name);
     engine.removeVolume(name);
     world.invariants().onVolumeDeleted(host, volume.get());
     if (recreate) {

@@ -59,7 +59,11 @@ final class VolumeInstanceInvariant implements Invariant {
 
   /** A restored cluster state can name an instance that a release has replaced. */
   private static boolean hasLaterInstance(SimHost host, Volume volume) {
-    return host.engine().volume(volume.name()).map(it -> it.stamp).filter(it -> it.supersedes(volume.stamp())).isPresent();
+    return host.engine()
+        .volume(volume.name())
+        .map(it -> it.stamp)
+        .filter(it -> it.supersedes(volume.stamp()))
+        .isPresent();
   }
 
   private static void checkSingleWriter(SimHost host) {
@@ -67,7 +71,8 @@ final class VolumeInstanceInvariant implements Invariant {
     for (SimEngine.Container container : host.engine().containers()) {
       if (container.phase() == SimEngine.Phase.RUNNING
           && !container.volumes().stream().allMatch(written::add)) {
-        throw new InvariantViolation("a copy has only one writer", container.volumes() + " on " + host.name());
+        throw new InvariantViolation(
+            "a copy has only one writer", container.volumes() + " on " + host.name());
       }
     }
   }
@@ -75,7 +80,11 @@ final class VolumeInstanceInvariant implements Invariant {
   @Override
   public void checkContainers(ClusterState state, List<SimHost> hosts) {
     hosts.forEach(VolumeInstanceInvariant::checkSingleWriter);
-    for (Volume volume : state.volumes().filter(it -> !it.stamped() && !recordedEarlier.contains(it.stamp())).toList()) {
+    for (Volume volume :
+        state
+            .volumes()
+            .filter(it -> !it.stamped() && !recordedEarlier.contains(it.stamp()))
+            .toList()) {
       for (SimHost host : hosts) {
         if (!host.node().equals(volume.node())) {
           continue;
@@ -92,7 +101,9 @@ final class VolumeInstanceInvariant implements Invariant {
     }
     for (Volume volume : state.volumes().filter(it -> deleted.contains(it.stamp())).toList()) {
       for (SimHost host : hosts) {
-        if (host.name().equals(volume.hostname()) && host.engine().hasWriter(volume.name()) && !hasLaterInstance(host, volume)) {
+        if (host.name().equals(volume.hostname())
+            && host.engine().hasWriter(volume.name())
+            && !hasLaterInstance(host, volume)) {
           throw new InvariantViolation(
               "no task runs on a re-created volume", volume.name() + " on " + host.name());
         }

@@ -1,14 +1,14 @@
 package dev.skep.simulation;
 
-import dev.skep.admission.node.NodeUpdate;
-import dev.skep.admission.node.NodeAdmission;
-import dev.skep.api.model.Node.Availability;
-import dev.skep.api.Id;
 import dev.skep.admission.decision.AdmittedRequest;
 import dev.skep.admission.decision.Request;
 import dev.skep.admission.decision.TransactionBuilder;
+import dev.skep.admission.node.NodeAdmission;
+import dev.skep.admission.node.NodeUpdate;
 import dev.skep.admission.volume.MoveAdmission;
 import dev.skep.admission.volume.VolumeAdmission;
+import dev.skep.api.Id;
+import dev.skep.api.model.Node.Availability;
 import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.ClusterState;

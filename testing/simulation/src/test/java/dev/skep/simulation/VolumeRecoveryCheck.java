@@ -48,22 +48,42 @@ final class VolumeRecoveryCheck {
   private void checkOperationsEnd() {
     start = world.eventQueue().millis();
     cluster.backups().forEach(cluster::apply);
-    awaitNone("every node reconnects", 90, () -> state().nodes().filter(node -> node.status().state() != Node.State.READY));
-    awaitNone("every failover ends", 90, () -> state().volumes().filter(it -> it.failover().isPresent()));
-    awaitNone("every diverged copy is renamed", 90, () -> state().volumes().flatMap(it -> DivergedCopies.pending(state(), it)));
-    awaitNone("every restore ends", 120, () -> state().backups().flatMap(ScheduledBackup::activeRestores));
+    awaitNone(
+        "every node reconnects",
+        90,
+        () -> state().nodes().filter(node -> node.status().state() != Node.State.READY));
+    awaitNone(
+        "every failover ends", 90, () -> state().volumes().filter(it -> it.failover().isPresent()));
+    awaitNone(
+        "every diverged copy is renamed",
+        90,
+        () -> state().volumes().flatMap(it -> DivergedCopies.pending(state(), it)));
+    awaitNone(
+        "every restore ends",
+        120,
+        () -> state().backups().flatMap(ScheduledBackup::activeRestores));
     awaitNone("every move and hold ends", 120, () -> state().volumes().filter(Volume::isBusy));
     awaitNone(
         "no task stays on a drained node",
         120,
-        () -> state().nodes().filter(Switchovers::isDraining).flatMap(node -> state().tasksOnNode(node.id())).filter(Task::occupiesNode));
-    awaitNone("every abandoned copy is deleted", 120, () -> CleanupPlanner.abandoned(state()).stream());
-    awaitNone("every intact group that has a target gets a current round", 150, this::unprotectedGroups);
+        () ->
+            state()
+                .nodes()
+                .filter(Switchovers::isDraining)
+                .flatMap(node -> state().tasksOnNode(node.id()))
+                .filter(Task::occupiesNode));
+    awaitNone(
+        "every abandoned copy is deleted", 120, () -> CleanupPlanner.abandoned(state()).stream());
+    awaitNone(
+        "every intact group that has a target gets a current round", 150, this::unprotectedGroups);
   }
 
   private Stream<Standbys.Group> unprotectedGroups() {
     return Standbys.groups(state()).stream()
-        .filter(group -> group.volumes().stream().allMatch(it -> Standbys.isPrimaryIntact(state(), it) && Standbys.of(it).target() != null))
+        .filter(group ->
+            group.volumes().stream()
+                .allMatch(it ->
+                    Standbys.isPrimaryIntact(state(), it) && Standbys.of(it).target() != null))
         .filter(group -> !awaitsService(group))
         .filter(group -> group.latest().isEmpty() || group.isStale(world.eventQueue().now()));
   }
@@ -79,7 +99,10 @@ final class VolumeRecoveryCheck {
   private void checkServicesRun() {
     start = world.eventQueue().millis();
     repair();
-    awaitNone("the services run again", 180, () -> cluster.volumesByTask().stream().filter(volumes -> !isRunning(volumes.getFirst())));
+    awaitNone(
+        "the services run again",
+        180,
+        () -> cluster.volumesByTask().stream().filter(volumes -> !isRunning(volumes.getFirst())));
     awaitNone("the cluster converges", 240, () -> ConvergenceCheck.problems(world).stream());
     awaitNone("the repaired groups get a current round", 240, this::unprotectedGroups);
   }
@@ -96,7 +119,8 @@ final class VolumeRecoveryCheck {
   private void repair() {
     state().nodesById().stream()
         .filter(Node::isDrained)
-        .forEach(node -> world.submit(VolumeOperations.setAvailability(node.id(), Node.Availability.ACTIVE)));
+        .forEach(node ->
+            world.submit(VolumeOperations.setAvailability(node.id(), Node.Availability.ACTIVE)));
     cluster.applyMissing();
     cluster.volumesByTask().forEach(this::repair);
     world.eventQueue().schedule(REPAIR_INTERVAL, this::repair);
@@ -104,7 +128,8 @@ final class VolumeRecoveryCheck {
 
   /** Binds the newest copies of a task's volumes, and restores those that its node lacks. */
   private void repair(List<String> names) {
-    List<Volume> volumes = names.stream().flatMap(name -> state().volumeByName(name).stream()).toList();
+    List<Volume> volumes =
+        names.stream().flatMap(name -> state().volumeByName(name).stream()).toList();
     if (volumes.stream().anyMatch(volume -> Standbys.isSuspended(state(), volume))) {
       return;
     }
@@ -119,24 +144,35 @@ final class VolumeRecoveryCheck {
         return;
       }
     }
-    SimHost host = names.stream().flatMap(name -> cluster.hostOf(name).stream()).findFirst().orElse(world.hosts().getLast());
+    SimHost host =
+        names.stream()
+            .flatMap(name -> cluster.hostOf(name).stream())
+            .findFirst()
+            .orElse(world.hosts().getLast());
     for (String name : names) {
       Optional<Volume> bound = state().volumeByName(name).filter(it -> it.node() != null);
       if (bound
           .map(it -> it.missing() || !host.node().equals(it.node()))
-          .orElseGet(() -> state().nodes().anyMatch(node -> node.description().hasLocalVolume(name) || hasIncompleteCopy(node, name)))) {
+          .orElseGet(() ->
+              state()
+                  .nodes()
+                  .anyMatch(node ->
+                      node.description().hasLocalVolume(name) || hasIncompleteCopy(node, name)))) {
         world.submit(BackupOperations.restore(VolumeCluster.RESTORED_BACKUP, name, host.name()));
       }
     }
   }
 
   private static boolean hasIncompleteCopy(Node node, String name) {
-    return Optional.ofNullable(node.description().volumes()).filter(it -> it.incomplete().containsKey(name)).isPresent();
+    return Optional.ofNullable(node.description().volumes())
+        .filter(it -> it.incomplete().containsKey(name))
+        .isPresent();
   }
 
   private void checkBackupsSucceed() {
     start = world.eventQueue().millis();
-    awaitNone("every run ends", 180, () -> state().backups().flatMap(it -> it.operations().stream()));
+    awaitNone(
+        "every run ends", 180, () -> state().backups().flatMap(it -> it.operations().stream()));
     checkSucceeds("runs", BackupOperations::run, ScheduledBackup::history);
     checkSucceeds("verifications", BackupOperations::verify, it -> it.verification().history());
     awaitNone("every hold ends", 120, () -> state().volumes().filter(Volume::blocksTasks));
@@ -144,7 +180,9 @@ final class VolumeRecoveryCheck {
   }
 
   private void checkSucceeds(
-      String kind, Function<String, Operation> operation, Function<ScheduledBackup, JobHistory> history) {
+      String kind,
+      Function<String, Operation> operation,
+      Function<ScheduledBackup, JobHistory> history) {
     start = world.eventQueue().millis();
     cluster.backups().forEach(backup -> world.submit(operation.apply(backup.meta().name())));
     world.runFor(REPAIR_INTERVAL);
@@ -154,7 +192,9 @@ final class VolumeRecoveryCheck {
         () ->
             cluster.backups().stream()
                 .map(backup -> history.apply(BackupAdmission.find(state(), backup.meta().name())))
-                .filter(it -> it.runs().isEmpty() || it.runs().getLast().state() != JobHistory.State.SUCCEEDED));
+                .filter(it ->
+                    it.runs().isEmpty()
+                        || it.runs().getLast().state() != JobHistory.State.SUCCEEDED));
   }
 
   /** Runs the world until there are no problems, for at most the seconds since the phase began. */

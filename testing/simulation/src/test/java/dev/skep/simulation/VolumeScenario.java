@@ -25,7 +25,8 @@ import java.util.Set;
 
 /**
  * Performs the operations of some {@linkplain VolumeFeature features} at random times while faults
- * are injected. It also watches the commits, and aims faults at moments that random ones rarely hit.
+ * are injected. It also watches the commits, and aims faults at moments that random ones rarely
+ * hit.
  */
 final class VolumeScenario implements Invariant {
   private static final long FAULT_PHASE_DURATION = 180_000;
@@ -82,7 +83,8 @@ final class VolumeScenario implements Invariant {
       case STANDBYS -> repeat(20_000, this::changeStandby);
       case SWITCHOVERS -> repeat(10_000, this::switchOver);
       case FAILOVERS -> repeat(6_000, this::failOver);
-      case CLUSTER_RESTORES -> world.eventQueue().schedule(faults.between(0, 45_000), this::backUpCluster);
+      case CLUSTER_RESTORES ->
+          world.eventQueue().schedule(faults.between(0, 45_000), this::backUpCluster);
     }
   }
 
@@ -101,11 +103,15 @@ final class VolumeScenario implements Invariant {
   }
 
   private void duringFaults(long delay, Runnable action) {
-    world.eventQueue().schedule(delay, () -> {
-      if (!world.isFaultFree()) {
-        action.run();
-      }
-    });
+    world
+        .eventQueue()
+        .schedule(
+            delay,
+            () -> {
+              if (!world.isFaultFree()) {
+                action.run();
+              }
+            });
   }
 
   private void scale() {
@@ -120,7 +126,8 @@ final class VolumeScenario implements Invariant {
     world.submit(
         random.withProbability(0.25)
             ? VolumeOperations.cancelMove(volume)
-            : VolumeOperations.startMove(volume, moveTarget(volume).name(), random.withProbability(0.7)));
+            : VolumeOperations.startMove(
+                volume, moveTarget(volume).name(), random.withProbability(0.7)));
   }
 
   /** Prefers a host that has an earlier copy. */
@@ -155,11 +162,14 @@ final class VolumeScenario implements Invariant {
 
   private void restore() {
     String volume = anyVolume();
-    SimHost host = cluster.hostOf(volume).filter(_ -> random.withProbability(0.5)).orElseGet(this::anyHost);
+    SimHost host =
+        cluster.hostOf(volume).filter(_ -> random.withProbability(0.5)).orElseGet(this::anyHost);
     switch (random.below(10)) {
       case 0 -> replace(cluster.backups().getFirst());
       case 1, 2 -> world.submit(BackupOperations.cancelRestore(volume));
-      default -> world.submit(BackupOperations.restore(VolumeCluster.RESTORED_BACKUP, volume, host.name()));
+      default ->
+          world.submit(
+              BackupOperations.restore(VolumeCluster.RESTORED_BACKUP, volume, host.name()));
     }
   }
 
@@ -172,9 +182,12 @@ final class VolumeScenario implements Invariant {
   }
 
   private void changeStandby() {
-    ServiceSpec spec = random.pick(cluster.services().stream().filter(it -> it.standby() != null).toList());
+    ServiceSpec spec =
+        random.pick(cluster.services().stream().filter(it -> it.standby() != null).toList());
     boolean remove = random.withProbability(0.4);
-    world.submit(services.update(spec.name(), current -> current.withStandby(remove ? null : spec.standby())));
+    world.submit(
+        services.update(
+            spec.name(), current -> current.withStandby(remove ? null : spec.standby())));
   }
 
   private void switchOver() {
@@ -185,12 +198,16 @@ final class VolumeScenario implements Invariant {
               "switch over " + name,
               (state, request) -> SwitchoverAdmission.start(state, request, name));
       case 4, 5 ->
-          cluster.hostOf(name).ifPresent(host -> world.submit(VolumeOperations.setAvailability(host.node(), Availability.DRAIN)));
+          cluster
+              .hostOf(name)
+              .ifPresent(host ->
+                  world.submit(VolumeOperations.setAvailability(host.node(), Availability.DRAIN)));
       case 6, 7, 8 ->
           state().nodesById().stream()
               .filter(Node::isDrained)
               .findFirst()
-              .ifPresent(node -> world.submit(VolumeOperations.setAvailability(node.id(), Availability.ACTIVE)));
+              .ifPresent(node ->
+                  world.submit(VolumeOperations.setAvailability(node.id(), Availability.ACTIVE)));
       default -> world.submit(VolumeOperations.cancelMove(name));
     }
   }
@@ -207,7 +224,9 @@ final class VolumeScenario implements Invariant {
   }
 
   private void requestFailover(String name) {
-    world.submit("fail over " + name, (state, request) -> FailoverAdmission.start(state, request, name, null));
+    world.submit(
+        "fail over " + name,
+        (state, request) -> FailoverAdmission.start(state, request, name, null));
   }
 
   /** Fails one primary at a time, because a second failure usually ends the first failover. */
@@ -262,13 +281,18 @@ final class VolumeScenario implements Invariant {
       switch (change) {
         case Change.Updated(Task before, Task after)
             when before.state() != after.state() && after.state() == TaskState.PREPARING ->
-            VolumeUse.bindings(commit.after(), after).forEach(volume -> mayDelete(0.1, volume.name(), Objects.requireNonNull(after.node())));
-        case Change.Updated(Volume before, Volume after) when before.move() == null && after.move() != null ->
+            VolumeUse.bindings(commit.after(), after)
+                .forEach(
+                    volume -> mayDelete(0.1, volume.name(), Objects.requireNonNull(after.node())));
+        case Change.Updated(Volume before, Volume after)
+            when before.move() == null && after.move() != null ->
             mayDelete(0.2, after.name(), Objects.requireNonNull(after.node()));
         case Change.Updated(Volume before, Volume after)
-            when Standbys.of(before).inherited() == null && Standbys.of(after).inherited() != null ->
+            when Standbys.of(before).inherited() == null
+                && Standbys.of(after).inherited() != null ->
             mayFailAfterSwitchover(after);
-        case Change.Updated(Node before, Node after) when !before.isDown() && after.isDown() -> mayRequestFailover(after);
+        case Change.Updated(Node before, Node after) when !before.isDown() && after.isDown() ->
+            mayRequestFailover(after);
         case Change.Updated(ScheduledBackup before, ScheduledBackup after) ->
             after
                 .activeRestores()
@@ -284,14 +308,18 @@ final class VolumeScenario implements Invariant {
     if (cluster.has(VolumeFeature.DELETIONS) && faults.withProbability(probability)) {
       duringFaults(
           faults.between(0, 3_000),
-          () -> world.hostOf(node).ifPresent(host -> cluster.delete(name, host, faults.withProbability(0.6))));
+          () ->
+              world
+                  .hostOf(node)
+                  .ifPresent(host -> cluster.delete(name, host, faults.withProbability(0.6))));
     }
   }
 
   private void mayFailAfterSwitchover(Volume volume) {
     if (cluster.has(VolumeFeature.FAILOVERS) && faults.withProbability(0.7)) {
       nextFailureAt = world.eventQueue().millis() + MIN_FAILURE_INTERVAL;
-      duringFaults(faults.between(0, 500), () -> cluster.hostOf(volume.name()).ifPresent(this::cutPower));
+      duringFaults(
+          faults.between(0, 500), () -> cluster.hostOf(volume.name()).ifPresent(this::cutPower));
     }
   }
 

@@ -144,7 +144,12 @@ class VolumeSimulationTest implements FeatureSimulation {
   /** Runs a script without faults, for a few orders of events. */
   private void runScript(Consumer<Script> steps) {
     Campaign campaign =
-        new Campaign(0, 2, seed -> Simulation.run(seed, Trace.DEFAULT_LIMIT, world -> steps.accept(new Script(world))));
+        new Campaign(
+            0,
+            2,
+            seed ->
+                Simulation.run(
+                    seed, Trace.DEFAULT_LIMIT, world -> steps.accept(new Script(world))));
     campaign.runUntil(() -> false);
     campaign.assertPassed(getClass());
   }
@@ -185,11 +190,19 @@ class VolumeSimulationTest implements FeatureSimulation {
     }
 
     private Optional<VolumeRestore> findRestore(Phase phase) {
-      return cluster.state().backups().map(ScheduledBackup::restores).flatMap(List::stream).filter(restore -> restore.phase() == phase).findAny();
+      return cluster
+          .state()
+          .backups()
+          .map(ScheduledBackup::restores)
+          .flatMap(List::stream)
+          .filter(restore -> restore.phase() == phase)
+          .findAny();
     }
 
     void awaitWriter() {
-      await("a task runs", () -> cluster.hostOf(VOLUME).filter(host -> host.engine().hasWriter(VOLUME)).isPresent());
+      await(
+          "a task runs",
+          () -> cluster.hostOf(VOLUME).filter(host -> host.engine().hasWriter(VOLUME)).isPresent());
     }
 
     /** Checks the condition often enough to act between two steps of the leader. */
