@@ -32,8 +32,8 @@ final class StandbyInvariant implements Invariant {
   /** The rounds in a restored cluster state, which the lost history may have replaced. */
   private final Set<Id> restoredRounds = new HashSet<>();
 
-  /** The copies on former primaries that a leader has tried to turn into a round. */
-  private final Set<Standby.Copy> inheritAttempts = new HashSet<>();
+  /** The inherited rounds that a leader has tried to keep. A group gives them up together. */
+  private final Set<Id> inheritAttempts = new HashSet<>();
 
   StandbyInvariant(SimWorld world) {
     this.world = world;
@@ -137,7 +137,7 @@ final class StandbyInvariant implements Invariant {
 
   /** Called when a leader begins to turn the data of a former primary into a round. */
   void onInheriting(Standby.Round round) {
-    inheritAttempts.add(round.copy());
+    inheritAttempts.add(round.capture());
   }
 
   /** Once the state no longer names an inherited round, the next round overwrites its data. */
@@ -150,7 +150,7 @@ final class StandbyInvariant implements Invariant {
         && inherited.copy().equals(standby.target())
         && before.generation() == after.generation()
         && state.node(inherited.copy().node()).isPresent()
-        && !inheritAttempts.contains(inherited.copy())) {
+        && !inheritAttempts.contains(inherited.capture())) {
       throw new InvariantViolation(
           "the data of a former primary becomes a round if possible", after.name());
     }
