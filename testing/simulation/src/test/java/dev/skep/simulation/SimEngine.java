@@ -326,6 +326,13 @@ final class SimEngine {
         .anyMatch(it -> it.volumes.contains(name));
   }
 
+  /** Returns whether a container prevents a deletion by skep, which removes stopped containers. */
+  boolean hasProcess(String volume) {
+    return containers.values().stream()
+        .filter(it -> it.phase == Phase.STARTING || it.phase == Phase.RUNNING)
+        .anyMatch(it -> it.volumes.contains(volume));
+  }
+
   boolean hasWriter(String volume) {
     return containers.values().stream()
         .anyMatch(it -> it.phase == Phase.RUNNING && it.volumes.contains(volume));

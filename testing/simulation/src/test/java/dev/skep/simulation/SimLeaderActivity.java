@@ -197,7 +197,8 @@ abstract class SimLeaderActivity {
     host.engine()
         .volume(observed.name())
         .ifPresent(volume -> {
-          if (!volume.inspect().isUnchangedSince(observed) || host.engine().isInUse(volume.name)) {
+          if (!volume.inspect().isUnchangedSince(observed)
+              || host.engine().hasProcess(volume.name)) {
             throw new EngineException("volume " + volume.name + " has changed or is in use", false);
           }
           note("deletes " + volume.inspect() + " on " + host.name());
