@@ -31,6 +31,11 @@ final class VolumeInstanceInvariant implements Invariant {
   public void onClusterRestored(ClusterState lost, ClusterState restored) {
     recordedEarlier.addAll(confirmed);
     lost.volumes().filter(Volume::stamped).map(Volume::stamp).forEach(recordedEarlier::add);
+    // A state that lacks the report of a stamp cannot notice that the volume was deleted.
+    for (Volume volume : restored.volumes().filter(it -> !it.stamped()).toList()) {
+      confirmed.remove(volume.stamp());
+      deleted.remove(volume.stamp());
+    }
   }
 
   /** Checks a volume that a prune has deleted. */
