@@ -51,8 +51,8 @@ final class JobQueue {
             .map(Job::module)
             .filter(it -> remaining.getOrDefault(it, 0L) > (long) jvms(it) * MIN_CLASSES_PER_JVM)
             .min(
-                Comparator.comparing(this::jvms)
-                    .thenComparing(it -> -remaining.getOrDefault(it, 0L)));
+                Comparator.comparingInt(this::jvms)
+                    .thenComparingLong(it -> -remaining.getOrDefault(it, 0L)));
     module.ifPresent(it -> jvms.merge(it, 1, Integer::sum));
     return module.flatMap(this::takeUnitTest);
   }

@@ -57,7 +57,8 @@ public final class WorkerMain implements TestExecutionListener {
       }
       status = 0;
     } catch (IOException | RuntimeException | Error e) {
-      e.printStackTrace();
+      System.out.println("The test JVM failed:");
+      e.printStackTrace(System.out);
     }
     // Threads that a test has left behind must not keep the JVM running.
     System.exit(status);

@@ -48,7 +48,7 @@ record WorkerPool(
         var _ = result.get();
       }
     } catch (ExecutionException e) {
-      throw new IOException(e.getCause().getMessage(), e.getCause());
+      throw new IOException(e.getMessage(), e);
     }
   }
 

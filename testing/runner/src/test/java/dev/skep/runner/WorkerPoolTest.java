@@ -51,7 +51,7 @@ class WorkerPoolTest {
   static class BrokenSetup {
     @BeforeAll
     static void setUp() {
-      throw new IllegalStateException("expected");
+      assertThat("setup").isEqualTo("successful");
     }
 
     @Test
