@@ -47,6 +47,13 @@ final class SimEngine {
   /** The volumes that the guard container mounts. It survives a crash of the host. */
   private final Set<String> guarded = new HashSet<>();
 
+  /**
+   * The renamed volumes that the agent's instructions have not named yet. A separate container
+   * protects each of them, however late the instructions arrive. The model then ends that
+   * protection, to check that the instructions suffice.
+   */
+  private final Set<String> kept = new HashSet<>();
+
   private int boots;
   private boolean available = true;
   private Runnable recoveryListener = () -> {};
@@ -247,7 +254,7 @@ final class SimEngine {
   /** Gives the files of a volume another name, which is protected from a prune immediately. */
   void renameVolume(String name, String newName) {
     SimVolume.Content content = volume(name).orElseThrow().content;
-    guarded.add(newName);
+    kept.add(newName);
     createCopy(newName, "").content = content;
     removeVolume(name);
   }
@@ -255,6 +262,7 @@ final class SimEngine {
   void removeVolume(String name) {
     volumes.remove(name);
     guarded.remove(name);
+    kept.remove(name);
     updateInventory();
   }
 
@@ -271,6 +279,7 @@ final class SimEngine {
           .ifPresent(volume -> {
             if (instructions.protect()) {
               guarded.add(volume.name);
+              kept.remove(volume.name);
             }
             if (instructions.needsStamp(inventory)) {
               volume.stamp = instructions.stamp();
@@ -312,10 +321,14 @@ final class SimEngine {
     List<SimVolume> unused =
         volumes.values().stream()
             .filter(it -> !isInUse(it.name))
-            .filter(it -> withoutGuards || !(it.incomplete || guarded.contains(it.name)))
+            .filter(it -> withoutGuards || !isProtected(it))
             .toList();
     unused.forEach(volume -> removeVolume(volume.name));
     return unused;
+  }
+
+  private boolean isProtected(SimVolume volume) {
+    return volume.incomplete || guarded.contains(volume.name) || kept.contains(volume.name);
   }
 
   /** Returns whether a container that is running or can still start mounts a volume. */
@@ -535,6 +548,7 @@ final class SimEngine {
     listener = task -> {};
     containers.clear();
     guarded.clear();
+    kept.clear();
   }
 
   /** Schedules an action that is canceled if the host crashes first. */
