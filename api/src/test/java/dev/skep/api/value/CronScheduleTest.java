@@ -87,7 +87,8 @@ class CronScheduleTest {
   private static void addMatches(
       Map<String, Set<Instant>> found, Instant now, LocalDateTime local, boolean fixedHours) {
     EXPRESSIONS.forEach((expression, matches) -> {
-      if (matches.test(local) && fixedHours != expression.split(" ", -1)[1].startsWith("*")) {
+      boolean everyHour = expression.startsWith("*", expression.indexOf(' ') + 1);
+      if (fixedHours != everyHour && matches.test(local)) {
         found.computeIfAbsent(expression, _ -> new TreeSet<>()).add(now);
       }
     });

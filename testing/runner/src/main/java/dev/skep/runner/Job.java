@@ -28,7 +28,7 @@ record Job(List<TestClass> classes, String tags, String methods) {
     return classes.getFirst().module();
   }
 
-  /** Returns whether the job needs the packaged JARs, and a JVM of its own. */
+  /** Returns whether the job needs the packaged JARs, and a separate JVM. */
   boolean isIntegration() {
     return classes.getFirst().isIntegration();
   }

@@ -27,7 +27,7 @@ final class JobQueue {
     pending = new ArrayList<>(jobs);
   }
 
-  /** Returns the next job for the JVM that has just finished the given one, if it is to go on. */
+  /** Returns the next job for the JVM that has finished the given one, or empty to end that JVM. */
   synchronized Optional<Job> nextAfter(Job previous) {
     return previous.isIntegration() ? Optional.empty() : takeUnitTest(previous.module());
   }
@@ -46,13 +46,14 @@ final class JobQueue {
     }
     Map<String, Long> remaining =
         pending.stream().collect(Collectors.groupingBy(Job::module, Collectors.counting()));
+    // The module with the most work is next. Its work counts less for each JVM that it already has.
     Optional<String> module =
         pending.stream()
             .map(Job::module)
             .filter(it -> remaining.getOrDefault(it, 0L) > (long) jvms(it) * MIN_CLASSES_PER_JVM)
-            .min(
-                Comparator.comparingInt(this::jvms)
-                    .thenComparingLong(it -> -remaining.getOrDefault(it, 0L)));
+            .max(
+                Comparator.comparingLong(
+                    it -> remaining.getOrDefault(it, 0L) / (1 + 2L * jvms(it))));
     module.ifPresent(it -> jvms.merge(it, 1, Integer::sum));
     return module.flatMap(this::takeUnitTest);
   }

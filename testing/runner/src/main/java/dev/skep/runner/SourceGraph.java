@@ -90,7 +90,7 @@ final class SourceGraph {
    * Returns the Java files whose behavior can depend on the given files, which can be of any kind
    * and need not exist anymore.
    *
-   * <p>A resource affects all code beside it: the module's main code, or its tests.
+   * <p>A main resource affects all code of its module, and a test resource affects all tests.
    */
   Set<String> affectedBy(Collection<String> changed) {
     Set<String> start = new HashSet<>();

@@ -14,7 +14,7 @@ import java.util.stream.Collectors;
 
 /**
  * Deletes the class files that a change can have made outdated, so that Maven needs to compile only
- * the missing ones. By itself, Maven compiles every module that depends on a changed one.
+ * the missing ones. Otherwise, Maven compiles every module that depends on a changed one.
  */
 final class StaleClasses {
   /** Lists each source file with its modification time at the previous call. */

@@ -31,9 +31,11 @@ import java.util.stream.Stream;
  * default. Arguments with a single dash are options of the test JVMs.
  */
 public final class TestRunner {
-  /** One JVM more than there are processors fills the time that tests spend waiting. */
-  private static final int DEFAULT_JVMS =
-      Math.min(Runtime.getRuntime().availableProcessors() + 1, 6);
+  /** More JVMs than processors fill the time that tests spend waiting. Each can use 2 GiB. */
+  private static final int UNIT_JVMS = Math.min(Runtime.getRuntime().availableProcessors() + 2, 6);
+
+  /** An integration test also runs daemons and engines. */
+  private static final int INTEGRATION_JVMS = UNIT_JVMS - 1;
 
   private static final int DEFAULT_TIMEOUT_MINUTES = 30;
 
@@ -196,8 +198,9 @@ public final class TestRunner {
 
   private boolean run(List<Job> jobs) throws IOException, InterruptedException {
     Duration timeout = Duration.ofMinutes(number("timeout", DEFAULT_TIMEOUT_MINUTES));
-    WorkerPool pool =
-        new WorkerPool(project, number("jvms", DEFAULT_JVMS), timeout, jvmOptions, report);
+    int jvms =
+        number("jvms", jobs.stream().anyMatch(Job::isIntegration) ? INTEGRATION_JVMS : UNIT_JVMS);
+    WorkerPool pool = new WorkerPool(project, jvms, timeout, jvmOptions, report);
     report.phase(
         "tests",
         () -> {
