@@ -16,7 +16,7 @@ import java.util.stream.Collectors;
  */
 final class JobQueue {
   /** A further JVM for a module pays off only if more than this many classes remain for each. */
-  private static final int MIN_CLASSES_PER_JVM = 8;
+  private static final int MIN_CLASSES_PER_JVM = 2;
 
   private final List<Job> pending;
 

@@ -24,12 +24,12 @@ class JobQueueTest {
   @Test
   void largestModuleStartsFirstAndGetsFurtherJvmsOnlyForEnoughWork() {
     List<Job> small = add("small", "Test", 2);
-    List<Job> large = add("large", "Test", 12);
+    List<Job> large = add("large", "Test", 6);
     JobQueue queue = new JobQueue(jobs);
 
     assertThat(queue.nextForNewJvm()).contains(large.get(0));
-    assertThat(queue.nextForNewJvm()).contains(large.get(1));
     assertThat(queue.nextForNewJvm()).contains(small.get(0));
+    assertThat(queue.nextForNewJvm()).contains(large.get(1));
     assertThat(queue.nextForNewJvm()).as("a JVM for a few classes").isEmpty();
     assertThat(queue.nextAfter(small.get(0))).contains(small.get(1));
     assertThat(queue.nextAfter(small.get(1))).isEmpty();
