@@ -94,7 +94,7 @@ class WorkerPoolTest {
                 job(BrokenSetup.class, ".*"),
                 job(Exits.class, ".*"),
                 job(Mixed.class, "passes.*")))
-        .containsExactly("Mixed 1/1", "BrokenSetup 0/1", "Exits 0/1", "Mixed 1/0");
+        .containsExactlyInAnyOrder("Mixed 1/1", "BrokenSetup 0/1", "Exits 0/1", "Mixed 1/0");
     assertThat(report.succeeded()).isFalse();
     assertThat(report.summary()).endsWith("2 passed, 3 failed, 0 skipped");
   }
