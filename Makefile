@@ -26,9 +26,9 @@ DEMO = $(JAVA) -cp testing/testbed/target/classes dev.skep.testbed.demo.Demo
 CHAOS = $(JAVA) @testing/jvm.options -cp "testing/e2e/target/test-classes:$$(cat testing/e2e/target/test.classpath)" \
   dev.skep.server.e2e.chaos.Chaos
 
-# With 500 or more seeds, the C2 compiler and a large young generation pay off. On two CPUs, JIT
-# compilation competes with the simulation, so these options limit inlining.
-LONG_SIMULATION = -XX:TieredStopAtLevel=4 -Xmn200m -XX:MaxInlineLevel=7 -XX:FreqInlineSize=120 -XX:InlineSmallCode=700 \
+# In a JVM that runs for minutes, the C2 compiler and a large young generation pay off. On two CPUs, JIT
+# compilation competes with the program, so these options limit inlining.
+LONG_RUN = -XX:TieredStopAtLevel=4 -Xmn500m -XX:MaxInlineLevel=7 -XX:FreqInlineSize=120 -XX:InlineSmallCode=700 \
   -XX:LoopUnrollLimit=0 -XX:-PartialPeelLoop
 
 .PHONY: help help-all check test test-one lint format e2e soak simulate bench dist demo clean build chaos mutations fuzz \
@@ -53,6 +53,7 @@ test-one: ## Run some test classes or methods (TEST=RestartControllerTest, TEST=
 	@[ -n '$(TEST)' ] || { echo 'specify a test, as in: make test-one TEST=RestartControllerTest' >&2; exit 2; }
 	@$(call tests,select) '--tests=$(TEST)' --timeout=120
 
+lint: export MAVEN_OPTS := -Xms2g $(LONG_RUN) $(MAVEN_OPTS)
 lint: lint-javascript ## Check the formatting, and run Error Prone, NullAway, and ESLint
 	@$(MAVEN) -q -T 1C -Plint test-compile
 
@@ -67,7 +68,7 @@ soak: require-root ## Run the long tests that have not passed at this commit (GR
 	@MAKE='$(MAKE)' testing/soak run $(SOAK_PARTS)
 
 simulate: ## Run the simulations (SEEDS=200 FROM=0; TEST=NAME selects one; SEEDS=1 prints traces)
-	@$(SELECT) '--tests=$(or $(TEST),*SimulationTest)' --jvms=1 $(if $(shell [ $(SEEDS) -lt 500 ] || echo long),$(LONG_SIMULATION)) \
+	@$(SELECT) '--tests=$(or $(TEST),*SimulationTest)' --jvms=1 $(if $(shell [ $(SEEDS) -lt 500 ] || echo long),$(LONG_RUN)) \
 	  -Dskep.sim.seeds=$(SEEDS) -Dskep.sim.feature.seeds=$(FEATURE_SEEDS) -Dskep.sim.from=$(FROM)
 
 bench: dist ## Run the benchmarks and report regressions (ONLY=store,scale selects suites; BASE=DIR compares builds; RECORD=1 updates the baseline)

@@ -23,6 +23,7 @@ import java.util.Random;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -362,6 +363,7 @@ class HostileInputTest {
   }
 
   @Test
+  @Tag("slow")
   @Timeout(TIMEOUT_SECONDS)
   void readsTenThousandServicesWithinTimeLimit() {
     StringBuilder text = new StringBuilder("services:\n");

@@ -16,10 +16,11 @@ public final class SkepLauncher {
       "-XX:TieredStopAtLevel=1 -XX:CompileThresholdScaling=10 -XX:+UseSerialGC -XX:-UsePerfData"
           + " --enable-native-access=ALL-UNNAMED -Dpicocli.disable.closures=true";
 
-  /** The test class path without this module's own directories, which the CLI does not use. */
+  /** The test class path without the directories of this module and the runner. */
   private static final List<String> CLASS_PATH =
       Stream.of(System.getProperty("java.class.path").split(File.pathSeparator))
           .filter(entry -> !Path.of(entry).startsWith(Path.of("target").toAbsolutePath()))
+          .filter(entry -> !entry.endsWith("/testing/runner/target/classes"))
           .toList();
 
   private SkepLauncher() {}

@@ -21,6 +21,7 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -28,6 +29,7 @@ import org.junit.jupiter.api.Timeout;
  * Checks that a stack of 10,000 services fits in one transaction and is admitted in linear time.
  * The timeout is far above the actual run time and far below that of a quadratic algorithm.
  */
+@Tag("slow")
 class ManyServicesTest {
   private static final int SERVICE_COUNT = 10_000;
   private static final int TIMEOUT_SECONDS = 120;

@@ -23,6 +23,9 @@ class CronScheduleTest {
   private static final Instant START = Instant.parse("2028-01-01T00:00:00Z");
   private static final Instant END = Instant.parse("2029-01-01T00:00:00Z");
 
+  /** The only minutes at which one of the expressions can fire. */
+  private static final Set<Integer> MINUTES = Set.of(0, 15, 20, 30, 40, 45, 50, 59);
+
   private static final Map<String, Predicate<LocalDateTime>> EXPRESSIONS =
       Map.of(
           "30 2 * * *", t -> t.getMinute() == 30 && t.getHour() == 2,
@@ -86,6 +89,9 @@ class CronScheduleTest {
 
   private static void addMatches(
       Map<String, Set<Instant>> found, Instant now, LocalDateTime local, boolean fixedHours) {
+    if (!MINUTES.contains(local.getMinute())) {
+      return;
+    }
     EXPRESSIONS.forEach((expression, matches) -> {
       boolean everyHour = expression.startsWith("*", expression.indexOf(' ') + 1);
       if (fixedHours != everyHour && matches.test(local)) {

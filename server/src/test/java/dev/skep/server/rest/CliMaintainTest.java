@@ -16,10 +16,13 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /**
  * Tests {@code skep cluster maintain} with the manager node-1 and the workers node-2 and node-3.
  */
+@Execution(ExecutionMode.CONCURRENT)
 class CliMaintainTest {
   private static final String LABEL = "dev.skep.maintenance";
   private static final String REBOOT = "cluster maintain --timeout 1m --reboot node-2 node-3";

@@ -33,8 +33,11 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** Fails over the volumes of a database from node-2 to their standby copies on node-1. */
+@Execution(ExecutionMode.CONCURRENT)
 class CliVolumeFailoverTest {
   private static final byte[] COPIED = FakeVolumeStore.archive("copied rows", _ -> {});
   private static final byte[] LATEST = FakeVolumeStore.archive("latest rows", _ -> {});

@@ -64,8 +64,11 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** Tests pushed images with nodes that have lost them, are unreachable, or respond slowly. */
+@Execution(ExecutionMode.CONCURRENT)
 class PushedImagesApiTest {
   private static final TestImage OLD_IMAGE = TestImage.of("web", TestImage.layer(1, 100));
   private static final TestImage NEW_IMAGE = TestImage.of("web", TestImage.layer(2, 600_000));

@@ -5,7 +5,7 @@ package dev.skep.runner;
  *
  * @param name the simple name of the class
  * @param millis the elapsed time
- * @param cpuMillis the processor time of the test JVM, without that of its child processes
+ * @param cpuMillis the processor time of the test JVM and its child processes
  * @param failed the number of failed tests, including failures of a class's setup or cleanup
  */
 record ClassResult(String name, long millis, long cpuMillis, int passed, int failed, int skipped) {

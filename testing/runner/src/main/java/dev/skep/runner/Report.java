@@ -70,7 +70,7 @@ final class Report {
   synchronized String summary() {
     StringBuilder text = new StringBuilder();
     if (!classes.isEmpty()) {
-      text.append("%n%-44s %9s %9s%n".formatted("SLOWEST CLASSES", "TIME", "JVM CPU"));
+      text.append("%n%-44s %9s %9s%n".formatted("SLOWEST CLASSES", "TIME", "CPU"));
     }
     classes.stream()
         .sorted(Comparator.comparingLong(ClassResult::millis).reversed())

@@ -63,14 +63,19 @@ record Rotation(Map<String, List<List<TestClass>>> sections) {
     return (int) (periods % SHARES) + 1;
   }
 
-  /** Returns the jobs of the core, without their slow tests. */
-  List<Job> core() {
-    return rows(CORE).stream().map(row -> new Job(row, Job.FAST, ".*")).toList();
+  /** Returns the jobs of the core without their slow tests, and without the classes of a share. */
+  List<Job> core(List<Job> share) {
+    List<TestClass> shared = share.stream().flatMap(job -> job.classes().stream()).toList();
+    return rows(CORE).stream()
+        .map(row -> row.stream().filter(test -> !shared.contains(test)).toList())
+        .filter(row -> !row.isEmpty())
+        .map(row -> new Job(row, Job.FAST, ".*"))
+        .toList();
   }
 
   /**
-   * Returns the jobs of a share. If {@code make test} or the core runs a row as well, only its slow
-   * tests remain.
+   * Returns the jobs of a share. An integration class runs in full, because its tests can depend on
+   * each other. Of other classes, only the slow tests run.
    *
    * @throws IllegalArgumentException if there is no such share
    */
@@ -79,8 +84,7 @@ record Rotation(Map<String, List<List<TestClass>>> sections) {
       throw new IllegalArgumentException("invalid share " + number + ": use 1 to " + SHARES);
     }
     return rows(String.valueOf(number)).stream()
-        .map(
-            row -> new Job(row, row.stream().allMatch(this::alwaysRuns) ? Job.SLOW : Job.ALL, ".*"))
+        .map(row -> new Job(row, row.getFirst().isIntegration() ? Job.ALL : Job.SLOW, ".*"))
         .toList();
   }
 

@@ -1,7 +1,6 @@
 package dev.skep.runner;
 
 import java.io.IOException;
-import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -10,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
@@ -20,6 +20,8 @@ final class StaleClasses {
   /** Lists each source file with its modification time at the previous call. */
   private static final String STATE = "target/compiled-sources.tsv";
 
+  private static final String GENERATED = "generated-sources/annotations";
+
   private StaleClasses() {}
 
   static void delete(Project project, SourceGraph graph) throws IOException {
@@ -27,7 +29,11 @@ final class StaleClasses {
     Map<String, String> now = new TreeMap<>();
     List<String> files = new ArrayList<>(graph.sources());
     files.add("pom.xml");
-    project.modules().forEach(module -> files.add(module + "/pom.xml"));
+    for (String module : project.modules()) {
+      files.add(module + "/pom.xml");
+      files.addAll(project.files(module + "/src/main/resources"));
+      files.addAll(project.files(module + "/src/test/resources"));
+    }
     for (String file : files) {
       now.put(file, Files.getLastModifiedTime(project.root().resolve(file)).toString());
     }
@@ -35,11 +41,11 @@ final class StaleClasses {
     changed.addAll(before.keySet());
     changed.removeIf(file -> now.getOrDefault(file, "").equals(before.get(file)));
 
-    // A removed record would leave its generated builder behind.
-    if (changed.stream()
-        .anyMatch(file -> SourceGraph.isBuildFile(file) || isRemovedMainSource(file, now))) {
+    // Maven deletes neither the copy of a removed resource nor the builder of a removed record.
+    if (changed.stream().anyMatch(file -> SourceGraph.isBuildFile(file) || leftOutput(file, now))) {
       deleteAll(project);
     } else {
+      changed.removeIf(StaleClasses::isResource);
       for (String source : graph.withUsers(changed)) {
         deleteClassesOf(project, source);
       }
@@ -61,8 +67,12 @@ final class StaleClasses {
         : Map.of();
   }
 
-  private static boolean isRemovedMainSource(String file, Map<String, String> existing) {
-    return file.contains("/src/main/") && !existing.containsKey(file);
+  private static boolean leftOutput(String file, Map<String, String> existing) {
+    return !existing.containsKey(file) && (file.contains("/src/main/") || isResource(file));
+  }
+
+  private static boolean isResource(String file) {
+    return file.matches(".*/src/(main|test)/resources/.*");
   }
 
   private static void deleteAll(Project project) throws IOException {
@@ -79,15 +89,35 @@ final class StaleClasses {
     String module = project.moduleOf(source).orElseThrow();
     String output = source.startsWith(module + "/src/main/") ? "classes" : "test-classes";
     String type = SourceGraph.typeOf(source).replace('.', '/');
-    int slash = type.lastIndexOf('/');
-    Path directory = project.root().resolve(module, "target", output, type.substring(0, slash));
-    if (Files.isDirectory(directory)) {
-      String glob = type.substring(slash + 1) + "{,$*}.class";
-      try (DirectoryStream<Path> files = Files.newDirectoryStream(directory, glob)) {
-        for (Path file : files) {
-          Files.delete(file);
-        }
+    Path target = project.root().resolve(module, "target");
+    Path classes = target.resolve(output, type);
+    deleteClasses(classes);
+    // A record can have lost its annotation. Other builders that name the type are outdated too.
+    Pattern name = Pattern.compile("\\b" + classes.getFileName() + "\\b");
+    for (Path builder : find(target.resolve(GENERATED, type), "*Builder.java")) {
+      if (name.matcher(Files.readString(builder)).find()) {
+        Files.delete(builder);
+        deleteClasses(
+            classes.resolveSibling(builder.getFileName().toString().replace(".java", "")));
       }
     }
+  }
+
+  private static void deleteClasses(Path type) throws IOException {
+    for (Path file : find(type, "{,$*}.class")) {
+      Files.delete(file);
+    }
+  }
+
+  /** Returns the files whose path consists of a prefix and a match of a glob. */
+  private static List<Path> find(Path prefix, String glob) throws IOException {
+    List<Path> found = new ArrayList<>();
+    Path directory = prefix.resolveSibling(".");
+    if (Files.isDirectory(directory)) {
+      try (var files = Files.newDirectoryStream(directory, prefix.getFileName() + glob)) {
+        files.forEach(found::add);
+      }
+    }
+    return found;
   }
 }

@@ -8,8 +8,12 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -81,7 +85,7 @@ public final class TestRunner {
     // A source archive has no history, and can still be tested.
     String tree = Files.exists(project.root().resolve(".git")) ? git.workingTree() : "";
     List<Job> jobs = unitTests().map(test -> Job.of(test, Job.FAST)).toList();
-    if (build(new SourceGraph(project), project.modules(), jobs) && run(jobs) && !tree.isEmpty()) {
+    if (run(new SourceGraph(project), project.modules(), jobs) && !tree.isEmpty()) {
       git.recordPassed(tree);
     }
   }
@@ -104,7 +108,7 @@ public final class TestRunner {
     affected.forEach(source -> project.moduleOf(source).ifPresent(modules::add));
     // Unformatted code does not keep the tests from running, so that one run reports everything.
     boolean formatted = checkFormat(changed);
-    boolean passed = modules.isEmpty() || build(graph, List.copyOf(modules), jobs) && run(jobs);
+    boolean passed = modules.isEmpty() || run(graph, List.copyOf(modules), jobs);
     // Nothing is known about the difference between the last pass and a base that the user chose.
     if (formatted && passed && !options.containsKey("base")) {
       git.recordPassed(tree);
@@ -131,7 +135,8 @@ public final class TestRunner {
                 .collect(Collectors.joining(","));
     return files.isEmpty()
         || report.phase(
-            "formatting", () -> maven("-pl", modules, "-DspotlessFiles=" + only, "spotless:check"));
+            "formatting",
+            () -> execute(maven("-pl", modules, "-DspotlessFiles=" + only, "spotless:check")));
   }
 
   private void rotation() throws IOException, InterruptedException {
@@ -143,15 +148,14 @@ public final class TestRunner {
     Rotation rotation = Rotation.read(project);
     List<Job> jobs = new ArrayList<>();
     if (Boolean.parseBoolean(option("core", "true"))) {
-      jobs.addAll(print("Core", rotation.core()));
+      jobs.addAll(print("Core", rotation.core(rotation.share(share))));
     }
     // The first job of the core and the share's tests take longest, so they start first.
     jobs.addAll(
         Math.min(1, jobs.size()),
         print("Share %d of %d".formatted(share, Rotation.SHARES), rotation.share(share)));
     if (!options.containsKey("list")
-        && build(new SourceGraph(project), project.modules(), jobs)
-        && run(jobs)
+        && run(new SourceGraph(project), project.modules(), jobs)
         && options.containsKey("chaos")) {
       report.phase("chaos round", () -> execute(List.of("bash", "-c", option("chaos", ""))));
     }
@@ -168,8 +172,7 @@ public final class TestRunner {
   private void select() throws IOException, InterruptedException {
     List<Job> jobs =
         TestPattern.select(option("tests", ""), project.tests(), option("tags", Job.ALL));
-    if (build(new SourceGraph(project), jobs.stream().map(Job::module).distinct().toList(), jobs)
-        && run(jobs)
+    if (run(new SourceGraph(project), jobs.stream().map(Job::module).distinct().toList(), jobs)
         && report.tests() == 0) {
       throw new IllegalArgumentException("no test method matches '" + option("tests", "") + "'");
     }
@@ -179,43 +182,42 @@ public final class TestRunner {
     return project.tests().stream().filter(test -> !test.isIntegration());
   }
 
-  /** Compiles what is outdated in the given modules and their dependencies. */
-  private boolean build(SourceGraph graph, List<String> modules, List<Job> jobs)
+  /** Builds the modules, and runs the jobs. Unit tests start as soon as their module is built. */
+  private boolean run(SourceGraph graph, List<String> modules, List<Job> jobs)
       throws IOException, InterruptedException {
-    return report.phase(
-        "build",
-        () -> {
-          StaleClasses.delete(project, graph);
-          return maven(
-              "--threads=1C",
-              "--also-make",
-              "--projects=testing/runner," + String.join(",", modules),
-              "-DskipTests",
-              "-Dmaven.compiler.useIncrementalCompilation=false",
-              jobs.stream().anyMatch(Job::isIntegration) ? "package" : "process-test-classes");
-        });
-  }
-
-  private boolean run(List<Job> jobs) throws IOException, InterruptedException {
+    boolean integration = jobs.stream().anyMatch(Job::isIntegration);
     Duration timeout = Duration.ofMinutes(number("timeout", DEFAULT_TIMEOUT_MINUTES));
-    int jvms =
-        number("jvms", jobs.stream().anyMatch(Job::isIntegration) ? INTEGRATION_JVMS : UNIT_JVMS);
-    WorkerPool pool = new WorkerPool(project, jvms, timeout, jvmOptions, report);
-    report.phase(
-        "tests",
-        () -> {
-          pool.run(jobs);
-          Files.write(project.root().resolve(WorkerPool.LOGS, "classes.tsv"), report.lines());
+    int jvms = number("jvms", integration ? INTEGRATION_JVMS : UNIT_JVMS);
+    boolean live = jvms == 1 || jobs.size() == 1;
+    JobQueue queue = new JobQueue(jobs);
+    FutureTask<Boolean> tests =
+        new FutureTask<>(() -> {
+          new WorkerPool(project, jvms, timeout, live, jvmOptions, report).run(queue);
           return true;
         });
+    Thread.ofVirtual().start(tests);
+    Build build = new Build(project, maven(), modules, integration);
+    if (!report.phase("build", () -> build.run(graph, queue::release))) {
+      queue.cancel();
+    }
+    report.phase("tests after the build", () -> await(tests));
+    Files.write(project.root().resolve(WorkerPool.LOGS, "classes.tsv"), report.lines());
     return report.succeeded();
   }
 
-  private boolean maven(String... arguments) throws IOException, InterruptedException {
-    return execute(
-        Stream.of(option("maven", "mvn").strip().split(" +"), new String[] {"--quiet"}, arguments)
-            .flatMap(Stream::of)
-            .toList());
+  private static boolean await(Future<Boolean> result) throws IOException, InterruptedException {
+    try {
+      return result.get();
+    } catch (ExecutionException e) {
+      throw new IOException(Objects.requireNonNull(e.getCause()).getMessage(), e);
+    }
+  }
+
+  private List<String> maven(String... arguments) {
+    return Stream.of(
+            option("maven", "mvn").strip().split(" +"), new String[] {"--quiet"}, arguments)
+        .flatMap(Stream::of)
+        .toList();
   }
 
   private static boolean execute(List<String> command) throws IOException, InterruptedException {

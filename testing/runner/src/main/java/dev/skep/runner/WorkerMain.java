@@ -8,6 +8,8 @@ import java.io.PrintWriter;
 import java.net.UnixDomainSocketAddress;
 import java.nio.channels.Channels;
 import java.nio.channels.SocketChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.stream.Stream;
 import org.junit.platform.engine.FilterResult;
@@ -144,7 +146,15 @@ public final class WorkerMain implements TestExecutionListener {
         : test.getDisplayName();
   }
 
+  /** On Linux, this includes the child processes that have ended. */
   private static long cpuMillis() {
-    return ProcessHandle.current().info().totalCpuDuration().orElse(Duration.ZERO).toMillis();
+    try {
+      String stat = Files.readString(Path.of("/proc/self/stat"));
+      // Fields 14 to 17 of proc_pid_stat(5) count hundredths of a second.
+      Stream<String> fields = Stream.of(stat.substring(stat.lastIndexOf(')') + 2).split(" "));
+      return 10 * fields.skip(11).limit(4).mapToLong(Long::parseLong).sum();
+    } catch (IOException _) {
+      return ProcessHandle.current().info().totalCpuDuration().orElse(Duration.ZERO).toMillis();
+    }
   }
 }

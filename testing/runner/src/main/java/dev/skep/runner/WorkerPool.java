@@ -20,26 +20,29 @@ import java.util.concurrent.Future;
  *
  * @param slots the number of JVMs that run at a time
  * @param timeout the limit for each job
+ * @param live whether to show all output as it appears, and not only that of failed jobs
  * @param jvmOptions options that follow those in {@code testing/jvm.options}
  */
 record WorkerPool(
-    Project project, int slots, Duration timeout, List<String> jvmOptions, Report report) {
+    Project project,
+    int slots,
+    Duration timeout,
+    boolean live,
+    List<String> jvmOptions,
+    Report report) {
   /** The directory for the output of the JVMs. */
   static final String LOGS = "target/test-reports";
 
-  private static final String RUNNER = "testing/runner";
+  /** The module of {@link WorkerMain}, which every JVM needs. */
+  static final String RUNNER = "testing/runner";
 
-  /**
-   * Runs all jobs, even if some fail. The output of a job is shown only if it fails or is alone.
-   */
-  void run(List<Job> jobs) throws IOException, InterruptedException {
+  /** Runs all jobs of a queue, even if some fail. */
+  void run(JobQueue queue) throws IOException, InterruptedException {
     Files.createDirectories(project.root().resolve(LOGS));
-    JobQueue queue = new JobQueue(jobs);
-    boolean live = slots == 1 || jobs.size() == 1;
     Callable<Boolean> slot =
         () -> {
           for (var job = queue.nextForNewJvm(); job.isPresent(); job = queue.nextForNewJvm()) {
-            runJvm(job.get(), queue, live);
+            runJvm(job.get(), queue);
           }
           return true;
         };
@@ -52,7 +55,7 @@ record WorkerPool(
     }
   }
 
-  private void runJvm(Job first, JobQueue queue, boolean live) throws IOException {
+  private void runJvm(Job first, JobQueue queue) throws IOException {
     String name = first.module().replace('/', '-') + "-" + first.classes().getFirst().simpleName();
     Optional<Path> log =
         live ? Optional.empty() : Optional.of(project.root().resolve(LOGS, name + ".log"));
@@ -110,6 +113,6 @@ record WorkerPool(
   }
 
   private List<String> dependencies(String module) {
-    return List.of(project.read(module + "/target/test.classpath").split(File.pathSeparator));
+    return List.of(project.read(Build.classPathFile(module)).split(File.pathSeparator));
   }
 }

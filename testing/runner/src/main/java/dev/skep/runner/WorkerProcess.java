@@ -7,6 +7,7 @@ import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintWriter;
+import java.net.SocketException;
 import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;
 import java.nio.channels.Channels;
@@ -95,6 +96,9 @@ final class WorkerProcess implements AutoCloseable {
         }
         results.accept(ClassResult.parse(line));
       }
+      return false;
+    } catch (SocketException _) {
+      // The connection is reset if the JVM ends before it has read the request.
       return false;
     } finally {
       watchdog.interrupt();

@@ -96,18 +96,19 @@ class RotationTest {
   }
 
   @Test
-  void shareRepeatsNoTestOfTheCore(@TempDir Path root) {
+  void coreRepeatsNoClassOfTheShare(@TempDir Path root) {
     SampleProject sample = new SampleProject(root);
     Stream.of("AIT", "BIT", "CIT", "DTest").forEach(name -> sample.source("app", name, ""));
     sample.write(Rotation.FILE, "# A comment\n[core]\nAIT BIT\n\n[1]\nAIT\nCIT\nDTest\n");
     Rotation rotation = Rotation.read(sample.project());
 
-    assertThat(rotation.core())
+    assertThat(rotation.core(List.of()))
         .extracting(Job::title, Job::tags)
         .containsExactly(tuple("AIT+BIT", Job.FAST));
+    assertThat(rotation.core(rotation.share(1))).extracting(Job::title).containsExactly("BIT");
     assertThat(rotation.share(1))
         .extracting(Job::title, Job::tags)
-        .containsExactly(tuple("AIT", Job.SLOW), tuple("CIT", Job.ALL), tuple("DTest", Job.SLOW));
+        .containsExactly(tuple("AIT", Job.ALL), tuple("CIT", Job.ALL), tuple("DTest", Job.SLOW));
     assertThatIllegalArgumentException().isThrownBy(() -> rotation.share(16));
   }
 }

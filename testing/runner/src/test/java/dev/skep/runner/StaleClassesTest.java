@@ -15,9 +15,14 @@ class StaleClassesTest {
   private static final String TASK = "core/target/classes/dev/core/Task.class";
   private static final String NESTED = "core/target/classes/dev/core/Task$Status.class";
   private static final String TASKS = "core/target/classes/dev/core/Tasks.class";
-  private static final String BUILDER = "core/target/generated-sources/dev/core/TaskBuilder.java";
+  private static final String GENERATED = "core/target/generated-sources/annotations/dev/core/";
+  private static final String BUILDER = GENERATED + "TaskBuilder.java";
+  private static final String BUILDER_CLASS = "core/target/classes/dev/core/TaskBuilder.class";
+  private static final String OTHER_BUILDER = GENERATED + "TasksBuilder.java";
+  private static final String RESOURCE = "app/src/test/resources/routes.txt";
   private static final String TEST = "app/target/test-classes/dev/app/AppTest.class";
-  private static final List<String> OUTPUT = List.of(TASK, NESTED, TASKS, BUILDER, TEST);
+  private static final List<String> OUTPUT =
+      List.of(TASK, NESTED, TASKS, BUILDER, BUILDER_CLASS, OTHER_BUILDER, TEST);
 
   private final SampleProject sample;
   private final Path task;
@@ -28,8 +33,11 @@ class StaleClassesTest {
     task = root.resolve(sample.source("core", "Task", ""));
     test = root.resolve(sample.source("app", "AppTest", "import dev.core.Task;"));
     sample.source("core", "Tasks", "");
+    sample.write(RESOURCE, "");
     StaleClasses.delete(sample.project(), new SourceGraph(sample.project()));
     OUTPUT.forEach(file -> sample.write(file, ""));
+    sample.write(BUILDER, "Task build()");
+    sample.write(OTHER_BUILDER, "Tasks build()");
   }
 
   private Stream<String> deletedFiles() throws IOException {
@@ -46,7 +54,7 @@ class StaleClassesTest {
   void deletesTheClassesOfAChangedFileAndItsUsersEvenIfTheFileIsOlder() throws IOException {
     Files.setLastModifiedTime(task, FileTime.fromMillis(0));
 
-    assertThat(deletedFiles()).containsExactly(TASK, NESTED, TEST);
+    assertThat(deletedFiles()).containsExactly(TASK, NESTED, BUILDER, BUILDER_CLASS, TEST);
   }
 
   @Test
@@ -60,6 +68,15 @@ class StaleClassesTest {
   void deletesGeneratedCodeIfAMainSourceIsRemoved() throws IOException {
     Files.delete(task);
 
+    assertThat(deletedFiles()).containsExactlyElementsOf(OUTPUT);
+  }
+
+  @Test
+  void deletesEverythingIfAResourceIsRemovedButNotIfItChanged() throws IOException {
+    Files.setLastModifiedTime(sample.root().resolve(RESOURCE), FileTime.fromMillis(0));
+    assertThat(deletedFiles()).isEmpty();
+
+    Files.delete(sample.root().resolve(RESOURCE));
     assertThat(deletedFiles()).containsExactlyElementsOf(OUTPUT);
   }
 

@@ -78,7 +78,9 @@ class WorkerPoolTest {
   }
 
   private List<String> run(Duration timeout, Job... jobs) throws IOException, InterruptedException {
-    new WorkerPool(sample.project(), 2, timeout, List.of(), report).run(List.of(jobs));
+    JobQueue queue = new JobQueue(List.of(jobs));
+    queue.release(_ -> true);
+    new WorkerPool(sample.project(), 2, timeout, false, List.of(), report).run(queue);
     return report.lines().stream()
         .map(ClassResult::parse)
         .map(it -> it.name().replaceAll(".*\\$", "") + " " + it.passed() + "/" + it.failed())

@@ -29,8 +29,11 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** Tests how the leader probes the advertised addresses of a prospective manager. */
+@Execution(ExecutionMode.CONCURRENT)
 class ReachabilityProbeTest {
   private static final Id OTHER = Samples.id("m1");
 
