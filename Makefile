@@ -26,13 +26,13 @@ DEMO = $(JAVA) -cp testing/testbed/target/classes dev.skep.testbed.demo.Demo
 CHAOS = $(JAVA) @testing/jvm.options -cp "testing/e2e/target/test-classes:$$(cat testing/e2e/target/test.classpath)" \
   dev.skep.server.e2e.chaos.Chaos
 
-# In a JVM that runs for minutes, the C2 compiler and a large young generation pay off. On two CPUs, JIT
-# compilation competes with the program, so these options limit inlining.
-LONG_RUN = -XX:TieredStopAtLevel=4 -Xmn500m -XX:MaxInlineLevel=7 -XX:FreqInlineSize=120 -XX:InlineSmallCode=700 \
+# With 500 or more seeds, the C2 compiler and a large young generation pay off. On two CPUs, JIT
+# compilation competes with the simulation, so these options limit inlining.
+LONG_SIMULATION = -XX:TieredStopAtLevel=4 -Xmn200m -XX:MaxInlineLevel=7 -XX:FreqInlineSize=120 -XX:InlineSmallCode=700 \
   -XX:LoopUnrollLimit=0 -XX:-PartialPeelLoop
 
 .PHONY: help help-all check test test-one lint format e2e soak simulate bench dist demo clean build chaos mutations fuzz \
-  selection coverage golden test-engine test-corpus test-arm64 lint-javascript lint-workflows packages demo-down require-root
+  selection coverage golden test-engine test-corpus test-arm64 lint-selection lint-javascript lint-workflows packages demo-down require-root
 
 list = awk -F':.* \#\#$(1) ' '/^[a-z0-9%-]+:.* \#\#$(1) / { printf "  %-25s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
@@ -53,7 +53,6 @@ test-one: ## Run some test classes or methods (TEST=RestartControllerTest, TEST=
 	@[ -n '$(TEST)' ] || { echo 'specify a test, as in: make test-one TEST=RestartControllerTest' >&2; exit 2; }
 	@$(call tests,select) '--tests=$(TEST)' --timeout=120
 
-lint: export MAVEN_OPTS := -Xms2g $(LONG_RUN) $(MAVEN_OPTS)
 lint: lint-javascript ## Check the formatting, and run Error Prone, NullAway, and ESLint
 	@$(MAVEN) -q -T 1C -Plint test-compile
 
@@ -68,7 +67,7 @@ soak: require-root ## Run the long tests that have not passed at this commit (GR
 	@MAKE='$(MAKE)' testing/soak run $(SOAK_PARTS)
 
 simulate: ## Run the simulations (SEEDS=200 FROM=0; TEST=NAME selects one; SEEDS=1 prints traces)
-	@$(SELECT) '--tests=$(or $(TEST),*SimulationTest)' --jvms=1 $(if $(shell [ $(SEEDS) -lt 500 ] || echo long),$(LONG_RUN)) \
+	@$(SELECT) '--tests=$(or $(TEST),*SimulationTest)' --jvms=1 $(if $(shell [ $(SEEDS) -lt 500 ] || echo long),$(LONG_SIMULATION)) \
 	  -Dskep.sim.seeds=$(SEEDS) -Dskep.sim.feature.seeds=$(FEATURE_SEEDS) -Dskep.sim.from=$(FROM)
 
 bench: dist ## Run the benchmarks and report regressions (ONLY=store,scale selects suites; BASE=DIR compares builds; RECORD=1 updates the baseline)
@@ -85,6 +84,9 @@ clean: ## Remove the build output
 
 build: ### Compile and package all modules without running tests
 	@$(MAVEN) -q -T 1C -DskipTests package
+
+lint-selection: lint-javascript ### Run the linters as CI does: on the recently changed Java files and this commit's share of the others
+	@$(call tests,lint) --share=$(SHARE)
 
 selection: ### Print the integration tests that `make e2e` and CI run for this commit (SHARE=N selects another share)
 	@$(call tests,rotation) --share=$(SHARE) --list=true

@@ -372,10 +372,15 @@
     <profile>
       <!-- Checks the formatting and the compiler's warnings, and runs Error Prone. This takes four times as long as compiling. -->
       <id>lint</id>
-      <properties><skep.test.proc>full</skep.test.proc></properties>
+      <properties>
+        <skep.test.proc>full</skep.test.proc>
+        <skep.lint.output>lint</skep.lint.output>
+        <!-- A regular expression for the paths that Error Prone checks. -->
+        <skep.lint.files>.*</skep.lint.files>
+      </properties>
       <build>
         <!-- In the usual directory, classes that an ordinary build has compiled would not be checked. -->
-        <directory>${project.basedir}/target/lint</directory>
+        <directory>${project.basedir}/target/${skep.lint.output}</directory>
         <plugins>
           <plugin>
             <groupId>com.diffplug.spotless</groupId>
@@ -410,7 +415,7 @@
                   UnnecessaryLambda: style only; named function constants are used as values.
                 -->
                 <arg>-Xplugin:ErrorProne
-                  -XepExcludedPaths:.*/generated-(test-)?sources/.*
+                  -XepExcludedPaths:.*/generated-(test-)?sources/.*|(?!${skep.lint.files}$).*
                   -Xep:ArrayRecordComponent:OFF
                   -Xep:BadImport:OFF
                   -Xep:FutureReturnValueIgnored:OFF

@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -64,6 +65,14 @@ record GitHistory(Path root) {
   List<String> changedFiles(String from, String to) throws IOException, InterruptedException {
     String paths = git(Map.of(), "diff", "--name-only", "--no-renames", "-z", from, to, "--");
     return Stream.of(paths.split("\0")).filter(path -> !path.isEmpty()).toList();
+  }
+
+  /** Returns the paths in the working tree that have changed in a period before the last commit. */
+  List<String> recentlyChangedFiles(Duration period) throws IOException, InterruptedException {
+    String start = "--min-age=" + (commitTimes().getFirst() - period.toSeconds());
+    String base = git(Map.of(), "rev-list", "--first-parent", "--max-count=1", start, "HEAD");
+    String emptyTree = git(Map.of(), "hash-object", "-t", "tree", "/dev/null");
+    return changedFiles(base.isEmpty() ? emptyTree : base, workingTree());
   }
 
   /** Returns the commit time of each commit of this branch, in seconds since the epoch. */

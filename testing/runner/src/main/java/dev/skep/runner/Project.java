@@ -53,6 +53,13 @@ record Project(Path root, List<String> modules) {
     }
   }
 
+  /** Deletes all files below a directory, if it exists. */
+  void delete(String directory) throws IOException {
+    for (String file : files(directory)) {
+      Files.delete(root.resolve(file));
+    }
+  }
+
   /** Returns the content of a file whose path is relative to the root. */
   String read(String file) {
     return read(root.resolve(file));

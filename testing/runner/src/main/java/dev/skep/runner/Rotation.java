@@ -20,7 +20,7 @@ record Rotation(Map<String, List<List<TestClass>>> sections) {
    * Commits in the same period have the same share. A local run therefore predicts CI even if small
    * fixes follow it, and a push of many commits skips no share.
    */
-  private static final Duration PERIOD = Duration.ofHours(6);
+  static final Duration PERIOD = Duration.ofHours(6);
 
   private static final String CORE = "core";
 
@@ -61,6 +61,11 @@ record Rotation(Map<String, List<List<TestClass>>> sections) {
   static int shareOf(List<Long> commitTimes) {
     long periods = commitTimes.stream().map(time -> time / PERIOD.toSeconds()).distinct().count();
     return (int) (periods % SHARES) + 1;
+  }
+
+  /** Returns the share in which the linters check a file even if it has not changed. */
+  static int shareOf(String file) {
+    return Math.floorMod(file.hashCode(), SHARES) + 1;
   }
 
   /** Returns the jobs of the core without their slow tests, and without the classes of a share. */

@@ -78,9 +78,7 @@ final class StaleClasses {
   private static void deleteAll(Project project) throws IOException {
     for (String module : project.modules()) {
       for (String output : List.of("classes", "test-classes", "generated-sources")) {
-        for (String file : project.files(module + "/target/" + output)) {
-          Files.delete(project.root().resolve(file));
-        }
+        project.delete(module + "/target/" + output);
       }
     }
   }

@@ -14,7 +14,6 @@ import java.util.TreeSet;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -27,6 +26,8 @@ import java.util.stream.Stream;
  *   <li>{@code check [--base=REVISION]}: those that the current change can affect
  *   <li>{@code rotation [--share=NUMBER] [--core=false] [--chaos=COMMAND] [--list=true]}: the core
  *       and a share of the {@link Rotation}
+ *   <li>{@code lint [--share=NUMBER]}: the linters, on the recently changed files and a share of
+ *       the others
  *   <li>{@code select --tests=PATTERN [--tags=EXPRESSION]}: the tests of a {@link TestPattern}
  * </ul>
  *
@@ -42,6 +43,9 @@ public final class TestRunner {
   private static final int INTEGRATION_JVMS = UNIT_JVMS - 1;
 
   private static final int DEFAULT_TIMEOUT_MINUTES = 30;
+
+  /** Linux limits an argument of a command to 128 KiB. */
+  private static final int MAX_ARGUMENT_LENGTH = 50_000;
 
   private final Project project = Project.at(Path.of(""));
   private final GitHistory git = new GitHistory(project.root());
@@ -68,6 +72,7 @@ public final class TestRunner {
         case "test" -> runner.test();
         case "check" -> runner.check();
         case "rotation" -> runner.rotation();
+        case "lint" -> runner.lint();
         case "select" -> runner.select();
         default -> throw new IllegalArgumentException("unknown command '" + arguments[0] + "'");
       }
@@ -126,25 +131,57 @@ public final class TestRunner {
             .flatMap(file -> project.moduleOf(file).stream())
             .distinct()
             .collect(Collectors.joining(","));
-    // A list of many files could exceed the limit of an argument's length.
-    String only =
-        files.size() > 200
-            ? ".*"
-            : files.stream()
-                .map(file -> ".*/" + Pattern.quote(file))
-                .collect(Collectors.joining(","));
+    String only = "-DspotlessFiles=" + patternOf(files);
     return files.isEmpty()
-        || report.phase(
-            "formatting",
-            () -> execute(maven("-pl", modules, "-DspotlessFiles=" + only, "spotless:check")));
+        || report.phase("formatting", () -> execute(maven("-pl", modules, only, "spotless:check")));
   }
 
-  private void rotation() throws IOException, InterruptedException {
+  /** Returns a regular expression that matches at least the paths of the given Java files. */
+  private static String patternOf(List<String> files) {
+    String names =
+        files.stream()
+            .map(file -> file.substring(file.lastIndexOf('/') + 1, file.lastIndexOf('.')))
+            .distinct()
+            .collect(Collectors.joining("|"));
+    return names.length() > MAX_ARGUMENT_LENGTH ? ".*" : ".*/(" + names + ")[.]java";
+  }
+
+  private void lint() throws IOException, InterruptedException {
+    int share = share();
+    Set<String> changed = Set.copyOf(git.recentlyChangedFiles(Rotation.PERIOD));
+    List<String> sources = new SourceGraph(project).sources();
+    List<String> files =
+        sources.stream()
+            .filter(it -> changed.contains(it) || Rotation.shareOf(it) == share)
+            .toList();
+    System.out.printf(
+        "Linting %d of %d Java files: the recently changed ones, and share %d.%n",
+        files.size(), sources.size(), share);
+    String pattern = patternOf(files);
+    // Maven takes each file that it has compiled as checked, so a selection starts without classes.
+    for (String module : project.modules()) {
+      project.delete(module + "/target/lint-selection");
+    }
+    List<String> command =
+        maven(
+            "--threads=1C",
+            "-Plint",
+            "-Dskep.lint.output=lint-selection",
+            "-Dskep.lint.files=" + pattern,
+            "-DspotlessFiles=" + pattern,
+            "test-compile");
+    report.phase("linters", () -> execute(command));
+  }
+
+  private int share() throws IOException, InterruptedException {
     if (!options.containsKey("share") && git.isShallow()) {
       System.out.println("Warning: a shallow clone always has the same share. Fetch the history.");
     }
-    int share =
-        options.containsKey("share") ? number("share", 0) : Rotation.shareOf(git.commitTimes());
+    return options.containsKey("share") ? number("share", 0) : Rotation.shareOf(git.commitTimes());
+  }
+
+  private void rotation() throws IOException, InterruptedException {
+    int share = share();
     Rotation rotation = Rotation.read(project);
     List<Job> jobs = new ArrayList<>();
     if (Boolean.parseBoolean(option("core", "true"))) {

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -52,6 +53,20 @@ class GitWorkflowTest {
 
   private List<String> partsThatRan() throws IOException {
     return Files.readAllLines(sample.root().resolve("target/ran"));
+  }
+
+  @Test
+  void recentChangesEndAtTheLastCommitAndIncludeTheWorkingTree() throws Exception {
+    GitHistory git = new GitHistory(sample.root());
+    assertThat(git.recentlyChangedFiles(Duration.ofHours(6))).contains("make");
+
+    shell("export GIT_COMMITTER_DATE=2090-01-01T00:00:00Z; touch old && " + COMMIT);
+    shell("export GIT_COMMITTER_DATE=2090-01-01T02:00:00Z; touch recent && " + COMMIT);
+    shell("export GIT_COMMITTER_DATE=2090-01-01T07:00:00Z; touch last && " + COMMIT);
+    sample.write("untracked", "");
+
+    assertThat(git.recentlyChangedFiles(Duration.ofHours(6)))
+        .containsExactly("last", "recent", "untracked");
   }
 
   @Test
