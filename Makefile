@@ -103,7 +103,8 @@ fuzz: ### Fuzz each decoder of untrusted input with Jazzer (FUZZ_SECONDS=90 per 
 
 coverage: ### Run the tests of `make test` with JaCoCo, print each module's coverage, and write reports to */target/site/jacoco
 	@rm -f target/jacoco.exec */target/site/jacoco/jacoco.csv
-	@$(MAVEN) -T 1C -Pcoverage package
+	@$(MAVEN) -q --non-recursive -Pcoverage initialize
+	@$(call tests,test) '-javaagent:$(CURDIR)/target/org.jacoco.agent-runtime.jar=destfile=$(CURDIR)/target/jacoco.exec,includes=dev.skep.*'
 	@$(MAVEN) -q -Pcoverage jacoco:report
 	@for report in */target/site/jacoco/jacoco.csv; do awk -F, -v module="$${report%%/*}" \
 	  'NR > 1 { branches += $$6 + $$7; taken += $$7; lines += $$8 + $$9; run += $$9 } \

@@ -77,8 +77,6 @@
     <vertx.version>5.1.6</vertx.version>
 
     <skep.test.proc>none</skep.test.proc>
-    <!-- The coverage profile sets this to the JVM option that loads JaCoCo. -->
-    <skep.test.agent/>
   </properties>
 
   <dependencyManagement>
@@ -290,8 +288,8 @@
           <artifactId>maven-surefire-plugin</artifactId>
           <version>3.5.4</version>
           <configuration>
-            <!-- Only `make coverage` and direct calls of Maven use this plugin. See testing/runner. -->
-            <argLine>@{skep.test.agent} "@${maven.multiModuleProjectDirectory}/testing/jvm.options"</argLine>
+            <!-- Only direct calls of Maven use this plugin. See testing/runner. -->
+            <argLine>"@${maven.multiModuleProjectDirectory}/testing/jvm.options"</argLine>
             <includes><include>**/*Test.java</include></includes>
             <excludedGroups>slow,corpus</excludedGroups>
             <trimStackTrace>false</trimStackTrace>
@@ -464,13 +462,24 @@
             <artifactId>jacoco-maven-plugin</artifactId>
             <version>${jacoco.version}</version>
             <configuration>
-              <propertyName>skep.test.agent</propertyName>
-              <destFile>${maven.multiModuleProjectDirectory}/target/jacoco.exec</destFile>
               <dataFile>${maven.multiModuleProjectDirectory}/target/jacoco.exec</dataFile>
               <includes><include>dev/skep/**</include></includes>
             </configuration>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-dependency-plugin</artifactId>
             <executions>
-              <execution><goals><goal>prepare-agent</goal></goals></execution>
+              <execution>
+                <id>jacoco-agent</id>
+                <phase>initialize</phase>
+                <goals><goal>copy</goal></goals>
+                <configuration>
+                  <artifact>org.jacoco:org.jacoco.agent:${jacoco.version}:jar:runtime</artifact>
+                  <outputDirectory>${project.build.directory}</outputDirectory>
+                  <stripVersion>true</stripVersion>
+                </configuration>
+              </execution>
             </executions>
           </plugin>
         </plugins>
