@@ -69,10 +69,11 @@ record GitHistory(Path root) {
 
   /** Returns the paths in the working tree that have changed in a period before the last commit. */
   List<String> recentlyChangedFiles(Duration period) throws IOException, InterruptedException {
-    String start = "--min-age=" + (commitTimes().getFirst() - period.toSeconds());
-    String base = git(Map.of(), "rev-list", "--first-parent", "--max-count=1", start, "HEAD");
+    List<Long> times = commitTimes();
+    long start = times.getFirst() - period.toSeconds();
+    long recent = times.stream().takeWhile(time -> time > start).count();
     String emptyTree = git(Map.of(), "hash-object", "-t", "tree", "/dev/null");
-    return changedFiles(base.isEmpty() ? emptyTree : base, workingTree());
+    return changedFiles(recent == times.size() ? emptyTree : "HEAD~" + recent, workingTree());
   }
 
   /** Returns the commit time of each commit of this branch, in seconds since the epoch. */
