@@ -62,6 +62,9 @@ public final class SkepdCommand {
     List<String> command = new ArrayList<>();
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
     command.addAll(JVM_OPTIONS);
+    // Without a class cache, a start is mostly class loading. See testing/jvm.options.
+    command.addAll(List.of("-XX:+UnlockDiagnosticVMOptions", "-XX:-BytecodeVerificationRemote"));
+    command.addAll(List.of("-XX:MetaspaceSize=128m", "-XX:CompileThresholdScaling=10"));
     command.addAll(List.of("-cp", classPath, Skepd.class.getName()));
     return command;
   }
