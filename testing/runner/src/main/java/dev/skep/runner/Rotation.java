@@ -80,7 +80,7 @@ record Rotation(Map<String, List<List<TestClass>>> sections) {
 
   /**
    * Returns the jobs of a share. An integration class runs in full, because its tests can depend on
-   * each other. Of other classes, only the slow tests run.
+   * each other. Other classes run only their slow tests.
    *
    * @throws IllegalArgumentException if there is no such share
    */
