@@ -452,6 +452,7 @@ public final class Agent implements AutoCloseable {
   public void onSessionStart() {
     outbox.newSession();
     leases.onSessionStart();
+    reconcilers.onSessionStart();
     volumes.onSessionStart();
   }
 

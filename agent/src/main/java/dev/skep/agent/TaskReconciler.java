@@ -23,6 +23,7 @@ import java.util.Optional;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -66,7 +67,7 @@ final class TaskReconciler {
   private final CoalescingTask reconcileAction;
   private final StartupProbe startupProbe;
   private final RemovalDelay removalDelay;
-  private final BooleanSupplier anyUnassignedRunning;
+  private final Function<AssignedTask, String> pinnedHoldReason;
 
   /** Lock held while a report is sent, to keep reports in order. */
   private final Object reportLock = new Object();
@@ -88,7 +89,7 @@ final class TaskReconciler {
    * yet.
    *
    * @param anyStopping returns whether a container on the node should stop but is still running
-   * @param anyUnassignedRunning returns whether the container of an unassigned task may be running
+   * @param pinnedHoldReason returns why a pinned task must not start yet, or an empty string
    * @param report receives the task's status changes
    * @param onFinished called when an unassigned task has been completely cleaned up
    */
@@ -99,7 +100,7 @@ final class TaskReconciler {
       AgentScheduler scheduler,
       HealthCheckRunner healthChecks,
       BooleanSupplier anyStopping,
-      BooleanSupplier anyUnassignedRunning,
+      Function<AssignedTask, String> pinnedHoldReason,
       BiConsumer<Id, Task.Status> report,
       Consumer<TaskReconciler> onFinished) {
     this.id = handle.task();
@@ -107,7 +108,7 @@ final class TaskReconciler {
     this.taskExecutor = taskExecutor;
     this.leases = leases;
     this.scheduler = scheduler;
-    this.anyUnassignedRunning = anyUnassignedRunning;
+    this.pinnedHoldReason = pinnedHoldReason;
     this.report = report;
     this.onFinished = onFinished;
     this.reconcileAction = scheduler.coalescing(this::reconcile);
@@ -332,14 +333,9 @@ final class TaskReconciler {
         : record.toContext(taskExecutor.describeMissing(task), holdReason(task));
   }
 
-  /**
-   * The managers stop the previous writer of a pinned volume first, but only if they know its task.
-   * A restored cluster state can lack that task.
-   */
   private String holdReason(AssignedTask task) {
-    return task.pinned() && anyUnassignedRunning.getAsBoolean()
-        ? "waiting for the container of an unassigned task to stop"
-        : taskExecutor.holdReason(task);
+    String reason = task.pinned() ? pinnedHoldReason.apply(task) : "";
+    return reason.isEmpty() ? taskExecutor.holdReason(task) : reason;
   }
 
   private LeaseStatus updateLease(@Nullable AssignedTask task) {

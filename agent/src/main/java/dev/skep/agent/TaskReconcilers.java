@@ -52,6 +52,12 @@ final class TaskReconcilers implements ProxyTasks {
   /** Whether a full container scan has completed since the last complete assignment set arrived. */
   private volatile boolean scanned;
 
+  /**
+   * Whether a new session has not delivered its assignments yet. Its instructions for the volumes
+   * arrive first, and have no conditions for a task that the assignments will remove.
+   */
+  private volatile boolean awaitsAssignments;
+
   private long lastNumber;
 
   /** The source of the current assignments. */
@@ -88,6 +94,11 @@ final class TaskReconcilers implements ProxyTasks {
     this.scanAction = scheduler.coalescing(this::scanContainers);
   }
 
+  /** Keeps pinned tasks from starting until the session's complete set of assignments arrives. */
+  synchronized void onSessionStart() {
+    awaitsAssignments = true;
+  }
+
   /**
    * Applies an assignment message from a manager. A complete set replaces all previous assignments.
    *
@@ -111,6 +122,7 @@ final class TaskReconcilers implements ProxyTasks {
       affected.addAll(unassignRemoved(message));
       payloads.prune(assigned());
       assignmentSource = AssignmentSource.MANAGER;
+      awaitsAssignments &= !message.complete();
     }
     // Any task may be waiting for a newly received secret or config, so wake all reconcilers in
     // that
@@ -180,7 +192,7 @@ final class TaskReconcilers implements ProxyTasks {
                 scheduler,
                 healthChecks,
                 this::anyStopping,
-                this::anyUnassignedRunning,
+                this::pinnedHoldReason,
                 this::report,
                 this::removeReconciler));
   }
@@ -191,10 +203,25 @@ final class TaskReconcilers implements ProxyTasks {
         .anyMatch(record -> record.hasProcess() && !record.needsContainer());
   }
 
-  private boolean anyUnassignedRunning() {
+  /** Until the scan that follows a manager's assignments, any container may be untracked. */
+  private boolean isScanPending() {
+    return assignmentSource == AssignmentSource.MANAGER && !scanned;
+  }
+
+  /**
+   * Returns why a pinned task must not start yet, or an empty string. The managers stop the
+   * previous writer of its volumes first, but only if they know its task. A restored cluster state
+   * can lack that task.
+   */
+  private String pinnedHoldReason(AssignedTask task) {
+    if (awaitsAssignments || isScanPending()) {
+      return "waiting for the node to synchronize its tasks";
+    }
     return reconcilers.values().stream()
-        .map(TaskReconciler::record)
-        .anyMatch(TaskRecord::mayRunUnassigned);
+            .map(TaskReconciler::record)
+            .anyMatch(record -> record.isUnassignedUserOfVolumes(task))
+        ? "waiting for the container of an unassigned task to stop"
+        : "";
   }
 
   private void report(Id task, Task.Status status) {
@@ -292,6 +319,7 @@ final class TaskReconcilers implements ProxyTasks {
   List<String> startPinnedTasks() {
     List<String> names;
     synchronized (this) {
+      awaitsAssignments = false;
       names = waitingPinnedTasks();
       for (TaskReconciler reconciler : waitingPinned()) {
         reconciler.record().resume();
@@ -408,8 +436,14 @@ final class TaskReconcilers implements ProxyTasks {
     if (scheduler.isStopped() || !hasDesiredState()) {
       return;
     }
+    boolean awaited = isScanPending();
     try {
       findOutdatedReconcilers(taskExecutor.list()).forEach(TaskReconciler::onContainerChanged);
+      if (awaited) {
+        reconcilers.values().stream()
+            .filter(reconciler -> reconciler.record().isPinned())
+            .forEach(TaskReconciler::wake);
+      }
     } catch (RuntimeFailure e) {
       taskExecutor.recordFailure(e);
     } catch (RuntimeException e) {

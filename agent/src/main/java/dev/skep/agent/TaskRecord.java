@@ -30,6 +30,10 @@ final class TaskRecord {
   private static final Duration SIGNAL_MARGIN = Duration.ofSeconds(5);
 
   private @Nullable AssignedTask assigned;
+
+  /** The latest assignment, which is kept after it ends, or null if this agent has had none. */
+  private @Nullable AssignedTask lastAssigned;
+
   private ContainerHandle handle;
   private Task.Status lastStatus = Task.Status.of(TaskState.ASSIGNED, "");
   private ObservedContainer observed = new ObservedContainer.Absent();
@@ -103,6 +107,7 @@ final class TaskRecord {
     assigned = task;
     unconfirmed = false;
     if (task != null) {
+      lastAssigned = task;
       handle = ContainerHandle.of(task);
     }
   }
@@ -141,9 +146,14 @@ final class TaskRecord {
     return observed instanceof ObservedContainer.Running;
   }
 
-  /** Returns whether the task is not assigned, and its container may still be running. */
-  synchronized boolean mayRunUnassigned() {
-    return assigned == null && (!inspected || hasProcess());
+  /**
+   * Returns whether this task is not assigned, and its container may still be running with a volume
+   * of another task. A container whose assignment is unknown may mount any volume.
+   */
+  synchronized boolean isUnassignedUserOfVolumes(AssignedTask other) {
+    return assigned == null
+        && (!inspected || hasProcess())
+        && (lastAssigned == null || lastAssigned.mayShareVolumeWith(other));
   }
 
   /** Returns the host's ID of the main process, or empty unless the task is running. */

@@ -12,6 +12,7 @@ import dev.skep.agent.runtime.ContainerHandle;
 import dev.skep.agent.runtime.SimulatedDataPlane;
 import dev.skep.agent.task.ObservedContainer;
 import dev.skep.agent.task.ObservedContainer.Health;
+import dev.skep.api.model.ContainerSpec.Mount;
 import dev.skep.api.model.ServiceSpec.PublishedPort;
 import dev.skep.api.model.ServiceSpec.PublishedPort.PublishMode;
 import dev.skep.api.model.Task;
@@ -34,7 +35,7 @@ import java.util.concurrent.Executors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class AgentTest {
   /** Wait timeout, long enough for a busy machine. It is reached only when a test fails. */
@@ -201,27 +202,46 @@ class AgentTest {
   }
 
   @ParameterizedTest
-  @ValueSource(booleans = {false, true})
-  void pinnedTaskStartsOnlyAfterAnUnassignedContainerHasStopped(
-      boolean restartAgent, @TempDir Path directory) {
-    AssignmentCache cache = AssignmentCache.inFile(directory.resolve("assignments"));
-    SimulatedNode node = new SimulatedNode(_ -> new Behavior("", "", false, true, false), cache);
-    node.agent.assign(
-        fullAssignment(task(1, container -> container.stopGracePeriod(Duration.ofSeconds(3)))));
+  @CsvSource({
+    "data, data, false, true",
+    "data, data, true, true",
+    "data, data-2, false, false",
+    "'', data, false, false",
+    "data-{{.Task.Slot}}, data-1, false, true",
+    "data-1, data-{{.Task.Slot}}, false, true",
+    "data-{{.Task.Slot}}, {{.Service.Name}}, false, true",
+    "data-{{.Task.Slot}}, logs-{{.Task.Slot}}, false, false",
+    // An agent that has lost its assignments does not know what the container mounts.
+    "logs, data, true, true"
+  })
+  void pinnedTaskWaitsForAnUnassignedContainerThatMayMountItsVolume(
+      String oldVolume, String newVolume, boolean restartAgent, boolean waits) {
+    SimulatedNode node = node(new Behavior("", "", false, true, false));
+    node.agent.assign(fullAssignment(taskWithVolume(1, oldVolume)));
     node.advance(Duration.ofMinutes(1));
     if (restartAgent) {
-      node.replaceAgent(cache);
+      node.replaceAgent(AssignmentCache.none());
     }
-    AssignedTask pinned = task(2).withPinned(true);
+    AssignedTask pinned = taskWithVolume(2, newVolume).withPinned(true);
+    AssignedTask unpinned = taskWithVolume(3, newVolume);
 
-    node.agent.assign(fullAssignment(pinned, task(3)));
+    node.agent.assign(fullAssignment(pinned, unpinned));
     node.advance(Duration.ofSeconds(2));
-    assertThat(node.state(task(3))).isEqualTo("running");
+    assertThat(node.state(unpinned)).isEqualTo("running");
     assertThat(node.status(pinned).message())
-        .isEqualTo("waiting for the container of an unassigned task to stop");
+        .isEqualTo(waits ? "waiting for the container of an unassigned task to stop" : "started");
 
     node.advance(Duration.ofSeconds(2));
     assertThat(node.state(pinned)).isEqualTo("running");
+  }
+
+  private static AssignedTask taskWithVolume(int number, String volume) {
+    return task(
+        number,
+        container ->
+            container
+                .stopGracePeriod(Duration.ofSeconds(3))
+                .mounts(List.of(Mount.of(Mount.Type.VOLUME, volume, "/data", false))));
   }
 
   @Test

@@ -162,6 +162,26 @@ class VolumeReconcilerTest {
   }
 
   @Test
+  void taskThatANewSessionRemovesDoesNotStartBeforeTheAssignmentsArrive() throws RuntimeFailure {
+    createAndStamp();
+    AssignedTask removed = writer(2).withPinned(true);
+    bind(Requirement.STAMPED, STAMP, removed);
+    node.agent.assign(fullAssignment(removed.withDesired(TaskState.READY)));
+    node.runtime.deleteVolume("data");
+    node.runtime.create(writer(3), Map.of());
+    node.agent.assign(fullAssignment(removed));
+    assertWaits(removed);
+
+    node.agent.onSessionStart();
+    node.agent.assignVolumes(
+        List.of(new AssignedVolume("data", true, STAMP, Requirement.STAMPED, List.of(), "")));
+    node.advance(Duration.ofSeconds(1));
+
+    assertThat(node.runtime.observe(ContainerHandle.of(removed)))
+        .isInstanceOf(ObservedContainer.Created.class);
+  }
+
+  @Test
   void taskDoesNotStartOnACopyThatALaterGenerationLeftBehind() {
     createAndStamp();
     VolumeStamp outdated = new VolumeStamp(STAMP.volume(), 11, "b", false);

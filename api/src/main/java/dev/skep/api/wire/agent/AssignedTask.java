@@ -7,12 +7,14 @@ import dev.skep.api.model.Network;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Stack;
 import dev.skep.api.model.TaskSpec;
+import dev.skep.api.validation.engine.Placeholder;
 import dev.skep.api.value.Immutable;
 import dev.skep.api.value.Ipv4;
 import dev.skep.api.value.TaskState;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.stream.Stream;
 
 /**
  * A task assignment, with everything that a node needs to run the task.
@@ -141,6 +143,28 @@ public record AssignedTask(
    */
   public String queueOwner() {
     return stackGroup.isEmpty() ? Stack.nameIn(serviceLabels) : stackGroup;
+  }
+
+  /**
+   * Returns whether the containers of two tasks on one node may mount the same named volume. A
+   * placeholder matches any text, because its value can change after a container is created.
+   */
+  public boolean mayShareVolumeWith(AssignedTask other) {
+    return volumeNames()
+        .anyMatch(name ->
+            other.volumeNames().anyMatch(it -> mayExpandTo(name, it) || mayExpandTo(it, name)));
+  }
+
+  private Stream<String> volumeNames() {
+    return spec.container().mounts().stream()
+        .filter(mount -> mount.type() == ContainerSpec.Mount.Type.VOLUME)
+        .map(ContainerSpec.Mount::source)
+        .filter(name -> !name.isEmpty());
+  }
+
+  private static boolean mayExpandTo(String template, String name) {
+    int open = template.indexOf(Placeholder.OPEN);
+    return open < 0 ? template.equals(name) : name.startsWith(template.substring(0, open).strip());
   }
 
   /** Returns the Swarm task name, which is also the container name. */
