@@ -313,7 +313,9 @@ public record Placement(
           UnschedulableReason.forVolume(
               state, required, it -> Objects.requireNonNull(candidates.get(it.id())), requirements);
       Optional<String> inUse =
-          node.node().acceptsTasks() ? volumes.findVolumeInUse(task, required) : Optional.empty();
+          node.node().acceptsTasks()
+              ? volumes.findVolumeInUse(task, node.node(), required.volumes())
+              : Optional.empty();
       if (inUse.isPresent()) {
         hold(task, VolumeWaitReasons.inUse(inUse.get(), node.node()), Obstacle.VOLUME_IN_USE);
       } else if (unsuitable.isPresent()) {
@@ -349,6 +351,12 @@ public record Placement(
           || (chosen.node().hasDiskPressure() && expectsOtherNode(task, requirements))) {
         Reason reason = UnschedulableReason.of(candidates.values(), requirements);
         hold(task, reason, Obstacle.NO_SUITABLE_NODE);
+        return;
+      }
+      // After a release, the previous task can still be stopping on the node that has returned.
+      Optional<String> inUse = volumes.findVolumeInUse(task, chosen.node(), any.volumes());
+      if (inUse.isPresent()) {
+        hold(task, VolumeWaitReasons.inUse(inUse.get(), chosen.node()), Obstacle.VOLUME_IN_USE);
       } else {
         assign(task, chosen, any.volumes(), requirements);
       }

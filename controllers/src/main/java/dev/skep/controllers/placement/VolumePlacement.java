@@ -213,15 +213,14 @@ final class VolumePlacement {
    * writing to it on the node. Predecessors are the other tasks of the same service, and the tasks
    * of services that are being removed, such as an earlier deployment of the same stack.
    */
-  Optional<String> findVolumeInUse(Task task, OnNode required) {
-    List<String> written =
-        writtenVolumes(task).stream().filter(required.volumes()::contains).toList();
+  Optional<String> findVolumeInUse(Task task, Node node, List<String> volumes) {
+    List<String> written = writtenVolumes(task).stream().filter(volumes::contains).toList();
     return written.stream()
         .filter(name -> assignedInPass.contains(new ServiceVolume(task.service(), name)))
         .findFirst()
         .or(() ->
             state
-                .tasksOnNode(required.node().id())
+                .tasksOnNode(node.id())
                 .filter(other -> other.occupiesNode() && isPredecessor(other, task))
                 .flatMap(other -> writtenVolumes(other).stream())
                 .filter(written::contains)

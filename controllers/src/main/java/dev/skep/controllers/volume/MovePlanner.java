@@ -429,9 +429,13 @@ public final class MovePlanner {
         .map(_ -> ReasonCode.VOLUME_EXISTS_ON_TARGET.of(observed.name(), hostname(target)));
   }
 
-  /** Returns whether a copy that the move cannot adopt has a round, such as a retained one. */
+  /**
+   * Returns whether a copy that the move cannot adopt has a round, such as a retained one. A copy
+   * that a failed switchover has marked as complete keeps its round until it is stamped.
+   */
   private boolean holdsRound(StoredVolume existing) {
-    return existing.incomplete()
+    return (existing.incomplete()
+            || targetNode().description().volumeStamp(existing.name()) == null)
         && Standbys.of(state.volumeByName(existing.name()).orElseThrow())
             .rounds()
             .anyMatch(round -> round.copy().id().equals(existing.copy()));

@@ -208,12 +208,13 @@ final class StandbyRepair {
 
   /**
    * Corrects a latest round that its copy does not hold. Either a user has deleted the copy, or the
-   * cluster state has been restored, and the copies of all volumes have received a later round.
+   * cluster state has been restored, and the copies of all volumes have received a later round. The
+   * group then adopts that round together, even if some copies still hold the earlier one.
    */
   private @Nullable Standby withHeldRound(Volume volume) {
     Standby.@Nullable Round latest = Standbys.of(volume).latest();
     @Nullable List<StandbyProgress.Held> held = heldBy(volume);
-    if (latest == null || held == null || StandbyProgress.holds(held, latest.capture())) {
+    if (latest == null || held == null || volumes.stream().noneMatch(this::lacksLatestRound)) {
       return volume.standby();
     }
     Optional<Standby.Round> later =
@@ -228,6 +229,8 @@ final class StandbyRepair {
             .map(round -> latest.withCapture(round.capture()).withCapturedAt(round.capturedAt()));
     if (later.isPresent()) {
       return Standbys.of(volume).withLatest(later.get());
+    } else if (!lacksLatestRound(volume)) {
+      return volume.standby();
     }
     // Without the primary, a round of any time is worth keeping.
     return held.isEmpty() || Standbys.isPrimaryIntact(state, volume)
@@ -235,6 +238,12 @@ final class StandbyRepair {
             .withLatest(null)
             .withProblem(ReasonCode.STANDBY_COPY_LOST.of(latest.copy().hostname()))
         : volume.standby();
+  }
+
+  private boolean lacksLatestRound(Volume volume) {
+    Standby.@Nullable Round latest = Standbys.of(volume).latest();
+    @Nullable List<StandbyProgress.Held> held = heldBy(volume);
+    return latest != null && held != null && !StandbyProgress.holds(held, latest.capture());
   }
 
   private @Nullable List<StandbyProgress.Held> heldBy(Volume volume) {

@@ -87,6 +87,23 @@ class PinnedTaskTest {
   }
 
   @Test
+  void releasedVolumeIsNotBoundAgainWhileTheOldTaskIsUsingIt() {
+    fixture.node("a", Node.Availability.PAUSE).node("c", Node.Availability.PAUSE);
+    fixture.node("b", Node.State.DOWN);
+    fixture.put(cluster.volume("data").released(List.of(fixture.node("b").id())));
+    cluster.runControllers();
+
+    fixture.node("b", Node.State.READY);
+    cluster.runControllers();
+    assertThat(fixture.tasks("db")).containsExactly("1 running@b -> shutdown", "1 pending");
+    assertThat(cluster.waitReason("db"))
+        .isEqualTo("waiting for the previous task to stop using volume data on node b");
+
+    cluster.settle();
+    assertThat(cluster.running("db")).containsExactly("1@b");
+  }
+
+  @Test
   void redeployedServiceWaitsForTheRemovedOneAndReturnsToTheVolume() {
     fixture.node("b", Node.State.DOWN).removeService("db");
     cluster.settle();

@@ -333,6 +333,25 @@ class StandbyPlannerTest {
   }
 
   @Test
+  void groupLearnsTheLaterRoundTogetherIfOneCopyStillHoldsTheRestoredOne() {
+    run();
+    List<Volume> saved = group().volumes();
+    Standby.Round restored = latest();
+    runAfter(EVERY);
+    Standby.Round actual = latest();
+    // The next round has begun to write to one copy, which gave up its older round.
+    rounds.put(key("data", actual.copy()), held("data", actual.copy()).subList(0, 1));
+    assertThat(StandbyProgress.holds(held("data", actual.copy()), restored.capture())).isFalse();
+    assertThat(StandbyProgress.holds(held("wal", actual.copy()), restored.capture())).isTrue();
+    saved.forEach(it -> fixture.put(cluster.volume(it.name()).withStandby(it.standby())));
+    fixture.node("a", Node.State.DOWN);
+    progress = new StandbyProgress("data", fixture.state().term());
+
+    assertThat(run()).isEmpty();
+    assertThat(latest()).isEqualTo(actual);
+  }
+
+  @Test
   void copyOfARecreatedVolumeIsKeptEvenIfNoServiceAsksForIt() {
     run();
     Standby.Round round = latest();

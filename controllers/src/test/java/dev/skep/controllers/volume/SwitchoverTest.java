@@ -189,6 +189,15 @@ class SwitchoverTest {
   }
 
   @Test
+  void moveNeverReplacesAStandbyCopyThatAFailedSwitchoverHasMarkedAsComplete() {
+    MoveProgress progress = start(C, Phase.COPYING);
+    fixture.put(data().withMove(Objects.requireNonNull(data().move()).withReplace(true)));
+
+    assertThat(next(observe(progress, "complete other"))).isInstanceOf(MoveStep.Delete.class);
+    assertThat(next(observe(progress, "complete standby"))).isInstanceOf(MoveStep.Abort.class);
+  }
+
+  @Test
   void moveReusesOnlyThePreviousCopyOfASwitchover() {
     cluster.hasStamp(
         "b", "data", new VolumeStamp(data().id(), data().generation() - 1, "a", false));
