@@ -14,21 +14,26 @@ import dev.skep.api.model.Event;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.ScheduledBackup;
+import dev.skep.api.model.Task;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.ApplyResult;
 import dev.skep.api.state.Backup;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.LogEntry;
 import dev.skep.api.state.Mutation;
+import dev.skep.api.state.OneTimeWork;
 import dev.skep.api.state.Revision;
 import dev.skep.api.state.Snapshot;
 import dev.skep.api.state.Transaction;
 import dev.skep.api.state.TransactionOutcome;
+import dev.skep.api.state.VolumeUse;
+import dev.skep.api.value.TaskState;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -61,6 +66,7 @@ public final class RestoreAdmission {
    *   <li>Each node may have volumes that the backup does not list, until it reconnects.
    *   <li>The previous node of the new manager's host is removed, and passes on its labels.
    *   <li>Volume moves, backup runs and volume restores are canceled.
+   *   <li>A volume whose first container did not exist yet counts as created after the backup.
    *   <li>Expiring stacks start their lifetime again, and no existing volume is deleted with them.
    * </ul>
    *
@@ -80,6 +86,7 @@ public final class RestoreAdmission {
     restore.recordRestore(backup, skipped);
     restore.cancelVolumeMoves();
     restore.cancelBackups();
+    restore.releaseProvisionalBindings();
     restore.apply(
         (state, step) -> ExpiryRules.afterRestore(state, new TransactionBuilder(step, OPERATION)));
     restore.awaitWorkers(now.plus(reconnectTimeout), manager);
@@ -134,6 +141,32 @@ public final class RestoreAdmission {
     for (ScheduledBackup backup :
         state.backups().sorted(Comparator.comparing(ScheduledBackup::id)).toList()) {
       apply((_, step) -> BackupAdmission.abortAll(step, backup, ReasonCode.CLUSTER_RESTORED.of()));
+    }
+  }
+
+  /**
+   * A provisional binding may have been dropped after the backup. The volume that replaced it has
+   * another ID, so its stamp would not reveal that the binding is outdated. The tasks are placed
+   * again, unless they perform one-time work, which may have run since.
+   */
+  private void releaseProvisionalBindings() {
+    for (Volume volume :
+        state
+            .volumes()
+            .filter(Volume::provisional)
+            .sorted(Comparator.comparing(Volume::id))
+            .toList()) {
+      List<Task> users =
+          VolumeUse.usersOn(state, Objects.requireNonNull(volume.node()), volume.name());
+      if (users.stream().noneMatch(task -> OneTimeWork.isPerformedBy(state, task.service()))) {
+        apply((_, step) -> {
+          TransactionBuilder tx = new TransactionBuilder(step, OPERATION);
+          users.forEach(
+              task -> tx.mutate(new Mutation.SetDesiredState(task.id(), TaskState.REMOVE)));
+          tx.update(volume, volume.released(List.of()));
+          return tx.build();
+        });
+      }
     }
   }
 

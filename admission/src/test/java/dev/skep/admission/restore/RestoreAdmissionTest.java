@@ -12,12 +12,15 @@ import dev.skep.api.model.JobHistory;
 import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.ScheduledBackup;
+import dev.skep.api.model.Task;
 import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeRestore;
 import dev.skep.api.state.Backup;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
+import dev.skep.api.state.SpecModifier;
+import dev.skep.api.value.TaskState;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -149,6 +152,22 @@ class RestoreAdmissionTest {
 
     assertThat(restored.operations()).isEmpty();
     assertThat(restored.restores().getFirst().outcome()).contains("may have exchanged its data");
+  }
+
+  @Test
+  void provisionalBindingIsReleasedAndItsTaskIsPlacedAgain() {
+    Task task = Samples.task("db", 1);
+    fixture.and(Samples.create(SpecModifier.volume("data").apply(Samples.spec("db", 1))));
+    fixture.and(
+        List.of(
+            new Mutation.Put(task),
+            new Mutation.AssignTask(task.id(), Samples.id("w1"), "", List.of("data"))));
+    assertThat(fixture.state().volumeByName("data").orElseThrow().provisional()).isTrue();
+
+    ClusterState state = restoreOn("new", "10.0.0.9");
+
+    assertThat(state.volumeByName("data").orElseThrow().node()).isNull();
+    assertThat(state.task(task.id()).orElseThrow().desired()).isEqualTo(TaskState.REMOVE);
   }
 
   @Test
