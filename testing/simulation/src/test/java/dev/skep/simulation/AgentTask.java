@@ -9,6 +9,7 @@ import dev.skep.simulation.SimEngine.Container;
 import java.util.Optional;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 
 /**
  * A simulated agent's state machine for one task. The task moves through accepted, preparing,
@@ -22,7 +23,7 @@ final class AgentTask {
   private final SimProcess process;
   private final BooleanSupplier hasBoundVolumes;
   private final BooleanSupplier stampVolumes;
-  private final BooleanSupplier anyUnassignedRunning;
+  private final Predicate<AssignedTask> holdsPinned;
   private final BiConsumer<Id, Status> report;
   private AssignedTask assigned;
   private TaskState state = TaskState.ASSIGNED;
@@ -38,7 +39,7 @@ final class AgentTask {
       SimProcess process,
       BooleanSupplier hasBoundVolumes,
       BooleanSupplier stampVolumes,
-      BooleanSupplier anyUnassignedRunning,
+      Predicate<AssignedTask> holdsPinned,
       BiConsumer<Id, Status> report) {
     this.assigned = assigned;
 
@@ -48,7 +49,7 @@ final class AgentTask {
     this.process = process;
     this.hasBoundVolumes = hasBoundVolumes;
     this.stampVolumes = stampVolumes;
-    this.anyUnassignedRunning = anyUnassignedRunning;
+    this.holdsPinned = holdsPinned;
     this.report = report;
   }
 
@@ -165,7 +166,7 @@ final class AgentTask {
       transitionTo(TaskState.READY, "prepared", "");
       if (assigned.desired().isAfter(TaskState.READY)
           && watchdog.mayStart(assigned)
-          && !(assigned.pinned() && anyUnassignedRunning.getAsBoolean())
+          && !(assigned.pinned() && holdsPinned.test(assigned))
           && hasBoundVolumes.getAsBoolean()
           && stampVolumes.getAsBoolean()) {
         transitionTo(TaskState.STARTING, "starting", "");

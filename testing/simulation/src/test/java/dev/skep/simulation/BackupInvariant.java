@@ -111,6 +111,7 @@ final class BackupInvariant implements Invariant {
   private void markInconsistentSnapshots() {
     openSnapshots.forEach((snapshot, source) -> {
       if (source.isInUse()) {
+        observed.add("write during a save");
         inconsistentSnapshots.add(snapshot);
       }
     });

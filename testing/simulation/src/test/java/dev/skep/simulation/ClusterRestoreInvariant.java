@@ -5,6 +5,7 @@ import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeRestore;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.VolumeUse;
 import dev.skep.simulation.SimVolume.Content;
 import java.util.List;
 import java.util.Map;
@@ -17,7 +18,7 @@ import java.util.TreeSet;
 /**
  * Checks that a restore of the cluster state does not return a volume to an outdated copy. The data
  * that was current before it must survive, and the next task must start with that data, unless a
- * user or a failover gives it up.
+ * user or a failover gives it up, or its node is marked down before it reconnects.
  */
 final class ClusterRestoreInvariant implements Invariant {
   private final SimWorld world;
@@ -59,6 +60,7 @@ final class ClusterRestoreInvariant implements Invariant {
 
   @Override
   public void check(Commit commit) {
+    current.values().removeIf(data -> isUsedWithoutNode(data, commit.after()));
     for (Change change : commit.committed().changes()) {
       switch (change) {
         case Change.Updated(Volume before, Volume after) -> checkBinding(before, after, commit);
@@ -72,6 +74,24 @@ final class ClusterRestoreInvariant implements Invariant {
         default -> {}
       }
     }
+  }
+
+  /** The cluster waits for a node only until that is marked down, and then uses the binding. */
+  private static boolean isUsedWithoutNode(Current data, ClusterState state) {
+    String name = data.volume().name;
+    return state
+            .node(data.host().node())
+            .filter(node -> node.isDown() && node.status().reconnectBy() != null)
+            .isPresent()
+        && state
+            .volumeByName(name)
+            .filter(volume -> volume.node() != null && !data.host().node().equals(volume.node()))
+            .filter(volume -> volume.newer() == null)
+            .filter(volume ->
+                volume.failover().isPresent()
+                    || !VolumeUse.usersOn(state, Objects.requireNonNull(volume.node()), name)
+                        .isEmpty())
+            .isPresent();
   }
 
   private void checkBinding(Volume before, Volume after, Commit commit) {

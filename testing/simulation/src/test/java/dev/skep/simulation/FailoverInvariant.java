@@ -115,7 +115,8 @@ final class FailoverInvariant implements Invariant {
     primary
         .engine()
         .volume(volume.name())
-        .filter(original -> !original.recreated)
+        // In a restored cluster state, the primary can be a node that has received a standby copy.
+        .filter(original -> !original.recreated && !original.incomplete)
         .ifPresent(original ->
             diverged.add(new Diverged(primary, original, original.content, !failover.forced())));
   }

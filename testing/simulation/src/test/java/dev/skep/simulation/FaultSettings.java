@@ -45,6 +45,15 @@ final class FaultSettings {
    */
   String brokenImage = "";
 
+  /** Time that a container needs to stop, in milliseconds, or 0 for a random time. */
+  long stopTime;
+
+  /** Whether no node has room for the capture of a backup. */
+  boolean capturesFail;
+
+  /** Whether a backup that has begun to save a volume must wait until this is false again. */
+  boolean savesBlocked;
+
   /**
    * Maximum commit latency without faults. The resulting average of 10 ms matches the real store on
    * a slow disk.
@@ -81,5 +90,8 @@ final class FaultSettings {
     pullStallRate = 0;
     earlyExitRate = 0;
     brokenImage = "";
+    stopTime = 0;
+    capturesFail = false;
+    savesBlocked = false;
   }
 }

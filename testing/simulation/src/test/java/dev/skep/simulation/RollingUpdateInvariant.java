@@ -80,6 +80,15 @@ final class RollingUpdateInvariant implements Invariant {
     retries.add(transaction);
   }
 
+  /** The restored state lacks the tasks that the updates have created since the backup. */
+  @Override
+  public void onClusterRestored(ClusterState lost, ClusterState restored) {
+    updates
+        .values()
+        .forEach(steps ->
+            steps.bySlot.values().removeIf(step -> restored.task(step.task().id()).isEmpty()));
+  }
+
   @Override
   public void check(Commit commit) {
     for (Change change : commit.committed().changes()) {

@@ -60,7 +60,8 @@ class ScriptedSimulationTest implements FeatureSimulation {
           Script::volumeIsNotSharedWithAStoppingTask,
           Script::deletedVolumeIsNotCreatedAgain,
           Script::hostThatJoinsAgainKeepsItsVolume,
-          Script::nodeFailuresGetTheirGracePeriods);
+          Script::nodeFailuresGetTheirGracePeriods,
+          Script::updateWaitsForTheRestartOfAFailedTask);
 
   @Test
   void everyScriptPasses() {
@@ -147,6 +148,33 @@ class ScriptedSimulationTest implements FeatureSimulation {
                   .waitReason(service().id())
                   .filter(reason -> reason.has(ReasonCode.REPLACEMENTS_ABANDONED))
                   .isPresent());
+    }
+
+    /** The update's delay ends after its last old task has failed, and before the restart. */
+    void updateWaitsForTheRestartOfAFailedTask() {
+      Duration delay = Duration.ofSeconds(20);
+      deploy(web(SpecModifier.delay(delay)));
+      List<Task> old = running();
+      commit(services.update(WEB, SpecModifier.forceUpdate()::apply));
+      await("one slot is updated", () -> old.stream().anyMatch(this::isReplaced));
+      Task last = old.stream().filter(task -> !isReplaced(task)).findFirst().orElseThrow();
+
+      hostOf(last).engine().kill(last.id());
+      BooleanSupplier awaitsRestart =
+          () ->
+              state()
+                  .task(last.id())
+                  .filter(it -> it.shouldRun() && it.state().isTerminal())
+                  .isPresent();
+      await("the task fails", 1, awaitsRestart);
+      world.faultSettings().leaderDisturbedUntil = Long.MAX_VALUE;
+      world.faultSettings().noLeaderRate = 1;
+      world.runFor(delay.toMillis());
+      assertThat(awaitsRestart.getAsBoolean()).as("the task awaits its restart").isTrue();
+      world.faultSettings().resetStore();
+
+      awaitUpdate(UpdateStatus.State.COMPLETED);
+      assertThat(old).as("the old tasks of a completed update").allMatch(this::isReplaced);
     }
 
     void evictionDoesNotAdvanceAnUpdate() {
@@ -370,12 +398,16 @@ class ScriptedSimulationTest implements FeatureSimulation {
     }
 
     private void await(String situation, BooleanSupplier occurred) {
+      await(situation, 100, occurred);
+    }
+
+    private void await(String situation, long pollMillis, BooleanSupplier occurred) {
       long deadline = world.eventQueue().millis() + TIMEOUT;
       while (!occurred.getAsBoolean()) {
         if (world.eventQueue().millis() > deadline) {
           throw new InvariantViolation(situation, "not within " + TIMEOUT + " ms");
         }
-        world.runFor(100);
+        world.runFor(pollMillis);
       }
     }
 

@@ -47,6 +47,10 @@ final class SimAgent {
   private final AgentOutbox outbox = new AgentOutbox();
   private SimConnection.@Nullable Endpoint session;
   private boolean established;
+
+  /** Whether the latest session has not delivered its complete set of assignments yet. */
+  private boolean awaitsAssignments;
+
   private @Nullable List<AssignedVolume> volumes;
   private boolean sendScheduled;
   private long assignmentSequence;
@@ -139,16 +143,19 @@ final class SimAgent {
         process,
         () -> hasBoundVolumes(assigned.id()),
         () -> stampVolumes(assigned.id()),
-        this::anyUnassignedRunning,
+        this::holdsPinned,
         this::report);
   }
 
-  private boolean anyUnassignedRunning() {
-    return host.engine().containers().stream()
-        .filter(
-            it -> it.phase() == SimEngine.Phase.STARTING || it.phase() == SimEngine.Phase.RUNNING)
-        .map(it -> tasks.get(it.task().id()))
-        .anyMatch(task -> task == null || task.isUnassigned());
+  private boolean holdsPinned(AssignedTask pinned) {
+    return awaitsAssignments
+        || host.engine().containers().stream()
+            .filter(it ->
+                it.phase() == SimEngine.Phase.STARTING || it.phase() == SimEngine.Phase.RUNNING)
+            .map(it -> tasks.get(it.task().id()))
+            .anyMatch(task ->
+                task == null
+                    || (task.isUnassigned() && task.assigned().mayShareVolumeWith(pinned)));
   }
 
   private void reconcile() {
@@ -267,6 +274,7 @@ final class SimAgent {
   private void onWelcome(SimConnection.Endpoint endpoint) {
     if (!established) {
       established = true;
+      awaitsAssignments = true;
       lastContactAt = world.eventQueue().millis();
       world.trace().log(host.name(), names -> "opened a session with " + endpoint.peer().name());
       sendHeartbeat(endpoint);
@@ -347,6 +355,7 @@ final class SimAgent {
     }
     assignmentSequence = change.number();
     if (change.complete()) {
+      awaitsAssignments = false;
       adopt();
       List<Id> listed = change.put().stream().map(AssignedTask::id).toList();
       tasks.entrySet().stream()

@@ -145,7 +145,7 @@ final class SimBackupRun extends SimLeaderActivity {
     work(() -> {
       try {
         SimHost host = connect(node.id());
-        boolean full = isUnlucky(0.25);
+        boolean full = isUnlucky(0.25) || world.faultSettings().capturesFail;
         for (String volume : step.targets()) {
           if (full || !host.engine().hasVolume(volume)) {
             captures.put(volume, new CaptureStatus.Failed("no room"));
@@ -189,31 +189,40 @@ final class SimBackupRun extends SimLeaderActivity {
       }
     }
     ClusterState planned = state();
-    work(() -> {
-      List<String> written =
-          save.source() == BackupStep.Source.IDLE && save.heldUntil().isEmpty()
-              ? save.targets().stream()
-                  .filter(
-                      it -> BackupPlanner.hasGainedWriter(planned, state(), save.node().id(), it))
-                  .toList()
-              : List.of();
-      if (!written.isEmpty()) {
-        started.values().forEach(snapshot -> invariant.onSnapshotFinished(snapshot.id()));
-        written.forEach(it -> captures.putIfAbsent(it, new CaptureStatus.Required()));
-        step();
-        return;
-      }
-      record(
-          save,
-          target -> {
-            SavedSnapshot snapshot = Objects.requireNonNull(started.get(target));
-            invariant.onSnapshotFinished(snapshot.id());
-            repository.add(planned, backup, snapshot);
-            return isReachable(host) && !isUnlucky(0.1) && host.engine().hasVolume(target)
-                ? Result.saved(snapshot)
-                : Result.failed(target, "restic failed");
-          });
-    });
+    work(() ->
+        whenUnblocked(() -> {
+          List<String> written =
+              save.source() == BackupStep.Source.IDLE && save.heldUntil().isEmpty()
+                  ? save.targets().stream()
+                      .filter(it ->
+                          BackupPlanner.hasGainedWriter(planned, state(), save.node().id(), it))
+                      .toList()
+                  : List.of();
+          if (!written.isEmpty()) {
+            started.values().forEach(snapshot -> invariant.onSnapshotFinished(snapshot.id()));
+            written.forEach(it -> captures.putIfAbsent(it, new CaptureStatus.Required()));
+            step();
+            return;
+          }
+          record(
+              save,
+              target -> {
+                SavedSnapshot snapshot = Objects.requireNonNull(started.get(target));
+                invariant.onSnapshotFinished(snapshot.id());
+                repository.add(planned, backup, snapshot);
+                return isReachable(host) && !isUnlucky(0.1) && host.engine().hasVolume(target)
+                    ? Result.saved(snapshot)
+                    : Result.failed(target, "restic failed");
+              });
+        }));
+  }
+
+  private void whenUnblocked(Runnable action) {
+    if (world.faultSettings().savesBlocked) {
+      schedule(POLL_INTERVAL, () -> whenUnblocked(action));
+    } else {
+      action.run();
+    }
   }
 
   private void fail(BackupStep step, String cause, boolean temporary) {

@@ -466,8 +466,9 @@ final class SimEngine {
     if (!container.stopping) {
       container.stopping = true;
       world.onContainerStop(container.task);
+      long stopTime = world.faultSettings().stopTime;
       schedule(
-          world.latencyRandom().between(5, MAX_STOP_TIME),
+          stopTime > 0 ? stopTime : world.latencyRandom().between(5, MAX_STOP_TIME),
           () -> {
             if (container.phase == Phase.RUNNING) {
               // A database writes until the end of its shutdown.

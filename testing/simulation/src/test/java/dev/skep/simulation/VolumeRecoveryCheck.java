@@ -13,8 +13,11 @@ import dev.skep.api.state.Switchovers;
 import dev.skep.api.value.TaskState;
 import dev.skep.controllers.volume.CleanupPlanner;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
@@ -54,14 +57,9 @@ final class VolumeRecoveryCheck {
         () -> state().nodes().filter(node -> node.status().state() != Node.State.READY));
     awaitNone(
         "every failover ends", 90, () -> state().volumes().filter(it -> it.failover().isPresent()));
-    awaitNone(
-        "every diverged copy is renamed",
-        90,
-        () -> state().volumes().flatMap(it -> DivergedCopies.pending(state(), it)));
-    awaitNone(
-        "every restore ends",
-        120,
-        () -> state().backups().flatMap(ScheduledBackup::activeRestores));
+    // While a binding is outdated, a diverged copy can be the one that a user chooses.
+    awaitRenames(90, volume -> volume.newer() == null);
+    awaitRestores(120);
     awaitNone("every move and hold ends", 120, () -> state().volumes().filter(Volume::isBusy));
     awaitNone(
         "no task stays on a drained node",
@@ -104,7 +102,22 @@ final class VolumeRecoveryCheck {
         180,
         () -> cluster.volumesByTask().stream().filter(volumes -> !isRunning(volumes.getFirst())));
     awaitNone("the cluster converges", 240, () -> ConvergenceCheck.problems(world).stream());
+    awaitRenames(240, _ -> true);
     awaitNone("the repaired groups get a current round", 240, this::unprotectedGroups);
+  }
+
+  private void awaitRestores(int seconds) {
+    awaitNone(
+        "every restore ends",
+        seconds,
+        () -> state().backups().flatMap(ScheduledBackup::activeRestores));
+  }
+
+  private void awaitRenames(int seconds, Predicate<Volume> volumes) {
+    awaitNone(
+        "every diverged copy is renamed",
+        seconds,
+        () -> state().volumes().filter(volumes).flatMap(it -> DivergedCopies.pending(state(), it)));
   }
 
   private boolean isRunning(String volume) {
@@ -172,7 +185,15 @@ final class VolumeRecoveryCheck {
   private void checkBackupsSucceed() {
     start = world.eventQueue().millis();
     awaitNone(
-        "every run ends", 180, () -> state().backups().flatMap(it -> it.operations().stream()));
+        "every run ends",
+        180,
+        () ->
+            state()
+                .backups()
+                .flatMap(it -> Stream.of(it.history(), it.verification().history()))
+                .flatMap(history -> history.runs().stream())
+                .filter(run -> !run.isFinished()));
+    awaitRestores(180);
     checkSucceeds("runs", BackupOperations::run, ScheduledBackup::history);
     checkSucceeds("verifications", BackupOperations::verify, it -> it.verification().history());
     awaitNone("every hold ends", 120, () -> state().volumes().filter(Volume::blocksTasks));
@@ -184,17 +205,23 @@ final class VolumeRecoveryCheck {
       Function<String, Operation> operation,
       Function<ScheduledBackup, JobHistory> history) {
     start = world.eventQueue().millis();
-    cluster.backups().forEach(backup -> world.submit(operation.apply(backup.meta().name())));
-    world.runFor(REPAIR_INTERVAL);
+    Function<String, Stream<JobHistory.Run>> runs =
+        name -> history.apply(BackupAdmission.find(state(), name)).runs().stream();
+    Map<String, Integer> previousRuns = new TreeMap<>();
+    for (ScheduledBackup backup : cluster.backups()) {
+      String name = backup.meta().name();
+      previousRuns.put(name, runs.apply(name).mapToInt(JobHistory.Run::number).max().orElse(0));
+      world.submit(operation.apply(name));
+    }
     awaitNone(
         kind + " succeed without faults",
         120,
         () ->
-            cluster.backups().stream()
-                .map(backup -> history.apply(BackupAdmission.find(state(), backup.meta().name())))
-                .filter(it ->
-                    it.runs().isEmpty()
-                        || it.runs().getLast().state() != JobHistory.State.SUCCEEDED));
+            previousRuns.entrySet().stream()
+                .filter(previous ->
+                    runs.apply(previous.getKey())
+                        .filter(run -> run.number() > previous.getValue())
+                        .noneMatch(run -> run.state() == JobHistory.State.SUCCEEDED)));
   }
 
   /** Runs the world until there are no problems, for at most the seconds since the phase began. */

@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Performs the operations of some {@linkplain VolumeFeature features} at random times while faults
@@ -48,6 +49,9 @@ final class VolumeScenario implements Invariant {
   private final ServiceOperations services;
   private final List<String> volumes;
   private long nextFailureAt;
+
+  /** The backup from which the cluster will be restored, or null if no restore is pending. */
+  private @Nullable Backup clusterBackup;
 
   private VolumeScenario(SimWorld world, Set<VolumeFeature> features) {
     this.world = world;
@@ -271,8 +275,15 @@ final class VolumeScenario implements Invariant {
   }
 
   private void backUpCluster() {
-    Backup backup = SimClusterRestore.backUp(world);
-    duringFaults(faults.between(1_000, 90_000), () -> SimClusterRestore.start(world, backup));
+    clusterBackup = SimClusterRestore.backUp(world);
+    duringFaults(faults.between(1_000, 120_000), this::restoreCluster);
+  }
+
+  private void restoreCluster() {
+    if (clusterBackup != null) {
+      SimClusterRestore.start(world, clusterBackup);
+      clusterBackup = null;
+    }
   }
 
   @Override
@@ -284,6 +295,9 @@ final class VolumeScenario implements Invariant {
             VolumeUse.bindings(commit.after(), after)
                 .forEach(
                     volume -> mayDelete(0.1, volume.name(), Objects.requireNonNull(after.node())));
+        case Change.Updated(Task before, Task after)
+            when before.state() != after.state() && after.state() == TaskState.RUNNING ->
+            VolumeUse.bindings(commit.after(), after).forEach(this::mayRestoreWithoutNewerCopy);
         case Change.Updated(Volume before, Volume after)
             when before.move() == null && after.move() != null ->
             mayDelete(0.2, after.name(), Objects.requireNonNull(after.node()));
@@ -312,6 +326,25 @@ final class VolumeScenario implements Invariant {
               world
                   .hostOf(node)
                   .ifPresent(host -> cluster.delete(name, host, faults.withProbability(0.6))));
+    }
+  }
+
+  /** Restores an outdated binding while its node is up, and the node with the data is down. */
+  private void mayRestoreWithoutNewerCopy(Volume volume) {
+    Optional<SimHost> outdated =
+        Optional.ofNullable(clusterBackup)
+            .flatMap(backup -> backup.state().volumeByName(volume.name()))
+            .map(Volume::node)
+            .filter(node -> !node.equals(volume.node()))
+            .flatMap(world::hostOf);
+    if (outdated.isPresent() && faults.withProbability(0.6)) {
+      duringFaults(
+          0,
+          () -> {
+            cluster.hostOf(volume.name()).ifPresent(this::cutPower);
+            restoreCluster();
+            world.boot(outdated.get());
+          });
     }
   }
 

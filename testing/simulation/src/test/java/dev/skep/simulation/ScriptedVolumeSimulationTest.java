@@ -1,0 +1,275 @@
+package dev.skep.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.skep.api.model.JobHistory;
+import dev.skep.api.model.Node;
+import dev.skep.api.model.ReasonCode;
+import dev.skep.api.model.ScheduledBackup;
+import dev.skep.api.model.Volume;
+import dev.skep.api.model.VolumeRestore;
+import dev.skep.api.model.VolumeRestore.Phase;
+import dev.skep.api.state.Backup;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Scripts situations that {@link VolumeSimulationTest} rarely produces. The seeds take turns
+ * running the scripts, and vary their latencies. A script fails if its situation does not occur.
+ */
+class ScriptedVolumeSimulationTest implements FeatureSimulation {
+  private static final List<Consumer<Script>> SCRIPTS =
+      List.of(
+          script -> script.restoreDoesNotSwitchToARecreatedStagingVolume(Phase.STOPPING),
+          script -> script.restoreDoesNotSwitchToARecreatedStagingVolume(Phase.SWITCHING),
+          Script::taskStartsAfterDeletedVolumeIsRestored,
+          Script::taskWaitsForTheNewerCopyAfterAClusterRestore,
+          Script::taskWaitsForANodeThatIsDownAfterAClusterRestore,
+          Script::taskWaitsForAnUnassignedWriterAfterAClusterRestore,
+          Script::saveThatOutlastsItsRunIsIgnored,
+          Script::backupWaitsForASlowStop);
+
+  @Test
+  void everyScriptPasses() {
+    checkOutcomes();
+  }
+
+  @Override
+  public int minSeeds() {
+    return SCRIPTS.size();
+  }
+
+  @Override
+  public Set<String> run(SimWorld world) {
+    SCRIPTS.get(Math.floorMod(world.seed(), SCRIPTS.size())).accept(new Script(world));
+    return Set.of();
+  }
+
+  /** A cluster without faults, in which a task is writing to {@link #VOLUME}. */
+  private static final class Script {
+    private static final String VOLUME = "files";
+
+    /** The volume that {@link VolumeCluster#RESTORED_BACKUP} saves. */
+    private static final String SAVED_VOLUME = "db";
+
+    /** Maximum time in milliseconds that a script waits for a situation. */
+    private static final long TIMEOUT = 120_000;
+
+    private final SimWorld world;
+    private final VolumeCluster cluster;
+
+    Script(SimWorld world) {
+      this.world = world;
+      cluster = new VolumeCluster(world, Set.of());
+      world.stopFaults();
+      awaitWriter(VOLUME);
+      await("all nodes are ready", () -> cluster.state().nodes().allMatch(Node::acceptsTasks));
+    }
+
+    void restoreDoesNotSwitchToARecreatedStagingVolume(Phase phase) {
+      SimHost host = host();
+      SimVolume.Content before = data().content;
+      restore(host);
+      VolumeRestore restore = awaitRestore(phase);
+
+      assertThat(cluster.delete(restore.stagingVolume(), host, true)).isTrue();
+
+      assertThat(awaitRestore(Phase.FAILED).failure())
+          .matches(failure -> failure.has(ReasonCode.VOLUME_COPY_DELETED));
+      awaitWriter(VOLUME);
+      assertThat(data().content.includes(before)).as("the previous data is in use").isTrue();
+    }
+
+    void taskStartsAfterDeletedVolumeIsRestored() {
+      SimHost host = host();
+      world.submit(ServiceOperations.scale(VOLUME, 0));
+      await("the volume is deleted", () -> cluster.delete(VOLUME, host, false));
+      await("the deletion is reported", () -> binding().missing());
+      world.submit(ServiceOperations.scale(VOLUME, 1));
+
+      restore(host);
+
+      awaitRestore(Phase.SUCCEEDED);
+      SimVolume.Content restored = data().content;
+      awaitWriter(VOLUME);
+      assertThat(data().content.includes(restored)).as("the snapshot is in use").isTrue();
+    }
+
+    void taskWaitsForTheNewerCopyAfterAClusterRestore() {
+      Backup backup = SimClusterRestore.backUp(world);
+      SimHost target = move();
+      SimVolume.Content latest = data().content;
+
+      SimClusterRestore.start(world, backup);
+
+      awaitRepair(target, latest);
+    }
+
+    /** The previous copy is never marked as outdated, so only the other node can reveal that. */
+    void taskWaitsForANodeThatIsDownAfterAClusterRestore() {
+      Backup backup = SimClusterRestore.backUp(world);
+      SimHost source = host();
+      world
+          .invariants()
+          .add(
+              new Invariant() {
+                @Override
+                public void check(Commit commit) {
+                  if (world.consensus().restores() == 0 && host() != source) {
+                    source.stopAgent();
+                  }
+                }
+              });
+      SimHost target = move();
+      SimVolume.Content latest = data().content;
+      target.crash(false);
+
+      SimClusterRestore.start(world, backup);
+      world.runFor(60_000);
+
+      assertThat(binding().hostname()).as("the bound host").isEqualTo(source.name());
+      assertThat(binding().newer()).as("the known newer copy").isNull();
+      assertThat(source.engine().hasWriter(VOLUME)).as("a task uses the outdated copy").isFalse();
+      world.boot(target);
+      awaitRepair(target, latest);
+    }
+
+    /** The restored state lacks the task that is running, and creates another one. */
+    void taskWaitsForAnUnassignedWriterAfterAClusterRestore() {
+      // The restore reboots the host of a manager.
+      move();
+      world.submit(ServiceOperations.scale(VOLUME, 0));
+      await("the task is deleted", () -> containers().findAny().isEmpty());
+      Backup backup = SimClusterRestore.backUp(world);
+      world.submit(ServiceOperations.scale(VOLUME, 1));
+      awaitWriter(VOLUME);
+      SimEngine.Container writer = containers().findAny().orElseThrow();
+      world.faultSettings().stopTime = 60_000;
+
+      SimClusterRestore.start(world, backup);
+      await("the cluster is restored", () -> hasOccurred("cluster restored"));
+      world.submit(ServiceOperations.scale(VOLUME, 1));
+
+      await("the next container is created", () -> containers().anyMatch(it -> it != writer));
+      assertThat(writer.phase()).as("the unassigned container").isEqualTo(SimEngine.Phase.RUNNING);
+      await(
+          "the next container runs",
+          () -> containers().anyMatch(it -> it != writer && it.phase() == SimEngine.Phase.RUNNING));
+    }
+
+    /** Without a capture, the service stays stopped during a save, but only for a limited time. */
+    void saveThatOutlastsItsRunIsIgnored() {
+      awaitWriter(SAVED_VOLUME);
+      world.faultSettings().capturesFail = true;
+      world.faultSettings().savesBlocked = true;
+      world.submit(BackupOperations.run(VolumeCluster.RESTORED_BACKUP));
+      await("the service starts during the save", () -> hasOccurred("write during a save"));
+      awaitRun(1, JobHistory.State.FAILED);
+      world.submit(BackupOperations.run(VolumeCluster.RESTORED_BACKUP));
+      awaitRun(2, JobHistory.State.RUNNING);
+
+      world.faultSettings().savesBlocked = false;
+
+      await("the next run saves the stopped volume", () -> hasOccurred("stayed stopped"));
+    }
+
+    /** The stop takes longer than the retries of a failed step, but less than the downtime. */
+    void backupWaitsForASlowStop() {
+      awaitWriter(SAVED_VOLUME);
+      world.faultSettings().stopTime = 12_000;
+
+      world.submit(BackupOperations.run(VolumeCluster.RESTORED_BACKUP));
+
+      awaitRun(1, JobHistory.State.SUCCEEDED);
+      assertThat(cluster.observed()).contains("captured during a stop");
+    }
+
+    /** Moves the volume to a worker, and returns that host once the task runs there. */
+    private SimHost move() {
+      SimHost last = world.hosts().getLast();
+      SimHost target = host() == last ? world.hosts().reversed().get(1) : last;
+      world.submit(VolumeOperations.startMove(VOLUME, target.name(), false));
+      await("the move ends", () -> target.engine().hasWriter(VOLUME));
+      return target;
+    }
+
+    private void awaitRepair(SimHost target, SimVolume.Content latest) {
+      await("the binding is outdated", () -> binding().newer() != null);
+      new VolumeRecoveryCheck(world, cluster).run();
+      assertThat(host()).isSameAs(target);
+      assertThat(data().content.includes(latest)).as("the latest data is in use").isTrue();
+    }
+
+    private Stream<SimEngine.Container> containers() {
+      return world.hosts().stream()
+          .flatMap(host -> host.engine().containers().stream())
+          .filter(container -> container.volumes().contains(VOLUME));
+    }
+
+    private boolean hasOccurred(String outcome) {
+      return cluster.observed().contains(outcome);
+    }
+
+    private void awaitRun(int number, JobHistory.State expected) {
+      await(
+          "run " + number + " is " + expected,
+          () ->
+              cluster
+                  .state()
+                  .backups()
+                  .flatMap(backup -> backup.history().runs().stream())
+                  .anyMatch(run -> run.number() == number && run.state() == expected));
+    }
+
+    private Volume binding() {
+      return cluster.state().volumeByName(VOLUME).orElseThrow();
+    }
+
+    private SimHost host() {
+      return cluster.hostOf(VOLUME).orElseThrow();
+    }
+
+    private SimVolume data() {
+      return host().engine().volume(VOLUME).orElseThrow();
+    }
+
+    private void restore(SimHost host) {
+      world.submit(BackupOperations.restore(VolumeCluster.RESTORED_BACKUP, VOLUME, host.name()));
+    }
+
+    private VolumeRestore awaitRestore(Phase phase) {
+      await("the restore is " + phase, () -> findRestore(phase).isPresent());
+      return findRestore(phase).orElseThrow();
+    }
+
+    private Optional<VolumeRestore> findRestore(Phase phase) {
+      return cluster
+          .state()
+          .backups()
+          .map(ScheduledBackup::restores)
+          .flatMap(List::stream)
+          .filter(restore -> restore.phase() == phase)
+          .findAny();
+    }
+
+    private void awaitWriter(String volume) {
+      await(
+          "a task runs",
+          () -> cluster.hostOf(volume).filter(host -> host.engine().hasWriter(volume)).isPresent());
+    }
+
+    /** Checks the condition often enough to act between two steps of the leader. */
+    private void await(String description, BooleanSupplier condition) {
+      long deadline = world.eventQueue().millis() + TIMEOUT;
+      while (!condition.getAsBoolean()) {
+        assertThat(world.eventQueue().millis()).as(description).isLessThan(deadline);
+        world.runFor(SimLeaderActivity.POLL_INTERVAL / 3);
+      }
+    }
+  }
+}
