@@ -71,6 +71,13 @@ final class StandbyInvariant implements Invariant {
   void checkRoundsHeld() {
     for (Volume volume :
         world.consensus().state().volumes().filter(it -> it.move() == null).toList()) {
+      // After a release, a task can bind a copy that a failed switchover has marked as complete.
+      Standbys.of(volume).retained().stream()
+          .filter(round -> round.copy().node().equals(volume.node()))
+          .flatMap(round -> world.hostOf(round.copy().node()).stream())
+          .flatMap(host -> host.engine().volume(volume.name()).stream())
+          .filter(copy -> !copy.incomplete)
+          .forEach(this::excuse);
       Standbys.of(volume)
           .rounds()
           .forEach(round -> {
