@@ -62,12 +62,12 @@ final class VolumeInstanceInvariant implements Invariant {
     Optional.ofNullable(volume.stamp).filter(confirmed::contains).ifPresent(deleted::add);
   }
 
-  /** A restored cluster state can name an instance that a release has replaced. */
+  /** A restored cluster state can name an instance that was replaced, even under another ID. */
   private static boolean hasLaterInstance(SimHost host, Volume volume) {
     return host.engine()
         .volume(volume.name())
         .map(it -> it.stamp)
-        .filter(it -> it.supersedes(volume.stamp()))
+        .filter(it -> it.generation() > volume.generation())
         .isPresent();
   }
 
