@@ -33,7 +33,8 @@ class RotationTest {
           "NodeRebootIT",
           "PatroniIT",
           "PlantedBugsTest",
-          "ResourcePressureIT");
+          "ResourcePressureIT",
+          "TranscriptIT");
 
   private static Stream<String> tagsOf(TestClass test) {
     return TAG.matcher(SKEP.read(test.source())).results().map(match -> match.group(1));

@@ -2,14 +2,19 @@ package dev.skep.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.skep.admission.volume.FailoverAdmission;
+import dev.skep.admission.volume.SwitchoverAdmission;
 import dev.skep.api.model.JobHistory;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.ScheduledBackup;
+import dev.skep.api.model.StandbySpec;
 import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeRestore;
 import dev.skep.api.model.VolumeRestore.Phase;
 import dev.skep.api.state.Backup;
+import dev.skep.api.state.Standbys;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -32,7 +37,8 @@ class ScriptedVolumeSimulationTest implements FeatureSimulation {
           Script::taskWaitsForANodeThatIsDownAfterAClusterRestore,
           Script::taskWaitsForAnUnassignedWriterAfterAClusterRestore,
           Script::saveThatOutlastsItsRunIsIgnored,
-          Script::backupWaitsForASlowStop);
+          Script::backupWaitsForASlowStop,
+          Script::failoverJustAfterASwitchoverPromotesTheFormerPrimary);
 
   @Test
   void everyScriptPasses() {
@@ -187,6 +193,29 @@ class ScriptedVolumeSimulationTest implements FeatureSimulation {
 
       awaitRun(1, JobHistory.State.SUCCEEDED);
       assertThat(cluster.observed()).contains("captured during a stop");
+    }
+
+    void failoverJustAfterASwitchoverPromotesTheFormerPrimary() {
+      SimHost former = host();
+      StandbySpec standby =
+          StandbySpec.every(Duration.ofSeconds(5)).withMaxAge(Duration.ofHours(1));
+      world.submit(
+          new ServiceOperations(world, world.generator())
+              .update(VOLUME, it -> it.withStandby(standby)));
+      await("the standby has a round", () -> Standbys.of(binding()).latest() != null);
+      world.submit("switch over", (state, it) -> SwitchoverAdmission.start(state, it, VOLUME));
+      await("the switchover ends", () -> Standbys.of(binding()).inherited() != null);
+      SimHost primary = host();
+
+      primary.crash(false);
+      await(
+          "the primary is down", () -> cluster.state().node(primary.node()).orElseThrow().isDown());
+      await("the copy is registered", () -> Standbys.of(binding()).latest() != null);
+      world.submit("fail over", (state, it) -> FailoverAdmission.start(state, it, VOLUME, null));
+
+      await("the copy is promoted", () -> hasOccurred("promoted the former primary"));
+      awaitWriter(VOLUME);
+      assertThat(host()).isSameAs(former);
     }
 
     /** Moves the volume to a worker, and returns that host once the task runs there. */

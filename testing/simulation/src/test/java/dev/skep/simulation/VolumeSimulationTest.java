@@ -60,7 +60,6 @@ class VolumeSimulationTest implements FeatureSimulation {
         "automatic",
         "forced",
         "promoted db-wal",
-        "promoted the former primary",
         "promotion after an interrupted round",
         "renamed",
         "VolumePrimaryReturned",
