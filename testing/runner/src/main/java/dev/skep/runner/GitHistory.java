@@ -61,6 +61,20 @@ record GitHistory(Path root) {
     return "HEAD";
   }
 
+  /**
+   * Returns the name of a base for users.
+   *
+   * @throws IllegalArgumentException if there is no such revision
+   */
+  String describe(String base) throws IOException, InterruptedException {
+    String type =
+        tryGit("cat-file", "-t", base)
+            .orElseThrow(() ->
+                new IllegalArgumentException(
+                    "unknown revision '" + base + "': use a commit or a branch"));
+    return type.equals("tree") ? "the last pass" : git(Map.of(), "rev-parse", "--short", base);
+  }
+
   /** Returns the paths that differ between two trees or commits. A renamed file has two. */
   List<String> changedFiles(String from, String to) throws IOException, InterruptedException {
     String paths = git(Map.of(), "diff", "--name-only", "--no-renames", "-z", from, to, "--");

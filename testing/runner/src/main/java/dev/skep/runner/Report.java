@@ -91,14 +91,14 @@ final class Report {
     if (!failures.isEmpty()) {
       text.append("To repeat the failed classes, run: make test-one TEST=" + failures + "\n");
     }
-    failedPhases.forEach(name -> text.append("Failed phase: " + name + "\n"));
-    return text.append(
-            "%d passed, %d failed, %d skipped"
-                .formatted(
-                    classes.stream().mapToInt(ClassResult::passed).sum(),
-                    classes.stream().mapToInt(ClassResult::failed).sum(),
-                    classes.stream().mapToInt(ClassResult::skipped).sum()))
-        .toString();
+    text.append(
+        "%d passed, %d failed, %d skipped"
+            .formatted(
+                classes.stream().mapToInt(ClassResult::passed).sum(),
+                classes.stream().mapToInt(ClassResult::failed).sum(),
+                classes.stream().mapToInt(ClassResult::skipped).sum()));
+    failedPhases.forEach(name -> text.append("\nFailed phase: " + name));
+    return text.toString();
   }
 
   private static String seconds(long millis) {

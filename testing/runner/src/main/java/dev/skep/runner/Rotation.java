@@ -63,6 +63,18 @@ record Rotation(Map<String, List<List<TestClass>>> sections) {
     return (int) (periods % SHARES) + 1;
   }
 
+  /**
+   * Parses the number of a share.
+   *
+   * @throws IllegalArgumentException if there is no such share
+   */
+  static int parseShare(String text) {
+    if (!text.matches("[1-9]\\d?") || Integer.parseInt(text) > SHARES) {
+      throw new IllegalArgumentException("invalid share '" + text + "': use 1 to " + SHARES);
+    }
+    return Integer.parseInt(text);
+  }
+
   /** Returns the share in which the linters check a file even if it has not changed. */
   static int shareOf(String file) {
     return Math.floorMod(file.hashCode(), SHARES) + 1;
@@ -81,13 +93,8 @@ record Rotation(Map<String, List<List<TestClass>>> sections) {
   /**
    * Returns the jobs of a share. An integration class runs in full, because its tests can depend on
    * each other. Other classes run only their slow tests.
-   *
-   * @throws IllegalArgumentException if there is no such share
    */
   List<Job> share(int number) {
-    if (number < 1 || number > SHARES) {
-      throw new IllegalArgumentException("invalid share " + number + ": use 1 to " + SHARES);
-    }
     return rows(String.valueOf(number)).stream()
         .map(row -> new Job(row, row.getFirst().isIntegration() ? Job.ALL : Job.SLOW, ".*"))
         .toList();

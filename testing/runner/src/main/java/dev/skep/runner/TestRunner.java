@@ -98,6 +98,7 @@ public final class TestRunner {
   private void check() throws IOException, InterruptedException {
     String tree = git.workingTree();
     String base = options.containsKey("base") ? option("base", "") : git.defaultBase();
+    String baseName = git.describe(base);
     List<String> changed = git.changedFiles(base, tree);
     SourceGraph graph = new SourceGraph(project);
     Set<String> affected = graph.affectedBy(changed);
@@ -107,13 +108,16 @@ public final class TestRunner {
             .map(test -> Job.of(test, Job.FAST))
             .toList();
     System.out.printf(
-        "%d changed files since %.12s can affect %d of %d test classes.%n",
-        changed.size(), base, jobs.size(), unitTests().count());
+        "Files changed since %s: %d. They can affect %d of %d test classes.%n",
+        baseName, changed.size(), jobs.size(), unitTests().count());
     Set<String> modules = new TreeSet<>();
     affected.forEach(source -> project.moduleOf(source).ifPresent(modules::add));
     // Unformatted code does not keep the tests from running, so that one run reports everything.
     boolean formatted = checkFormat(changed);
     boolean passed = modules.isEmpty() || run(graph, List.copyOf(modules), jobs);
+    if (!formatted) {
+      System.out.println("To fix the formatting with the right JDK, run: make format");
+    }
     // Nothing is known about the difference between the last pass and a base that the user chose.
     if (formatted && passed && !options.containsKey("base")) {
       git.recordPassed(tree);
@@ -177,7 +181,9 @@ public final class TestRunner {
     if (!options.containsKey("share") && git.isShallow()) {
       System.out.println("Warning: a shallow clone always has the same share. Fetch the history.");
     }
-    return options.containsKey("share") ? number("share", 0) : Rotation.shareOf(git.commitTimes());
+    return options.containsKey("share")
+        ? Rotation.parseShare(option("share", ""))
+        : Rotation.shareOf(git.commitTimes());
   }
 
   private void rotation() throws IOException, InterruptedException {
@@ -208,7 +214,11 @@ public final class TestRunner {
 
   private void select() throws IOException, InterruptedException {
     List<Job> jobs =
-        TestPattern.select(option("tests", ""), project.tests(), option("tags", Job.ALL));
+        TestPattern.select(
+            option("tests", ""),
+            project.tests(),
+            test -> project.read(test.source()),
+            option("tags", Job.ALL));
     if (run(new SourceGraph(project), jobs.stream().map(Job::module).distinct().toList(), jobs)
         && report.tests() == 0) {
       throw new IllegalArgumentException("no test method matches '" + option("tests", "") + "'");

@@ -132,7 +132,9 @@ final class WorkerProcess implements AutoCloseable {
     }
     try (InputStream in = Files.newInputStream(log.get())) {
       in.skipNBytes(Math.max(jobOffset, Files.size(log.get()) - MAX_OUTPUT_BYTES));
-      return new String(in.readNBytes(MAX_OUTPUT_BYTES), UTF_8) + "Full output: " + log.get();
+      return new String(in.readNBytes(MAX_OUTPUT_BYTES), UTF_8)
+          + "Output of all classes in this JVM: "
+          + log.get();
     }
   }
 

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.tuple;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Set;
 import java.util.regex.Pattern;
@@ -50,14 +51,20 @@ class RotationTest {
             .filter(name -> !LONG.contains(name))
             .toList();
 
-    assertThat(
-            IntStream.rangeClosed(1, Rotation.SHARES)
-                .mapToObj(rotation::share)
-                .flatMap(List::stream)
-                .flatMap(job -> job.classes().stream())
-                .map(TestClass::simpleName))
-        .as("the classes in the shares of " + Rotation.FILE)
-        .containsExactlyInAnyOrderElementsOf(expected);
+    List<String> listed =
+        IntStream.rangeClosed(1, Rotation.SHARES)
+            .mapToObj(rotation::share)
+            .flatMap(List::stream)
+            .flatMap(job -> job.classes().stream())
+            .map(TestClass::simpleName)
+            .toList();
+
+    assertThat(expected.stream().filter(name -> Collections.frequency(listed, name) != 1))
+        .as("add each of these classes to exactly one share in " + Rotation.FILE)
+        .isEmpty();
+    assertThat(listed.stream().filter(name -> !expected.contains(name)))
+        .as("remove these classes from the shares in " + Rotation.FILE)
+        .isEmpty();
   }
 
   @Test
@@ -67,7 +74,8 @@ class RotationTest {
             .matcher(SKEP.read("Makefile") + SKEP.read("testing/soak.mk"))
             .results()
             .map(match -> match.group(1))
-            .peek(pattern -> TestPattern.select(pattern, SKEP.tests(), Job.ALL))
+            .peek(pattern ->
+                TestPattern.select(pattern, SKEP.tests(), it -> SKEP.read(it.source()), Job.ALL))
             .flatMap(pattern -> Stream.of(pattern.split("[,#]")))
             .toList();
 
@@ -110,6 +118,6 @@ class RotationTest {
     assertThat(rotation.share(1))
         .extracting(Job::title, Job::tags)
         .containsExactly(tuple("AIT", Job.ALL), tuple("CIT", Job.ALL), tuple("DTest", Job.SLOW));
-    assertThatIllegalArgumentException().isThrownBy(() -> rotation.share(16));
+    assertThatIllegalArgumentException().isThrownBy(() -> Rotation.parseShare("16"));
   }
 }

@@ -15,6 +15,10 @@ class TestPatternTest {
           new TestClass("testing/sim", "testing/sim/src/test/java/a/DiskSimTest.java"),
           new TestClass("testing/sim", "testing/sim/src/test/java/a/SimTest.java"));
 
+  private static List<Job> select(String pattern) {
+    return TestPattern.select(pattern, TESTS, _ -> "void diskIsFull() {} void stops() {}", Job.ALL);
+  }
+
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',
@@ -26,24 +30,29 @@ class TestPatternTest {
         "sim/Disk* | DiskSimTest"
       })
   void selectsClasses(String pattern, String expected) {
-    assertThat(TestPattern.select(pattern, TESTS, Job.ALL))
-        .extracting(Job::title)
-        .containsExactly(expected.split(" "));
+    assertThat(select(pattern)).extracting(Job::title).containsExactly(expected.split(" "));
   }
 
   @Test
   void selectsMethods() {
-    String methods = TestPattern.select("DiskIT#*Full+stops", TESTS, Job.ALL).getFirst().methods();
+    String methods = select("DiskIT#*Full+stops").getFirst().methods();
 
     assertThat(List.of("diskIsFull", "stops", "stopsLater"))
         .filteredOn(name -> name.matches(methods))
         .containsExactly("diskIsFull", "stops");
   }
 
-  @Test
-  void rejectsATermThatMatchesNothing() {
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "SimTest,DiscIT | no test class matches 'DiscIT'",
+        "SimTest,DiskIT#stops+stopz | no method that DiskIT declares matches 'stopz'",
+        "SimTest,!Sim* | excludes all classes"
+      })
+  void rejectsANameThatMatchesNothing(String pattern, String message) {
     assertThatIllegalArgumentException()
-        .isThrownBy(() -> TestPattern.select("SimTest,DiscIT", TESTS, Job.ALL))
-        .withMessage("no test class matches 'DiscIT'");
+        .isThrownBy(() -> select(pattern))
+        .withMessageContaining(message);
   }
 }
