@@ -210,8 +210,8 @@ final class TaskReconcilers implements ProxyTasks {
 
   /**
    * Returns why a pinned task must not start yet, or an empty string. The managers stop the
-   * previous writer of its volumes first, but only if they know its task. A restored cluster state
-   * can lack that task.
+   * previous writer of its volumes first, but only if they know its task. It can be orphaned, or
+   * missing from a restored cluster state.
    */
   private String pinnedHoldReason(AssignedTask task) {
     if (awaitsAssignments || isScanPending()) {
@@ -219,8 +219,8 @@ final class TaskReconcilers implements ProxyTasks {
     }
     return reconcilers.values().stream()
             .map(TaskReconciler::record)
-            .anyMatch(record -> record.isUnassignedUserOfVolumes(task))
-        ? "waiting for the container of an unassigned task to stop"
+            .anyMatch(record -> record.isStoppingUserOfVolumes(task))
+        ? "waiting for the previous container of its volume to stop"
         : "";
   }
 

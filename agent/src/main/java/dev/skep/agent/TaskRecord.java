@@ -147,11 +147,11 @@ final class TaskRecord {
   }
 
   /**
-   * Returns whether this task is not assigned, and its container may still be running with a volume
-   * of another task. A container whose assignment is unknown may mount any volume.
+   * Returns whether this task must stop, and its container may still be running with a volume of
+   * another task. A container whose assignment is unknown may mount any volume.
    */
-  synchronized boolean isUnassignedUserOfVolumes(AssignedTask other) {
-    return assigned == null
+  synchronized boolean isStoppingUserOfVolumes(AssignedTask other) {
+    return !needsContainer()
         && (!inspected || hasProcess())
         && (lastAssigned == null || lastAssigned.mayShareVolumeWith(other));
   }
@@ -315,6 +315,7 @@ final class TaskRecord {
 
   /** Marks the task as new. It cannot have a container yet, so no inspection is needed. */
   synchronized void markNew() {
+    inspected = true;
     observationValid = true;
   }
 

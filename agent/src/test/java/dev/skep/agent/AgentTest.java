@@ -229,7 +229,30 @@ class AgentTest {
     node.advance(Duration.ofSeconds(2));
     assertThat(node.state(unpinned)).isEqualTo("running");
     assertThat(node.status(pinned).message())
-        .isEqualTo(waits ? "waiting for the container of an unassigned task to stop" : "started");
+        .isEqualTo(waits ? "waiting for the previous container of its volume to stop" : "started");
+
+    node.advance(Duration.ofSeconds(2));
+    assertThat(node.state(pinned)).isEqualTo("running");
+  }
+
+  /** The managers do not wait for a task that they have orphaned, which is still assigned. */
+  @ParameterizedTest
+  @CsvSource({
+    "data, 1, ready",
+    "data, 2, ready",
+    "data-{{.Task.Slot}}, 1, ready",
+    "data-{{.Task.Slot}}, 2, running"
+  })
+  void pinnedTaskWaitsForAnAssignedContainerThatIsStopping(String volume, int slot, String state) {
+    SimulatedNode node = node(new Behavior("", "", false, true, false));
+    AssignedTask old = taskWithVolume(1, volume).withSlot(1);
+    node.agent.assign(fullAssignment(old));
+    node.advance(Duration.ofMinutes(1));
+    AssignedTask pinned = taskWithVolume(2, volume).withSlot(slot).withPinned(true);
+
+    node.agent.assign(fullAssignment(old.withDesired(TaskState.SHUTDOWN), pinned));
+    node.advance(Duration.ofSeconds(2));
+    assertThat(node.state(pinned)).isEqualTo(state);
 
     node.advance(Duration.ofSeconds(2));
     assertThat(node.state(pinned)).isEqualTo("running");

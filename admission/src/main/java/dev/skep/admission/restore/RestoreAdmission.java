@@ -63,7 +63,8 @@ public final class RestoreAdmission {
    *   <li>The previous managers become workers. They are presumed lost, so their tasks are replaced
    *       after the usual grace period.
    *   <li>The workers keep their tasks until they reconnect or the timeout expires.
-   *   <li>Each node may have volumes that the backup does not list, until it reconnects.
+   *   <li>Each node may have volumes that the backup does not list, until it reconnects. That
+   *       includes the new node.
    *   <li>The previous node of the new manager's host is removed, and passes on its labels.
    *   <li>Volume moves, backup runs and volume restores are canceled.
    *   <li>A volume whose first container did not exist yet counts as created after the backup.
@@ -92,6 +93,7 @@ public final class RestoreAdmission {
     restore.awaitWorkers(now.plus(reconnectTimeout), manager);
     restore.apply((state, step) -> ManagerAdmission.demoteOthers(state, step, manager.id()));
     restore.apply((state, step) -> NodeAdmission.admit(state, step, manager));
+    restore.awaitManager(now.plus(reconnectTimeout), manager.id());
     if (previous.size() == 1) {
       restore.replace(previous.getFirst(), manager.id());
     }
@@ -191,6 +193,15 @@ public final class RestoreAdmission {
         }
         tx.mutate(new Mutation.ReportNode(node.id(), status));
       }
+      return tx.build();
+    });
+  }
+
+  private void awaitManager(Instant deadline, Id manager) {
+    apply((current, step) -> {
+      TransactionBuilder tx = new TransactionBuilder(step, OPERATION);
+      Node.Status status = current.node(manager).orElseThrow().status();
+      tx.mutate(new Mutation.ReportNode(manager, status.withReconnectBy(deadline)));
       return tx.build();
     });
   }

@@ -76,6 +76,7 @@ public final class MoveAdmission {
       VolumeLookup.requireIdle(state, volume);
     } else if (volume.newer() != null) {
       requireNewerCopy(state, volume, volume.newer(), target);
+      requireAllCopiesKnown(state, name);
       bindNewerCopy(state, tx, volume, target);
       VolumeMoves.outdatedCompanions(state, name).stream()
           .filter(companion -> companion.hasNewerCopyOn(target))
@@ -95,6 +96,7 @@ public final class MoveAdmission {
     }
     requireMovable(state, volume);
     requireAvailable(target);
+    requireAllCopiesKnown(state, name);
     List<Node> others =
         VolumeLookup.holders(state, name).stream()
             .filter(other -> !other.equals(target) && !volume.releasedNodes().contains(other.id()))
@@ -118,6 +120,19 @@ public final class MoveAdmission {
       DataLossWarnings.ofCompanionReplacement(companion, name, target).ifPresent(tx::warn);
     }
     return tx.build();
+  }
+
+  /** A new generation would supersede a newer copy that an awaited node has not reported yet. */
+  private static void requireAllCopiesKnown(ClusterState state, String name) {
+    VolumeRecovery.findAwaitedNode(state, null)
+        .map(node -> node.meta().name())
+        .ifPresent(node -> {
+          throw Rejection.failedPrecondition(
+              "cannot move volume %s: %s"
+                  .formatted(name, ReasonCode.VOLUME_BINDING_UNCONFIRMED.of(node)),
+              "Wait for the node, or reconnect it. If it is lost, run 'skep node rm --force %s'."
+                  .formatted(node));
+        });
   }
 
   /** A backup of the bound instance does not prevent a move, because {@link #stop} waits for it. */

@@ -83,7 +83,7 @@ class RestoreAdmissionTest {
   }
 
   @Test
-  void allNodesMustReconnectButOnlyWorkersThatWereUpGetTime() {
+  void allNodesMustReconnectButOnlyThoseThatAreExpectedGetTime() {
     ClusterState state = restoreOn("new", "10.0.0.9");
 
     assertThat(node(state, "w1").status().reconnectBy()).isEqualTo(now.plus(TIMEOUT));
@@ -91,7 +91,7 @@ class RestoreAdmissionTest {
     assertThat(node(state, "w2").isDown()).isTrue();
     assertThat(node(state, "w2").status().reconnectBy()).isEqualTo(now);
     assertThat(node(state, "m1").status().reconnectBy()).isEqualTo(now);
-    assertThat(node(state, "new").status().reconnectBy()).isNull();
+    assertThat(node(state, "new").status().reconnectBy()).isEqualTo(now.plus(TIMEOUT));
     assertThat(state.nodes().filter(Node::acceptsTasks)).isEmpty();
   }
 

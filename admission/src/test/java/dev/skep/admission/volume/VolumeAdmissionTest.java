@@ -87,6 +87,13 @@ class VolumeAdmissionTest {
     return cluster.rejection(operation).message();
   }
 
+  @Test
+  void moveIsRejectedWhileANodeIsAwaitedAfterAClusterRestore() {
+    apply(new Mutation.ReportNode(id("c"), Node.Status.unknown().withReconnectBy(Instant.MAX)));
+
+    assertThat(rejection(move("b", false))).contains("node c has not reconnected");
+  }
+
   private Volume data() {
     return cluster.state().volumeByName("data").orElseThrow();
   }

@@ -146,8 +146,10 @@ public final class VolumeRecovery {
   /**
    * Returns another node that is awaited after a restore of the cluster state. Until it reconnects,
    * it may have a newer copy of any bound volume.
+   *
+   * @param boundNode the node to ignore, or null
    */
-  public static Optional<Node> findAwaitedNode(ClusterState state, Id boundNode) {
+  public static Optional<Node> findAwaitedNode(ClusterState state, @Nullable Id boundNode) {
     return state.nodesById().stream()
         .filter(node -> node.isAwaited() && !node.id().equals(boundNode))
         .findFirst();

@@ -111,6 +111,11 @@ final class BackupGroups {
     return written.stream().anyMatch(names -> names.contains(volume));
   }
 
+  /** Returns whether a service stops for the volume's backups, and has no task that uses it. */
+  boolean expectsNoWriter(String volume) {
+    return !hasWriter(volume) && hooksOfWriters(volume).anyMatch(BackupHook::stop);
+  }
+
   /** Returns false if a service that writes to the volume has opted out of captures. */
   boolean allowsCapture(String volume) {
     return hooksOfWriters(volume).allMatch(BackupHook::capture);

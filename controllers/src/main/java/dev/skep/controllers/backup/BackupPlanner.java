@@ -5,6 +5,7 @@ import dev.skep.api.access.Deployers;
 import dev.skep.api.model.BackupHook;
 import dev.skep.api.model.JobHistory;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.SavedSnapshot;
 import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.Service;
@@ -15,6 +16,7 @@ import dev.skep.api.model.UpdateStatus;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.BackupTargets;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.VolumeRecovery;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.api.value.TaskState;
 import dev.skep.controllers.backup.BackupGroups.HookedTask;
@@ -73,19 +75,6 @@ public final class BackupPlanner {
     return new BackupPlanner(state, backup, observed).plan();
   }
 
-  /**
-   * Returns whether a task can have written to a volume on a node between two states, although none
-   * could in the first.
-   */
-  public static boolean hasGainedWriter(
-      ClusterState before, ClusterState after, Id node, String volume) {
-    return after
-        .tasksOnNode(node)
-        .filter(task -> before.task(task.id()).filter(it -> it.state().isTerminal()).isEmpty())
-        .flatMap(task -> VolumeUse.of(after, task).stream())
-        .anyMatch(use -> use.writable() && use.name().equals(volume));
-  }
-
   private BackupStep plan() {
     List<Volume> held = heldVolumes(state, backup);
     if (!held.isEmpty()) {
@@ -102,10 +91,13 @@ public final class BackupPlanner {
       return new BackupStep.MarkComplete(
           unmarked.stream().filter(it -> it.node().equals(node)).toList(), node);
     }
-    return pending.stream()
-        .map(this::prepare)
-        .min(Comparator.comparingInt(this::rank))
-        .orElseGet(this::prune);
+    // Another inspection would replace the latest one, so the step for its volumes comes first.
+    List<String> inspected = pending.stream().filter(observed.volumes()::containsKey).toList();
+    return (inspected.isEmpty() ? pending : inspected)
+        .stream()
+            .map(this::prepare)
+            .min(Comparator.comparingInt(this::rank))
+            .orElseGet(this::prune);
   }
 
   /** Ranks the steps by how much their duration depends on a service. The lowest comes first. */
@@ -151,7 +143,8 @@ public final class BackupPlanner {
       } else if (status.stored().filter(it -> !it.incomplete()).isEmpty()) {
         // The engine would create a missing volume, and the snapshot would be empty.
         return new BackupStep.Fail(List.of(volume), BackupTargets.describeMissing(node), false);
-      } else if (heldUntil.isPresent() && !status.writers().isEmpty()) {
+      } else if (!status.writers().isEmpty()
+          && (heldUntil.isPresent() || groups(node).expectsNoWriter(volume))) {
         // The cluster state does not show the container of an orphaned task, which runs until its
         // node has reconnected and stopped it.
         return new BackupStep.Fail(
@@ -427,6 +420,7 @@ public final class BackupPlanner {
         .filter(Volume::blocksTasks)
         .map(volume -> "volume " + volume.name() + " is " + volume.activity())
         .findFirst()
+        .or(() -> findUnconfirmedCopy(node, group))
         .or(() -> findUnstoppableWriter(node, group).filter(_ -> stops))
         .or(() ->
             conflictingTasks(node, group)
@@ -434,6 +428,14 @@ public final class BackupPlanner {
                 .flatMap(task -> findReasonNotToStop(node, task).stream())
                 .sorted()
                 .findFirst());
+  }
+
+  /** A hold would bind an unbound volume to its only known copy, which may be outdated. */
+  private Optional<String> findUnconfirmedCopy(Node node, List<String> group) {
+    return VolumeRecovery.findAwaitedNode(state, node.id())
+        .filter(
+            _ -> group.stream().anyMatch(it -> state.volumeByName(it).map(Volume::node).isEmpty()))
+        .map(awaited -> ReasonCode.VOLUME_BINDING_UNCONFIRMED.of(awaited.meta().name()).message());
   }
 
   /** A hold stops only the tasks that follow the binding. */

@@ -85,7 +85,13 @@ public sealed interface BackupStep {
       Source source,
       Optional<Instant> heldUntil,
       String captureError)
-      implements BackupStep {}
+      implements BackupStep {
+
+    /** Returns whether the snapshots are consistent only if no task starts during the save. */
+    public boolean assumesNoWriter() {
+      return source == Source.IDLE && heldUntil.isEmpty();
+    }
+  }
 
   /** Saves the cluster state from the leader's node. */
   record SaveCluster(List<String> targets) implements BackupStep {}

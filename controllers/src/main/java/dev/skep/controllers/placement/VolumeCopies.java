@@ -6,12 +6,14 @@ import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeInventory;
+import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.DivergedCopies;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Finds the copies of a volume in the inventories that the nodes have reported. */
@@ -40,6 +42,16 @@ public final class VolumeCopies {
     return listing.stream()
         .filter(old -> listing.stream().noneMatch(node -> isNewIdentity(node, old)))
         .toList();
+  }
+
+  /** Returns whether one of the holders has a copy that has replaced the one on a node. */
+  static boolean isSuperseded(String name, Node node, List<Node> holders) {
+    @Nullable VolumeStamp own = node.description().volumeStamp(name);
+    return own != null
+        && holders.stream()
+            .flatMap(other -> Stream.ofNullable(other.description().volumeStamp(name)))
+            .anyMatch(stamp ->
+                stamp.supersedes(own) || (stamp.bound() && !own.bound() && !own.supersedes(stamp)));
   }
 
   /** Returns the nodes that are up and still have a released copy of a volume. */

@@ -136,7 +136,8 @@ final class VolumePlacement {
               .filter(node -> constraints.stream().allMatch(c -> c.matches(node)))
               .filter(node -> located.values().stream().allMatch(n -> n.id().equals(node.id())))
               .toList();
-      if (possible.size() != 1) {
+      if (possible.size() != 1
+          || VolumeCopies.isSuperseded(copies.getKey(), possible.getFirst(), copies.getValue())) {
         Reason reason =
             VolumeWaitReasons.severalCopies(
                 copies.getKey(), copies.getValue(), VolumeCopies.released(state, copies.getKey()));

@@ -224,7 +224,7 @@ final class StandbyRepair {
             .filter(round ->
                 volumes.stream()
                     .map(this::heldBy)
-                    .allMatch(it -> it == null || StandbyProgress.holds(it, round.capture())))
+                    .allMatch(it -> it != null && StandbyProgress.holds(it, round.capture())))
             .findFirst()
             .map(round -> latest.withCapture(round.capture()).withCapturedAt(round.capturedAt()));
     if (later.isPresent()) {

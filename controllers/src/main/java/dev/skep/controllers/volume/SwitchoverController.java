@@ -16,6 +16,7 @@ import dev.skep.api.state.Standbys;
 import dev.skep.api.state.Switchovers;
 import dev.skep.api.state.Transaction.Precondition;
 import dev.skep.api.state.VolumeMoves;
+import dev.skep.api.state.VolumeRecovery;
 import dev.skep.api.value.Kind;
 import dev.skep.controllers.Controller;
 import dev.skep.controllers.Observations;
@@ -103,7 +104,9 @@ public final class SwitchoverController implements Controller<Id, SwitchoverCont
           .filter(volume -> node.id().equals(volume.node()) && volume.hasGivenUpSwitchover())
           .sorted(Comparator.comparing(Volume::name))
           .forEach(volume -> update(view, volume, afterDrain(volume)));
-    } else if (Switchovers.isDraining(node) && node.status().state() == Node.State.READY) {
+    } else if (Switchovers.isDraining(node)
+        && node.status().state() == Node.State.READY
+        && VolumeRecovery.findAwaitedNode(state, node.id()).isEmpty()) {
       // A restore must not start at the same time.
       state.backups().map(Precondition::unchanged).forEach(view.preconditions::add);
       Switchover.from(state, node).stream()

@@ -47,6 +47,14 @@ public final class VolumeAssignments {
   }
 
   /**
+   * Returns whether the stored volumes of a node are still those of a restored backup. The node
+   * receives no assignments until then, because they would end the protection of its later copies.
+   */
+  public static boolean awaitsInventory(ClusterState state, Id node) {
+    return state.node(node).filter(it -> it.status().reconnectBy() != null).isPresent();
+  }
+
+  /**
    * Returns whether a commit can affect the instructions for any node. A change to a task can also
    * affect those for the task's node.
    *

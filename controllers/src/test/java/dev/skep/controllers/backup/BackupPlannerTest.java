@@ -15,7 +15,6 @@ import dev.skep.api.model.Token;
 import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeRestore;
 import dev.skep.api.model.VolumeStamp;
-import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
 import dev.skep.api.state.SpecModifier;
@@ -109,7 +108,6 @@ class BackupPlannerTest {
   @Test
   void volumeIsReadInPlaceUnlessItHasOrGainsAWriter() {
     backups.startRun();
-    ClusterState idle = fixture.state();
     assertThat(backups.next()).isEqualTo(save(Source.IDLE, "", "data"));
     assertThat(backups.next(new CaptureStatus.Required())).isEqualTo(capture("data"));
     assertThat(nextAfterInspection(BackupFixture.existing("data", List.of("db.1.orphaned"))))
@@ -119,11 +117,40 @@ class BackupPlannerTest {
                 new BackupObservation.VolumeStatus(
                     BackupFixture.existing("data", List.of()).stored(), List.of(), true)))
         .isEqualTo(capture("data"));
-    assertThat(BackupPlanner.hasGainedWriter(idle, idle, Samples.id("a"), "data")).isFalse();
+  }
 
-    backups.deploy();
-    assertThat(BackupPlanner.hasGainedWriter(idle, fixture.state(), Samples.id("a"), "data"))
-        .isTrue();
+  @Test
+  void containerWithoutATaskDelaysTheBackupOfAServiceThatStopsForIt() {
+    fixture.service(
+        "db",
+        0,
+        SpecModifier.volume("data-{{.Task.Slot}}"),
+        SpecModifier.stopForBackup(BackupFixture.DOWNTIME));
+    cluster.hasVolumes("a", "data", "data-2");
+    backups.configure(spec -> spec.withVolumes(List.of("data-2", "data")));
+    backups.startRun();
+    BackupObservation observed =
+        new BackupObservation(
+            Map.of(),
+            Map.of("data-2", BackupFixture.existing("data-2", List.of("db.2.orphaned"))),
+            Map.of(),
+            Set.of());
+
+    assertThat(BackupPlanner.next(fixture.state(), backups.backup(), observed))
+        .isInstanceOfSatisfying(
+            BackupStep.Fail.class,
+            fail -> assertThat(fail.cause()).contains("db.2.orphaned still writes"));
+  }
+
+  @Test
+  void unboundVolumeIsNotSavedWhileANodeIsAwaitedAfterAClusterRestore() {
+    fixture.put(Samples.node("b"));
+    fixture.apply(
+        new Mutation.ReportNode(
+            Samples.id("b"), Node.Status.unknown().withReconnectBy(Instant.MAX)));
+    backups.startRun();
+
+    assertFails("node b has not reconnected");
   }
 
   @Test

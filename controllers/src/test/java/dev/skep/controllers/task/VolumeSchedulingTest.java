@@ -35,6 +35,8 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests where volumes are bound, and which tasks follow them. */
 class VolumeSchedulingTest {
@@ -222,6 +224,18 @@ class VolumeSchedulingTest {
     fixture.updateService("db", constraints("node.hostname != a"));
     cluster.settle();
     assertThat(cluster.running("db")).containsExactly("1@c");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1, true", "2, false"})
+  void constraintDoesNotSelectACopyThatAnotherOneHasReplaced(long generation, boolean bound) {
+    cluster.hasStamp("a", "data", new VolumeStamp(Samples.id("data"), 2, "a", true));
+    cluster.hasStamp("c", "data", new VolumeStamp(Samples.id("data"), generation, "c", bound));
+
+    fixture.service("db", 1, volume("data"), constraints("node.hostname == c"));
+    cluster.settle();
+
+    assertThat(cluster.waitReason("db")).contains("volume data, which exists on nodes a, c;");
   }
 
   @Test

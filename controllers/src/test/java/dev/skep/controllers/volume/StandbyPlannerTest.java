@@ -352,6 +352,23 @@ class StandbyPlannerTest {
   }
 
   @Test
+  void laterRoundIsNotLearnedIfAnotherVolumeOfTheGroupHasNoRound() {
+    run();
+    Standby restored = standby();
+    runAfter(EVERY);
+    runAfter(EVERY);
+    fixture.put(cluster.volume("data").withStandby(restored));
+    fixture.put(
+        cluster.volume("wal").withStandby(Standbys.of(cluster.volume("wal")).withLatest(null)));
+    fixture.node("a", Node.State.DOWN);
+    progress = new StandbyProgress("data", fixture.state().term());
+
+    run();
+
+    assertThat(standby().latest()).isEqualTo(restored.latest());
+  }
+
+  @Test
   void copyOfARecreatedVolumeIsKeptEvenIfNoServiceAsksForIt() {
     run();
     Standby.Round round = latest();

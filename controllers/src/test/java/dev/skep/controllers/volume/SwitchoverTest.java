@@ -100,6 +100,18 @@ class SwitchoverTest {
   }
 
   @Test
+  void drainWaitsForANodeThatIsAwaitedAfterAClusterRestore() {
+    Node.Status ready = fixture.node("b").status();
+    fixture.apply(new Mutation.ReportNode(B, Node.Status.unknown().withReconnectBy(Instant.MAX)));
+    set("a", Availability.DRAIN);
+    assertThat(data().move()).isNull();
+
+    fixture.apply(new Mutation.ReportNode(B, ready));
+    cluster.settle();
+    assertThat(data().move()).isNotNull();
+  }
+
+  @Test
   void drainStartsASwitchoverAndTheTaskRunsUntilItsStop() {
     set("a", Availability.DRAIN);
     Volume.Move move = Objects.requireNonNull(data().move());

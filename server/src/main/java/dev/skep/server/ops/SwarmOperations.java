@@ -126,6 +126,7 @@ public final class SwarmOperations {
                     .store()
                     .state()
                     .nodes()
+                    .filter(other -> !other.id().equals(id))
                     .filter(
                         other -> hasTimeToReconnect(other, node.cluster().store().state().time()))
                     .map(other -> other.meta().name())

@@ -102,8 +102,12 @@ final class AgentTask {
     disconnected = true;
   }
 
+  boolean needsContainer() {
+    return !unassigned && !assigned.desired().isAfter(TaskState.COMPLETE);
+  }
+
   private boolean shouldRun() {
-    return !unassigned && !disconnected && !assigned.desired().isAfter(TaskState.COMPLETE);
+    return needsContainer() && !disconnected;
   }
 
   /** Performs the next step of the task's lifecycle, if there is one. */

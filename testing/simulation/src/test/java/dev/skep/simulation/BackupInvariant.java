@@ -60,6 +60,7 @@ final class BackupInvariant implements Invariant {
   }
 
   void onSnapshotStarted(String snapshot, SimHost host, List<String> volumes) {
+    observed.add("read in place");
     openSnapshots.put(snapshot, new Source(host, volumes));
     markInconsistentSnapshots();
   }

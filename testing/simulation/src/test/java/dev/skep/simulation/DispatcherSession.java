@@ -67,16 +67,25 @@ final class DispatcherSession {
     connection.send(
         new SessionMessage.Welcome(
             spec.heartbeatPeriod(), spec.lease(), List.of(), null, 0, FeatureLevel.INITIAL));
+    sendAllIfDue();
+  }
+
+  /** Sends the complete assignments, unless they have been sent or must wait. */
+  void sendAllIfDue() {
+    if (sequence > 0 || VolumeAssignments.awaitsInventory(store.state(), node)) {
+      return;
+    }
+    sequence++;
     List<AssignedTask> all = assigned(store.state(), node);
     all.forEach(task -> sent.add(task.id()));
     sendVolumesIfChanged();
-    connection.send(new Assignments(++sequence, true, all, List.of(), List.of()));
+    connection.send(new Assignments(sequence, true, all, List.of(), List.of()));
     sendPulls(requestedPulls());
   }
 
   void sendVolumesIfChanged() {
     List<AssignedVolume> volumes = VolumeAssignments.of(store.state(), node);
-    if (!volumes.equals(sentVolumes)) {
+    if (sequence > 0 && !volumes.equals(sentVolumes)) {
       sentVolumes = volumes;
       connection.send(new SessionMessage.AssignedVolumes(volumes));
     }
@@ -84,7 +93,7 @@ final class DispatcherSession {
 
   void sendPullsIfChanged() {
     List<AssignedTask> templates = requestedPulls();
-    if (!templates.equals(sentPulls)) {
+    if (sequence > 0 && !templates.equals(sentPulls)) {
       sendPulls(templates);
     }
   }
@@ -135,7 +144,7 @@ final class DispatcherSession {
 
   private void sendChanges() {
     sendScheduled = false;
-    if (ended) {
+    if (ended || sequence == 0) {
       return;
     }
     List<AssignedTask> put = new ArrayList<>();

@@ -32,17 +32,13 @@ import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
-/**
- * Scripts situations that random operations rarely produce. The seeds take turns running the
- * scripts, and vary their latencies. A script fails if its situation does not occur.
- */
-class ScriptedSimulationTest implements FeatureSimulation {
+/** Scripts situations that {@link SimulationTest} rarely produces. */
+class ScriptedSimulationTest implements ScriptedSimulation<ScriptedSimulationTest.Script> {
   private static final List<Consumer<Script>> SCRIPTS =
       List.of(
           Script::pausedUpdateStaysPausedWhenItIsScaled,
@@ -69,19 +65,18 @@ class ScriptedSimulationTest implements FeatureSimulation {
   }
 
   @Override
-  public int minSeeds() {
-    return SCRIPTS.size();
+  public List<Consumer<Script>> scripts() {
+    return SCRIPTS;
   }
 
   @Override
-  public Set<String> run(SimWorld world) {
+  public Script start(SimWorld world) {
     world.startWithoutOperators();
     world.stopFaults();
-    SCRIPTS.get(Math.floorMod(world.seed(), SCRIPTS.size())).accept(new Script(world));
-    return Set.of();
+    return new Script(world);
   }
 
-  private static final class Script {
+  static final class Script {
     private static final String STACK = "shop";
     private static final String WEB = "shop_web";
     private static final String DATA = "data";

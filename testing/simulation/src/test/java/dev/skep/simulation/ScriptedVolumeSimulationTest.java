@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.admission.volume.FailoverAdmission;
 import dev.skep.admission.volume.SwitchoverAdmission;
+import dev.skep.api.Id;
 import dev.skep.api.model.JobHistory;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.ReasonCode;
@@ -23,11 +24,9 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/**
- * Scripts situations that {@link VolumeSimulationTest} rarely produces. The seeds take turns
- * running the scripts, and vary their latencies. A script fails if its situation does not occur.
- */
-class ScriptedVolumeSimulationTest implements FeatureSimulation {
+/** Scripts situations that {@link VolumeSimulationTest} rarely produces. */
+class ScriptedVolumeSimulationTest
+    implements ScriptedSimulation<ScriptedVolumeSimulationTest.Script> {
   private static final List<Consumer<Script>> SCRIPTS =
       List.of(
           script -> script.restoreDoesNotSwitchToARecreatedStagingVolume(Phase.STOPPING),
@@ -38,6 +37,7 @@ class ScriptedVolumeSimulationTest implements FeatureSimulation {
           Script::taskWaitsForAnUnassignedWriterAfterAClusterRestore,
           Script::saveThatOutlastsItsRunIsIgnored,
           Script::backupWaitsForASlowStop,
+          Script::saveIsRepeatedAfterATaskThatHasBeenDeleted,
           Script::failoverJustAfterASwitchoverPromotesTheFormerPrimary);
 
   @Test
@@ -46,18 +46,17 @@ class ScriptedVolumeSimulationTest implements FeatureSimulation {
   }
 
   @Override
-  public int minSeeds() {
-    return SCRIPTS.size();
+  public List<Consumer<Script>> scripts() {
+    return SCRIPTS;
   }
 
   @Override
-  public Set<String> run(SimWorld world) {
-    SCRIPTS.get(Math.floorMod(world.seed(), SCRIPTS.size())).accept(new Script(world));
-    return Set.of();
+  public Script start(SimWorld world) {
+    return new Script(world);
   }
 
   /** A cluster without faults, in which a task is writing to {@link #VOLUME}. */
-  private static final class Script {
+  static final class Script {
     private static final String VOLUME = "files";
 
     /** The volume that {@link VolumeCluster#RESTORED_BACKUP} saves. */
@@ -193,6 +192,30 @@ class ScriptedVolumeSimulationTest implements FeatureSimulation {
 
       awaitRun(1, JobHistory.State.SUCCEEDED);
       assertThat(cluster.observed()).contains("captured during a stop");
+    }
+
+    void saveIsRepeatedAfterATaskThatHasBeenDeleted() {
+      removeTasks(SAVED_VOLUME);
+      world.submit(
+          new ServiceOperations(world, world.generator())
+              .update(SAVED_VOLUME, it -> it.withBackup(null)));
+      world.runFor(1_000);
+      world.faultSettings().savesBlocked = true;
+      world.submit(BackupOperations.run(VolumeCluster.RESTORED_BACKUP));
+      await("the save starts", () -> hasOccurred("read in place"));
+      world.submit(ServiceOperations.scale(SAVED_VOLUME, 1));
+      await("a task writes", () -> hasOccurred("write during a save"));
+      removeTasks(SAVED_VOLUME);
+
+      world.faultSettings().savesBlocked = false;
+
+      await("the volume is captured", () -> hasOccurred("captured during a pause"));
+    }
+
+    private void removeTasks(String service) {
+      Id id = cluster.state().serviceByName(service).orElseThrow().id();
+      world.submit(ServiceOperations.scale(service, 0));
+      await("the tasks are deleted", () -> cluster.state().tasksOfService(id).findAny().isEmpty());
     }
 
     void failoverJustAfterASwitchoverPromotesTheFormerPrimary() {

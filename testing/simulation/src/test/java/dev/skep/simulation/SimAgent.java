@@ -155,7 +155,7 @@ final class SimAgent {
             .map(it -> tasks.get(it.task().id()))
             .anyMatch(task ->
                 task == null
-                    || (task.isUnassigned() && task.assigned().mayShareVolumeWith(pinned)));
+                    || (!task.needsContainer() && task.assigned().mayShareVolumeWith(pinned)));
   }
 
   private void reconcile() {

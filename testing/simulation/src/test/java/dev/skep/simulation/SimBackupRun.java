@@ -13,11 +13,13 @@ import dev.skep.controllers.backup.BackupObservation.VolumeStatus;
 import dev.skep.controllers.backup.BackupPlanner;
 import dev.skep.controllers.backup.BackupStep;
 import dev.skep.controllers.backup.RetentionPolicy;
+import dev.skep.controllers.backup.WriterWatch;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
@@ -189,15 +191,17 @@ final class SimBackupRun extends SimLeaderActivity {
       }
     }
     ClusterState planned = state();
+    Map<String, WriterWatch> watches = new TreeMap<>();
+    if (save.assumesNoWriter()) {
+      save.targets()
+          .forEach(
+              it -> watches.put(it, new WriterWatch(manager.store(), planned, host.node(), it)));
+    }
     work(() ->
         whenUnblocked(() -> {
           List<String> written =
-              save.source() == BackupStep.Source.IDLE && save.heldUntil().isEmpty()
-                  ? save.targets().stream()
-                      .filter(it ->
-                          BackupPlanner.hasGainedWriter(planned, state(), save.node().id(), it))
-                      .toList()
-                  : List.of();
+              watches.keySet().stream().filter(it -> watches.get(it).hasSeenWriter()).toList();
+          watches.values().forEach(WriterWatch::close);
           if (!written.isEmpty()) {
             started.values().forEach(snapshot -> invariant.onSnapshotFinished(snapshot.id()));
             written.forEach(it -> captures.putIfAbsent(it, new CaptureStatus.Required()));

@@ -396,6 +396,7 @@ final class SimDispatcher {
   }
 
   void committed(CommitResult committed) {
+    sessions.values().forEach(DispatcherSession::sendAllIfDue);
     if (VolumeAssignments.isAffectedBy(committed.changes(), committed.state())) {
       sessions.values().forEach(DispatcherSession::sendVolumesIfChanged);
     }

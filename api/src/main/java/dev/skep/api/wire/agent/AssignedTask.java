@@ -8,6 +8,7 @@ import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Stack;
 import dev.skep.api.model.TaskSpec;
 import dev.skep.api.validation.engine.Placeholder;
+import dev.skep.api.validation.engine.PlaceholderContext;
 import dev.skep.api.value.Immutable;
 import dev.skep.api.value.Ipv4;
 import dev.skep.api.value.TaskState;
@@ -150,9 +151,15 @@ public record AssignedTask(
    * placeholder matches any text, because its value can change after a container is created.
    */
   public boolean mayShareVolumeWith(AssignedTask other) {
+    boolean otherSlot = service.equals(other.service) && slot != other.slot;
     return volumeNames()
         .anyMatch(name ->
-            other.volumeNames().anyMatch(it -> mayExpandTo(name, it) || mayExpandTo(it, name)));
+            other
+                .volumeNames()
+                .anyMatch(it ->
+                    otherSlot && name.equals(it)
+                        ? !Placeholder.usesField(name, PlaceholderContext.SLOT_FIELD)
+                        : mayExpandTo(name, it) || mayExpandTo(it, name)));
   }
 
   private Stream<String> volumeNames() {

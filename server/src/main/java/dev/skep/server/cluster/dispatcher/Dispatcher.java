@@ -259,8 +259,13 @@ public final class Dispatcher implements AutoCloseable {
           when !AssignmentView.pull(before).equals(AssignmentView.pull(after)) ->
           markPulls(before, after);
       case Change.Created(Node node) -> onNodeChange(Optional.empty(), Optional.of(node), state);
-      case Change.Updated(Node before, Node after) ->
-          onNodeChange(Optional.of(before), Optional.of(after), state);
+      case Change.Updated(Node before, Node after) -> {
+        onNodeChange(Optional.of(before), Optional.of(after), state);
+        if (before.status().reconnectBy() != null
+            && sessions.mark(after.id(), NodeSession::markFullSync)) {
+          sendTask.request();
+        }
+      }
       case Change.Deleted(Node node) -> onNodeChange(Optional.of(node), Optional.empty(), state);
       case Change.Updated(Cluster before, Cluster after) when !before.spec().equals(after.spec()) ->
           sessions.broadcast(InitialMessages.welcome(state, clock.instant()));

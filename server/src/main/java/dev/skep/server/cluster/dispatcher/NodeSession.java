@@ -176,6 +176,9 @@ final class NodeSession {
     if (channel.isFull()) {
       return true;
     }
+    if (VolumeAssignments.awaitsInventory(state.get(), node())) {
+      return false;
+    }
     if (takeFullSync()) {
       ClusterState current = state.get();
       sendTasks(current, true, AssignmentView.all(current, node()), List.of());

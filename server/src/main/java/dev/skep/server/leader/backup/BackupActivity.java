@@ -14,6 +14,7 @@ import dev.skep.controllers.backup.BackupPlanner;
 import dev.skep.controllers.backup.BackupStep;
 import dev.skep.controllers.backup.RetentionPolicy;
 import dev.skep.controllers.backup.SnapshotListing;
+import dev.skep.controllers.backup.WriterWatch;
 import dev.skep.controllers.volume.StepFailure;
 import dev.skep.server.cluster.store.AdmissionFunction;
 import dev.skep.server.leader.runtime.LeaderTask;
@@ -317,10 +318,12 @@ final class BackupActivity implements LeaderTask.Activity {
             step.heldUntil()
                 .map(until -> Duration.between(manager.clock().instant(), until).minus(HOLD_MARGIN))
                 .orElse(restic.backup().spec().timeout());
-    try {
+    try (WriterWatch watch =
+        new WriterWatch(context.cluster().store(), planned, step.node().id(), volume)) {
       if (remaining.get().isPositive()) {
         Result result = Result.saved(snapshot(planned, restic, step, volume, remaining.get()));
-        if (hasGainedWriter(planned, restic.node(), step, volume)) {
+        if (step.assumesNoWriter()
+            && (watch.hasSeenWriter() || inspect(restic.node(), volume).standalone())) {
           captures.require(volume);
           return Optional.empty();
         }
@@ -366,16 +369,6 @@ final class BackupActivity implements LeaderTask.Activity {
         saved.onVolumeDisk(),
         consistent,
         step.captureError());
-  }
-
-  /** Checks a volume that was read in place, although no hold kept its tasks from starting. */
-  private boolean hasGainedWriter(
-      ClusterState planned, NodeVolumes node, BackupStep.Save step, String volume) {
-    if (step.source() != BackupStep.Source.IDLE || step.heldUntil().isPresent()) {
-      return false;
-    }
-    return BackupPlanner.hasGainedWriter(planned, context.state(), node.id(), volume)
-        || inspect(node, volume).standalone();
   }
 
   private void prune(ResticClient restic, BackupStep.Prune step) throws InterruptedException {

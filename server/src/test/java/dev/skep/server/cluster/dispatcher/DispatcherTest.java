@@ -134,6 +134,20 @@ class DispatcherTest {
   }
 
   @Test
+  void sendsNoAssignmentsWhileTheNodesVolumesAreThoseOfARestoredBackup() {
+    fixture.commit(
+        new Mutation.ReportNode(M2, Node.Status.unknown().withReconnectBy(Instant.EPOCH)));
+    FakeChannel awaited = connect(M2);
+    connect(M1).awaitMessage(Assignments.class, 0);
+    Id task = fixture.assign(1, M2);
+
+    fixture.commit(new Mutation.ReportNode(M2, Node.Status.unknown()));
+
+    Assignments first = awaited.awaitMessage(Assignments.class, 0);
+    assertThat(first.put()).extracting(AssignedTask::id).containsExactly(task);
+  }
+
+  @Test
   void sendsChangesAsConsecutiveIncrements() {
     FakeChannel channel = connect(M2);
     channel.awaitMessage(Assignments.class, 0);
