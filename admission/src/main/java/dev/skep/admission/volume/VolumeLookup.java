@@ -48,11 +48,9 @@ public final class VolumeLookup {
    */
   static List<String> pinnedServices(ClusterState state, String name) {
     return state
-        .activeServices()
-        .flatMap(service ->
-            state.spec(service.id()).stream()
-                .filter(spec ->
-                    VolumeUse.isMountedBy(service.id(), spec, name) && VolumeUse.pinsVolumes(spec)))
+        .servicesMounting(name)
+        .flatMap(service -> state.spec(service.id()).stream())
+        .filter(VolumeUse::pinsVolumes)
         .map(ServiceSpec::name)
         .sorted()
         .toList();

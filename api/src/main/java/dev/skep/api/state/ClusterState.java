@@ -457,6 +457,12 @@ public final class ClusterState {
     return activeServices().flatMap(service -> spec(service.id()).stream());
   }
 
+  /** Returns the services that mount a local volume in any slot and are not being removed. */
+  public Stream<Service> servicesMounting(String volume) {
+    return resolveAll(Kind.SERVICE, indexes.possibleUsersOf(volume), Service.class)
+        .filter(it -> VolumeUse.isMountedBy(it.id(), spec(it.id()).orElseThrow(), volume));
+  }
+
   /** Returns the services that ask for a standby and are not being removed. */
   public Stream<Service> standbyServices() {
     return resolveAll(Kind.SERVICE, indexes.standbys().get(Kind.SERVICE), Service.class);

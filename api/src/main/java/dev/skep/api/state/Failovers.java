@@ -106,7 +106,7 @@ public final class Failovers {
   /** Returns the reason if a volume that the services use with a group is bound to another node. */
   public static Optional<Reason> findReplacedCompanion(ClusterState state, List<Volume> group) {
     Volume first = group.getFirst();
-    return VolumeMoves.usedWith(state, first.name(), state.volumes()).stream()
+    return VolumeMoves.usedWith(state, first.name(), _ -> true).stream()
         .filter(other -> other.node() != null && !other.node().equals(first.node()))
         .findFirst()
         .map(other -> ReasonCode.VOLUME_COMPANION_REPLACED.of(first.name(), other.name()));
@@ -154,15 +154,9 @@ public final class Failovers {
 
   /** Returns the services that mount a volume of a group, sorted by name. */
   public static List<Service> services(ClusterState state, List<Volume> group) {
-    return state
-        .activeServices()
-        .filter(service -> mounts(service.id(), state.spec(service.id()).orElseThrow(), group))
+    return group.stream().flatMap(volume -> state.servicesMounting(volume.name())).distinct()
         .sorted(Comparator.comparing(service -> service.meta().name()))
         .toList();
-  }
-
-  private static boolean mounts(Id service, ServiceSpec spec, List<Volume> group) {
-    return group.stream().anyMatch(volume -> VolumeUse.isMountedBy(service, spec, volume.name()));
   }
 
   /**

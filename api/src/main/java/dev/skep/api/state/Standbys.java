@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -82,12 +83,9 @@ public final class Standbys {
 
   /** Returns the volumes for which a service asks for a standby, without their companions. */
   public static Stream<Volume> requested(ClusterState state) {
-    List<Service> asking = state.standbyServices().toList();
-    return asking.isEmpty()
+    return state.standbyServices().findAny().isEmpty()
         ? Stream.empty()
-        : state
-            .volumes()
-            .filter(volume -> asking.stream().anyMatch(service -> follows(state, service, volume)));
+        : state.volumes().filter(volume -> followers(state, volume).anyMatch(it -> specOf(state, it).standby() != null));
   }
 
   /** Returns the groups of bound volumes for which a service asks for a standby, sorted by name. */
@@ -118,9 +116,7 @@ public final class Standbys {
     Id primary = volume.node();
     List<Volume> volumes = neededWith(state, volume);
     List<Service> services =
-        state
-            .activeServices()
-            .filter(service -> volumes.stream().anyMatch(it -> follows(state, service, it)))
+volumes.stream().flatMap(it -> followers(state, it)).distinct()
             .sorted(Comparator.comparing(service -> service.meta().name()))
             .toList();
     return services.stream()
@@ -135,7 +131,7 @@ public final class Standbys {
    * longer, the result has the volumes that were {@linkplain #capturedWith captured with it}.
    */
   public static List<Volume> members(ClusterState state, Volume volume) {
-    return state.activeServices().anyMatch(service -> follows(state, service, volume))
+    return followers(state, volume).findAny().isPresent()
         ? neededWith(state, volume)
         : capturedWith(state, volume);
   }
@@ -153,8 +149,7 @@ public final class Standbys {
   }
 
   private static List<Volume> neededWith(ClusterState state, Volume volume) {
-    Stream<Volume> neighbors =
-        state.volumes().filter(it -> it.node() != null && it.node().equals(volume.node()));
+    Predicate<Volume> neighbors = it -> it.node() != null && it.node().equals(volume.node());
     return Stream.concat(
             Stream.of(volume), VolumeMoves.usedWith(state, volume.name(), neighbors).stream())
         .sorted(Comparator.comparing(Volume::name))
@@ -290,7 +285,7 @@ public final class Standbys {
     return state
         .standbyVolumes()
         .filter(volume -> of(volume).target() != null && nodesOf(volume).anyMatch(node::equals))
-        .flatMap(volume -> state.activeServices().filter(it -> follows(state, it, volume)))
+        .flatMap(volume -> followers(state, volume))
         .map(service -> new VolumeMoves.Pull(pullId(service), service))
         .distinct()
         .sorted(Comparator.comparing(VolumeMoves.Pull::id))
@@ -305,6 +300,10 @@ public final class Standbys {
   /** Returns the nodes that receive the rounds of a volume or hold the latest one. */
   static Stream<Id> nodesOf(Volume volume) {
     return of(volume).withRetained(List.of()).copies().map(Standby.Copy::node);
+  }
+
+  private static Stream<Service> followers(ClusterState state, Volume volume) {
+    return state.servicesMounting(volume.name()).filter(it -> follows(state, it, volume));
   }
 
   private static boolean follows(ClusterState state, Service service, Volume volume) {

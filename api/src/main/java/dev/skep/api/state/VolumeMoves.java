@@ -7,14 +7,14 @@ import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.Volume;
 import dev.skep.api.value.TaskState;
-import java.util.Collections;
+import java.util.ArrayDeque;
 import java.util.Comparator;
+import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
-import java.util.TreeSet;
-import java.util.stream.Collectors;
+import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /** Determines which volumes move together, and what a move needs before it can stop their tasks. */
@@ -52,13 +52,7 @@ public final class VolumeMoves {
    * data is not on the source are omitted.
    */
   public static List<Volume> companions(ClusterState state, String name, Node source) {
-    return usedWith(
-        state,
-        name,
-        state
-            .volumes()
-            .filter(volume -> source.id().equals(volume.node()) && !volume.isMissingOrOutdated())
-            .filter(volume -> !source.description().lacksLocalVolume(volume.name())));
+    return usedWith(state, name, volume -> source.id().equals(volume.node()) && !volume.isMissingOrOutdated() && !source.description().lacksLocalVolume(volume.name()));
   }
 
   /**
@@ -66,33 +60,28 @@ public final class VolumeMoves {
    * name.
    */
   public static List<Volume> outdatedCompanions(ClusterState state, String name) {
-    return usedWith(state, name, state.volumes()).stream()
+    return usedWith(state, name, _ -> true).stream()
         .filter(volume -> volume.newer() != null)
         .toList();
   }
 
-  static List<Volume> usedWith(ClusterState state, String name, Stream<Volume> candidates) {
-    Map<String, Volume> movable =
-        candidates.collect(Collectors.toMap(Volume::name, volume -> volume));
-    List<List<String>> sets =
-        state
-            .activeServices()
-            .flatMap(service -> usesBySlot(state, service, movable.keySet()))
-            .map(uses ->
-                uses.stream().filter(VolumeUse::followsBinding).map(VolumeUse::name).toList())
-            .filter(names -> names.size() > 1)
-            .toList();
-    Set<String> group = new TreeSet<>(Set.of(name));
-    for (int known = 0; known < group.size(); ) {
-      known = group.size();
-      for (List<String> names : sets) {
-        if (!Collections.disjoint(names, group)) {
-          names.stream().filter(movable::containsKey).forEach(group::add);
-        }
-      }
+  /** Returns the other candidates that tasks link to a volume, directly or not, sorted by name. */
+  static List<Volume> usedWith(ClusterState state, String name, Predicate<Volume> isCandidate) {
+    Map<String, Volume> group = new TreeMap<>();
+    Deque<String> unvisited = new ArrayDeque<>(List.of(name));
+    while (!unvisited.isEmpty()) {
+      String member = unvisited.remove();
+      state.servicesMounting(member)
+          .flatMap(service -> followedWith(state, service, member))
+          .filter(other -> !other.equals(name))
+          .flatMap(other -> state.volumeByName(other).filter(isCandidate).stream())
+          .forEach(volume -> {
+            if (group.putIfAbsent(volume.name(), volume) == null) {
+              unvisited.add(volume.name());
+            }
+          });
     }
-    group.remove(name);
-    return group.stream().flatMap(other -> Stream.ofNullable(movable.get(other))).toList();
+    return List.copyOf(group.values());
   }
 
   /** Returns a task of {@link OneTimeWork} that the move of a volume would interrupt now. */
@@ -104,16 +93,22 @@ public final class VolumeMoves {
         .min(Comparator.comparing(Task::id));
   }
 
-  /** Includes the slots that have no task, so that they also keep their volumes together. */
-  private static Stream<List<VolumeUse>> usesBySlot(
-      ClusterState state, Service service, Set<String> names) {
+  /**
+   * Returns the volumes whose bindings a service follows in the slots that follow the given one. It
+   * includes the slots that have no task, so that they also keep their volumes together.
+   */
+  private static Stream<String> followedWith(ClusterState state, Service service, String name) {
     ServiceSpec spec = state.spec(service.id()).orElseThrow();
-    return Stream.concat(
-            names.stream()
-                .flatMap(name -> VolumeUse.slotOf(service.id(), spec, name).stream().boxed()),
-            state.tasksOfService(service.id()).filter(Task::shouldRun).map(Task::slot))
+    List<VolumeUse> first = VolumeUse.of(service.id(), spec, spec.mode(), 1);
+    boolean linksSlots =
+        first.stream().anyMatch(use -> use.scope() == VolumeUse.Scope.SLOT)
+            && first.stream().anyMatch(use -> use.scope() == VolumeUse.Scope.SINGLE);
+    return Stream.concat(Stream.of(name), linksSlots ? state.volumes().map(Volume::name) : Stream.empty())
+        .flatMap(volume -> VolumeUse.slotOf(service.id(), spec, volume).stream().boxed())
         .distinct()
-        .map(slot -> VolumeUse.of(service.id(), spec, spec.mode(), slot));
+        .map(slot -> VolumeUse.of(service.id(), spec, spec.mode(), slot).stream().filter(VolumeUse::followsBinding).map(VolumeUse::name).toList())
+        .filter(names -> names.contains(name))
+        .flatMap(List::stream);
   }
 
   /** Returns the images that a node must get, because it is the target of moves. */
@@ -132,10 +127,7 @@ public final class VolumeMoves {
     return Stream.ofNullable(volume.move())
         .flatMap(move ->
             state
-                .activeServices()
-                .filter(service ->
-                    VolumeUse.isMountedBy(
-                        service.id(), state.spec(service.id()).orElseThrow(), volume.name()))
+                .servicesMounting(volume.name())
                 .map(service ->
                     new Pull(Id.derive(move.attempt(), "pull " + service.revision()), service)));
   }

@@ -155,9 +155,7 @@ public record VolumeUse(String name, boolean writable, Scope scope) {
 
   /** Returns whether a service that is not being removed mounts a volume. */
   public static boolean isMounted(ClusterState state, String name) {
-    return state
-        .activeServices()
-        .anyMatch(it -> isMountedBy(it.id(), state.spec(it.id()).orElseThrow(), name));
+    return state.servicesMounting(name).findAny().isPresent();
   }
 
   /** Returns a slot in which a spec mounts a volume, regardless of the number of replicas. */

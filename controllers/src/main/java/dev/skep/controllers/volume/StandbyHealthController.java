@@ -66,7 +66,7 @@ public final class StandbyHealthController implements Controller<Id, StandbyHeal
                           .map(it -> it.volumes().getFirst()))
                   .flatMap(volumes -> volumes.map(Volume::id));
           case Service _ when !keepsSpec(change) -> candidates(state);
-          case Node _ when !keepsNodeStatus(change) -> state.standbyVolumes().map(Volume::id);
+          case Node _ when !keepsNodeStatus(change) -> candidates(state);
           case null, default -> Stream.empty();
         };
     return keys.collect(Collectors.toSet());

@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.model.ContainerSpec.Mount;
 import dev.skep.api.model.DivergedCopy;
+import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.SavedSnapshot;
 import dev.skep.api.model.ServiceSpec.Mode;
@@ -236,6 +237,18 @@ class VolumeSchedulingTest {
     cluster.settle();
 
     assertThat(cluster.waitReason("db")).contains("volume data, which exists on nodes a, c;");
+  }
+
+  @Test
+  void releasedCopyIsUsedIfALostHistoryHasBoundItAgain() {
+    fixture.put(Volume.unbound(Metadata.of(Samples.id("data"), "data", Map.of())).released(List.of(Samples.id("c"))));
+    long later = fixture.state().revision().value() + 1;
+    cluster.hasStamp("c", "data", new VolumeStamp(Samples.id("data"), later, "c", true));
+
+    fixture.service("db", 1, volume("data"));
+    cluster.settle();
+
+    assertThat(cluster.running("db")).containsExactly("1@c");
   }
 
   @Test

@@ -131,6 +131,13 @@ class StandbyHealthControllerTest {
   }
 
   @Test
+  void failureOfThePrimaryIsReportedBeforeAStandbyHasBeenChosen() {
+    commit(List.of(new Mutation.ReportNode(PRIMARY.id(), new Node.Status(Node.State.DOWN, "", ""))));
+
+    assertThat(events()).containsExactly("StandbyDegraded");
+  }
+
+  @Test
   void roundsThatAreTooSlowProduceOneEvent() {
     for (int round = 0; round < 5; round++) {
       completeRound(100);

@@ -111,7 +111,7 @@ final class FailoverInvariant implements Invariant {
       throw new InvariantViolation(
           "only a complete copy is promoted", volume.name() + ": " + failover);
     }
-    SimHost primary = world.hostOf(Objects.requireNonNull(volume.node())).orElseThrow();
+    SimHost primary = world.hosts().stream().filter(it -> it.name().equals(volume.hostname())).findAny().orElseThrow();
     primary
         .engine()
         .volume(volume.name())

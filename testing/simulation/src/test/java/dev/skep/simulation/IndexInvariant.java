@@ -9,9 +9,11 @@ import dev.skep.api.model.Resource;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec.PublishedPort;
 import dev.skep.api.model.ServiceSpec.PublishedPort.PublishMode;
+import dev.skep.api.model.Volume;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Snapshot;
+import dev.skep.api.state.VolumeUse;
 import dev.skep.api.value.Kind;
 import java.util.HashSet;
 import java.util.List;
@@ -90,6 +92,7 @@ final class IndexInvariant implements Invariant {
         "networks without addresses",
         ids(state.networksWithoutAddresses()),
         ids(rebuilt.networksWithoutAddresses()));
+    state.volumes().map(Volume::name).forEach(name -> checkEqual("services that mount " + name, ids(state.servicesMounting(name)), ids(state.activeServices().filter(it -> VolumeUse.isMountedBy(it.id(), state.spec(it.id()).orElseThrow(), name)))));
     checkEqual("new tasks", newTasks(state), newTasks(rebuilt));
     for (Resource resource : resources) {
       Id id = resource.id();

@@ -17,6 +17,7 @@ import dev.skep.simulation.SimEngine.Phase;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -32,6 +33,9 @@ final class VolumeInvariant implements Invariant {
 
   /** The volume of each task that had to stay with its data when it was assigned, by task ID. */
   private final Map<Id, Mount> pinnedTasks = new HashMap<>();
+
+  /** The node of each of those tasks. A restored cluster state can assign a task a second time. */
+  private final Map<Id, Id> nodes = new HashMap<>();
 
   /** The node that has reported the deletion of each bound volume, by volume name. */
   private final Map<String, Id> deletedVolumes = new HashMap<>();
@@ -135,6 +139,7 @@ final class VolumeInvariant implements Invariant {
           "volume %s is deleted: %s".formatted(mount.source(), TraceFormatter.describe(task)));
     }
     pinnedTasks.put(task.id(), mount);
+    nodes.put(task.id(), Objects.requireNonNull(task.node()));
   }
 
   private void onInventory(Node before, Node after, Commit commit) {
@@ -177,7 +182,7 @@ final class VolumeInvariant implements Invariant {
       for (Container container : host.engine().containers()) {
         Id task = container.task().id();
         @Nullable Mount mount = pinnedTasks.get(task);
-        if (mount == null || container.phase() != Phase.RUNNING) {
+        if (mount == null || container.phase() != Phase.RUNNING || !container.task().node().equals(nodes.get(task))) {
           continue;
         }
         String volume = mount.source();

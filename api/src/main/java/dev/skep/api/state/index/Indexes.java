@@ -2,6 +2,7 @@ package dev.skep.api.state.index;
 
 import dev.skep.api.Id;
 import dev.skep.api.Withers;
+import dev.skep.api.model.ContainerSpec.Mount;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Resource;
@@ -12,6 +13,8 @@ import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.StateTables;
+import dev.skep.api.validation.engine.Placeholder;
+import dev.skep.api.validation.engine.PlaceholderContext;
 import dev.skep.api.value.Kind;
 import io.vavr.collection.HashMap;
 import io.vavr.collection.Map;
@@ -31,6 +34,7 @@ import org.jspecify.annotations.Nullable;
  * @param routes the IDs of the services that have routes and are not being removed, by host
  * @param standbys the IDs of the active services that ask for a standby, and of the volumes that
  *     have a standby or whose switchover has been given up, by kind
+ * @param mounts the IDs of the active services, by the names of their volumes. The volume of a slot is listed under its {@link #slotKey}.
  * @param ports the index of published ports
  * @param networks the index of subnets and VNIs
  * @param allocations the address usage of each network
@@ -44,6 +48,7 @@ public record Indexes(
     IdMultimap<String> dependents,
     IdMultimap<String> routes,
     IdMultimap<Kind> standbys,
+    IdMultimap<String> mounts,
     PortIndex ports,
     NetworkIndex networks,
     NetworkAllocations allocations,
@@ -54,6 +59,7 @@ public record Indexes(
       new Indexes(
           HashMap.empty(),
           TaskIndex.EMPTY,
+          IdMultimap.empty(),
           IdMultimap.empty(),
           IdMultimap.empty(),
           IdMultimap.empty(),
@@ -97,6 +103,7 @@ public record Indexes(
         yield base.withPorts(ports.added(service, spec))
             .withRoutes(routes.withAll(hosts(service, spec), service.id()))
             .withStandbys(standbys.withAll(standbyKind(service, spec), service.id()))
+            .withMounts(mounts.withAll(volumeKeys(service, spec), service.id()))
             .withAllocations(allocations.withService(service));
       }
       case Network network ->
@@ -130,6 +137,7 @@ public record Indexes(
         yield base.withPorts(ports.removed(service, spec))
             .withRoutes(routes.withoutAll(hosts(service, spec), service.id()))
             .withStandbys(standbys.withoutAll(standbyKind(service, spec), service.id()))
+            .withMounts(mounts.withoutAll(volumeKeys(service, spec), service.id()))
             .withAllocations(allocations.withoutService(service));
       }
       case Network network ->
@@ -188,6 +196,7 @@ public record Indexes(
         dependents,
         routes,
         standbys,
+        mounts,
         ports,
         networks,
         newAllocations,
@@ -201,6 +210,26 @@ public record Indexes(
 
   private static Stream<String> hosts(Service service, ServiceSpec spec) {
     return service.isRemoving() ? Stream.empty() : spec.routes().stream().map(Route::host);
+  }
+
+  private static Stream<String> volumeKeys(Service service, ServiceSpec spec) {
+    return spec.task().container().mounts().stream()
+        .filter(mount -> !service.isRemoving() && mount.type() == Mount.Type.VOLUME)
+        .map(Mount::source)
+        .flatMap(source -> PlaceholderContext.expandForSlot(source, service.id(), spec, 1)
+            .map(name -> Placeholder.usesField(source, PlaceholderContext.SLOT_FIELD) ? slotKey(name) : name).stream());
+  }
+
+  /** Returns a key that is the same for the volumes of all slots, and is not a valid name. */
+  private static String slotKey(String name) {
+    StringBuilder key = new StringBuilder("#");
+    name.chars().filter(it -> it < '0' || it > '9').forEach(key::appendCodePoint);
+    return key.toString();
+  }
+
+  /** Returns the IDs of all active services that mount a volume, and possibly of others. */
+  public Stream<Id> possibleUsersOf(String volume) {
+    return Stream.concat(mounts.get(volume), mounts.get(slotKey(volume))).distinct();
   }
 
   private static Stream<Kind> standbyKind(Service service, ServiceSpec spec) {
