@@ -154,7 +154,9 @@ public final class Failovers {
 
   /** Returns the services that mount a volume of a group, sorted by name. */
   public static List<Service> services(ClusterState state, List<Volume> group) {
-    return group.stream().flatMap(volume -> state.servicesMounting(volume.name())).distinct()
+    return group.stream()
+        .flatMap(volume -> state.servicesMounting(volume.name()))
+        .distinct()
         .sorted(Comparator.comparing(service -> service.meta().name()))
         .toList();
   }

@@ -85,7 +85,10 @@ public final class Standbys {
   public static Stream<Volume> requested(ClusterState state) {
     return state.standbyServices().findAny().isEmpty()
         ? Stream.empty()
-        : state.volumes().filter(volume -> followers(state, volume).anyMatch(it -> specOf(state, it).standby() != null));
+        : state
+            .volumes()
+            .filter(volume ->
+                followers(state, volume).anyMatch(it -> specOf(state, it).standby() != null));
   }
 
   /** Returns the groups of bound volumes for which a service asks for a standby, sorted by name. */
@@ -116,7 +119,9 @@ public final class Standbys {
     Id primary = volume.node();
     List<Volume> volumes = neededWith(state, volume);
     List<Service> services =
-volumes.stream().flatMap(it -> followers(state, it)).distinct()
+        volumes.stream()
+            .flatMap(it -> followers(state, it))
+            .distinct()
             .sorted(Comparator.comparing(service -> service.meta().name()))
             .toList();
     return services.stream()

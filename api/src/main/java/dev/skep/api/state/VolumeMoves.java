@@ -52,7 +52,13 @@ public final class VolumeMoves {
    * data is not on the source are omitted.
    */
   public static List<Volume> companions(ClusterState state, String name, Node source) {
-    return usedWith(state, name, volume -> source.id().equals(volume.node()) && !volume.isMissingOrOutdated() && !source.description().lacksLocalVolume(volume.name()));
+    return usedWith(
+        state,
+        name,
+        volume ->
+            source.id().equals(volume.node())
+                && !volume.isMissingOrOutdated()
+                && !source.description().lacksLocalVolume(volume.name()));
   }
 
   /**
@@ -71,7 +77,8 @@ public final class VolumeMoves {
     Deque<String> unvisited = new ArrayDeque<>(List.of(name));
     while (!unvisited.isEmpty()) {
       String member = unvisited.remove();
-      state.servicesMounting(member)
+      state
+          .servicesMounting(member)
           .flatMap(service -> followedWith(state, service, member))
           .filter(other -> !other.equals(name))
           .flatMap(other -> state.volumeByName(other).filter(isCandidate).stream())
@@ -103,10 +110,15 @@ public final class VolumeMoves {
     boolean linksSlots =
         first.stream().anyMatch(use -> use.scope() == VolumeUse.Scope.SLOT)
             && first.stream().anyMatch(use -> use.scope() == VolumeUse.Scope.SINGLE);
-    return Stream.concat(Stream.of(name), linksSlots ? state.volumes().map(Volume::name) : Stream.empty())
+    return Stream.concat(
+            Stream.of(name), linksSlots ? state.volumes().map(Volume::name) : Stream.empty())
         .flatMap(volume -> VolumeUse.slotOf(service.id(), spec, volume).stream().boxed())
         .distinct()
-        .map(slot -> VolumeUse.of(service.id(), spec, spec.mode(), slot).stream().filter(VolumeUse::followsBinding).map(VolumeUse::name).toList())
+        .map(slot ->
+            VolumeUse.of(service.id(), spec, spec.mode(), slot).stream()
+                .filter(VolumeUse::followsBinding)
+                .map(VolumeUse::name)
+                .toList())
         .filter(names -> names.contains(name))
         .flatMap(List::stream);
   }

@@ -1,5 +1,6 @@
 package dev.skep.controllers.placement;
 
+import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
@@ -31,23 +32,16 @@ public final class VolumeCopies {
    * hosts that have joined again do not.
    */
   static List<Node> holders(ClusterState state, String name) {
-    Optional<Volume> volume = state.volumeByName(name);
+    List<Id> released = state.volumeByName(name).map(Volume::releasedNodes).orElse(List.of());
     List<Node> listing =
         state.nodesById().stream()
             .filter(node -> node.description().hasLocalVolume(name))
-            .filter(node -> volume.filter(it -> isReleasedOn(it, node)).isEmpty())
+            .filter(node -> !released.contains(node.id()))
             .filter(node -> !DivergedCopies.awaitsRename(state, node, name))
             .toList();
     return listing.stream()
         .filter(old -> listing.stream().noneMatch(node -> isNewIdentity(node, old)))
         .toList();
-  }
-
-  /** A restored cluster state can lack the commit that has bound a released copy again. */
-  private static boolean isReleasedOn(Volume volume, Node node) {
-    @Nullable VolumeStamp stamp = node.description().volumeStamp(volume.name());
-    return volume.releasedNodes().contains(node.id())
-        && (stamp == null || !stamp.bound() || stamp.generation() <= volume.meta().version());
   }
 
   /** Returns whether one of the holders has a copy that has replaced the one on a node. */

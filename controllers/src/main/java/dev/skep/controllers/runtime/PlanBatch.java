@@ -86,7 +86,8 @@ final class PlanBatch {
    *       capacity, of that node.
    *   <li>It binds a volume that another plan in the batch also binds.
    *   <li>It stores a volume that an earlier plan can change as a side effect, for example by
-   *       reporting that its node no longer has it. The stored value would undo that change.
+   *       reporting that its node no longer has it, or that another node has a newer copy. The
+   *       stored value would undo that change.
    *   <li>One plan replaces a service or stack that another creates tasks for or requires to be
    *       unchanged. The store checks all preconditions before it applies the first mutation.
    * </ul>
@@ -141,7 +142,7 @@ final class PlanBatch {
       case Mutation.AssignTask assign -> describedNodes.contains(assign.node());
       case Mutation.DescribeNode describe -> assignedNodes.contains(describe.node());
       case Mutation.Put(Volume volume) ->
-          describedNodes.contains(volume.node())
+          !describedNodes.isEmpty()
               || (volume.provisional() && mutations.stream().anyMatch(PlanBatch::canConfirmVolume));
       default -> false;
     };

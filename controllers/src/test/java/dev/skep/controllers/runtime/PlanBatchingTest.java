@@ -105,6 +105,7 @@ class PlanBatchingTest {
     for (Mutation earlier :
         List.of(
             new Mutation.DescribeNode(node.id(), node.description()),
+            new Mutation.DescribeNode(Samples.id("b"), node.description()),
             new Mutation.Delete(Kind.TASK, Samples.id("task")))) {
       PlanBatch batch = new PlanBatch(10, 1 << 20);
       assertThat(batch.add(work, List.of(), List.of(earlier))).isTrue();

@@ -240,15 +240,13 @@ class VolumeSchedulingTest {
   }
 
   @Test
-  void releasedCopyIsUsedIfALostHistoryHasBoundItAgain() {
-    fixture.put(Volume.unbound(Metadata.of(Samples.id("data"), "data", Map.of())).released(List.of(Samples.id("c"))));
-    long later = fixture.state().revision().value() + 1;
-    cluster.hasStamp("c", "data", new VolumeStamp(Samples.id("data"), later, "c", true));
+  void copyOfAMountedVolumeIsProtectedWhileTheVolumeIsUnbound() {
+    fixture.put(Volume.unbound(Metadata.of(Samples.id("data"), "data", Map.of())));
+    cluster.hasVolumes("c", "data");
 
-    fixture.service("db", 1, volume("data"));
-    cluster.settle();
+    fixture.service("db", 0, volume("data"));
 
-    assertThat(cluster.running("db")).containsExactly("1@c");
+    assertThat(assignedTo("c")).singleElement().matches(AssignedVolume::protect);
   }
 
   @Test

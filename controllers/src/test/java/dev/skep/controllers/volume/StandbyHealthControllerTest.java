@@ -132,7 +132,8 @@ class StandbyHealthControllerTest {
 
   @Test
   void failureOfThePrimaryIsReportedBeforeAStandbyHasBeenChosen() {
-    commit(List.of(new Mutation.ReportNode(PRIMARY.id(), new Node.Status(Node.State.DOWN, "", ""))));
+    commit(
+        List.of(new Mutation.ReportNode(PRIMARY.id(), new Node.Status(Node.State.DOWN, "", ""))));
 
     assertThat(events()).containsExactly("StandbyDegraded");
   }

@@ -102,7 +102,8 @@ final class ClusterRestoreInvariant implements Invariant {
     if (after.newer() != null) {
       observed.add("outdated binding detected");
     }
-    boolean released = (before.node() != null && after.node() == null) || isReleasedOn(data.host(), before, after);
+    boolean released =
+        (before.node() != null && after.node() == null) || isReleasedOn(data.host(), before, after);
     boolean chosenByUser =
         before.node() == null && after.node() != null && commit.planned().isEmpty();
     if (released || chosenByUser) {
@@ -116,7 +117,9 @@ final class ClusterRestoreInvariant implements Invariant {
   }
 
   private static boolean isReleasedOn(SimHost host, Volume before, Volume after) {
-    return after.node() == null && !before.releasedNodes().contains(host.node()) && after.releasedNodes().contains(host.node());
+    return after.node() == null
+        && !before.releasedNodes().contains(host.node())
+        && after.releasedNodes().contains(host.node());
   }
 
   private Optional<SimVolume> copyOf(Volume volume) {

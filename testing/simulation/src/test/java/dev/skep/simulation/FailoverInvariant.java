@@ -111,7 +111,11 @@ final class FailoverInvariant implements Invariant {
       throw new InvariantViolation(
           "only a complete copy is promoted", volume.name() + ": " + failover);
     }
-    SimHost primary = world.hosts().stream().filter(it -> it.name().equals(volume.hostname())).findAny().orElseThrow();
+    SimHost primary =
+        world.hosts().stream()
+            .filter(it -> it.name().equals(volume.hostname()))
+            .findAny()
+            .orElseThrow();
     primary
         .engine()
         .volume(volume.name())

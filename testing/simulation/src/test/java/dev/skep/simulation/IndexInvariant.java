@@ -92,7 +92,19 @@ final class IndexInvariant implements Invariant {
         "networks without addresses",
         ids(state.networksWithoutAddresses()),
         ids(rebuilt.networksWithoutAddresses()));
-    state.volumes().map(Volume::name).forEach(name -> checkEqual("services that mount " + name, ids(state.servicesMounting(name)), ids(state.activeServices().filter(it -> VolumeUse.isMountedBy(it.id(), state.spec(it.id()).orElseThrow(), name)))));
+    state
+        .volumes()
+        .map(Volume::name)
+        .forEach(name ->
+            checkEqual(
+                "services that mount " + name,
+                ids(state.servicesMounting(name)),
+                ids(
+                    state
+                        .activeServices()
+                        .filter(it ->
+                            VolumeUse.isMountedBy(
+                                it.id(), state.spec(it.id()).orElseThrow(), name)))));
     checkEqual("new tasks", newTasks(state), newTasks(rebuilt));
     for (Resource resource : resources) {
       Id id = resource.id();

@@ -11,6 +11,7 @@ import dev.skep.api.state.Standbys;
 import dev.skep.api.state.Switchovers;
 import java.time.Instant;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -209,8 +210,12 @@ final class StandbyInvariant implements Invariant {
     boolean isNew =
         (previous == null || !previous.capture().equals(latest.capture()))
             && !latest.equals(Standbys.of(before).inherited());
-    if (isNew
-        && Standbys.groupOf(state, volume.name()).filter(it -> it.latest().isEmpty()).isPresent()) {
+    // A volume without a target has joined the group after the round was planned.
+    List<Volume> members =
+        Standbys.members(state, volume).stream()
+            .filter(it -> it.equals(volume) || Standbys.of(it).target() != null)
+            .toList();
+    if (isNew && Standbys.latest(members).isEmpty()) {
       throw new InvariantViolation(
           COMPLETE, "the other volumes of " + volume.name() + " lack " + latest);
     }

@@ -182,7 +182,9 @@ final class VolumeInvariant implements Invariant {
       for (Container container : host.engine().containers()) {
         Id task = container.task().id();
         @Nullable Mount mount = pinnedTasks.get(task);
-        if (mount == null || container.phase() != Phase.RUNNING || !container.task().node().equals(nodes.get(task))) {
+        if (mount == null
+            || container.phase() != Phase.RUNNING
+            || !container.task().node().equals(nodes.get(task))) {
           continue;
         }
         String volume = mount.source();

@@ -210,7 +210,13 @@ final class VolumeRecoveryCheck {
     Map<String, Integer> previousRuns = new TreeMap<>();
     for (ScheduledBackup backup : cluster.backups()) {
       String name = backup.meta().name();
-      previousRuns.put(name, runs.apply(name).filter(JobHistory.Run::isFinished).mapToInt(JobHistory.Run::number).max().orElse(0));
+      previousRuns.put(
+          name,
+          runs.apply(name)
+              .filter(JobHistory.Run::isFinished)
+              .mapToInt(JobHistory.Run::number)
+              .max()
+              .orElse(0));
       world.submit(operation.apply(name));
     }
     awaitNone(

@@ -34,7 +34,8 @@ import org.jspecify.annotations.Nullable;
  * @param routes the IDs of the services that have routes and are not being removed, by host
  * @param standbys the IDs of the active services that ask for a standby, and of the volumes that
  *     have a standby or whose switchover has been given up, by kind
- * @param mounts the IDs of the active services, by the names of their volumes. The volume of a slot is listed under its {@link #slotKey}.
+ * @param mounts the IDs of the active services, by the names of their volumes. The volume of a slot
+ *     is listed under its {@link #slotKey}.
  * @param ports the index of published ports
  * @param networks the index of subnets and VNIs
  * @param allocations the address usage of each network
@@ -216,8 +217,13 @@ public record Indexes(
     return spec.task().container().mounts().stream()
         .filter(mount -> !service.isRemoving() && mount.type() == Mount.Type.VOLUME)
         .map(Mount::source)
-        .flatMap(source -> PlaceholderContext.expandForSlot(source, service.id(), spec, 1)
-            .map(name -> Placeholder.usesField(source, PlaceholderContext.SLOT_FIELD) ? slotKey(name) : name).stream());
+        .flatMap(source ->
+            PlaceholderContext.expandForSlot(source, service.id(), spec, 1)
+                .map(name ->
+                    Placeholder.usesField(source, PlaceholderContext.SLOT_FIELD)
+                        ? slotKey(name)
+                        : name)
+                .stream());
   }
 
   /** Returns a key that is the same for the volumes of all slots, and is not a valid name. */
