@@ -153,7 +153,7 @@ final class TaskRecord {
   synchronized boolean isStoppingUserOfVolumes(AssignedTask other) {
     return !needsContainer()
         && (!inspected || hasProcess())
-        && (lastAssigned == null || lastAssigned.mayShareVolumeWith(other));
+        && (lastAssigned == null || lastAssigned.writesToVolumeOf(other));
   }
 
   /** Returns the host's ID of the main process, or empty unless the task is running. */

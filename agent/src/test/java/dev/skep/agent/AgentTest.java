@@ -209,7 +209,7 @@ class AgentTest {
     "'', data, false, false",
     "data-{{.Task.Slot}}, data-1, false, true",
     "data-1, data-{{.Task.Slot}}, false, true",
-    "data-{{.Task.Slot}}, {{.Service.Name}}, false, true",
+    "data-{{.Task.Slot}}, {{.Service.Name}}, false, false",
     "data-{{.Task.Slot}}, logs-{{.Task.Slot}}, false, false",
     // An agent that has lost its assignments does not know what the container mounts.
     "logs, data, true, true"
@@ -217,12 +217,12 @@ class AgentTest {
   void pinnedTaskWaitsForAnUnassignedContainerThatMayMountItsVolume(
       String oldVolume, String newVolume, boolean restartAgent, boolean waits) {
     SimulatedNode node = node(new Behavior("", "", false, true, false));
-    node.agent.assign(fullAssignment(taskWithVolume(1, oldVolume)));
+    node.agent.assign(fullAssignment(taskWithVolume(1, oldVolume).withSlot(1)));
     node.advance(Duration.ofMinutes(1));
     if (restartAgent) {
       node.replaceAgent(AssignmentCache.none());
     }
-    AssignedTask pinned = taskWithVolume(2, newVolume).withPinned(true);
+    AssignedTask pinned = taskWithVolume(2, newVolume).withSlot(1).withPinned(true);
     AssignedTask unpinned = taskWithVolume(3, newVolume);
 
     node.agent.assign(fullAssignment(pinned, unpinned));

@@ -68,7 +68,6 @@ public final class RestoreAdmission {
    *   <li>The previous node of the new manager's host is removed, and passes on its labels.
    *   <li>Volume moves, backup runs and volume restores are canceled.
    *   <li>A volume whose first container did not exist yet counts as created after the backup.
-   *   <li>The released copies of an unbound volume count again.
    *   <li>Expiring stacks start their lifetime again, and no existing volume is deleted with them.
    * </ul>
    *
@@ -89,7 +88,6 @@ public final class RestoreAdmission {
     restore.cancelVolumeMoves();
     restore.cancelBackups();
     restore.releaseProvisionalBindings();
-    restore.forgetReleases();
     restore.apply(
         (state, step) -> ExpiryRules.afterRestore(state, new TransactionBuilder(step, OPERATION)));
     restore.awaitWorkers(now.plus(reconnectTimeout), manager);
@@ -168,19 +166,6 @@ public final class RestoreAdmission {
           users.forEach(
               task -> tx.mutate(new Mutation.SetDesiredState(task.id(), TaskState.REMOVE)));
           tx.update(volume, volume.released(List.of()));
-          return tx.build();
-        });
-      }
-    }
-  }
-
-  /** A released copy may have been bound again after the backup, and have the latest writes. */
-  private void forgetReleases() {
-    for (Volume volume : state.volumes().sorted(Comparator.comparing(Volume::id)).toList()) {
-      if (volume.node() == null && !volume.releasedNodes().isEmpty()) {
-        apply((_, step) -> {
-          TransactionBuilder tx = new TransactionBuilder(step, OPERATION);
-          tx.update(volume, volume.withReleasedNodes(List.of()));
           return tx.build();
         });
       }

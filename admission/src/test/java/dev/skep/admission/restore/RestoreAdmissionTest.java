@@ -171,15 +171,6 @@ class RestoreAdmissionTest {
   }
 
   @Test
-  void releasedCopyOfAnUnboundVolumeCountsAgain() {
-    Volume unbound = Volume.unbound(Metadata.of(Samples.id("data"), "data", Map.of()));
-    fixture.and(List.of(new Mutation.Put(unbound.released(List.of(Samples.id("w2"))))));
-
-    assertThat(restoreOn("new", "10.0.0.9").volumeByName("data").orElseThrow().releasedNodes())
-        .isEmpty();
-  }
-
-  @Test
   void volumeMoveIsCanceled() {
     Volume volume =
         Volume.bound(Metadata.of(Samples.id("data"), "data", Map.of()), node(fixture.state(), "w1"))

@@ -420,7 +420,7 @@ public final class BackupPlanner {
         .filter(Volume::blocksTasks)
         .map(volume -> "volume " + volume.name() + " is " + volume.activity())
         .findFirst()
-        .or(() -> findUnconfirmedCopy(node, group))
+        .or(() -> findUnconfirmedCopy(node, group).filter(_ -> stops))
         .or(() -> findUnstoppableWriter(node, group).filter(_ -> stops))
         .or(() ->
             conflictingTasks(node, group)

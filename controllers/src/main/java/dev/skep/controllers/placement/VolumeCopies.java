@@ -1,6 +1,5 @@
 package dev.skep.controllers.placement;
 
-import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
@@ -32,16 +31,25 @@ public final class VolumeCopies {
    * hosts that have joined again do not.
    */
   static List<Node> holders(ClusterState state, String name) {
-    List<Id> released = state.volumeByName(name).map(Volume::releasedNodes).orElse(List.of());
+    Optional<Volume> volume = state.volumeByName(name);
     List<Node> listing =
         state.nodesById().stream()
             .filter(node -> node.description().hasLocalVolume(name))
-            .filter(node -> !released.contains(node.id()))
+            .filter(node -> volume.filter(it -> it.releasedNodes().contains(node.id()) && !wasBoundAgain(it, node)).isEmpty())
             .filter(node -> !DivergedCopies.awaitsRename(state, node, name))
             .toList();
     return listing.stream()
         .filter(old -> listing.stream().noneMatch(node -> isNewIdentity(node, old)))
         .toList();
+  }
+
+  /**
+   * Returns whether a node's copy was bound after the last change to a volume's record, which only
+   * a restore of the cluster state can cause.
+   */
+  public static boolean wasBoundAgain(Volume volume, Node node) {
+    @Nullable VolumeStamp stamp = node.description().volumeStamp(volume.name());
+    return stamp != null && stamp.bound() && stamp.generation() > volume.meta().version();
   }
 
   /** Returns whether one of the holders has a copy that has replaced the one on a node. */

@@ -21,15 +21,15 @@ import java.util.stream.Stream;
 
 /**
  * Transfers the binding of a volume to the new node ID of a host that has joined the cluster again
- * and still has the volume.
+ * and still has the volume. It also ends the release of a copy that was bound again in a history that the cluster state has lost.
  */
 public final class VolumeTakeoverController
     implements Controller<Id, VolumeTakeoverController.View> {
 
   /**
-   * A volume whose node is down or has left the cluster.
+   * A volume that a node claims.
    *
-   * @param successor the new node of the same host
+   * @param successor the new node of the same host, or the node of a released copy if the volume is unbound
    */
   public record View(Volume volume, Node successor) {}
 
@@ -44,7 +44,7 @@ public final class VolumeTakeoverController
       case Node node ->
           state
               .volumes()
-              .filter(volume -> volume.hostname().equals(node.meta().name()))
+              .filter(volume -> volume.hostname().equals(node.meta().name()) || volume.releasedNodes().contains(node.id()))
               .map(Volume::id)
               .collect(Collectors.toSet());
       case Volume volume -> Set.of(volume.id());
@@ -59,17 +59,29 @@ public final class VolumeTakeoverController
         .map(Volume.class::cast)
         .filter(volume -> volume.move() == null)
         .flatMap(
-            volume -> VolumeCopies.successor(state, volume).map(node -> new View(volume, node)));
+            volume -> VolumeCopies.successor(state, volume).or(() -> findBoundAgain(state, volume)).map(node -> new View(volume, node)));
+  }
+
+  private static Optional<Node> findBoundAgain(ClusterState state, Volume volume) {
+    return volume.releasedNodes().stream()
+        .flatMap(id -> state.node(id).stream())
+        .filter(node -> volume.node() == null && VolumeCopies.wasBoundAgain(volume, node))
+        .findFirst();
   }
 
   @Override
   public Plan plan(View view, Instant now) {
-    Volume bound = view.volume().takenOverBy(view.successor());
+    Volume volume = view.volume();
+    if (volume.node() == null) {
+      List<Id> others = volume.releasedNodes().stream().filter(id -> !id.equals(view.successor().id())).toList();
+      return Plan.of(List.of(Precondition.unchanged(volume)), List.of(new Mutation.Put(volume.withReleasedNodes(others))));
+    }
+    Volume bound = volume.takenOverBy(view.successor());
     String message =
         "bound to node %s, which joined the cluster again as %s and still has the volume"
             .formatted(bound.hostname(), view.successor().id());
     return Plan.of(
-        List.of(Precondition.unchanged(view.volume())),
+        List.of(Precondition.unchanged(volume)),
         List.of(new Mutation.Put(bound), event(bound, "VolumeBound", message)));
   }
 }

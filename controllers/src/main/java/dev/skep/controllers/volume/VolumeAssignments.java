@@ -133,15 +133,14 @@ public final class VolumeAssignments {
   }
 
   /**
-   * Returns the data that a release or restore has replaced, and the copies of unbound volumes. It
-   * can have the only copy of the latest writes, so it is protected for as long as a service mounts
-   * its successor.
+   * Returns the data that a release or restore has replaced. It can have the only copy of the
+   * latest writes, so it is protected for as long as a service mounts its successor.
    */
   private Stream<String> abandonedCopies() {
     Stream<String> released =
         state
             .volumes()
-            .filter(volume -> volume.node() == null || volume.releasedNodes().contains(node.id()))
+            .filter(volume -> volume.releasedNodes().contains(node.id()))
             .map(Volume::name)
             .filter(name -> node.description().hasLocalVolume(name) && isMounted(name));
     Stream<String> replaced =

@@ -143,7 +143,8 @@ class BackupPlannerTest {
   }
 
   @Test
-  void unboundVolumeIsNotSavedWhileANodeIsAwaitedAfterAClusterRestore() {
+  void unboundVolumeIsNotHeldWhileANodeIsAwaitedAfterAClusterRestore() {
+    fixture.service("db", 0, SpecModifier.volume("data"), SpecModifier.stopForBackup(BackupFixture.DOWNTIME));
     fixture.put(Samples.node("b"));
     fixture.apply(
         new Mutation.ReportNode(

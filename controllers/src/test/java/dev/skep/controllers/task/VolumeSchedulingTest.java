@@ -240,13 +240,17 @@ class VolumeSchedulingTest {
   }
 
   @Test
-  void copyOfAMountedVolumeIsProtectedWhileTheVolumeIsUnbound() {
-    fixture.put(Volume.unbound(Metadata.of(Samples.id("data"), "data", Map.of())));
-    cluster.hasVolumes("c", "data");
+  void releasedCopyIsUsedIfALostHistoryHasBoundItAgain() {
+    fixture.put(Volume.unbound(Metadata.of(Samples.id("data"), "data", Map.of())).released(List.of(Samples.id("c"))));
+    long later = fixture.state().revision().value() + 1;
+    cluster.hasStamp("c", "data", new VolumeStamp(Samples.id("data"), later, "c", true));
+    cluster.settle();
+    assertThat(cluster.volume("data").releasedNodes()).isEmpty();
 
-    fixture.service("db", 0, volume("data"));
+    fixture.service("db", 1, volume("data"));
+    cluster.settle();
 
-    assertThat(assignedTo("c")).singleElement().matches(AssignedVolume::protect);
+    assertThat(cluster.running("db")).containsExactly("1@c");
   }
 
   @Test

@@ -155,7 +155,7 @@ final class SimAgent {
             .map(it -> tasks.get(it.task().id()))
             .anyMatch(task ->
                 task == null
-                    || (!task.needsContainer() && task.assigned().mayShareVolumeWith(pinned)));
+                    || (!task.needsContainer() && task.assigned().writesToVolumeOf(pinned)));
   }
 
   private void reconcile() {

@@ -4,10 +4,10 @@ import dev.skep.api.Id;
 import dev.skep.api.Withers;
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.Network;
+import dev.skep.api.model.Node;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Stack;
 import dev.skep.api.model.TaskSpec;
-import dev.skep.api.validation.engine.Placeholder;
 import dev.skep.api.validation.engine.PlaceholderContext;
 import dev.skep.api.value.Immutable;
 import dev.skep.api.value.Ipv4;
@@ -15,6 +15,7 @@ import dev.skep.api.value.TaskState;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
@@ -146,32 +147,20 @@ public record AssignedTask(
     return stackGroup.isEmpty() ? Stack.nameIn(serviceLabels) : stackGroup;
   }
 
-  /**
-   * Returns whether the containers of two tasks on one node may mount the same named volume. A
-   * placeholder matches any text, because its value can change after a container is created.
-   */
-  public boolean mayShareVolumeWith(AssignedTask other) {
-    boolean otherSlot = service.equals(other.service) && slot != other.slot;
-    return volumeNames()
-        .anyMatch(name ->
-            other
-                .volumeNames()
-                .anyMatch(it ->
-                    otherSlot && name.equals(it)
-                        ? !Placeholder.usesField(name, PlaceholderContext.SLOT_FIELD)
-                        : mayExpandTo(name, it) || mayExpandTo(it, name)));
+  /** Returns whether this task can write to a named volume that another task on its node mounts. */
+  public boolean writesToVolumeOf(AssignedTask other) {
+    List<String> mounted = other.volumeNames(_ -> true).toList();
+    return volumeNames(mount -> !mount.readOnly()).anyMatch(mounted::contains);
   }
 
-  private Stream<String> volumeNames() {
+  /** Both tasks have the same host, so its description does not affect a comparison. */
+  private Stream<String> volumeNames(Predicate<ContainerSpec.Mount> filter) {
+    PlaceholderContext context =
+        new PlaceholderContext(service, serviceName, serviceLabels, node, Node.Description.unknown("host"), id, name(), slot);
     return spec.container().mounts().stream()
-        .filter(mount -> mount.type() == ContainerSpec.Mount.Type.VOLUME)
-        .map(ContainerSpec.Mount::source)
+        .filter(mount -> mount.type() == ContainerSpec.Mount.Type.VOLUME && filter.test(mount))
+        .flatMap(mount -> context.expand(mount.source()).stream())
         .filter(name -> !name.isEmpty());
-  }
-
-  private static boolean mayExpandTo(String template, String name) {
-    int open = template.indexOf(Placeholder.OPEN);
-    return open < 0 ? template.equals(name) : name.startsWith(template.substring(0, open).strip());
   }
 
   /** Returns the Swarm task name, which is also the container name. */
