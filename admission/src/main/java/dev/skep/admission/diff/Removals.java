@@ -6,7 +6,7 @@ import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.PublishedPort;
 import dev.skep.api.model.Stack;
 import dev.skep.api.state.ClusterState;
-import dev.skep.api.state.OwnedVolumes;
+import dev.skep.api.volume.OwnedVolumes;
 import java.util.ArrayList;
 import java.util.List;
 

@@ -8,7 +8,7 @@ import dev.skep.api.model.Node;
 import dev.skep.api.model.Standby;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.ClusterState;
-import dev.skep.api.state.Standbys;
+import dev.skep.api.volume.Standbys;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;

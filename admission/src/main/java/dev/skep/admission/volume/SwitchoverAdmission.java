@@ -9,7 +9,7 @@ import dev.skep.api.model.Node;
 import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.ClusterState;
-import dev.skep.api.state.Switchovers;
+import dev.skep.api.volume.Switchovers;
 import dev.skep.controllers.health.Switchover;
 import java.util.Objects;
 import java.util.Optional;

@@ -168,7 +168,7 @@ public record VolumeUse(String name, boolean writable, Scope scope) {
   }
 
   /** Returns the mounts of a spec that refer to a local volume in any slot. */
-  static Stream<Mount> mountsOf(Id service, ServiceSpec spec, String name) {
+  public static Stream<Mount> mountsOf(Id service, ServiceSpec spec, String name) {
     return spec.task().container().mounts().stream()
         .filter(mount ->
             candidateSlots(mount, name)

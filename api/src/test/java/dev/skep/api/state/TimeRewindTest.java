@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Standby;
 import dev.skep.api.model.Volume;
+import dev.skep.api.volume.Standbys;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Map;

@@ -7,8 +7,8 @@ import dev.skep.api.model.Service;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.ClusterState;
-import dev.skep.api.state.Failovers;
 import dev.skep.api.state.VolumeUse;
+import dev.skep.api.volume.Failovers;
 import java.util.List;
 import java.util.Optional;
 

@@ -7,7 +7,7 @@ import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.state.ClusterState;
-import dev.skep.api.state.DivergedCopies;
+import dev.skep.api.volume.DivergedCopies;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;

@@ -8,8 +8,8 @@ import dev.skep.api.model.Task;
 import dev.skep.api.model.UpdateStatus;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.OneTimeWork;
-import dev.skep.api.state.Switchovers;
 import dev.skep.api.value.TaskState;
+import dev.skep.api.volume.Switchovers;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 

@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.model.DivergedCopy;
 import dev.skep.api.model.Task;
-import dev.skep.api.state.BackupCoverage;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
 import dev.skep.api.state.SpecModifier;
 import dev.skep.api.value.ContainerId;
 import dev.skep.api.value.TaskState;
+import dev.skep.api.volume.BackupCoverage;
 import dev.skep.controllers.ClusterFixture;
 import java.util.List;
 import org.junit.jupiter.api.Test;

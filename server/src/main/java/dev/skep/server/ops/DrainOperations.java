@@ -13,7 +13,7 @@ import dev.skep.api.model.Node;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.OneTimeWork;
-import dev.skep.api.state.Switchovers;
+import dev.skep.api.volume.Switchovers;
 import dev.skep.api.wire.rest.DrainView;
 import dev.skep.controllers.preview.EligibilityCheck;
 import dev.skep.controllers.volume.DrainPlan;

@@ -9,7 +9,7 @@ import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Standby;
 import dev.skep.api.model.StandbySpec;
 import dev.skep.api.state.ClusterState;
-import dev.skep.api.state.Standbys;
+import dev.skep.api.volume.Standbys;
 import dev.skep.server.leader.runtime.LeaderTaskRunner;
 import dev.skep.server.leader.volume.FakeStandbyCopies;
 import dev.skep.server.leader.volume.FakeVolumeStore;

@@ -14,7 +14,7 @@ import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeRestore;
 import dev.skep.api.model.VolumeRestore.Phase;
 import dev.skep.api.state.Backup;
-import dev.skep.api.state.Standbys;
+import dev.skep.api.volume.Standbys;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;

@@ -1,8 +1,8 @@
 package dev.skep.simulation;
 
 import dev.skep.admission.stack.ExpiryRules;
-import dev.skep.api.state.OwnedVolumes.Copy;
 import dev.skep.api.value.StoredVolume;
+import dev.skep.api.volume.OwnedVolumes.Copy;
 import dev.skep.controllers.volume.CleanupPlanner;
 import java.util.List;
 import java.util.Optional;

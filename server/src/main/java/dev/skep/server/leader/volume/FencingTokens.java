@@ -4,7 +4,7 @@ import dev.skep.api.Id;
 import dev.skep.api.model.Standby;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.ClusterState;
-import dev.skep.api.state.Standbys;
+import dev.skep.api.volume.Standbys;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;

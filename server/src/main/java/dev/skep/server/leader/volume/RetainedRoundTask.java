@@ -8,7 +8,7 @@ import dev.skep.api.model.Standby;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
-import dev.skep.api.state.Standbys;
+import dev.skep.api.volume.Standbys;
 import dev.skep.server.leader.runtime.LeaderTask;
 import dev.skep.server.leader.runtime.NextStep;
 import dev.skep.server.leader.runtime.TermContext;

@@ -3,7 +3,7 @@ package dev.skep.server.leader.volume;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
-import dev.skep.api.state.VolumeMoves;
+import dev.skep.api.volume.VolumeMoves;
 import dev.skep.api.wire.rest.VolumeView;
 import dev.skep.controllers.Observations;
 import dev.skep.server.leader.runtime.LeaderTask;

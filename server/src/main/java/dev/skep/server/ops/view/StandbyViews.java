@@ -3,7 +3,7 @@ package dev.skep.server.ops.view;
 import dev.skep.api.model.Standby;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.ClusterState;
-import dev.skep.api.state.Standbys;
+import dev.skep.api.volume.Standbys;
 import dev.skep.api.wire.rest.HealthView;
 import dev.skep.api.wire.rest.ReasonView;
 import dev.skep.api.wire.rest.StandbyView;

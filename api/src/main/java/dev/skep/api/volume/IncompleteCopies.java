@@ -1,10 +1,11 @@
-package dev.skep.api.state;
+package dev.skep.api.volume;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.Standby;
 import dev.skep.api.model.Volume;
+import dev.skep.api.state.ClusterState;
 import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;

@@ -1,4 +1,4 @@
-package dev.skep.api.state;
+package dev.skep.api.volume;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.DivergedCopy;
@@ -6,6 +6,8 @@ import dev.skep.api.model.Node;
 import dev.skep.api.model.Standby;
 import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeStamp;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.VolumeUse;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.HashMap;

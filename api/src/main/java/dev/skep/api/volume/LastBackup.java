@@ -1,7 +1,8 @@
-package dev.skep.api.state;
+package dev.skep.api.volume;
 
 import dev.skep.api.model.SavedSnapshot;
 import dev.skep.api.model.ScheduledBackup;
+import dev.skep.api.state.ClusterState;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;

@@ -1,4 +1,4 @@
-package dev.skep.api.state;
+package dev.skep.api.volume;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
@@ -6,6 +6,10 @@ import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.Volume;
+import dev.skep.api.state.Change;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.OneTimeWork;
+import dev.skep.api.state.VolumeUse;
 import dev.skep.api.value.TaskState;
 import java.util.ArrayDeque;
 import java.util.Comparator;

@@ -1,8 +1,10 @@
-package dev.skep.api.state;
+package dev.skep.api.volume;
 
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeRestore;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.VolumeUse;
 import java.util.Optional;
 
 /** The conditions under which a {@link VolumeRestore} enters its next phase. */

@@ -1,4 +1,4 @@
-package dev.skep.api.state;
+package dev.skep.api.volume;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.BackupSpec;
@@ -11,6 +11,9 @@ import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Stack;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.VolumeRestore;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.UnmountedVolumes;
+import dev.skep.api.state.VolumeUse;
 import java.time.temporal.ChronoUnit;
 import java.util.HashSet;
 import java.util.List;

@@ -1,4 +1,4 @@
-package dev.skep.api.state;
+package dev.skep.api.volume;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.ContainerSpec;
@@ -13,6 +13,8 @@ import dev.skep.api.model.StackExpiry;
 import dev.skep.api.model.TaskSpec;
 import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeCleanup;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.VolumeUse;
 import dev.skep.api.value.Kind;
 import java.util.Comparator;
 import java.util.HashMap;

@@ -1,4 +1,4 @@
-package dev.skep.api.state;
+package dev.skep.api.volume;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
@@ -9,6 +9,9 @@ import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Standby;
 import dev.skep.api.model.StandbySpec;
 import dev.skep.api.model.Volume;
+import dev.skep.api.state.Change;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.VolumeUse;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;

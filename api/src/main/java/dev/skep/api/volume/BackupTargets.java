@@ -1,4 +1,4 @@
-package dev.skep.api.state;
+package dev.skep.api.volume;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.BackupSpec;
@@ -7,6 +7,7 @@ import dev.skep.api.model.SavedSnapshot;
 import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeCleanup;
+import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.Strings;
 import java.util.Comparator;

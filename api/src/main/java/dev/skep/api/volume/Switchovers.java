@@ -1,4 +1,4 @@
-package dev.skep.api.state;
+package dev.skep.api.volume;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
@@ -7,6 +7,8 @@ import dev.skep.api.model.Standby;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeStamp;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.VolumeUse;
 import dev.skep.api.value.TaskState;
 import java.util.List;
 import java.util.Optional;

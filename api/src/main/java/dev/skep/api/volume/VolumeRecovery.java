@@ -1,4 +1,4 @@
-package dev.skep.api.state;
+package dev.skep.api.volume;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.DivergedCopy;
@@ -7,6 +7,7 @@ import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeStamp;
+import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.Kind;
 import java.time.Duration;
 import java.time.Instant;

@@ -1,4 +1,4 @@
-package dev.skep.api.state;
+package dev.skep.api.volume;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.ContainerSpec.Mount;
@@ -9,6 +9,9 @@ import dev.skep.api.model.ServiceSpec.Mode;
 import dev.skep.api.model.SpecChange;
 import dev.skep.api.model.UpdateStatus;
 import dev.skep.api.model.Volume;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.PreviousSpec;
+import dev.skep.api.state.VolumeUse;
 import dev.skep.api.validation.engine.VolumeOptions;
 import dev.skep.api.value.ImageName;
 import java.util.ArrayList;
