@@ -1549,7 +1549,8 @@ paths:
       summary: Promote the standby copy of a lost volume
       description: >-
         Starts a failover that the leader performs in the background. To follow it, inspect the volume's `move`. The
-        request requires `force` if a task on the lost node cannot be fenced. Only for administrators.
+        request requires `force` if a task on the lost node cannot be fenced, or if a snapshot is newer than the copy. Only
+        for administrators.
       parameters:
         - $ref: "#/components/parameters/VolumeName"
         - $ref: "#/components/parameters/Force"

@@ -5,7 +5,6 @@ import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
-import dev.skep.api.model.Standby;
 import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.state.ClusterState;
@@ -13,6 +12,9 @@ import dev.skep.api.state.OneTimeWork;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.api.volume.BackupTargets;
 import dev.skep.api.volume.DivergedCopies;
+import dev.skep.api.volume.Failovers;
+import dev.skep.api.volume.HistoryPosition;
+import dev.skep.api.volume.HistoryPosition.Order;
 import dev.skep.api.volume.LastBackup;
 import dev.skep.api.volume.Standbys;
 import dev.skep.api.volume.VolumeRecovery;
@@ -53,7 +55,7 @@ public final class DataLossWarnings {
     }
     boolean nothingToLose =
         VolumeRecovery.options(state, name).is(ReasonCode.VOLUME_WITHOUT_BACKUP)
-            && latestRound(volume).isEmpty()
+            && Standbys.of(volume).current().isEmpty()
             && VolumeLookup.holders(state, name).stream()
                 .allMatch(it -> it.id().equals(volume.node()));
     return nothingToLose
@@ -110,7 +112,8 @@ public final class DataLossWarnings {
     } else if (volume.newer() != null) {
       return harm(outdated(volume, volume.newer()), loss);
     }
-    String standby = VolumeRecovery.failover(state, name).map(Reason::message).orElse("");
+    boolean isNewest = VolumeRecovery.prefersSnapshot(state, name) && VolumeRecovery.findSnapshotAfterStandby(state, volume).filter(last -> last.snapshot().id().equals(snapshot)).isPresent();
+    String standby = VolumeRecovery.failover(state, name).filter(_ -> !isNewest).map(Reason::message).orElse("");
     if (target.id().equals(volume.node()) || isOnReadyNode(state, volume)) {
       return standby.isEmpty()
           ? Optional.empty()
@@ -129,9 +132,17 @@ public final class DataLossWarnings {
         writers(state, volume));
   }
 
+  /** Returns the warning for a failover that leaves the later writes of a snapshot behind. */
+  static Optional<AdmissionWarning> ofFailover(ClusterState state, Volume volume) {
+    return VolumeRecovery.findSnapshotAfterStandby(state, volume).flatMap(last -> harm(
+        "snapshot %s of volume %s is from %s, and is newer than the standby copy.".formatted(last.snapshot().id(), volume.name(), Failovers.seconds(last.snapshot().takenAt())),
+        VolumeRecovery.prefersSnapshot(state, volume.name()) ? "To continue with it, run '%s'.".formatted(last.restoreCommand(state)) : "The service may not start with it, because its data is not from one moment.",
+        "After a failover, its later writes are lost to the services."));
+  }
+
   /**
    * Returns the warning for deleting a node's copy of a volume that a service mounts. There is none
-   * if the bound copy supersedes it, as it does after a move.
+   * if the copy is older than an available primary, as it is after a move.
    */
   static Optional<AdmissionWarning> ofDeletion(ClusterState state, String name, Node node) {
     if (DivergedCopies.isOn(state, node, name)) {
@@ -157,20 +168,22 @@ public final class DataLossWarnings {
           "Its data is lost when it is deleted.");
     }
     Optional<Volume> volume = state.volumeByName(name);
-    boolean superseded =
-        volume
-            .filter(it ->
-                isOnReadyNode(state, it)
-                    && !it.isMissingOrOutdated()
-                    && !node.id().equals(it.node()))
-            .filter(it -> !isReleasedOn(it, node))
-            .isPresent();
-    if (services.isEmpty() || superseded) {
-      return Optional.empty();
-    }
     String host = node.meta().name();
-    if (volume.filter(it -> isReleasedOn(it, node)).isPresent()) {
+    Optional<Volume> other = volume.filter(it -> !node.id().equals(it.node()));
+    Order order = other.map(it -> HistoryPosition.of(it, node).compareWith(HistoryPosition.PRIMARY)).orElse(Order.UNKNOWN);
+    boolean hasPrimary = other.filter(it -> isOnReadyNode(state, it) && !it.isMissingOrOutdated()).isPresent();
+    if (order == Order.NEWER) {
+      return harm(
+          "the copy of volume %s on node %s is newer than the bound one.".formatted(name, host),
+          "Recover its writes first, because they are lost when it is deleted.");
+    } else if (services.isEmpty() || (hasPrimary && order == Order.OLDER)) {
+      return Optional.empty();
+    } else if (order == Order.DIVERGED) {
       return ofReleasedCopy(name, host);
+    } else if (hasPrimary) {
+      return harm(
+          "volume %s on node %s is not known to be an earlier copy of the bound one.".formatted(name, host),
+          "Check its files on that node first, because they are lost when it is deleted.");
     }
     Optional<AdmissionWarning> standby = volume.flatMap(it -> ofOnlyGoodCopy(state, it, node));
     if (standby.isPresent()) {
@@ -186,32 +199,21 @@ public final class DataLossWarnings {
   /** Returns a warning if a node has the latest round of a volume whose bound copy is unusable. */
   private static Optional<AdmissionWarning> ofOnlyGoodCopy(
       ClusterState state, Volume volume, Node node) {
-    return latestRound(volume)
+    return Standbys.of(volume).current()
         .filter(round -> round.copy().node().equals(node.id()))
         .filter(_ -> !isOnReadyNode(state, volume) || volume.isMissingOrOutdated())
         .flatMap(round ->
             harm(
-                "node %s has the standby copy of volume %s from %s, which may be its only good copy, because the data on node %s is unavailable."
+                "node %s has the standby copy of volume %s from %s, which may be its only good copy, because %s."
                     .formatted(
                         node.meta().name(),
                         volume.name(),
                         round.capturedAt().truncatedTo(ChronoUnit.SECONDS),
-                        volume.hostname()),
-                "To continue with that copy, run 'skep volume failover %s'."
-                    .formatted(volume.name()),
+                        (isReconnecting(state, volume) ? "node %s is not connected" : "the data on node %s is unavailable").formatted(volume.hostname())),
+                isReconnecting(state, volume)
+                    ? "Wait until that node is ready, and repeat the command."
+                    : "To continue with that copy, run 'skep volume failover %s'.".formatted(volume.name()),
                 "Without it, no failover is possible, and its data is lost."));
-  }
-
-  /** A retained round is the standby copy of data that a release or restore has given up. */
-  private static boolean isReleasedOn(Volume volume, Node node) {
-    return volume.releasedNodes().contains(node.id())
-        || Standbys.of(volume).retained().stream()
-            .anyMatch(it -> it.copy().node().equals(node.id()));
-  }
-
-  private static Optional<Standby.Round> latestRound(Volume volume) {
-    Standby standby = Standbys.of(volume);
-    return Optional.ofNullable(standby.latest()).or(() -> Optional.ofNullable(standby.inherited()));
   }
 
   /** Returns the warning for a move that replaces a copy that is not known to be older. */
@@ -316,7 +318,7 @@ public final class DataLossWarnings {
   }
 
   private static Optional<AdmissionWarning> ofLostStandby(Volume volume, Node node) {
-    return latestRound(volume)
+    return Standbys.of(volume).current()
         .filter(round -> round.copy().node().equals(node.id()))
         .map(_ ->
             new AdmissionWarning(
@@ -338,7 +340,9 @@ public final class DataLossWarnings {
                   : "To keep it, first run 'skep volume switchover %s'.")
               .formatted(name),
           loss);
-    } else if (!node.isDown() || !VolumeLookup.pinnedServices(state, name).isEmpty()) {
+    } else if (!node.isDown()) {
+      return harm(unavailable(state, volume), loss);
+    } else if (!VolumeLookup.pinnedServices(state, name).isEmpty()) {
       return harm(unavailable(state, volume), ifLost(state, name), loss);
     }
     return Optional.of(
@@ -346,6 +350,13 @@ public final class DataLossWarnings {
             "volume %s stays bound to node %s, so a service that mounts it later waits for that host"
                 .formatted(name, volume.hostname()),
             false));
+  }
+
+  /** After an election, a node is neither ready nor down for some seconds, and has lost no data. */
+  private static boolean isReconnecting(ClusterState state, Volume volume) {
+    return !volume.isMissingOrOutdated()
+        && !isOnReadyNode(state, volume)
+        && !Failovers.isPrimaryLost(state, List.of(volume));
   }
 
   private static boolean isOnReadyNode(ClusterState state, Volume volume) {

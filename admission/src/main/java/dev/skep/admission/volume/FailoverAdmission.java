@@ -17,6 +17,7 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.api.volume.DivergedCopies;
 import dev.skep.api.volume.Failovers;
 import dev.skep.api.volume.Standbys;
+import dev.skep.api.volume.VolumeAction;
 import dev.skep.api.volume.VolumeMoves;
 import dev.skep.api.volume.VolumeRecovery;
 import java.time.Instant;
@@ -64,11 +65,7 @@ public final class FailoverAdmission {
           "If the data on node %s is lost, %s."
               .formatted(volume.hostname(), VolumeRecovery.options(state, name)));
     }
-    Failovers.findBusy(state, group)
-        .ifPresent(busy -> {
-          VolumeRestoreAdmission.requireNone(state, busy.name());
-          VolumeLookup.requireIdle(state, busy);
-        });
+    group.forEach(it -> VolumeLookup.requireNoConflict(state, it.name(), VolumeAction.START_FAILOVER));
     Node standby = Failovers.standby(state, group);
     if (standby.status().state() != Node.State.READY) {
       throw Rejection.failedPrecondition(
@@ -103,7 +100,7 @@ public final class FailoverAdmission {
 
   /**
    * Starts the failover of a volume's group, unless it has already started. The request requires
-   * force if a task on the primary cannot be fenced.
+   * force if a task on the primary cannot be fenced, or if a snapshot is newer than the copy.
    *
    * @param notBefore the time of the copy that the user has accepted, or null to accept any
    * @throws dev.skep.admission.decision.RejectedException if the volumes cannot fail over
@@ -135,6 +132,7 @@ public final class FailoverAdmission {
     Failovers.findReplacedCompanion(state, group)
         .map(cause -> "%s. A database may not start with both.".formatted(cause))
         .ifPresent(message -> tx.warn(new AdmissionWarning(message, true)));
+    group.forEach(it -> DataLossWarnings.ofFailover(state, it).ifPresent(tx::warn));
     Failovers.primary(state, group).ifPresent(tx::requireUnchanged);
     for (Volume volume : group) {
       tx.update(

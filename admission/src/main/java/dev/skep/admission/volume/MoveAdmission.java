@@ -19,6 +19,7 @@ import dev.skep.api.state.VolumeUse;
 import dev.skep.api.volume.DivergedCopies;
 import dev.skep.api.volume.Standbys;
 import dev.skep.api.volume.Switchovers;
+import dev.skep.api.volume.VolumeAction;
 import dev.skep.api.volume.VolumeMoves;
 import dev.skep.api.volume.VolumeRecovery;
 import java.util.List;
@@ -73,7 +74,7 @@ public final class MoveAdmission {
     Node target = ObjectLookup.node(state, node);
     Volume volume = VolumeLookup.storedOrNew(state, tx, name);
     if (volume.failover().isPresent()) {
-      VolumeLookup.requireIdle(state, volume);
+      requireMovable(state, volume);
     } else if (volume.newer() != null) {
       requireNewerCopy(state, volume, volume.newer(), target);
       requireAllCopiesKnown(state, name);
@@ -135,12 +136,8 @@ public final class MoveAdmission {
         });
   }
 
-  /** A backup of the bound instance does not prevent a move, because {@link #stop} waits for it. */
   private static void requireMovable(ClusterState state, Volume volume) {
-    boolean backup =
-        volume.node() != null && volume.hold() != null && volume.hold().until() != null;
-    VolumeLookup.requireIdle(state, backup ? volume.withHold(null) : volume);
-    VolumeRestoreAdmission.requireNone(state, volume.name());
+    VolumeLookup.requireNoConflict(state, volume.name(), VolumeAction.START_MOVE);
   }
 
   private static void begin(
@@ -168,8 +165,8 @@ public final class MoveAdmission {
 
   private static void bindNewerCopy(
       ClusterState state, TransactionBuilder tx, Volume volume, Node target) {
-    VolumeLookup.requireIdle(state, volume);
-    VolumeRestoreAdmission.requireNone(state, volume.name());
+    VolumeLookup.requireNoConflict(state, volume.name(), VolumeAction.CHANGE_BINDING);
+    requireMovable(state, volume);
     // The lost history may have replaced the data, so a new lineage starts.
     Volume bound = volume.boundTo(target).withLineage(0).withRetiredStandby();
     tx.update(
@@ -329,7 +326,7 @@ public final class MoveAdmission {
     List<Volume> volumes = inPhase(state, attempt, Phase.COPYING);
     if (volumes.stream()
         .noneMatch(volume ->
-            VolumeMoves.isBeingBackedUp(state, volume)
+            VolumeAction.STOP_FOR_MOVE.isBlocked(state, volume.name())
                 || VolumeMoves.findRunningJob(state, volume).isPresent())) {
       for (Volume volume : volumes) {
         tx.update(volume, volume.withMove(moveOf(volume).withPhase(Phase.STOPPING)));

@@ -17,6 +17,7 @@ import dev.skep.api.state.VolumeUse;
 import dev.skep.api.volume.BackupTargets;
 import dev.skep.api.volume.IncompleteCopies;
 import dev.skep.api.volume.Standbys;
+import dev.skep.api.volume.VolumeAction;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -38,7 +39,7 @@ public final class VolumeAdmission {
   public static AdmittedRequest release(ClusterState state, Request request, String name) {
     TransactionBuilder tx = new TransactionBuilder(request, "volume release");
     Volume volume = VolumeLookup.storedOrNew(state, tx, name);
-    VolumeLookup.requireIdle(state, volume);
+    VolumeLookup.requireNoConflict(state, name, VolumeAction.CHANGE_BINDING);
     @Nullable Id bound = volume.node();
     if (bound != null) {
       Optional<Node> live = state.node(bound).filter(node -> !VolumeLookup.isDown(node));
@@ -100,7 +101,7 @@ public final class VolumeAdmission {
   public static List<Node> selectForRemoval(
       ClusterState state, String name, String node, boolean all, boolean force) {
     Optional<Volume> stored = state.volumeByName(name);
-    stored.ifPresent(volume -> VolumeLookup.requireIdle(state, volume));
+    VolumeLookup.requireNoConflict(state, name, VolumeAction.CHANGE_BINDING);
     Optional<Id> bound = stored.map(Volume::node);
     List<Node> nodes =
         node.isEmpty() ? locations(state, name) : List.of(ObjectLookup.node(state, node));

@@ -11,12 +11,16 @@ import dev.skep.api.model.Volume;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.api.value.Kind;
+import dev.skep.api.volume.VolumeAction;
+import dev.skep.api.volume.VolumeOperation;
 import dev.skep.api.volume.VolumeRecovery;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** Finds the copies and the users of a volume in the cluster state. */
 public final class VolumeLookup {
@@ -75,19 +79,26 @@ public final class VolumeLookup {
         .ifPresentOrElse(before -> tx.update(before, volume), () -> tx.create(volume));
   }
 
-  static void requireIdle(ClusterState state, Volume volume) {
-    if (volume.hold() != null) {
+  /** Rejects a request while an operation excludes its action, and names the way to end that. */
+  static void requireNoConflict(ClusterState state, String name, VolumeAction action) {
+    @Nullable VolumeOperation conflict = action.findConflict(state, name).orElse(null);
+    if (conflict == null) {
+      return;
+    } else if (conflict.isRestore()) {
       throw Rejection.failedPrecondition(
-          "volume %s is %s".formatted(volume.name(), volume.activity()),
+          "volume " + name + " is being restored",
+          "Wait until the restore has ended, or run 'skep volume restore --cancel %s'.".formatted(name));
+    }
+    Volume volume = state.volumeByName(name).orElseThrow();
+    if (conflict.isBackup()) {
+      throw Rejection.failedPrecondition(
+          "volume %s is %s".formatted(name, volume.activity()),
           "Wait until that has finished. To follow it, run 'skep backup ls'.");
     }
-    if (volume.move() != null) {
-      throw Rejection.failedPrecondition(
-          "volume %s is %s to node %s"
-              .formatted(volume.name(), volume.activity(), hostname(state, volume.move().target())),
-          "Wait until the move has ended, or run 'skep volume move --cancel %s'."
-              .formatted(volume.name()));
-    }
+    throw Rejection.failedPrecondition(
+        "volume %s is %s to node %s"
+            .formatted(name, volume.withHold(null).activity(), hostname(state, Objects.requireNonNull(volume.move()).target())),
+        "Wait until the move has ended, or run 'skep volume move --cancel %s'.".formatted(name));
   }
 
   /** Rejects a request for a volume whose node is neither ready nor marked down yet. */

@@ -20,6 +20,8 @@ import dev.skep.api.validation.engine.VolumeOptions;
 import dev.skep.api.volume.BackupTargets;
 import dev.skep.api.volume.RestorePhases;
 import dev.skep.api.volume.Standbys;
+import dev.skep.api.volume.VolumeAction;
+import dev.skep.api.volume.VolumeOperation;
 import dev.skep.api.wire.rest.VolumeRestoreRequest;
 import java.util.ArrayList;
 import java.util.List;
@@ -52,11 +54,7 @@ public final class VolumeRestoreAdmission {
 
   /** Rejects a restore that cannot succeed on a node. */
   public static void check(ClusterState state, String name, Node node) {
-    requireNone(state, name);
-    state
-        .volumeByName(name)
-        .filter(it -> it.move() != null)
-        .ifPresent(it -> VolumeLookup.requireIdle(state, it));
+    VolumeLookup.requireNoConflict(state, name, VolumeAction.START_RESTORE);
     if (node.status().state() != Node.State.READY) {
       if (BackupTargets.locate(state, name).contains(node)) {
         VolumeLookup.requireConnected(node, name);
@@ -82,23 +80,6 @@ public final class VolumeRestoreAdmission {
         .flatMap(spec -> spec.task().container().mounts().stream())
         .filter(mount ->
             mount.type() == ContainerSpec.Mount.Type.VOLUME && mount.source().equals(name));
-  }
-
-  static void requireNone(ClusterState state, String name) {
-    if (active(state, name).isPresent()) {
-      throw Rejection.failedPrecondition(
-          "volume " + name + " is being restored",
-          "Wait until the restore has ended, or run 'skep volume restore --cancel %s'."
-              .formatted(name));
-    }
-  }
-
-  private static Optional<VolumeRestore> active(ClusterState state, String name) {
-    return state
-        .backups()
-        .flatMap(ScheduledBackup::activeRestores)
-        .filter(it -> it.volume().equals(name))
-        .findAny();
   }
 
   /**
@@ -221,7 +202,7 @@ public final class VolumeRestoreAdmission {
   /** Cancels the restore of a volume. A switch can be canceled only if its node is down. */
   public static AdmittedRequest cancel(ClusterState state, Request request, String name) {
     VolumeRestore restore =
-        active(state, name)
+        VolumeOperation.findRestore(state, name)
             .orElseThrow(
                 () -> Rejection.failedPrecondition("volume " + name + " is not being restored"));
     if (!restore.isCancelable()

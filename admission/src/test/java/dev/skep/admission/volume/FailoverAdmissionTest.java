@@ -2,6 +2,7 @@ package dev.skep.admission.volume;
 
 import static dev.skep.api.state.Samples.id;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.skep.admission.AdmissionFixture;
 import dev.skep.admission.AdmissionFixture.Operation;
@@ -11,6 +12,9 @@ import dev.skep.api.Id;
 import dev.skep.api.model.DivergedCopy;
 import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.Remedy;
+import dev.skep.api.model.SavedSnapshot;
+import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.Standby;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.Volume;
@@ -25,6 +29,7 @@ import dev.skep.api.value.TaskState;
 import dev.skep.api.volume.DivergedCopies;
 import dev.skep.api.volume.Failovers;
 import dev.skep.api.volume.Standbys;
+import dev.skep.api.volume.VolumeRecovery;
 import dev.skep.api.wire.rest.VolumeRestoreRequest;
 import java.time.Duration;
 import java.time.Instant;
@@ -33,6 +38,9 @@ import java.util.Map;
 import java.util.Objects;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the failover of volume {@code data} from node a to its standby copy on node b. */
 class FailoverAdmissionTest {
@@ -139,6 +147,63 @@ class FailoverAdmissionTest {
     report("a", Node.State.DOWN);
 
     assertThat(harms(restoreOn("b"))).singleElement().asString().contains(diverged);
+  }
+
+  private void saveSnapshot(Instant time, boolean consistent) {
+    ScheduledBackup backup = cluster.state().backups().findAny().orElseThrow();
+    apply(new Mutation.Put(backup.addLastSnapshot(new SavedSnapshot("data", "1a2b", id("a"), time, false, consistent, ""))));
+  }
+
+  private List<String> remedies() {
+    return VolumeRecovery.options(cluster.state(), "data").remedies().stream().map(Remedy::command).toList();
+  }
+
+  @Test
+  void snapshotThatIsNewerThanTheStandbyCopyIsTheFirstRemedy() {
+    reportTask(TaskState.SHUTDOWN);
+    report("a", Node.State.DOWN);
+    saveSnapshot(CAPTURED.minusSeconds(1), true);
+    assertThat(remedies()).containsExactly("skep volume failover data", "skep volume restore data");
+    assertThat(harms(START)).isEmpty();
+
+    saveSnapshot(cluster.state().time().plusSeconds(1), true);
+
+    assertThat(remedies()).containsExactly("skep volume restore data", "skep volume failover data");
+    assertThat(harms(START)).singleElement().asString().contains("snapshot 1a2b", "'skep volume restore data'");
+    assertThat(harms(restoreOn("c"))).singleElement().asString().doesNotContain("failover");
+  }
+
+  @Test
+  void inconsistentSnapshotIsNamedButNotPreferred() {
+    reportTask(TaskState.SHUTDOWN);
+    report("a", Node.State.DOWN);
+    saveSnapshot(cluster.state().time().plusSeconds(1), false);
+
+    assertThat(remedies()).startsWith("skep volume failover data");
+    assertThat(harms(START)).singleElement().asString().contains("snapshot 1a2b");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"data, is newer than the bound one", "other, is not known to be an earlier copy"})
+  void copyIsDeletedWithoutForceOnlyIfItIsOlder(String volume, String warning) {
+    hold("c", Map.of("data", new VolumeStamp(volume.equals("data") ? data().id() : id(volume), Long.MAX_VALUE, "c", true)));
+    assertThatThrownBy(() -> VolumeAdmission.selectForRemoval(cluster.state(), "data", "c", false, false)).hasMessageContaining(warning);
+
+    hold("c", Map.of("data", new VolumeStamp(data().id(), 1, "c", true)));
+    assertThat(VolumeAdmission.selectForRemoval(cluster.state(), "data", "c", false, false)).hasSize(1);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"a", "b"})
+  void electionDoesNotMakeTheDataLookLost(String removed) {
+    report("a", Node.State.UNKNOWN);
+
+    assertThat(DataLossWarnings.ofNodeRemoval(cluster.state(), cluster.state().node(id(removed)).orElseThrow()))
+        .singleElement()
+        .extracting(AdmissionWarning::message)
+        .asString()
+        .contains("not connected")
+        .doesNotContain("skep volume");
   }
 
   @Test

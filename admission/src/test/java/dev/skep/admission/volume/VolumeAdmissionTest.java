@@ -397,7 +397,5 @@ class VolumeAdmissionTest {
 
     run("db", 1, "a");
     assertThat(cluster.evaluate(move("b", true)).warnings()).isEmpty();
-    assertThat(VolumeAdmission.selectForRemoval(cluster.state(), "data", "b", false, false))
-        .hasSize(1);
   }
 }

@@ -22,6 +22,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Manages containers that only mount volumes. A prune deletes neither a running container nor the
@@ -65,15 +66,19 @@ record PauseContainers(DockerEngine engine) {
       return name().toLowerCase(Locale.ROOT);
     }
 
-    /** Returns whether a container has this role. */
+    /**
+     * Returns whether a container has this role. A service or an image can set the label, so the
+     * name must match too. The name of a task has dots, which a UUID lacks.
+     */
     boolean includes(Container container) {
-      return label().equals(orEmpty(container.getLabels()).get(LABEL));
+      return label().equals(orEmpty(container.getLabels()).get(LABEL))
+          && orEmpty(container.getNames()).stream().anyMatch(name -> name.startsWith("/" + prefix) && !name.contains("."));
     }
   }
 
   /** Returns whether a container has any role. */
   static boolean includes(Container container) {
-    return orEmpty(container.getLabels()).containsKey(LABEL);
+    return Stream.of(Role.values()).anyMatch(role -> role.includes(container));
   }
 
   /** Returns the names of the volumes that a container mounts. */
@@ -87,7 +92,7 @@ record PauseContainers(DockerEngine engine) {
   /** Lists the containers of all roles, whether or not they are running. */
   List<Container> list() throws RuntimeFailure {
     return engine.query(
-        docker -> docker.listContainersCmd().withShowAll(true).withLabelFilter(List.of(LABEL)));
+        docker -> docker.listContainersCmd().withShowAll(true).withLabelFilter(List.of(LABEL))).stream().filter(PauseContainers::includes).toList();
   }
 
   /** Creates and starts a container, and returns its ID. */

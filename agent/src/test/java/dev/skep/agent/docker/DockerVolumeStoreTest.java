@@ -143,7 +143,8 @@ class DockerVolumeStoreTest {
             "/containers/json",
             200,
             """
-            [{"Id": "old", "State": "running", "Labels": {"%s": "guard"}, "Mounts": [{"Name": "data"}]}]
+            [{"Id": "old", "Names": ["/skep-volume-guard-1"], "State": "running",
+              "Labels": {"%s": "guard"}, "Mounts": [{"Name": "data"}]}]
             """
                 .formatted(PauseContainers.LABEL))
         .stub("/old/json", 200, "{\"State\":{\"Status\":\"%s\"}}".formatted(state));
@@ -167,7 +168,7 @@ class DockerVolumeStoreTest {
         [{"Id": "tool", "Names": ["/tool"], "State": "running"},
          {"Names": ["/old"], "State": "exited"},
          {"Id": "backup", "Names": ["/skep-backup-1"], "State": "running"},
-         {"Names": ["/guard"], "State": "running", "Labels": {"%s": "guard"}},
+         {"Names": ["/skep-volume-guard-1"], "State": "running", "Labels": {"%s": "guard"}},
          {"Id": "db", "Names": ["/db.1.a"], "State": "running", "Labels": {"%s": "n", "%s": "db.1.a"}}]
         """
             .formatted(PauseContainers.LABEL, Labels.NODE, Labels.TASK_NAME));

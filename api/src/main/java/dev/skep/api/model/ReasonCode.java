@@ -246,18 +246,18 @@ public enum ReasonCode {
       "",
       "which skep has not promoted because {causes}"),
   VOLUME_LAST_RESORT(
-      "The way to continue if the standby copy cannot be used.",
+      "The way to continue if the newest copy cannot be used.",
       "",
       "or as a last resort, {causes}"),
   VOLUME_DIVERGED_COPY_AVAILABLE(
       "The unavailable volume has no standby copy, but a failover has left a copy that is newer than any snapshot.",
       "copy, node",
-      "check the older copy on node {node} with '{remedy1}'; to continue without the writes after the time in its name, power off any lost host, set \"name: {copy}\" for the volume in the stack file, and apply that file[, {causes}]",
+      "check the older copy on node {node} with '{remedy1}'; to continue without the writes after the time in its name, power off any lost host, set \"name: {copy}\" for the volume in the stack file, and apply that file with --force[, {causes}]",
       safe("skep volume inspect --pretty {copy}", "show the copy from before the failover")),
   VOLUME_RESTORABLE(
       "A backup has a complete snapshot of the unavailable volume. `time` is that of the latest one, and `backup` is set if a restore must name it.",
       "volume, backup, time",
-      "run '{remedy1}' to continue with the snapshot of {time}",
+      "run '{remedy1}' to continue with the snapshot of {time}[, {causes}]",
       destructive(
           "skep volume restore [--backup {backup} ]{volume}",
           "continue without the writes after {time}")),

@@ -6,6 +6,7 @@ import dev.skep.api.value.Immutable;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -80,6 +81,11 @@ public record Standby(
   public Stream<Copy> copies() {
     Stream<Round> all = Stream.concat(rounds(), Stream.ofNullable(inherited));
     return Stream.concat(Stream.ofNullable(target), all.map(Round::copy)).distinct();
+  }
+
+  /** Returns the latest round, or the inherited one that is about to become the latest. */
+  public Optional<Round> current() {
+    return Optional.ofNullable(latest).or(() -> Optional.ofNullable(inherited));
   }
 
   /** Returns the latest round, if there is one, followed by the retained rounds. */

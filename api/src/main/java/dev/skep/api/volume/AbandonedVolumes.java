@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Describes the bound volumes whose data a change takes from a service. Such a change requires
- * force, because the tasks would start with an empty volume and still be healthy, or would stop and
+ * force, because the tasks would start with an empty or older volume and still be healthy, or would stop and
  * not start again.
  */
 public final class AbandonedVolumes {
@@ -146,7 +146,7 @@ public final class AbandonedVolumes {
             mountAt(created, target)
                 .filter(_ ->
                     state.spec(id).isEmpty() && repositoryOf(created).equals(repositoryOf(old)))
-                .flatMap(mount -> describeIfEmpty(state, id, created, mount))
+                .flatMap(mount -> describeReplacement(state, id, created, mount, volume))
                 .map(mounted ->
                     ("service %s would replace service %s, and mount %s at %s; to keep the data, declare"
                             + " its volume as external with the name %s. Otherwise the data is lost to"
@@ -203,7 +203,7 @@ public final class AbandonedVolumes {
       ClusterState state, Id service, ServiceSpec current, ServiceSpec next, Volume volume) {
     String target = targetOf(service, current, volume);
     return mountAt(next, target)
-        .map(mount -> describeIfEmpty(state, service, next, mount))
+        .map(mount -> describeReplacement(state, service, next, mount, volume))
         .orElse(Optional.of("no volume"))
         .map(mounted ->
             ("service %s would mount %s at %s; to keep its data, keep the mount of volume %s."
@@ -212,16 +212,21 @@ public final class AbandonedVolumes {
   }
 
   /**
-   * Describes a mount that may have no data. Switching to a local volume that exists is deliberate.
-   * A new name is often a typo, and skep cannot see the content of other storage.
+   * Describes a mount that takes the place of a bound volume, unless that leaves no writes behind. A
+   * volume that exists can lack the later writes of the bound one, even if it is its diverged copy.
    */
-  private static Optional<String> describeIfEmpty(
-      ClusterState state, Id service, ServiceSpec spec, Mount mount) {
-    Optional<String> name = VolumeUse.nameOf(mount, service, spec, 1);
-    return name.isEmpty()
-        ? Optional.of("other storage, which may be empty,")
-        : name.filter(it -> state.nodes().noneMatch(node -> node.description().hasLocalVolume(it)))
-            .map(it -> "the new, empty volume " + it);
+  private static Optional<String> describeReplacement(
+      ClusterState state, Id service, ServiceSpec spec, Mount mount, Volume bound) {
+    @Nullable String name = VolumeUse.nameOf(mount, service, spec, 1).orElse(null);
+    if (name == null) {
+      return Optional.of("other storage, which may be empty,");
+    } else if (name.equals(bound.name())) {
+      return Optional.empty();
+    } else if (state.nodes().noneMatch(node -> node.description().hasLocalVolume(name))) {
+      return Optional.of("the new, empty volume " + name);
+    }
+    return Optional.of("volume %s, which may lack the latest writes to volume %s,".formatted(name, bound.name()))
+        .filter(_ -> !bound.missing());
   }
 
   private static String targetOf(Id service, ServiceSpec spec, Volume volume) {

@@ -5,7 +5,6 @@ import dev.skep.api.model.Failover;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
-import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
@@ -137,21 +136,6 @@ public final class Failovers {
     }
     return VolumeRecovery.findAwaitedNode(state, Objects.requireNonNull(group.getFirst().node()))
         .map(node -> ReasonCode.VOLUME_BINDING_UNCONFIRMED.of(node.meta().name()));
-  }
-
-  /**
-   * Returns a volume that a restore or the end of a move is changing. A move that is still copying
-   * does not count, because a failover replaces it.
-   */
-  public static Optional<Volume> findBusy(ClusterState state, List<Volume> group) {
-    return group.stream()
-        .filter(volume ->
-            (volume.move() != null && volume.move().stopsTasks())
-                || state
-                    .backups()
-                    .flatMap(ScheduledBackup::activeRestores)
-                    .anyMatch(restore -> restore.volume().equals(volume.name())))
-        .findFirst();
   }
 
   /** Returns the services that mount a volume of a group, sorted by name. */

@@ -16,11 +16,7 @@ public final class RestorePhases {
     String name = restore.volume();
     return findLostNode(state, restore).isEmpty()
         && switch (restore.phase()) {
-          case DOWNLOADING ->
-              state.volumeByName(name).filter(Volume::isBusy).isEmpty()
-                  && state
-                      .backups()
-                      .noneMatch(backup -> BackupTargets.pending(state, backup).contains(name));
+          case DOWNLOADING -> !VolumeAction.STOP_FOR_RESTORE.isBlocked(state, name);
           case STOPPING ->
               state
                   .nodes()

@@ -3,7 +3,7 @@ package dev.skep.api.volume;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Reason;
-import dev.skep.api.model.ScheduledBackup;
+import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Standby;
@@ -205,13 +205,9 @@ public final class Standbys {
         .anyMatch(round -> isOn(state, round.copy(), node));
   }
 
-  /** Returns whether a move, failover or restore of a volume is in progress, so no round starts. */
-  public static boolean isSuspended(ClusterState state, Volume volume) {
-    return volume.move() != null
-        || state
-            .backups()
-            .flatMap(ScheduledBackup::activeRestores)
-            .anyMatch(restore -> restore.volume().equals(volume.name()));
+  /** Returns the recorded reason why the node of a group's latest round cannot get an image. */
+  public static Optional<Reason> findMissingImage(ClusterState state, List<Volume> group) {
+    return state.waitReason(group.getFirst().id()).filter(reason -> reason.is(ReasonCode.STANDBY_IMAGE_MISSING));
   }
 
   /** Returns whether a copy is on a node, or on its host under an earlier node ID. */

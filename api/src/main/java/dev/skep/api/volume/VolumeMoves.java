@@ -206,12 +206,4 @@ public final class VolumeMoves {
             || !before.networks().equals(after.networks())
         : change.resource() instanceof Volume volume && volume.joiningNode().isPresent();
   }
-
-  /** Returns whether a backup holds or may be reading a volume, which delays the stop of a move. */
-  public static boolean isBeingBackedUp(ClusterState state, Volume volume) {
-    return volume.hold() != null
-        || state
-            .backups()
-            .anyMatch(backup -> BackupTargets.pending(state, backup).contains(volume.name()));
-  }
 }

@@ -18,6 +18,7 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.api.value.TaskState;
 import dev.skep.api.volume.BackupTargets;
+import dev.skep.api.volume.VolumeOperation;
 import dev.skep.api.volume.VolumeRecovery;
 import dev.skep.controllers.backup.BackupGroups.HookedTask;
 import dev.skep.controllers.backup.BackupObservation.CaptureStatus;
@@ -264,10 +265,7 @@ public final class BackupPlanner {
     }
     Node node = BackupTargets.locate(state, target).getFirst();
     List<String> group = groups(node).of(target);
-    if (state
-        .backups()
-        .flatMap(ScheduledBackup::activeRestores)
-        .anyMatch(it -> group.contains(it.volume()))) {
+    if (group.stream().anyMatch(name -> VolumeOperation.findRestore(state, name).isPresent())) {
       return new BackupStep.Fail(group, "a restore is in progress", false);
     } else if (group.stream()
             .flatMap(name -> state.volumeByName(name).stream())

@@ -8,6 +8,7 @@ import dev.skep.api.model.Standby;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.volume.Standbys;
+import dev.skep.api.volume.VolumeAction;
 import dev.skep.api.volume.VolumeMoves;
 import dev.skep.api.wire.rest.HealthView;
 import dev.skep.controllers.placement.Constraint;
@@ -40,9 +41,7 @@ public record StandbyHealth(
     this(
         state,
         group,
-        state
-            .waitReason(group.volumes().getFirst().id())
-            .filter(reason -> reason.is(ReasonCode.STANDBY_IMAGE_MISSING)));
+Standbys.findMissingImage(state, group.volumes()));
   }
 
   /** Returns whether at least two nodes that are not down satisfy a service's constraints. */
@@ -146,7 +145,7 @@ public record StandbyHealth(
     return findPrimaryProblem()
         .or(() ->
             group.volumes().stream()
-                .filter(volume -> Standbys.isSuspended(state, volume))
+                .filter(volume -> VolumeAction.SEND_ROUND.isBlocked(state, volume.name()))
                 .findFirst()
                 .map(this::describeSuspension))
         .or(() -> group.problem().map(Reason::message))

@@ -3,7 +3,6 @@ package dev.skep.controllers.health;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
-import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Standby;
 import dev.skep.api.model.Task;
@@ -12,6 +11,7 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.api.volume.Standbys;
 import dev.skep.api.volume.Switchovers;
+import dev.skep.api.volume.VolumeOperation;
 import dev.skep.controllers.placement.PlacementCheck;
 import dev.skep.controllers.placement.VolumeCopies;
 import java.util.Comparator;
@@ -133,10 +133,7 @@ public record Switchover(List<Volume> volumes, @Nullable Node target, @Nullable 
       return Optional.of(ReasonCode.VOLUME_NOT_ON_NODE.of(name, volume.hostname()));
     } else if (volume.isMissingOrOutdated()) {
       return Optional.of(ReasonCode.VOLUME_NOT_BOUND_INSTANCE.of(name, volume.hostname()));
-    } else if (state
-        .backups()
-        .flatMap(ScheduledBackup::activeRestores)
-        .anyMatch(restore -> restore.volume().equals(name))) {
+    } else if (VolumeOperation.findRestore(state, name).isPresent()) {
       return Optional.of(ReasonCode.SWITCHOVER_DURING_RESTORE.of(name));
     } else if (VolumeCopies.hasNonLocalVolume(target, name)
         || (target.description().hasLocalVolume(name)

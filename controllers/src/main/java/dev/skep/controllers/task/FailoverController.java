@@ -17,6 +17,7 @@ import dev.skep.api.state.Transaction.Precondition;
 import dev.skep.api.value.Kind;
 import dev.skep.api.volume.Failovers;
 import dev.skep.api.volume.Standbys;
+import dev.skep.api.volume.VolumeAction;
 import dev.skep.api.volume.VolumeMoves;
 import dev.skep.api.volume.VolumeRecovery;
 import dev.skep.controllers.Controller;
@@ -88,6 +89,7 @@ public final class FailoverController implements Controller<Id, FailoverControll
         switch (change) {
           case Change.Updated(Task before, Task after) ->
               before.desired() != after.desired() || after.state().isTerminal();
+          case Change.WaitReasonChanged changed -> changed.kind() == Kind.VOLUME;
           default ->
               switch (change.resource()) {
                 case Volume _, Node _, Service _, Task _, ScheduledBackup _ -> true;
@@ -146,7 +148,7 @@ public final class FailoverController implements Controller<Id, FailoverControll
     if (primary == null
         || downSince == null
         || maxAge.isEmpty()
-        || Failovers.findBusy(state, group).isPresent()
+        || group.stream().anyMatch(it -> VolumeAction.START_FAILOVER.isBlocked(state, it.name()))
         || group.stream().anyMatch(it -> hasFailure(it, ReasonCode.VOLUME_FAILOVER_FAILED))) {
       return Plan.empty();
     } else if (!VolumeRecovery.isLost(primary, now)) {
@@ -158,7 +160,8 @@ public final class FailoverController implements Controller<Id, FailoverControll
             .or(() -> Failovers.findReplacedCompanion(state, group))
             .or(() -> findExcessiveLoss(view, downSince, maxAge.get()))
             .or(() -> Failovers.findUnfencedWriter(state, group))
-            .or(() -> FailoverTargets.findObstacle(state, group));
+            .or(() -> FailoverTargets.findObstacle(state, group))
+.or(() -> Standbys.findMissingImage(state, group));
     if (refusal.isPresent()) {
       Reason reason = ReasonCode.VOLUME_FAILOVER_REFUSED.of().causedBy(refusal.get());
       // Nodes reconnect within seconds of an election.

@@ -2,12 +2,12 @@ package dev.skep.controllers.volume;
 
 import dev.skep.api.model.DivergedCopy;
 import dev.skep.api.model.Node;
-import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.api.volume.DivergedCopies;
 import dev.skep.api.volume.Failovers;
+import dev.skep.api.volume.VolumeOperation;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -36,12 +36,7 @@ public final class DivergedCopyPlanner {
         .filter(it -> !isCompletingCopy(it))
         .filter(it -> VolumeUse.usersOn(state, it.node().id(), it.volume().name()).isEmpty())
         .filter(it ->
-            state
-                .backups()
-                .flatMap(ScheduledBackup::activeRestores)
-                .noneMatch(restore ->
-                    restore.node().equals(it.node().id())
-                        && restore.volume().equals(it.volume().name())))
+VolumeOperation.findRestore(state, it.volume().name()).filter(restore -> restore.node().equals(it.node().id())).isEmpty())
         .toList();
   }
 

@@ -12,6 +12,7 @@ import dev.skep.api.value.Quantities;
 import dev.skep.api.value.StoredVolume;
 import dev.skep.api.volume.Standbys;
 import dev.skep.api.volume.Switchovers;
+import dev.skep.api.volume.VolumeAction;
 import dev.skep.api.volume.VolumeMoves;
 import dev.skep.controllers.Observations;
 import dev.skep.controllers.placement.PlacementCheck;
@@ -291,7 +292,7 @@ public final class MovePlanner {
   private Optional<MoveStep> findDelay(Observations nodes) {
     Optional<Task> job =
         volumes.stream().flatMap(it -> VolumeMoves.findRunningJob(state, it).stream()).findFirst();
-    if (volumes.stream().anyMatch(volume -> VolumeMoves.isBeingBackedUp(state, volume))) {
+    if (volumes.stream().anyMatch(volume -> VolumeAction.STOP_FOR_MOVE.isBlocked(state, volume.name()))) {
       return Optional.of(new MoveStep.Wait(Awaited.BACKUP));
     } else if (job.isPresent()) {
       return Optional.of(

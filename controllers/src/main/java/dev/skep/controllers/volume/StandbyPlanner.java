@@ -13,6 +13,7 @@ import dev.skep.api.state.VolumeUse;
 import dev.skep.api.value.StoredVolume;
 import dev.skep.api.value.TaskState;
 import dev.skep.api.volume.Standbys;
+import dev.skep.api.volume.VolumeAction;
 import dev.skep.api.volume.VolumeRecovery;
 import java.time.Duration;
 import java.time.Instant;
@@ -181,7 +182,7 @@ public final class StandbyPlanner {
     return state.term() != progress.term()
         || volumes.isEmpty()
         || !volumes.getFirst().name().equals(progress.volume())
-        || volumes.stream().anyMatch(volume -> Standbys.isSuspended(state, volume));
+        || volumes.stream().anyMatch(volume -> VolumeAction.SEND_ROUND.isBlocked(state, volume.name()));
   }
 
   private StandbyStep plan() {

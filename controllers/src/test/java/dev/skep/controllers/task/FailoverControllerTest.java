@@ -19,6 +19,7 @@ import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
 import dev.skep.api.state.SpecModifier;
+import dev.skep.api.value.Kind;
 import dev.skep.api.volume.Failovers;
 import dev.skep.api.volume.Standbys;
 import dev.skep.api.volume.VolumeMoves;
@@ -66,6 +67,16 @@ class FailoverControllerTest {
     db.cluster.settleAfter(Duration.ofMillis(1));
     assertThat(db.status()).isEqualTo("fenced");
     assertThat(events("VolumeFailoverStarted")).isOne();
+  }
+
+  @Test
+  void isRefusedWhileTheStandbyCannotGetTheImage() {
+    Reason missing = ReasonCode.STANDBY_IMAGE_MISSING.of("b", "db", "not found");
+    fixture.apply(new Mutation.SetWaitReason(Kind.VOLUME, db.volume("data").id(), missing));
+
+    db.setState("a", Node.State.DOWN);
+
+    assertThat(db.status()).isEqualTo(REFUSED + missing.message());
   }
 
   @Test

@@ -225,7 +225,8 @@ class CliVolumeFailoverTest {
 
     cli.write(
         "stack.yml", STACK.formatted(MANUAL).replaceAll("name: (data|wal)", "name: $1" + suffix));
-    run("apply -f stack.yml");
+    assertThat(rejected("apply -f stack.yml")).contains("may lack the latest writes", "--force");
+    run("apply --force -f stack.yml");
 
     awaitRunningOn(OTHER);
     assertThat(manager.volumes(OTHER).get("data" + suffix)).isEqualTo(LATEST);
@@ -256,7 +257,8 @@ class CliVolumeFailoverTest {
     String suffix = diverge();
     cli.write(
         "stack.yml", STACK.formatted(MANUAL).replaceAll("name: (data|wal)", "name: $1" + suffix));
-    run("apply -f stack.yml");
+    assertThat(rejected("apply -f stack.yml")).contains("may lack the latest writes", "--force");
+    run("apply --force -f stack.yml");
     awaitRunningOn(OTHER);
     return suffix;
   }
@@ -279,7 +281,7 @@ class CliVolumeFailoverTest {
   void volumeAndItsDivergedCopyStayProtectedAfterARollbackAndWithoutTheirStack() throws Exception {
     String copy = "data" + goBack();
 
-    run("stack rollback shop");
+    run("stack rollback --force shop");
 
     awaitRunningOn(SELF);
     Polling.until(() -> state().tasksOnNode(OTHER).noneMatch(Task::occupiesNode));

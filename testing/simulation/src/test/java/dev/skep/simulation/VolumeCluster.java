@@ -56,6 +56,7 @@ final class VolumeCluster {
     volumeTasks = new SimVolumeTasks(world);
     standbyTasks = new SimStandbyTasks(world);
     clusterRestores = new ClusterRestoreInvariant(world);
+    world.invariants().add(new VolumeModelInvariant());
     world.invariants().add(instances);
     world.invariants().add(clusterRestores);
     defineServices();

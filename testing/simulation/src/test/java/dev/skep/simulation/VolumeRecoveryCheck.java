@@ -11,6 +11,7 @@ import dev.skep.api.value.TaskState;
 import dev.skep.api.volume.DivergedCopies;
 import dev.skep.api.volume.Standbys;
 import dev.skep.api.volume.Switchovers;
+import dev.skep.api.volume.VolumeAction;
 import dev.skep.controllers.volume.CleanupPlanner;
 import java.util.List;
 import java.util.Map;
@@ -143,7 +144,7 @@ final class VolumeRecoveryCheck {
   private void repair(List<String> names) {
     List<Volume> volumes =
         names.stream().flatMap(name -> state().volumeByName(name).stream()).toList();
-    if (volumes.stream().anyMatch(volume -> Standbys.isSuspended(state(), volume))) {
+    if (volumes.stream().anyMatch(volume -> VolumeAction.SEND_ROUND.isBlocked(state(), volume.name()))) {
       return;
     }
     for (Volume volume : volumes) {

@@ -25,7 +25,7 @@ final class VolumeFailoverCommand extends ClientCommand {
   @Option(
       names = "--force",
       description =
-          "Fail over even if a task on the lost node cannot be fenced and may still be running")
+          "Fail over even if a task on the lost node cannot be fenced, or a snapshot is newer")
   private boolean force;
 
   @Option(

@@ -16,6 +16,7 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.api.value.TaskState;
 import dev.skep.api.volume.DivergedCopies;
+import dev.skep.api.volume.HistoryPosition;
 import dev.skep.api.volume.LastBackup;
 import dev.skep.api.volume.Standbys;
 import dev.skep.api.volume.VolumeMoves;
@@ -182,7 +183,7 @@ public final class VolumeViews {
             .toList(),
         List.copyOf(diverged.getOrDefault(name, Set.of())),
         LastBackup.of(state, name)
-            .filter(last -> volume.filter(it -> isNewerThan(it, last)).isEmpty())
+            .filter(last -> volume.filter(it -> HistoryPosition.of(it, last.snapshot()) instanceof HistoryPosition.Unknown).isEmpty())
             .map(VolumeViews::snapshot)
             .orElse(null),
         standbys.get(name));
@@ -198,11 +199,6 @@ public final class VolumeViews {
         .flatMap(Standby::rounds)
         .filter(round -> Standbys.isOn(state, round.copy(), node))
         .findFirst();
-  }
-
-  /** Returns whether a volume was created after the snapshot, which therefore has other data. */
-  private static boolean isNewerThan(Volume volume, LastBackup last) {
-    return volume.restore() == null && volume.meta().createdAt().isAfter(last.snapshot().takenAt());
   }
 
   private static VolumeView.Snapshot snapshot(LastBackup last) {
