@@ -112,8 +112,13 @@ public final class DataLossWarnings {
     } else if (volume.newer() != null) {
       return harm(outdated(volume, volume.newer()), loss);
     }
-    boolean isNewest = VolumeRecovery.prefersSnapshot(state, name) && VolumeRecovery.findSnapshotAfterStandby(state, volume).filter(last -> last.snapshot().id().equals(snapshot)).isPresent();
-    String standby = VolumeRecovery.failover(state, name).filter(_ -> !isNewest).map(Reason::message).orElse("");
+    boolean isNewest =
+        VolumeRecovery.prefersSnapshot(state, name)
+            && VolumeRecovery.findSnapshotAfterStandby(state, volume)
+                .filter(last -> last.snapshot().id().equals(snapshot))
+                .isPresent();
+    String standby =
+        VolumeRecovery.failover(state, name).filter(_ -> !isNewest).map(Reason::message).orElse("");
     if (target.id().equals(volume.node()) || isOnReadyNode(state, volume)) {
       return standby.isEmpty()
           ? Optional.empty()
@@ -134,10 +139,18 @@ public final class DataLossWarnings {
 
   /** Returns the warning for a failover that leaves the later writes of a snapshot behind. */
   static Optional<AdmissionWarning> ofFailover(ClusterState state, Volume volume) {
-    return VolumeRecovery.findSnapshotAfterStandby(state, volume).flatMap(last -> harm(
-        "snapshot %s of volume %s is from %s, and is newer than the standby copy.".formatted(last.snapshot().id(), volume.name(), Failovers.seconds(last.snapshot().takenAt())),
-        VolumeRecovery.prefersSnapshot(state, volume.name()) ? "To continue with it, run '%s'.".formatted(last.restoreCommand(state)) : "The service may not start with it, because its data is not from one moment.",
-        "After a failover, its later writes are lost to the services."));
+    return VolumeRecovery.findSnapshotAfterStandby(state, volume)
+        .flatMap(last ->
+            harm(
+                "snapshot %s of volume %s is from %s, and is newer than the standby copy."
+                    .formatted(
+                        last.snapshot().id(),
+                        volume.name(),
+                        Failovers.seconds(last.snapshot().takenAt())),
+                VolumeRecovery.prefersSnapshot(state, volume.name())
+                    ? "To continue with it, run '%s'.".formatted(last.restoreCommand(state))
+                    : "The service may not start with it, because its data is not from one moment.",
+                "After a failover, its later writes are lost to the services."));
   }
 
   /**
@@ -170,8 +183,12 @@ public final class DataLossWarnings {
     Optional<Volume> volume = state.volumeByName(name);
     String host = node.meta().name();
     Optional<Volume> other = volume.filter(it -> !node.id().equals(it.node()));
-    Order order = other.map(it -> HistoryPosition.of(it, node).compareWith(HistoryPosition.PRIMARY)).orElse(Order.UNKNOWN);
-    boolean hasPrimary = other.filter(it -> isOnReadyNode(state, it) && !it.isMissingOrOutdated()).isPresent();
+    Order order =
+        other
+            .map(it -> HistoryPosition.of(it, node).compareWith(HistoryPosition.PRIMARY))
+            .orElse(Order.UNKNOWN);
+    boolean hasPrimary =
+        other.filter(it -> isOnReadyNode(state, it) && !it.isMissingOrOutdated()).isPresent();
     if (order == Order.NEWER) {
       return harm(
           "the copy of volume %s on node %s is newer than the bound one.".formatted(name, host),
@@ -182,7 +199,8 @@ public final class DataLossWarnings {
       return ofReleasedCopy(name, host);
     } else if (hasPrimary) {
       return harm(
-          "volume %s on node %s is not known to be an earlier copy of the bound one.".formatted(name, host),
+          "volume %s on node %s is not known to be an earlier copy of the bound one."
+              .formatted(name, host),
           "Check its files on that node first, because they are lost when it is deleted.");
     }
     Optional<AdmissionWarning> standby = volume.flatMap(it -> ofOnlyGoodCopy(state, it, node));
@@ -199,7 +217,8 @@ public final class DataLossWarnings {
   /** Returns a warning if a node has the latest round of a volume whose bound copy is unusable. */
   private static Optional<AdmissionWarning> ofOnlyGoodCopy(
       ClusterState state, Volume volume, Node node) {
-    return Standbys.of(volume).current()
+    return Standbys.of(volume)
+        .current()
         .filter(round -> round.copy().node().equals(node.id()))
         .filter(_ -> !isOnReadyNode(state, volume) || volume.isMissingOrOutdated())
         .flatMap(round ->
@@ -209,10 +228,14 @@ public final class DataLossWarnings {
                         node.meta().name(),
                         volume.name(),
                         round.capturedAt().truncatedTo(ChronoUnit.SECONDS),
-                        (isReconnecting(state, volume) ? "node %s is not connected" : "the data on node %s is unavailable").formatted(volume.hostname())),
+                        (isReconnecting(state, volume)
+                                ? "node %s is not connected"
+                                : "the data on node %s is unavailable")
+                            .formatted(volume.hostname())),
                 isReconnecting(state, volume)
                     ? "Wait until that node is ready, and repeat the command."
-                    : "To continue with that copy, run 'skep volume failover %s'.".formatted(volume.name()),
+                    : "To continue with that copy, run 'skep volume failover %s'."
+                        .formatted(volume.name()),
                 "Without it, no failover is possible, and its data is lost."));
   }
 
@@ -318,7 +341,8 @@ public final class DataLossWarnings {
   }
 
   private static Optional<AdmissionWarning> ofLostStandby(Volume volume, Node node) {
-    return Standbys.of(volume).current()
+    return Standbys.of(volume)
+        .current()
         .filter(round -> round.copy().node().equals(node.id()))
         .map(_ ->
             new AdmissionWarning(

@@ -65,7 +65,8 @@ public final class FailoverAdmission {
           "If the data on node %s is lost, %s."
               .formatted(volume.hostname(), VolumeRecovery.options(state, name)));
     }
-    group.forEach(it -> VolumeLookup.requireNoConflict(state, it.name(), VolumeAction.START_FAILOVER));
+    group.forEach(
+        it -> VolumeLookup.requireNoConflict(state, it.name(), VolumeAction.START_FAILOVER));
     Node standby = Failovers.standby(state, group);
     if (standby.status().state() != Node.State.READY) {
       throw Rejection.failedPrecondition(

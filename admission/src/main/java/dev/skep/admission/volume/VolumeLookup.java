@@ -87,7 +87,8 @@ public final class VolumeLookup {
     } else if (conflict.isRestore()) {
       throw Rejection.failedPrecondition(
           "volume " + name + " is being restored",
-          "Wait until the restore has ended, or run 'skep volume restore --cancel %s'.".formatted(name));
+          "Wait until the restore has ended, or run 'skep volume restore --cancel %s'."
+              .formatted(name));
     }
     Volume volume = state.volumeByName(name).orElseThrow();
     if (conflict.isBackup()) {
@@ -97,7 +98,10 @@ public final class VolumeLookup {
     }
     throw Rejection.failedPrecondition(
         "volume %s is %s to node %s"
-            .formatted(name, volume.withHold(null).activity(), hostname(state, Objects.requireNonNull(volume.move()).target())),
+            .formatted(
+                name,
+                volume.withHold(null).activity(),
+                hostname(state, Objects.requireNonNull(volume.move()).target())),
         "Wait until the move has ended, or run 'skep volume move --cancel %s'.".formatted(name));
   }
 

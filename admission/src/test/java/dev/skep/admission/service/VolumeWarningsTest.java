@@ -70,12 +70,20 @@ class VolumeWarningsTest {
   @Test
   void replacingABoundVolumeWithAnExistingOneRequiresForceUnlessItIsMissing() {
     apply(1, volume("data"));
-    Volume data = Volume.bound(Metadata.of(Samples.id("data"), "data", Map.of()), Samples.node("a"));
+    Volume data =
+        Volume.bound(Metadata.of(Samples.id("data"), "data", Map.of()), Samples.node("a"));
     VolumeInventory inventory = VolumeInventory.of(List.of("data", "old"), List.of());
-    fixture.and(List.of(new Mutation.Put(data), new Mutation.DescribeNode(Samples.id("a"), Samples.node("a").description().withVolumes(inventory))));
+    fixture.and(
+        List.of(
+            new Mutation.Put(data),
+            new Mutation.DescribeNode(
+                Samples.id("a"), Samples.node("a").description().withVolumes(inventory))));
     Mount bound = Mount.of(Mount.Type.VOLUME, "data", "/data", false);
 
-    assertThat(harms(bound, bound.withSource("old"))).singleElement().asString().contains("volume old, which may lack the latest writes to volume data");
+    assertThat(harms(bound, bound.withSource("old")))
+        .singleElement()
+        .asString()
+        .contains("volume old, which may lack the latest writes to volume data");
 
     fixture.and(List.of(new Mutation.Put(data.withMissing(true))));
     assertThat(harms(bound, bound.withSource("old"))).isEmpty();

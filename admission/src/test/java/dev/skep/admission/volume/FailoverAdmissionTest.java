@@ -151,11 +151,16 @@ class FailoverAdmissionTest {
 
   private void saveSnapshot(Instant time, boolean consistent) {
     ScheduledBackup backup = cluster.state().backups().findAny().orElseThrow();
-    apply(new Mutation.Put(backup.addLastSnapshot(new SavedSnapshot("data", "1a2b", id("a"), time, false, consistent, ""))));
+    apply(
+        new Mutation.Put(
+            backup.addLastSnapshot(
+                new SavedSnapshot("data", "1a2b", id("a"), time, false, consistent, ""))));
   }
 
   private List<String> remedies() {
-    return VolumeRecovery.options(cluster.state(), "data").remedies().stream().map(Remedy::command).toList();
+    return VolumeRecovery.options(cluster.state(), "data").remedies().stream()
+        .map(Remedy::command)
+        .toList();
   }
 
   @Test
@@ -169,7 +174,10 @@ class FailoverAdmissionTest {
     saveSnapshot(cluster.state().time().plusSeconds(1), true);
 
     assertThat(remedies()).containsExactly("skep volume restore data", "skep volume failover data");
-    assertThat(harms(START)).singleElement().asString().contains("snapshot 1a2b", "'skep volume restore data'");
+    assertThat(harms(START))
+        .singleElement()
+        .asString()
+        .contains("snapshot 1a2b", "'skep volume restore data'");
     assertThat(harms(restoreOn("c"))).singleElement().asString().doesNotContain("failover");
   }
 
@@ -186,11 +194,19 @@ class FailoverAdmissionTest {
   @ParameterizedTest
   @CsvSource({"data, is newer than the bound one", "other, is not known to be an earlier copy"})
   void copyIsDeletedWithoutForceOnlyIfItIsOlder(String volume, String warning) {
-    hold("c", Map.of("data", new VolumeStamp(volume.equals("data") ? data().id() : id(volume), Long.MAX_VALUE, "c", true)));
-    assertThatThrownBy(() -> VolumeAdmission.selectForRemoval(cluster.state(), "data", "c", false, false)).hasMessageContaining(warning);
+    hold(
+        "c",
+        Map.of(
+            "data",
+            new VolumeStamp(
+                volume.equals("data") ? data().id() : id(volume), Long.MAX_VALUE, "c", true)));
+    assertThatThrownBy(
+            () -> VolumeAdmission.selectForRemoval(cluster.state(), "data", "c", false, false))
+        .hasMessageContaining(warning);
 
     hold("c", Map.of("data", new VolumeStamp(data().id(), 1, "c", true)));
-    assertThat(VolumeAdmission.selectForRemoval(cluster.state(), "data", "c", false, false)).hasSize(1);
+    assertThat(VolumeAdmission.selectForRemoval(cluster.state(), "data", "c", false, false))
+        .hasSize(1);
   }
 
   @ParameterizedTest
@@ -198,7 +214,9 @@ class FailoverAdmissionTest {
   void electionDoesNotMakeTheDataLookLost(String removed) {
     report("a", Node.State.UNKNOWN);
 
-    assertThat(DataLossWarnings.ofNodeRemoval(cluster.state(), cluster.state().node(id(removed)).orElseThrow()))
+    assertThat(
+            DataLossWarnings.ofNodeRemoval(
+                cluster.state(), cluster.state().node(id(removed)).orElseThrow()))
         .singleElement()
         .extracting(AdmissionWarning::message)
         .asString()

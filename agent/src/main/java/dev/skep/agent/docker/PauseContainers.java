@@ -72,7 +72,8 @@ record PauseContainers(DockerEngine engine) {
      */
     boolean includes(Container container) {
       return label().equals(orEmpty(container.getLabels()).get(LABEL))
-          && orEmpty(container.getNames()).stream().anyMatch(name -> name.startsWith("/" + prefix) && !name.contains("."));
+          && orEmpty(container.getNames()).stream()
+              .anyMatch(name -> name.startsWith("/" + prefix) && !name.contains("."));
     }
   }
 
@@ -91,8 +92,12 @@ record PauseContainers(DockerEngine engine) {
 
   /** Lists the containers of all roles, whether or not they are running. */
   List<Container> list() throws RuntimeFailure {
-    return engine.query(
-        docker -> docker.listContainersCmd().withShowAll(true).withLabelFilter(List.of(LABEL))).stream().filter(PauseContainers::includes).toList();
+    return engine
+        .query(
+            docker -> docker.listContainersCmd().withShowAll(true).withLabelFilter(List.of(LABEL)))
+        .stream()
+        .filter(PauseContainers::includes)
+        .toList();
   }
 
   /** Creates and starts a container, and returns its ID. */

@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Describes the bound volumes whose data a change takes from a service. Such a change requires
- * force, because the tasks would start with an empty or older volume and still be healthy, or would stop and
- * not start again.
+ * force, because the tasks would start with an empty or older volume and still be healthy, or would
+ * stop and not start again.
  */
 public final class AbandonedVolumes {
   private AbandonedVolumes() {}
@@ -212,8 +212,9 @@ public final class AbandonedVolumes {
   }
 
   /**
-   * Describes a mount that takes the place of a bound volume, unless that leaves no writes behind. A
-   * volume that exists can lack the later writes of the bound one, even if it is its diverged copy.
+   * Describes a mount that takes the place of a bound volume, unless that leaves no writes behind.
+   * A volume that exists can lack the later writes of the bound one, even if it is its diverged
+   * copy.
    */
   private static Optional<String> describeReplacement(
       ClusterState state, Id service, ServiceSpec spec, Mount mount, Volume bound) {
@@ -225,7 +226,9 @@ public final class AbandonedVolumes {
     } else if (state.nodes().noneMatch(node -> node.description().hasLocalVolume(name))) {
       return Optional.of("the new, empty volume " + name);
     }
-    return Optional.of("volume %s, which may lack the latest writes to volume %s,".formatted(name, bound.name()))
+    return Optional.of(
+            "volume %s, which may lack the latest writes to volume %s,"
+                .formatted(name, bound.name()))
         .filter(_ -> !bound.missing());
   }
 

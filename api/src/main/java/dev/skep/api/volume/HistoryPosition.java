@@ -70,7 +70,8 @@ public sealed interface HistoryPosition {
       return new Abandoned();
     } else if (stamp == null) {
       // A copy that receives a move or a round has only data of the primary.
-      return node.description().hasLocalVolume(volume.name()) && Switchovers.copyOn(volume, node.id()).isEmpty()
+      return node.description().hasLocalVolume(volume.name())
+              && Switchovers.copyOn(volume, node.id()).isEmpty()
           ? new Unknown()
           : new Previous();
     } else if (volume.node() == null || !stamp.volume().equals(volume.id())) {

@@ -207,7 +207,9 @@ public final class Standbys {
 
   /** Returns the recorded reason why the node of a group's latest round cannot get an image. */
   public static Optional<Reason> findMissingImage(ClusterState state, List<Volume> group) {
-    return state.waitReason(group.getFirst().id()).filter(reason -> reason.is(ReasonCode.STANDBY_IMAGE_MISSING));
+    return state
+        .waitReason(group.getFirst().id())
+        .filter(reason -> reason.is(ReasonCode.STANDBY_IMAGE_MISSING));
   }
 
   /** Returns whether a copy is on a node, or on its host under an earlier node ID. */

@@ -55,7 +55,12 @@ public enum VolumeOperation {
   public Optional<VolumeOperation> predecessor() {
     return Optional.ofNullable(
         switch (this) {
-          case BACKUP_PENDING, BACKUP_HOLDING, MOVE_COPYING, FAILOVER_FENCING, RESTORE_DOWNLOADING -> null;
+          case BACKUP_PENDING,
+              BACKUP_HOLDING,
+              MOVE_COPYING,
+              FAILOVER_FENCING,
+              RESTORE_DOWNLOADING ->
+              null;
           case MOVE_STOPPING -> MOVE_COPYING;
           case MOVE_SWITCHING -> MOVE_STOPPING;
           case FAILOVER_PROMOTING -> FAILOVER_FENCING;
@@ -80,7 +85,12 @@ public enum VolumeOperation {
     return switch (this) {
       case BACKUP_PENDING ->
           state.backups().anyMatch(backup -> BackupTargets.pending(state, backup).contains(name));
-      case BACKUP_HOLDING -> volume.map(Volume::hold).filter(hold -> findRestore(state, name).filter(it -> it.id().equals(hold.operation())).isEmpty()).isPresent();
+      case BACKUP_HOLDING ->
+          volume
+              .map(Volume::hold)
+              .filter(hold ->
+                  findRestore(state, name).filter(it -> it.id().equals(hold.operation())).isEmpty())
+              .isPresent();
       case RESTORE_DOWNLOADING -> isRestoring(state, name, VolumeRestore.Phase.DOWNLOADING);
       case RESTORE_STOPPING -> isRestoring(state, name, VolumeRestore.Phase.STOPPING);
       case RESTORE_SWITCHING -> isRestoring(state, name, VolumeRestore.Phase.SWITCHING);

@@ -32,31 +32,51 @@ public final class VolumeRecovery {
   private VolumeRecovery() {}
 
   /**
-   * Returns how to continue without the bound copy of a volume: with the newest of its standby copy, a diverged copy, and a snapshot, and otherwise with a release. The
-   * message is a clause that starts with a verb.
+   * Returns how to continue without the bound copy of a volume: with the newest of its standby
+   * copy, a diverged copy, and a snapshot, and otherwise with a release. The message is a clause
+   * that starts with a verb.
    */
   public static Reason options(ClusterState state, String volume) {
     Reason fallback = withoutStandby(state, volume);
     return failover(state, volume)
         .or(() -> divergedCopy(state, volume))
-        .map(copy -> prefersSnapshot(state, volume) ? followedBy(fallback, copy) : followedBy(copy, fallback))
+        .map(copy ->
+            prefersSnapshot(state, volume)
+                ? followedBy(fallback, copy)
+                : followedBy(copy, fallback))
         .orElse(fallback);
   }
 
   private static Reason followedBy(Reason first, Reason lastResort) {
-    return first.causedBy(Stream.concat(first.causes().stream(), Stream.of(ReasonCode.VOLUME_LAST_RESORT.of().causedBy(lastResort))).toList());
+    return first.causedBy(
+        Stream.concat(
+                first.causes().stream(),
+                Stream.of(ReasonCode.VOLUME_LAST_RESORT.of().causedBy(lastResort)))
+            .toList());
   }
 
-  /** Returns whether a restore loses less than a failover of a stored volume. All volumes of its group must have a consistent snapshot that is newer than the standby copy. */
+  /**
+   * Returns whether a restore loses less than a failover of a stored volume. All volumes of its
+   * group must have a consistent snapshot that is newer than the standby copy.
+   */
   public static boolean prefersSnapshot(ClusterState state, String name) {
     return Standbys.members(state, state.volumeByName(name).orElseThrow()).stream()
-        .allMatch(it -> findSnapshotAfterStandby(state, it).filter(last -> last.snapshot().consistent()).isPresent());
+        .allMatch(it ->
+            findSnapshotAfterStandby(state, it)
+                .filter(last -> last.snapshot().consistent())
+                .isPresent());
   }
 
   /** Returns the latest available snapshot of a volume if it is newer than its standby copy. */
   public static Optional<LastBackup> findSnapshotAfterStandby(ClusterState state, Volume volume) {
-    return Standbys.of(volume).current().map(HistoryPosition::of).flatMap(round ->
-        lastBackup(state, volume.name()).filter(last -> HistoryPosition.of(volume, last.snapshot()).compareWith(round) == HistoryPosition.Order.NEWER));
+    return Standbys.of(volume)
+        .current()
+        .map(HistoryPosition::of)
+        .flatMap(round ->
+            lastBackup(state, volume.name())
+                .filter(last ->
+                    HistoryPosition.of(volume, last.snapshot()).compareWith(round)
+                        == HistoryPosition.Order.NEWER));
   }
 
   /**

@@ -18,14 +18,19 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class HistoryPositionTest {
   private static final Volume DATA =
-      Volume.bound(Metadata.of(Samples.id("data"), "data", Map.of()), Samples.node("a")).withGeneration(10);
+      Volume.bound(Metadata.of(Samples.id("data"), "data", Map.of()), Samples.node("a"))
+          .withGeneration(10);
 
   /** Returns node b with a copy of {@link #DATA}, which has no stamp if the volume is empty. */
   private static Node holder(String volume, long generation, boolean bound) {
     Map<String, VolumeStamp> stamps =
-        volume.isEmpty() ? Map.of() : Map.of("data", new VolumeStamp(Samples.id(volume), generation, "b", bound));
+        volume.isEmpty()
+            ? Map.of()
+            : Map.of("data", new VolumeStamp(Samples.id(volume), generation, "b", bound));
     Node node = Samples.node("b");
-    return node.withDescription(node.description().withVolumes(VolumeInventory.of(List.of("data"), List.of()).withStamps(stamps)));
+    return node.withDescription(
+        node.description()
+            .withVolumes(VolumeInventory.of(List.of("data"), List.of()).withStamps(stamps)));
   }
 
   @ParameterizedTest
@@ -38,11 +43,13 @@ class HistoryPositionTest {
     "other, 5, true, false, UNKNOWN",
     "'', 0, false, false, UNKNOWN"
   })
-  void comparesTheCopyOfANodeWithThePrimary(String volume, long generation, boolean bound, boolean released, Order expected) {
+  void comparesTheCopyOfANodeWithThePrimary(
+      String volume, long generation, boolean bound, boolean released, Order expected) {
     Node node = holder(volume, generation, bound);
     Volume data = DATA.ignoring(released ? List.of(node.id()) : List.of());
 
-    assertThat(HistoryPosition.of(data, node).compareWith(HistoryPosition.PRIMARY)).isEqualTo(expected);
+    assertThat(HistoryPosition.of(data, node).compareWith(HistoryPosition.PRIMARY))
+        .isEqualTo(expected);
   }
 
   @Test
@@ -56,13 +63,16 @@ class HistoryPositionTest {
             new HistoryPosition.Ahead(2));
     for (int i = 0; i < ascending.size(); i++) {
       for (int j = 0; j < ascending.size(); j++) {
-        assertThat(ascending.get(i).compareWith(ascending.get(j))).as("%s and %s", ascending.get(i), ascending.get(j)).isEqualTo(i > j ? Order.NEWER : Order.OLDER);
+        assertThat(ascending.get(i).compareWith(ascending.get(j)))
+            .as("%s and %s", ascending.get(i), ascending.get(j))
+            .isEqualTo(i > j ? Order.NEWER : Order.OLDER);
       }
     }
   }
 
   @Test
   void previousCopyIsNotComparableWithASnapshot() {
-    assertThat(new HistoryPosition.Previous().compareWith(new HistoryPosition.At(Instant.EPOCH))).isEqualTo(Order.UNKNOWN);
+    assertThat(new HistoryPosition.Previous().compareWith(new HistoryPosition.At(Instant.EPOCH)))
+        .isEqualTo(Order.UNKNOWN);
   }
 }

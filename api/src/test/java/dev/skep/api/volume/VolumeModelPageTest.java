@@ -60,14 +60,22 @@ class VolumeModelPageTest {
   void pageShowsTheTransitionsAndConflicts() throws IOException {
     String page =
         TEMPLATE.formatted(
-            lines(Stream.of(VolumeBinding.values()).flatMap(from -> from.successors().stream().sorted().map(to -> edge(name(from), to)))),
-            lines(Stream.of(VolumeOperation.values()).map(to -> edge(to.predecessor().map(VolumeModelPageTest::name).orElse("[*]"), to))),
+            lines(
+                Stream.of(VolumeBinding.values())
+                    .flatMap(from ->
+                        from.successors().stream().sorted().map(to -> edge(name(from), to)))),
+            lines(
+                Stream.of(VolumeOperation.values())
+                    .map(to ->
+                        edge(to.predecessor().map(VolumeModelPageTest::name).orElse("[*]"), to))),
             lines(Stream.of(VolumeAction.values()).map(VolumeModelPageTest::row)));
     if (Boolean.getBoolean("skep.docs.write")) {
       Files.writeString(PAGE, page);
     }
 
-    assertThat(Files.readString(PAGE)).as("regenerate %s with -Dskep.docs.write=true", PAGE).isEqualTo(page);
+    assertThat(Files.readString(PAGE))
+        .as("regenerate %s with -Dskep.docs.write=true", PAGE)
+        .isEqualTo(page);
   }
 
   private static String edge(String from, Enum<?> to) {
@@ -75,7 +83,9 @@ class VolumeModelPageTest {
   }
 
   private static String row(VolumeAction action) {
-    return action.conflicts().stream().map(VolumeModelPageTest::name).collect(Collectors.joining("`, `", "| `" + name(action) + "` | `", "` |"));
+    return action.conflicts().stream()
+        .map(VolumeModelPageTest::name)
+        .collect(Collectors.joining("`, `", "| `" + name(action) + "` | `", "` |"));
   }
 
   private static String name(Enum<?> value) {

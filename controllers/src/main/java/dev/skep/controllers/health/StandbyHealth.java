@@ -38,10 +38,7 @@ public record StandbyHealth(
 
   /** Takes the missing image from the wait reason of the volumes. */
   public StandbyHealth(ClusterState state, Standbys.Group group) {
-    this(
-        state,
-        group,
-Standbys.findMissingImage(state, group.volumes()));
+    this(state, group, Standbys.findMissingImage(state, group.volumes()));
   }
 
   /** Returns whether at least two nodes that are not down satisfy a service's constraints. */

@@ -35,7 +35,11 @@ public final class VolumeCopies {
     List<Node> listing =
         state.nodesById().stream()
             .filter(node -> node.description().hasLocalVolume(name))
-            .filter(node -> volume.filter(it -> it.releasedNodes().contains(node.id()) && !wasBoundAgain(it, node)).isEmpty())
+            .filter(node ->
+                volume
+                    .filter(
+                        it -> it.releasedNodes().contains(node.id()) && !wasBoundAgain(it, node))
+                    .isEmpty())
             .filter(node -> !DivergedCopies.awaitsRename(state, node, name))
             .toList();
     return listing.stream()

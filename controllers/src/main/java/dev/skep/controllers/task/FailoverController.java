@@ -161,7 +161,7 @@ public final class FailoverController implements Controller<Id, FailoverControll
             .or(() -> findExcessiveLoss(view, downSince, maxAge.get()))
             .or(() -> Failovers.findUnfencedWriter(state, group))
             .or(() -> FailoverTargets.findObstacle(state, group))
-.or(() -> Standbys.findMissingImage(state, group));
+            .or(() -> Standbys.findMissingImage(state, group));
     if (refusal.isPresent()) {
       Reason reason = ReasonCode.VOLUME_FAILOVER_REFUSED.of().causedBy(refusal.get());
       // Nodes reconnect within seconds of an election.

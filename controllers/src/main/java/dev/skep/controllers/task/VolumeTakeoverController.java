@@ -21,7 +21,8 @@ import java.util.stream.Stream;
 
 /**
  * Transfers the binding of a volume to the new node ID of a host that has joined the cluster again
- * and still has the volume. It also ends the release of a copy that was bound again in a history that the cluster state has lost.
+ * and still has the volume. It also ends the release of a copy that was bound again in a history
+ * that the cluster state has lost.
  */
 public final class VolumeTakeoverController
     implements Controller<Id, VolumeTakeoverController.View> {
@@ -29,7 +30,8 @@ public final class VolumeTakeoverController
   /**
    * A volume that a node claims.
    *
-   * @param successor the new node of the same host, or the node of a released copy if the volume is unbound
+   * @param successor the new node of the same host, or the node of a released copy if the volume is
+   *     unbound
    */
   public record View(Volume volume, Node successor) {}
 
@@ -44,7 +46,9 @@ public final class VolumeTakeoverController
       case Node node ->
           state
               .volumes()
-              .filter(volume -> volume.hostname().equals(node.meta().name()) || volume.releasedNodes().contains(node.id()))
+              .filter(volume ->
+                  volume.hostname().equals(node.meta().name())
+                      || volume.releasedNodes().contains(node.id()))
               .map(Volume::id)
               .collect(Collectors.toSet());
       case Volume volume -> Set.of(volume.id());
@@ -58,8 +62,10 @@ public final class VolumeTakeoverController
         .resource(Kind.VOLUME, key)
         .map(Volume.class::cast)
         .filter(volume -> volume.move() == null)
-        .flatMap(
-            volume -> VolumeCopies.successor(state, volume).or(() -> findBoundAgain(state, volume)).map(node -> new View(volume, node)));
+        .flatMap(volume ->
+            VolumeCopies.successor(state, volume)
+                .or(() -> findBoundAgain(state, volume))
+                .map(node -> new View(volume, node)));
   }
 
   private static Optional<Node> findBoundAgain(ClusterState state, Volume volume) {
@@ -73,8 +79,11 @@ public final class VolumeTakeoverController
   public Plan plan(View view, Instant now) {
     Volume volume = view.volume();
     if (volume.node() == null) {
-      List<Id> others = volume.releasedNodes().stream().filter(id -> !id.equals(view.successor().id())).toList();
-      return Plan.of(List.of(Precondition.unchanged(volume)), List.of(new Mutation.Put(volume.withReleasedNodes(others))));
+      List<Id> others =
+          volume.releasedNodes().stream().filter(id -> !id.equals(view.successor().id())).toList();
+      return Plan.of(
+          List.of(Precondition.unchanged(volume)),
+          List.of(new Mutation.Put(volume.withReleasedNodes(others))));
     }
     Volume bound = volume.takenOverBy(view.successor());
     String message =

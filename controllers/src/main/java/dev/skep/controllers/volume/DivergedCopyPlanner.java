@@ -36,7 +36,9 @@ public final class DivergedCopyPlanner {
         .filter(it -> !isCompletingCopy(it))
         .filter(it -> VolumeUse.usersOn(state, it.node().id(), it.volume().name()).isEmpty())
         .filter(it ->
-VolumeOperation.findRestore(state, it.volume().name()).filter(restore -> restore.node().equals(it.node().id())).isEmpty())
+            VolumeOperation.findRestore(state, it.volume().name())
+                .filter(restore -> restore.node().equals(it.node().id()))
+                .isEmpty())
         .toList();
   }
 

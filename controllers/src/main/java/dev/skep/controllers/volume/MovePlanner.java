@@ -292,7 +292,8 @@ public final class MovePlanner {
   private Optional<MoveStep> findDelay(Observations nodes) {
     Optional<Task> job =
         volumes.stream().flatMap(it -> VolumeMoves.findRunningJob(state, it).stream()).findFirst();
-    if (volumes.stream().anyMatch(volume -> VolumeAction.STOP_FOR_MOVE.isBlocked(state, volume.name()))) {
+    if (volumes.stream()
+        .anyMatch(volume -> VolumeAction.STOP_FOR_MOVE.isBlocked(state, volume.name()))) {
       return Optional.of(new MoveStep.Wait(Awaited.BACKUP));
     } else if (job.isPresent()) {
       return Optional.of(

@@ -182,7 +182,8 @@ public final class StandbyPlanner {
     return state.term() != progress.term()
         || volumes.isEmpty()
         || !volumes.getFirst().name().equals(progress.volume())
-        || volumes.stream().anyMatch(volume -> VolumeAction.SEND_ROUND.isBlocked(state, volume.name()));
+        || volumes.stream()
+            .anyMatch(volume -> VolumeAction.SEND_ROUND.isBlocked(state, volume.name()));
   }
 
   private StandbyStep plan() {

@@ -144,7 +144,8 @@ class BackupPlannerTest {
 
   @Test
   void unboundVolumeIsNotHeldWhileANodeIsAwaitedAfterAClusterRestore() {
-    fixture.service("db", 0, SpecModifier.volume("data"), SpecModifier.stopForBackup(BackupFixture.DOWNTIME));
+    fixture.service(
+        "db", 0, SpecModifier.volume("data"), SpecModifier.stopForBackup(BackupFixture.DOWNTIME));
     fixture.put(Samples.node("b"));
     fixture.apply(
         new Mutation.ReportNode(

@@ -241,7 +241,9 @@ class VolumeSchedulingTest {
 
   @Test
   void releasedCopyIsUsedIfALostHistoryHasBoundItAgain() {
-    fixture.put(Volume.unbound(Metadata.of(Samples.id("data"), "data", Map.of())).released(List.of(Samples.id("c"))));
+    fixture.put(
+        Volume.unbound(Metadata.of(Samples.id("data"), "data", Map.of()))
+            .released(List.of(Samples.id("c"))));
     long later = fixture.state().revision().value() + 1;
     cluster.hasStamp("c", "data", new VolumeStamp(Samples.id("data"), later, "c", true));
     cluster.settle();

@@ -37,7 +37,8 @@ public final class FailoverOperations {
    * Starts a failover, which the leader performs in the background.
    *
    * @param notBefore the earliest time of a copy to accept, or null to accept any
-   * @param force whether to start although a task on the primary cannot be fenced, or a snapshot is newer
+   * @param force whether to start although a task on the primary cannot be fenced, or a snapshot is
+   *     newer
    */
   public CompletionStage<FailoverView> start(
       String name, @Nullable Instant notBefore, boolean force) {

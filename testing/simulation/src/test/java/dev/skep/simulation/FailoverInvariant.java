@@ -82,6 +82,13 @@ final class FailoverInvariant implements Invariant {
           && task.desired() == TaskState.REMOVE) {
         forgotten.add(task.id());
       } else if (change instanceof Change.Updated(Volume before, Volume after)) {
+        if (before.node() == null && after.node() != null) {
+          // If a user gives up the promoted copy, the former primary can be bound again.
+          diverged.removeIf(copy ->
+              copy.host().node().equals(after.node())
+                  && copy.original().name.equals(after.name())
+                  && copy.host().engine().volumes().contains(copy.original()));
+        }
         if (after.move() == null && before.move() != null && before.failover().isPresent()) {
           if (before.move().target().equals(after.node())) {
             checkPromoted(before, before.move(), before.failover().get());

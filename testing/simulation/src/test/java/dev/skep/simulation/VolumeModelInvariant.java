@@ -31,9 +31,12 @@ final class VolumeModelInvariant implements Invariant {
   private static void checkBinding(Volume before, Volume after) {
     VolumeBinding from = VolumeBinding.of(before);
     VolumeBinding to = VolumeBinding.of(after);
-    if (before.generation() == after.generation() && from != to && !from.successors().contains(to)) {
+    if (before.generation() == after.generation()
+        && from != to
+        && !from.successors().contains(to)) {
       throw new InvariantViolation(
-          "a binding changes as the model allows", "%s: %s to %s".formatted(after.name(), from, to));
+          "a binding changes as the model allows",
+          "%s: %s to %s".formatted(after.name(), from, to));
     }
   }
 
@@ -47,7 +50,8 @@ final class VolumeModelInvariant implements Invariant {
             .anyMatch(predecessor -> !before.contains(predecessor));
     if (skipsPhase || after.stream().filter(phase -> !phase.isBackup()).count() > 1) {
       throw new InvariantViolation(
-          "an operation changes as the model allows", "%s: %s to %s".formatted(name, before, after));
+          "an operation changes as the model allows",
+          "%s: %s to %s".formatted(name, before, after));
     }
   }
 }

@@ -144,7 +144,8 @@ final class VolumeRecoveryCheck {
   private void repair(List<String> names) {
     List<Volume> volumes =
         names.stream().flatMap(name -> state().volumeByName(name).stream()).toList();
-    if (volumes.stream().anyMatch(volume -> VolumeAction.SEND_ROUND.isBlocked(state(), volume.name()))) {
+    if (volumes.stream()
+        .anyMatch(volume -> VolumeAction.SEND_ROUND.isBlocked(state(), volume.name()))) {
       return;
     }
     for (Volume volume : volumes) {

@@ -156,7 +156,15 @@ public record AssignedTask(
   /** Both tasks have the same host, so its description does not affect a comparison. */
   private Stream<String> volumeNames(Predicate<ContainerSpec.Mount> filter) {
     PlaceholderContext context =
-        new PlaceholderContext(service, serviceName, serviceLabels, node, Node.Description.unknown("host"), id, name(), slot);
+        new PlaceholderContext(
+            service,
+            serviceName,
+            serviceLabels,
+            node,
+            Node.Description.unknown("host"),
+            id,
+            name(),
+            slot);
     return spec.container().mounts().stream()
         .filter(mount -> mount.type() == ContainerSpec.Mount.Type.VOLUME && filter.test(mount))
         .flatMap(mount -> context.expand(mount.source()).stream())

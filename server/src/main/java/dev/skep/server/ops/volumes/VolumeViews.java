@@ -183,7 +183,11 @@ public final class VolumeViews {
             .toList(),
         List.copyOf(diverged.getOrDefault(name, Set.of())),
         LastBackup.of(state, name)
-            .filter(last -> volume.filter(it -> HistoryPosition.of(it, last.snapshot()) instanceof HistoryPosition.Unknown).isEmpty())
+            .filter(last ->
+                volume
+                    .filter(it ->
+                        HistoryPosition.of(it, last.snapshot()) instanceof HistoryPosition.Unknown)
+                    .isEmpty())
             .map(VolumeViews::snapshot)
             .orElse(null),
         standbys.get(name));
