@@ -4,7 +4,7 @@ import dev.skep.api.model.Volume;
 import java.util.Set;
 
 /**
- * What the cluster knows about the copy to which a volume is bound. This is independent of whether
+ * The last known state of the copy to which a volume is bound. This is independent of whether
  * the node is up.
  */
 public enum VolumeBinding {

@@ -10,7 +10,7 @@ import java.util.Optional;
 
 /**
  * A phase of an operation on a volume. A volume has at most one move, failover, or restore, and a
- * backup can run beside it. A switchover is a move to the node of the standby copy. {@link
+ * backup can run at the same time. A switchover is a move to the node of the standby copy. {@link
  * VolumeAction} lists what each phase excludes.
  */
 public enum VolumeOperation {

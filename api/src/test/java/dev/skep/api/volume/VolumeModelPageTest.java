@@ -51,7 +51,7 @@ class VolumeModelPageTest {
 
       ## Copies
 
-      `HistoryPosition` tells whether one copy is newer or older than another, has diverged from it, or has an unknown history.
+      `HistoryPosition` determines whether one copy is newer or older than another, has diverged from it, or has an unknown history.
       While a service pins a volume, deleting a copy requires `--force` unless it is older than an available primary. The advice
       for a lost volume starts with the newer of the standby copy and the latest snapshot.
       """;

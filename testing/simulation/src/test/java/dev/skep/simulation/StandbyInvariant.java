@@ -212,10 +212,11 @@ final class StandbyInvariant implements Invariant {
             && !latest.equals(Standbys.of(before).inherited());
     // A volume without a target has joined the group after the round was planned.
     List<Volume> members =
-        Standbys.members(state, volume).stream()
-            .filter(it -> it.equals(volume) || Standbys.of(it).target() != null)
+        Standbys.groupOf(state, volume.name()).stream()
+            .flatMap(group -> group.volumes().stream())
+            .filter(it -> Standbys.of(it).target() != null)
             .toList();
-    if (isNew && Standbys.latest(members).isEmpty()) {
+    if (isNew && members.size() > 1 && Standbys.latest(members).isEmpty()) {
       throw new InvariantViolation(
           COMPLETE, "the other volumes of " + volume.name() + " lack " + latest);
     }
