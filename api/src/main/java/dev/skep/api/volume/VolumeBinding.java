@@ -4,8 +4,8 @@ import dev.skep.api.model.Volume;
 import java.util.Set;
 
 /**
- * The last known state of the copy to which a volume is bound. This is independent of whether
- * the node is up.
+ * The last known state of the copy to which a volume is bound. This is independent of whether the
+ * node is up.
  */
 public enum VolumeBinding {
   /** No node is bound. */
