@@ -185,7 +185,7 @@ public final class DataLossWarnings {
     Optional<Volume> other = volume.filter(it -> !node.id().equals(it.node()));
     Order order =
         other
-            .map(it -> HistoryPosition.of(it, node).compareWith(HistoryPosition.PRIMARY))
+            .map(it -> HistoryPosition.of(it, node).compareWith(new HistoryPosition.Primary()))
             .orElse(Order.UNKNOWN);
     boolean hasPrimary =
         other.filter(it -> isOnReadyNode(state, it) && !it.isMissingOrOutdated()).isPresent();

@@ -43,9 +43,6 @@ public sealed interface HistoryPosition {
   /** A copy without a stamp, or whose stamp does not fit the history that the cluster knows. */
   record Unknown() implements HistoryPosition {}
 
-  /** The position of the bound copy. */
-  HistoryPosition PRIMARY = new Primary();
-
   /** Returns the position of a round of the volume's current data. */
   static HistoryPosition of(Standby.Round round) {
     return new At(round.capturedAt());
@@ -63,7 +60,7 @@ public sealed interface HistoryPosition {
     Standby standby = Standbys.of(volume);
     @Nullable VolumeStamp stamp = node.description().volumeStamp(volume.name());
     if (node.id().equals(volume.node())) {
-      return volume.missing() ? new Unknown() : PRIMARY;
+      return volume.missing() ? new Unknown() : new Primary();
     } else if (volume.releasedNodes().contains(node.id())
         || DivergedCopies.heldBy(volume, node).isPresent()
         || standby.retained().stream().anyMatch(it -> it.copy().node().equals(node.id()))) {

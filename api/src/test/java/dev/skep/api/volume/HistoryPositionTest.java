@@ -48,7 +48,7 @@ class HistoryPositionTest {
     Node node = holder(volume, generation, bound);
     Volume data = DATA.ignoring(released ? List.of(node.id()) : List.of());
 
-    assertThat(HistoryPosition.of(data, node).compareWith(HistoryPosition.PRIMARY))
+    assertThat(HistoryPosition.of(data, node).compareWith(new HistoryPosition.Primary()))
         .isEqualTo(expected);
   }
 
@@ -58,7 +58,7 @@ class HistoryPositionTest {
         List.of(
             new HistoryPosition.At(Instant.EPOCH),
             new HistoryPosition.At(Instant.MAX),
-            HistoryPosition.PRIMARY,
+            new HistoryPosition.Primary(),
             new HistoryPosition.Ahead(1),
             new HistoryPosition.Ahead(2));
     for (int i = 0; i < ascending.size(); i++) {

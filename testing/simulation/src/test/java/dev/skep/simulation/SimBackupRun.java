@@ -200,7 +200,10 @@ final class SimBackupRun extends SimLeaderActivity {
     work(() ->
         whenUnblocked(() -> {
           List<String> written =
-              watches.keySet().stream().filter(it -> watches.get(it).hasSeenWriter()).toList();
+              watches.entrySet().stream()
+                  .filter(it -> it.getValue().hasSeenWriter())
+                  .map(Map.Entry::getKey)
+                  .toList();
           watches.values().forEach(WriterWatch::close);
           if (!written.isEmpty()) {
             started.values().forEach(snapshot -> invariant.onSnapshotFinished(snapshot.id()));
