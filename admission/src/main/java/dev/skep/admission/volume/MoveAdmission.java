@@ -156,6 +156,10 @@ public final class MoveAdmission {
     DataLossWarnings.ofReplacement(volume, target).ifPresent(tx::warn);
     DataLossWarnings.ofRunningJobs(state, volume.name(), "the move waits for it to finish")
         .forEach(tx::warn);
+    if (state.volumeByName(volume.name()).isEmpty()) {
+      // A concurrent restore has no record whose version it could change.
+      state.backups().forEach(tx::requireUnchanged);
+    }
     VolumeLookup.store(state, tx, VolumeMoves.begin(state, volume, source, move));
     tx.event(
         volume,
@@ -284,13 +288,7 @@ public final class MoveAdmission {
           "Remove it with 'docker volume rm' on that node first.");
     }
     VolumeLookup.requireUnused(state, target, name);
-    StandbyAdmission.requireNoRetainedRound(state, name, target);
-    if (DivergedCopies.awaitsRename(state, target, name)) {
-      throw Rejection.failedPrecondition(
-          "node %s has the data that volume %s had before a failover"
-              .formatted(target.meta().name(), name),
-          "Wait until that copy has been renamed. To check it, run 'skep volume ls'.");
-    }
+    StandbyAdmission.requireNoEarlierData(state, name, target);
     if (target.description().hasLocalVolume(name) && !replace) {
       throw Rejection.failedPrecondition(
           "node %s already has a volume named %s, for example from before an earlier move"

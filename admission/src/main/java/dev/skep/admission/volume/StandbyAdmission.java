@@ -8,6 +8,7 @@ import dev.skep.api.model.Node;
 import dev.skep.api.model.Standby;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.volume.DivergedCopies;
 import dev.skep.api.volume.Standbys;
 import java.util.List;
 import java.util.Optional;
@@ -85,8 +86,14 @@ public final class StandbyAdmission {
     }
   }
 
-  /** Rejects a request that would replace a retained round on a node. */
-  static void requireNoRetainedRound(ClusterState state, String name, Node node) {
+  /** Rejects a request that would replace a diverged copy or a retained round on a node. */
+  static void requireNoEarlierData(ClusterState state, String name, Node node) {
+    if (DivergedCopies.awaitsRename(state, node, name)) {
+      throw Rejection.failedPrecondition(
+          "node %s has the data that volume %s had before a failover"
+              .formatted(node.meta().name(), name),
+          "Wait until that copy has been renamed. To check it, run 'skep volume ls'.");
+    }
     if (state.volumeByName(name).stream()
         .flatMap(volume -> Standbys.of(volume).retained().stream())
         .anyMatch(round -> Standbys.isOn(state, round.copy(), node.id()))) {

@@ -64,7 +64,7 @@ public final class VolumeRestoreAdmission {
           "Run 'skep node ls', and choose another node with --node.");
     }
     MoveAdmission.requireStoppable(state, node, name);
-    StandbyAdmission.requireNoRetainedRound(state, name, node);
+    StandbyAdmission.requireNoEarlierData(state, name, node);
     if (mountsOf(state, name)
         .anyMatch(mount ->
             !mount.volumeOptions().isEmpty()

@@ -225,6 +225,16 @@ class FailoverAdmissionTest {
   }
 
   @Test
+  void restoreDoesNotReplaceADivergedCopyThatAwaitsItsName() {
+    startAndFence();
+    recordPromoted();
+    complete();
+    report("a", Node.State.READY);
+
+    assertThat(rejection(restoreOn("a"))).contains("had before a failover");
+  }
+
+  @Test
   void needsALostPrimaryAndAReadyStandby() {
     assertThat(rejection(START)).contains("'skep volume switchover data'");
     report("a", Node.State.DISCONNECTED);

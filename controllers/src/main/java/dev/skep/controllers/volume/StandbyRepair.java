@@ -233,11 +233,23 @@ final class StandbyRepair {
       return volume.standby();
     }
     // Without the primary, a round of any time is worth keeping.
-    return held.isEmpty() || Standbys.isPrimaryIntact(state, volume)
+    return (held.isEmpty() && !mayBeComplete(volume, latest.copy()))
+            || Standbys.isPrimaryIntact(state, volume)
         ? Standbys.of(volume)
             .withLatest(null)
             .withProblem(ReasonCode.STANDBY_COPY_LOST.of(latest.copy().hostname()))
         : volume.standby();
+  }
+
+  /** A copy that a failed switchover has completed reports no round until it is reopened. */
+  private boolean mayBeComplete(Volume volume, Standby.Copy copy) {
+    return volume.moveFailure() != null
+        && volume.moveFailure().has(ReasonCode.VOLUME_MOVE_FAILED)
+        && state
+            .node(copy.node())
+            .filter(node ->
+                reports(node, volume, copy) || node.description().hasLocalVolume(volume.name()))
+            .isPresent();
   }
 
   private boolean lacksLatestRound(Volume volume) {

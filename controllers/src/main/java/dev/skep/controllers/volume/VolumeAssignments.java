@@ -148,7 +148,16 @@ public final class VolumeAssignments {
             .flatMap(inventory -> inventory.local().stream())
             .filter(
                 name -> VolumeRestore.volumeOfStaging(name).filter(this::isMounted).isPresent());
-    return Stream.concat(released, replaced);
+    // A failed switchover can have completed the copy, which a prune would then delete.
+    Stream<String> retained =
+        state
+            .standbyVolumes()
+            .filter(volume ->
+                Standbys.of(volume).retained().stream()
+                    .anyMatch(round -> round.copy().node().equals(node.id())))
+            .map(Volume::name)
+            .filter(node.description()::hasLocalVolume);
+    return Stream.of(released, replaced, retained).flatMap(names -> names);
   }
 
   private AssignedVolume boundCopy(Volume volume) {

@@ -308,6 +308,21 @@ class StandbyPlannerTest {
   }
 
   @Test
+  void roundOfALostPrimaryIsKeptIfAFailedSwitchoverMayHaveCompletedItsCopy() {
+    run();
+    Standby.Round round = latest();
+    rounds.clear();
+    cluster.hasStamp("b", "data", cluster.volume("data").stamp());
+    fixture.put(cluster.volume("data").withMoveFailure(ReasonCode.VOLUME_MOVE_FAILED.of("b")));
+    fixture.node("a", Node.State.DOWN);
+    progress = new StandbyProgress("data", fixture.state().term());
+
+    run();
+
+    assertThat(standby().latest()).isEqualTo(round);
+  }
+
+  @Test
   void deletedCopyIsRebuilt() {
     run();
     rounds.clear();

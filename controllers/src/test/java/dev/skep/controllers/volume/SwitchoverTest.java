@@ -271,6 +271,11 @@ class SwitchoverTest {
     assertThat(VolumeAssignments.of(fixture.state(), C))
         .as("after the node's report")
         .anyMatch(volume -> volume.name().equals("data") && volume.protect());
+
+    fixture.put(data().released(List.of()));
+    assertThat(VolumeAssignments.of(fixture.state(), C))
+        .as("after a release")
+        .anyMatch(volume -> volume.name().equals("data") && volume.protect());
   }
 
   @Test

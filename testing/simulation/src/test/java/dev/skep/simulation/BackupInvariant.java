@@ -251,6 +251,10 @@ final class BackupInvariant implements Invariant {
   public void checkProgress(SimWorld world, long stableMillis) {
     ClusterState state = world.consensus().state();
     long now = world.eventQueue().millis();
+    if (world.faultSettings().conflictRate > 0) {
+      // The store can reject the release any number of times.
+      obsoleteSince.clear();
+    }
     for (Volume volume : state.volumes().toList()) {
       Volume.@Nullable Hold hold = volume.hold();
       if (hold != null
