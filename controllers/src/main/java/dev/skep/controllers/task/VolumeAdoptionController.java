@@ -13,6 +13,7 @@ import dev.skep.api.state.Transaction.Precondition;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.TaskState;
+import dev.skep.api.volume.VolumeRecovery;
 import dev.skep.controllers.Controller;
 import dev.skep.controllers.Observations;
 import dev.skep.controllers.Plan;
@@ -54,6 +55,9 @@ public final class VolumeAdoptionController
     Stream<Id> services =
         switch (change) {
           case Change.Updated(Service _, Service after) -> Stream.of(after.id());
+          case Change.Updated(Node before, Node _) when before.isAwaited() ->
+              state.services().map(Service::id);
+          case Change.Deleted(Node _) -> state.services().map(Service::id);
           case Change.Updated(Node _, Node after) ->
               state.tasksOnNode(after.id()).map(Task::service).distinct();
           case Change.Updated(Task _, Task after) ->
@@ -79,6 +83,10 @@ public final class VolumeAdoptionController
 
   @Override
   public Optional<View> observe(ClusterState state, Observations observations, Id key) {
+    if (VolumeRecovery.findAwaitedNode(state, null).isPresent()) {
+      // The new generation would supersede a newer copy on that node.
+      return Optional.empty();
+    }
     List<Task> desired =
         state
             .tasksOfService(key)

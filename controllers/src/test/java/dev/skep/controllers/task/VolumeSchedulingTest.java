@@ -240,6 +240,20 @@ class VolumeSchedulingTest {
   }
 
   @Test
+  void volumeOfARunningTaskIsNotBoundWhileANodeIsAwaited() {
+    runAndStamp();
+    Node.Status awaited = Node.Status.unknown().withReconnectBy(fixture.now().plusSeconds(3600));
+    fixture.apply(new Mutation.ReportNode(Samples.id("a"), awaited));
+    fixture.put(cluster.volume("data").released(List.of()));
+    cluster.settle();
+    assertThat(cluster.volume("data").node()).isNull();
+
+    fixture.apply(new Mutation.ReportNode(Samples.id("a"), fixture.node("b").status()));
+    cluster.settle();
+    assertThat(cluster.volume("data").hostname()).isEqualTo("b");
+  }
+
+  @Test
   void releasedCopyIsUsedIfALostHistoryHasBoundItAgain() {
     fixture.put(
         Volume.unbound(Metadata.of(Samples.id("data"), "data", Map.of()))
