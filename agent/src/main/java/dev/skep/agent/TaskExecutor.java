@@ -10,9 +10,11 @@ import dev.skep.agent.task.ObservedContainer;
 import dev.skep.agent.task.TaskContext.Failure;
 import dev.skep.agent.task.TaskStateMachine;
 import dev.skep.api.Id;
+import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Task.StatusCause;
 import dev.skep.api.util.FairSemaphore;
+import dev.skep.api.validation.engine.Placeholder;
 import dev.skep.api.value.PushedImage;
 import dev.skep.api.wire.agent.AssignedTask;
 import java.util.Map;
@@ -203,6 +205,15 @@ final class TaskExecutor {
   String holdReason(AssignedTask task) {
     String wait = evictionWait.apply(task);
     return wait.isEmpty() ? volumes.holdReason(task.id()) : "waiting for " + wait;
+  }
+
+  /** Returns the source of one of the task's bind mounts that does not exist. */
+  Optional<String> findMissingPath(AssignedTask task) {
+    return task.spec().container().mounts().stream()
+        .filter(mount -> mount.type() == ContainerSpec.Mount.Type.BIND)
+        .map(ContainerSpec.Mount::source)
+        .filter(source -> !source.contains(Placeholder.OPEN) && runtime.lacksPath(source))
+        .findFirst();
   }
 
   /** Returns whether the node has the task's image. */

@@ -8,13 +8,16 @@ import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.util.CoalescingTask;
 import dev.skep.api.wire.agent.AssignedVolume;
 import dev.skep.api.wire.agent.SessionMessage.VolumeReport;
+import dev.skep.api.wire.agent.WrittenStamps;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -44,6 +47,8 @@ final class VolumeReconciler implements AutoCloseable {
 
   /** The names of the volumes whose stamps the leader must record before a task starts. */
   private final Set<String> unconfirmed = ConcurrentHashMap.newKeySet();
+
+  private final WrittenStamps written = new WrittenStamps();
 
   /** Held while the runtime's protection or a stamp changes. */
   private final Object protectionLock = new Object();
@@ -89,12 +94,13 @@ final class VolumeReconciler implements AutoCloseable {
     List<AssignedVolume> previous = assigned;
     boolean changed = !active || !withoutTasks(previous).equals(withoutTasks(volumes));
     assigned = volumes;
+    written.retain(volumes);
     active = true;
     fromManager = true;
     boolean anyWaiting =
         !mismatched.isEmpty()
             || !unconfirmed.isEmpty()
-            || previous.stream().anyMatch(volume -> !volume.waitFor().isEmpty());
+            || previous.stream().anyMatch(volume -> volume.held() || !volume.waitFor().isEmpty());
     if (changed) {
       mismatched.clear();
       unconfirmed.clear();
@@ -148,7 +154,9 @@ final class VolumeReconciler implements AutoCloseable {
     for (AssignedVolume volume : volumesOf(task).toList()) {
       if (!volume.waitFor().isEmpty()) {
         return false;
-      } else if (!volume.isSatisfiedBy(runtime.volume(volume.name()))) {
+      }
+      checkPosition(volume);
+      if (!volume.isSatisfiedBy(inspect(volume.name()))) {
         mismatched.add(volume.name());
         refresh();
         return false;
@@ -190,8 +198,8 @@ final class VolumeReconciler implements AutoCloseable {
 
   /** Returns why a task's container must not start yet, or an empty string. Does not block. */
   String holdReason(Id task) {
-    return unstampedVolumesOf(task)
-        .filter(volume -> unconfirmed.contains(volume.name()))
+    return volumesOf(task)
+        .filter(volume -> volume.held() || (volume.requirement() != AssignedVolume.Requirement.STAMPED && unconfirmed.contains(volume.name())))
         .map(volume -> "waiting for a manager to record volume " + volume.name())
         .findFirst()
         .orElse("");
@@ -270,18 +278,38 @@ final class VolumeReconciler implements AutoCloseable {
     synchronized (protectionLock) {
       if (stamp != null
           && volume.requirement() != AssignedVolume.Requirement.STAMPED
-          && volume.needsStamp(runtime.volume(name))) {
+          && volume.needsStamp(inspect(name))) {
         runtime.stampVolume(name, stamp);
+        written.add(volume);
       }
     }
-    if (mismatched.contains(name) && volume.isSatisfiedBy(runtime.volume(name))) {
+    checkPosition(volume);
+    if (mismatched.contains(name) && volume.isSatisfiedBy(inspect(name))) {
       mismatched.remove(name);
       wakeTasks.run();
     }
   }
 
+  /** Stamps a copy that has gone back in time as outdated, which the inventory then reports. */
+  private void checkPosition(AssignedVolume volume) throws RuntimeFailure {
+    String name = volume.name();
+    long counter = volume.position() == 0 ? 0 : runtime.volumePosition(name);
+    synchronized (protectionLock) {
+      if (counter < volume.position() && volume.isRewound(inspect(name), counter)) {
+        LOG.error("volume {} has gone back in time; run 'skep status' for the next step", name);
+        runtime.stampVolume(name, Objects.requireNonNull(volume.stamp()).asOutdated());
+      }
+    }
+  }
+
+  private VolumeInventory inspect(String name) throws RuntimeFailure {
+    UnaryOperator<VolumeInventory> filter = written.filter();
+    return filter.apply(runtime.volume(name));
+  }
+
   private void list() throws RuntimeFailure {
-    VolumeInventory found = runtime.volumes();
+    UnaryOperator<VolumeInventory> filter = written.filter();
+    VolumeInventory found = filter.apply(runtime.volumes());
     if (!found.equals(inventory)) {
       inventory = found;
       unreported.set(true);

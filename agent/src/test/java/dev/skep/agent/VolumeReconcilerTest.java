@@ -207,4 +207,44 @@ class VolumeReconcilerTest {
 
     assertWaits(writer(2));
   }
+
+  /** The simulated runtime has no counters, so each one is 0. */
+  @Test
+  void copyBelowTheCommittedPositionIsStampedAsOutdated() {
+    createAndStamp();
+    AssignedVolume volume = new AssignedVolume("data", true, STAMP, Requirement.STAMPED, List.of(writer(2).id()), "");
+
+    node.agent.assignVolumes(List.of(volume.withPosition(1)));
+    node.agent.assign(fullAssignment(writer(2)));
+
+    assertWaits(writer(2));
+    assertThat(stamps()).containsExactly(entry("data", STAMP.asOutdated()));
+  }
+
+  @Test
+  void heldTaskHasAContainerButDoesNotStart() {
+    createAndStamp();
+    AssignedVolume volume = new AssignedVolume("data", true, STAMP, Requirement.STAMPED, List.of(writer(2).id()), "");
+
+    node.agent.assignVolumes(List.of(volume.withHeld(true)));
+    node.agent.assign(fullAssignment(writer(2)));
+    assertThat(node.state(writer(2))).isEqualTo("ready");
+
+    node.agent.assignVolumes(List.of(volume));
+    assertThat(node.state(writer(2))).isEqualTo("running");
+  }
+
+  @Test
+  void volumeThatIsRecreatedBeforeTheConfirmationIsReportedAsDeleted() throws RuntimeFailure {
+    node.runtime.create(writer(3), Map.of());
+    bind(Requirement.EXISTS, STAMP, writer(1));
+    assertThat(stamps()).containsExactly(entry("data", STAMP));
+
+    node.runtime.deleteVolume("data");
+    node.runtime.create(writer(4), Map.of());
+    node.advance(Duration.ofMinutes(1));
+
+    assertThat(node.runtime.volumes().stamps()).isEmpty();
+    assertThat(node.agent.describe().lacksLocalVolume("data")).isTrue();
+  }
 }

@@ -13,6 +13,7 @@ import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.ApplyResult;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.FeatureLevel;
 import dev.skep.api.state.LogEntry;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
@@ -395,5 +396,12 @@ public final class ClusterFixture {
         new Mutation.DescribeNode(
             node.id(),
             node.description().withNetwork(change.apply(NodeNetworkStatus.healthy(1500)))));
+  }
+
+  /** Raises the feature level to the one that this build supports. */
+  public void finalizeUpgrade() {
+    int level = FeatureLevel.supported();
+    state().nodesById().forEach(it -> apply(new Mutation.DescribeNode(it.id(), it.description().withFeatureLevel(level))));
+    apply(new Mutation.RaiseFeatureLevel(level));
   }
 }

@@ -15,6 +15,7 @@ import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.volume.DivergedCopies;
+import dev.skep.api.volume.Failbacks;
 import dev.skep.api.volume.Failovers;
 import dev.skep.api.volume.Standbys;
 import dev.skep.api.volume.VolumeAction;
@@ -101,7 +102,8 @@ public final class FailoverAdmission {
 
   /**
    * Starts the failover of a volume's group, unless it has already started. The request requires
-   * force if a task on the primary cannot be fenced, or if a snapshot is newer than the copy.
+   * force if a task on the primary cannot be fenced, if a snapshot is newer than the copy, or if a
+   * service may not start with it.
    *
    * @param notBefore the time of the copy that the user has accepted, or null to accept any
    * @throws dev.skep.admission.decision.RejectedException if the volumes cannot fail over
@@ -133,6 +135,17 @@ public final class FailoverAdmission {
     Failovers.findReplacedCompanion(state, group)
         .map(cause -> "%s. A database may not start with both.".formatted(cause))
         .ifPresent(message -> tx.warn(new AdmissionWarning(message, true)));
+    Standbys.findMissingImage(state, group)
+        .map(cause -> "%s. After a failover, the service may not start.".formatted(cause))
+        .ifPresent(message -> tx.warn(new AdmissionWarning(message, true)));
+    if (Failovers.hasDamagedCopy(state, group)) {
+      tx.warn(
+          new AdmissionWarning(
+              ("the standby copy of volume %s on node %s was changed or is older than announced."
+                      + " A failover continues with its files as they are, and a database may not start with them.")
+                  .formatted(name, Failovers.standby(state, group).meta().name()),
+              true));
+    }
     group.forEach(it -> DataLossWarnings.ofFailover(state, it).ifPresent(tx::warn));
     Failovers.primary(state, group).ifPresent(tx::requireUnchanged);
     for (Volume volume : group) {
@@ -178,7 +191,7 @@ public final class FailoverAdmission {
       if (target != null && Failovers.isSwitching(volume)) {
         Instant capturedAt = volume.failover().orElseThrow().capturedAt();
         Volume bound =
-            Failovers.withoutStandbyCopy(volume).boundTo(target).withNetworks(volume.networks());
+            Failovers.withoutStandbyCopy(volume).boundTo(target).withNetworks(volume.networks()).withFormer(Failbacks.formerPrimary(state, volume));
         tx.update(
             volume, DivergedCopies.record(state, volume, bound, capturedAt, request.receivedAt()));
         tx.event(
@@ -188,6 +201,39 @@ public final class FailoverAdmission {
                 volume.hostname(), target.meta().name(), Failovers.seconds(capturedAt)));
       }
     }
+    return tx.build();
+  }
+
+  /**
+   * Binds a group to its former primaries, unless a task has taken over the promoted copies since.
+   *
+   * @param group the volumes, as they were when the caller checked their former primaries
+   * @param current whether those have all writes. Otherwise the group only forgets them.
+   */
+  public static AdmittedRequest failBack(
+      ClusterState state, Request request, List<Volume> group, Id node, boolean current) {
+    TransactionBuilder tx = new TransactionBuilder(request, OPERATION);
+    if (!Failbacks.isDue(state, group, node)
+        || !group.stream().allMatch(it -> state.volumeByName(it.name()).equals(Optional.of(it)))) {
+      return tx.build();
+    }
+    Node primary = state.node(node).orElseThrow();
+    for (Volume volume : group) {
+      if (current) {
+        tx.update(volume, Failbacks.failedBack(volume, primary, request.transaction(), request.receivedAt()));
+        tx.event(volume, "VolumeFailedBack", ReasonCode.VOLUME_FAILED_BACK.of(primary.meta().name(), volume.hostname()));
+      } else {
+        tx.update(volume, volume.withFormer(null));
+      }
+    }
+    return tx.build();
+  }
+
+  /** Stores why the steps of a failover keep failing. */
+  public static AdmittedRequest recordFailure(
+      ClusterState state, Request request, Id attempt, Reason cause) {
+    TransactionBuilder tx = new TransactionBuilder(request, OPERATION);
+    VolumeMoves.of(state, attempt).forEach(it -> tx.update(it, it.withMoveFailure(cause)));
     return tx.build();
   }
 

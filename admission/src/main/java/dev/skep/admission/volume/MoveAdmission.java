@@ -148,6 +148,10 @@ public final class MoveAdmission {
       Node target,
       Volume.Move move) {
     requireStoppable(state, source, volume.name());
+    VolumeMoves.findMissingData(state, List.of(volume), target)
+        .ifPresent(cause -> {
+          throw Rejection.failedPrecondition("cannot move volume %s: %s".formatted(volume.name(), cause));
+        });
     requireVacant(
         state,
         target,
@@ -247,7 +251,7 @@ public final class MoveAdmission {
                   name,
                   source.meta().name(),
                   source.description().hasLocalVolume(name)
-                      ? "was deleted and created again"
+                      ? VolumeRecovery.isRewound(state, volume) ? "has gone back in time" : "was deleted and created again"
                       : "does not exist"),
           "To start its tasks, %s.".formatted(VolumeRecovery.options(state, name)));
     }

@@ -9,9 +9,12 @@ import dev.skep.admission.AdmissionFixture.Operation;
 import dev.skep.admission.decision.AdmissionWarning;
 import dev.skep.admission.decision.Rejection;
 import dev.skep.api.Id;
+import dev.skep.api.model.ContainerSpec.Mount;
 import dev.skep.api.model.DivergedCopy;
 import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.Reason;
+import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Remedy;
 import dev.skep.api.model.SavedSnapshot;
 import dev.skep.api.model.ScheduledBackup;
@@ -20,6 +23,7 @@ import dev.skep.api.model.Task;
 import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.model.VolumeStamp;
+import dev.skep.api.state.FeatureLevel;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
 import dev.skep.api.state.SpecModifier;
@@ -458,5 +462,31 @@ class FailoverAdmissionTest {
     assertThat(cluster.state().volumes())
         .hasSize(2)
         .allSatisfy(it -> assertThat(Standbys.of(it).previousNodes()).containsExactly(id("a")));
+  }
+
+  @Test
+  void moveIsRejectedIfAVolumeThatTheServiceOnlyReadsWouldStayBehind() {
+    Mount keys = Mount.of(Mount.Type.VOLUME, "keys", "/keys", true);
+    cluster.and(Samples.create(SpecModifier.applyAll(Samples.spec("reader", 1), SpecModifier.volume("data"), SpecModifier.mount(keys))));
+    hold("a", Map.of("data", data().stamp(), "keys", data().stamp()));
+
+    assertThat(rejection((state, request) -> MoveAdmission.start(state, request, "data", "c", false)))
+        .contains("node c lacks volume keys");
+  }
+
+  @Test
+  void changedCopyNeedsAnotherFailoverWithForce() {
+    int level = FeatureLevel.supported();
+    cluster.state().nodesById().forEach(it -> apply(new Mutation.DescribeNode(it.id(), it.description().withFeatureLevel(level))));
+    apply(new Mutation.RaiseFeatureLevel(level));
+    reportTask(TaskState.SHUTDOWN);
+    report("a", Node.State.DOWN);
+    assertThat(harms(START)).isEmpty();
+    Reason failure = ReasonCode.VOLUME_FAILOVER_FAILED.of().causedBy(ReasonCode.VOLUME_ROUND_MISSING.of("b", CAPTURED));
+    apply(new Mutation.Put(data().withMoveFailure(failure)));
+
+    assertThat(harms(START)).singleElement().asString().contains("was changed");
+    cluster.and(cluster.evaluate(START).transaction().mutations());
+    assertThat(data().failover().orElseThrow().anyRound()).isTrue();
   }
 }

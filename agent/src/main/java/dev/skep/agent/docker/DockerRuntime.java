@@ -43,6 +43,8 @@ import dev.skep.api.wire.agent.AssignedTask;
 import dev.skep.api.wire.agent.NodeNetworks.Overlay;
 import dev.skep.net.Bridges;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -224,6 +226,20 @@ public final class DockerRuntime implements ContainerRuntime {
   @Override
   public VolumeInventory volume(String name) throws RuntimeFailure {
     return localVolumes.inventoryOf(name);
+  }
+
+  @Override
+  public long volumePosition(String name) throws RuntimeFailure {
+    return localVolumes.position(name);
+  }
+
+  @Override
+  public boolean lacksPath(String path) {
+    try {
+      return Files.notExists(Path.of(path));
+    } catch (InvalidPathException _) {
+      return false;
+    }
   }
 
   @Override

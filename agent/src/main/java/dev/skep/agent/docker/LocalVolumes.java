@@ -4,6 +4,7 @@ import static dev.skep.agent.docker.EngineModel.orEmpty;
 
 import dev.skep.agent.docker.VolumeListing.Entry;
 import dev.skep.agent.runtime.RuntimeFailure;
+import dev.skep.agent.transfer.PositionFile;
 import dev.skep.api.Id;
 import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeInventory;
@@ -11,6 +12,8 @@ import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.validation.engine.VolumeOptions;
 import dev.skep.net.netlink.KernelException;
 import dev.skep.net.netlink.Libc;
+import java.io.IOException;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -102,6 +105,15 @@ final class LocalVolumes {
     return VolumeInventory.of(List.of(name), List.of())
         .withStamps(
             StampFile.read(volume.get()).map(stamp -> Map.of(name, stamp)).orElse(Map.of()));
+  }
+
+  long position(String name) throws RuntimeFailure {
+    Optional<String> directory = Entry.find(engine, name).flatMap(StampFile::directoryOf);
+    try {
+      return directory.isEmpty() ? 0 : new PositionFile(Path.of(directory.get())).read();
+    } catch (IOException e) {
+      throw new RuntimeFailure.Rejected("cannot read the position of volume " + name + ": " + e, e);
+    }
   }
 
   void stamp(String name, VolumeStamp stamp) throws RuntimeFailure {

@@ -70,6 +70,16 @@ public interface ContainerRuntime extends AutoCloseable {
   /** Returns the part of the {@link #volumes} that describes one volume, without a listing. */
   VolumeInventory volume(String name) throws RuntimeFailure;
 
+  /** Returns the counter of a volume, or 0 if it has none. See {@link dev.skep.api.volume.VolumeMark}. */
+  default long volumePosition(String name) throws RuntimeFailure {
+    return 0;
+  }
+
+  /** Returns whether a path is known not to exist on the host of the containers. */
+  default boolean lacksPath(String path) {
+    return false;
+  }
+
   /** Stores a stamp with an existing local volume. It is on disk when this method returns. */
   void stampVolume(String name, VolumeStamp stamp) throws RuntimeFailure;
 

@@ -165,15 +165,19 @@ final class RoundStore {
     return encode(List.of(new Label(inodeOf(data), directories.fingerprint(data).digest(), round)));
   }
 
-  /** Makes a round the content of the data directory. The copy keeps its other round. */
-  void promote(Id round) throws IOException, InterruptedException {
+  /**
+   * Makes a round the content of the data directory. The copy keeps its other round.
+   *
+   * @param changed whether to accept changed files if no directory has the intact round
+   */
+  void promote(Id round, boolean changed) throws IOException, InterruptedException {
     List<Labeled> candidates =
         labeled().stream()
             .filter(state -> state.is(round))
             .sorted(Comparator.comparing(state -> !state.directory().equals(data)))
             .toList();
     for (Labeled state : candidates) {
-      if (isIntact(state)) {
+      if (isIntact(state) || (changed && state.equals(candidates.getLast()))) {
         if (state.directory().equals(sibling)) {
           AtomicFile.rename(sibling, promoted);
           finishPromotion();

@@ -61,7 +61,9 @@ public final class TransferLink implements AutoCloseable {
           TransferMessage.CheckCapture.class,
           TransferMessage.CaptureValidity.class,
           TransferMessage.SetAside.class,
-          TransferMessage.ComparePages.class);
+          TransferMessage.ComparePages.class,
+          TransferMessage.Mark.class,
+          TransferMessage.Marked.class);
 
   private final SocketChannel channel;
   private final DataInputStream input;

@@ -4,6 +4,7 @@ import dev.skep.api.Id;
 import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.value.CapturePurpose;
 import dev.skep.api.value.Immutable;
+import dev.skep.api.volume.VolumeMark;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -136,8 +137,13 @@ public sealed interface TransferMessage {
    */
   record ComparePages(String path, long offset, int pages) implements TransferMessage {}
 
-  /** A complete state of a standby copy, with the ID and the time of its capture. */
-  record HeldRound(Id capture, Instant capturedAt) {}
+  /** A complete state of a standby copy, with the ID, time, and mark of its capture. */
+  record HeldRound(Id capture, Instant capturedAt, @Nullable VolumeMark mark) {
+    /** Creates a round whose primary was not marked. */
+    public HeldRound(Id capture, Instant capturedAt) {
+      this(capture, capturedAt, null);
+    }
+  }
 
   /** Asks a node for the {@link Rounds} of a standby copy. */
   record ListRounds(String volume, String copy, long token) implements TransferMessage {}
@@ -145,8 +151,12 @@ public sealed interface TransferMessage {
   /** The response to {@link ListRounds}, with the newest round first. */
   record Rounds(List<HeldRound> rounds) implements TransferMessage {}
 
-  /** Makes a round the data of a standby copy. */
-  record Promote(String volume, String copy, long token, Id round) implements TransferMessage {}
+  /**
+   * Makes a round the data of a standby copy.
+   *
+   * @param changed whether its files may have been changed since
+   */
+  record Promote(String volume, String copy, long token, Id round, boolean changed) implements TransferMessage {}
 
   /**
    * Turns an outdated copy of at most the given generation into a standby copy.
@@ -232,4 +242,10 @@ public sealed interface TransferMessage {
 
   /** The response to {@link CheckCapture}. */
   record CaptureValidity(boolean valid) implements TransferMessage {}
+
+  /** Increments the counter of a volume that has a stamp, unless it is below the expected value. */
+  record Mark(String volume, VolumeStamp stamp, long expected) implements TransferMessage {}
+
+  /** The response to {@link Mark}, with the new value of the counter, or 0 if it is unchanged. */
+  record Marked(long position) implements TransferMessage {}
 }

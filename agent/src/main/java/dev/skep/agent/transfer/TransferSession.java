@@ -12,6 +12,8 @@ import dev.skep.agent.transfer.TransferMessage.Failure;
 import dev.skep.agent.transfer.TransferMessage.Heartbeat;
 import dev.skep.agent.transfer.TransferMessage.HeldRound;
 import dev.skep.agent.transfer.TransferMessage.ListRounds;
+import dev.skep.agent.transfer.TransferMessage.Mark;
+import dev.skep.agent.transfer.TransferMessage.Marked;
 import dev.skep.agent.transfer.TransferMessage.Measure;
 import dev.skep.agent.transfer.TransferMessage.PassDone;
 import dev.skep.agent.transfer.TransferMessage.Promote;
@@ -117,6 +119,7 @@ final class TransferSession {
             yield capturer.run(this::abort);
           }
         }
+        case Mark request -> mark(request);
         case CheckCapture request -> VolumeCapturer.check(server, request);
         default -> throw new ProtocolException("received an unexpected request");
       };
@@ -365,13 +368,23 @@ final class TransferSession {
     }
   }
 
+  private Marked mark(Mark request) throws IOException, RuntimeFailure {
+    Optional<StoredVolume> volume = server.volumes().find(request.volume());
+    if (volume.isEmpty()
+        || server.volumes().stamp(request.volume()).filter(request.stamp()::isSameInstance).isEmpty()) {
+      return new Marked(0);
+    }
+    PositionFile file = new PositionFile(Path.of(volume.get().mountpoint()).resolveSibling(""));
+    return new Marked(file.increment(request.expected()).orElse(0));
+  }
+
   private Succeeded promote(Promote request)
       throws IOException, RuntimeFailure, InterruptedException {
     token = request.token();
     try {
       Path data = acquire(request.volume(), request.copy());
       requireNotRestored(data.resolveSibling(""));
-      takeOver(data, request.copy(), this::requireNotCancelled).promote(request.round());
+      takeOver(data, request.copy(), this::requireNotCancelled).promote(request.round(), request.changed());
       return new Succeeded();
     } finally {
       server.writers().remove(request.volume(), this);

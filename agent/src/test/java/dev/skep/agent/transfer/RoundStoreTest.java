@@ -98,7 +98,7 @@ class RoundStoreTest implements RoundStore.Directories {
   }
 
   private void assertPromotes(int number) throws Exception {
-    store.promote(round(number).capture());
+    store.promote(round(number).capture(), false);
     assertThat(data.resolve("file")).hasContent(Integer.toString(number));
   }
 
@@ -135,5 +135,14 @@ class RoundStoreTest implements RoundStore.Directories {
   @Override
   public void requireSpace(long bytes) throws IOException {
     step();
+  }
+
+  @Test
+  void changedRoundIsPromotedOnlyOnRequest() throws Exception {
+    changed = true;
+    assertThatThrownBy(() -> store.promote(round(2).capture(), false)).hasMessageContaining("was changed");
+
+    store.promote(round(2).capture(), true);
+    assertThat(data.resolve("file")).hasContent("2");
   }
 }

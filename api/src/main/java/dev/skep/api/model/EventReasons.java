@@ -59,6 +59,7 @@ public final class EventReasons {
           "VerificationSkipped",
           "VolumeCleanupFailed",
           "VolumeDiverged",
+          "VolumeFailedBack",
           "VolumeFailedOver",
           "VolumeFailoverFailed",
           "VolumeFailoverRefused",

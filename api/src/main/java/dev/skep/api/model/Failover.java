@@ -1,6 +1,7 @@
 package dev.skep.api.model;
 
 import dev.skep.api.Id;
+import dev.skep.api.SinceLevel;
 import dev.skep.api.Withers;
 import java.time.Instant;
 
@@ -17,8 +18,9 @@ import java.time.Instant;
  * @param forced whether a user has accepted that a task on the primary may still be running
  * @param fenced whether the tasks on the primary can no longer write, except those that the user
  *     has accepted
+ * @param anyRound whether a user has accepted a copy that was changed, or that has an older round
  */
 @Withers
 public record Failover(
-    Id capture, Instant capturedAt, boolean automatic, boolean forced, boolean fenced)
+    Id capture, Instant capturedAt, boolean automatic, boolean forced, boolean fenced, @SinceLevel(2) boolean anyRound)
     implements FailoverBuilder.With {}

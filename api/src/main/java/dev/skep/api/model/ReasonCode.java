@@ -157,6 +157,11 @@ public enum ReasonCode {
       "The task's volume was deleted on its node, and the volume that now has its name is another one. After a release, the task uses that volume.",
       "volume, node",
       "waiting for volume {volume}, which was deleted on node {node}; the volume that has this name there now does not have its data[; {causes}]"),
+  VOLUME_REWOUND(
+      Category.VOLUME_UNAVAILABLE,
+      "The task's volume has gone back in time, for example because its host was restored from a disk image. A standby copy or snapshot has later writes. After a release, the task uses the earlier files.",
+      "volume, node",
+      "waiting for volume {volume}, which has gone back in time on node {node} and lacks later writes[; {causes}]"),
   VOLUME_OUTDATED(
       Category.VOLUME_UNAVAILABLE,
       "The cluster state was restored from a backup that is older than a move, restore, or release of the task's volume.",
@@ -210,7 +215,7 @@ public enum ReasonCode {
       Category.VOLUME_BUSY,
       "The standby copy of the task's volume is being promoted. `time` is that of the copy.",
       "volume, node, time",
-      "waiting for volume {volume}, which is failing over from node {node} to the standby copy of {time}"),
+      "waiting for volume {volume}, which is failing over from node {node} to the standby copy of {time}[; {causes}]"),
   VOLUME_BACKING_UP(
       Category.VOLUME_BUSY,
       "A backup has stopped the tasks that use the volume.",
@@ -325,6 +330,14 @@ public enum ReasonCode {
       "A service of the volume can no longer run on the target of the move.",
       "service, node",
       "service {service} cannot run on node {node}, which {causes}"),
+  NODE_LACKS_VOLUME(
+      "The service reads a local volume that no service writes to, so skep does not copy it.",
+      "node, volume",
+      "node {node} lacks volume {volume}, which the service reads; skep does not copy a read-only volume, so create it on that node with the same files"),
+  BIND_SOURCE_MISSING(
+      "The target of a move or the node of a standby lacks the source of a service's bind mount. The node repeats the check every minute.",
+      "node, service, path",
+      "node {node} lacks {path}, which service {service} mounts; skep does not copy bind mounts, so create it on that node with the same files"),
   SWITCHOVER_FAILED(
       "A switchover has failed while the volume's node was drained. The volume's tasks stop.",
       "volume",
@@ -426,6 +439,15 @@ public enum ReasonCode {
       "The standby copy has been promoted. It has every write that was acknowledged before `time`.",
       "primary, node, time",
       "failed over from node {primary} to the standby copy of {time} on node {node}; later writes are missing"),
+  VOLUME_FAILED_BACK(
+      "The primary has returned before any task had started on the promoted copy. No data was lost.",
+      "primary, node",
+      "bound to node {primary} again, which has returned with all writes before a task had started on node {node}"),
+  VOLUME_FAILOVER_RETRYING(
+      "A step of the failover keeps failing on the standby's node. The failover continues when the cause has ended.",
+      "node",
+      "the failover keeps failing on node {node}: {causes}; fix the cause, or run '{remedy1}' to continue without that node",
+      destructive("skep node rm --force {node}", "give up the standby copy")),
   VOLUME_FAILOVER_REFUSED(
       "The primary is down, but skep does not promote the standby copy without a command. It does so once the cause has ended.",
       "",
@@ -457,7 +479,7 @@ public enum ReasonCode {
       "volume, other",
       "volume {volume} is used together with volume {other}, whose data has been replaced and no longer matches the standby copy"),
   VOLUME_ROUND_MISSING(
-      "The standby's node has neither the recorded round nor a newer one of all volumes.",
+      "The standby's node has neither the recorded round nor a newer one of all volumes, for example because a container has changed the copy. Another failover with `--force` accepts the copy as it is.",
       "node, time",
       "node {node} no longer has the complete copy of {time}, or a newer one"),
   VOLUME_STANDBY_TOO_OLD(

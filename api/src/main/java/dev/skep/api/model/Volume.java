@@ -1,6 +1,7 @@
 package dev.skep.api.model;
 
 import dev.skep.api.Id;
+import dev.skep.api.SinceLevel;
 import dev.skep.api.Withers;
 import dev.skep.api.value.Immutable;
 import java.time.Instant;
@@ -45,6 +46,10 @@ import org.jspecify.annotations.Nullable;
  * @param standby the state of the standby copy, or null if no service asks for one
  * @param diverged the copies that failovers have left on former primaries and that have not been
  *     renamed yet, oldest first and at most {@link #MAX_RELEASED_NODES}
+ * @param position the highest value that the counter of the bound instance is known to have had, or
+ *     0. A node whose counter is lower has gone back in time, and reports the instance as outdated.
+ * @param former the primary before the latest failover, until a task is about to start on the
+ *     promoted copy; otherwise null. No task that follows the binding starts while there is one.
  */
 @Withers
 public record Volume(
@@ -64,7 +69,9 @@ public record Volume(
     @Nullable Id restore,
     List<String> networks,
     @Nullable Standby standby,
-    List<DivergedCopy> diverged)
+    List<DivergedCopy> diverged,
+    @SinceLevel(2) long position,
+    @SinceLevel(2) @Nullable FormerPrimary former)
     implements Resource, VolumeBuilder.With {
   /** The volume label that opts a mount out of pinning if its value is {@code false}. */
   public static final String PIN_LABEL = "dev.skep.pin";
@@ -139,6 +146,9 @@ public record Volume(
    */
   public record Hold(Id operation, @Nullable Instant until) {}
 
+  /** The {@link #generation} and {@link #position} that a volume had when it failed over. */
+  public record FormerPrimary(long generation, long position) {}
+
   public Volume {
     hostname = Immutable.string(hostname);
     releasedNodes = Immutable.list(releasedNodes);
@@ -161,9 +171,7 @@ public record Volume(
 
   /** Creates a volume that is not bound to a node. */
   public static Volume unbound(Metadata meta) {
-    return new Volume(
-        meta, null, "", false, false, null, List.of(), null, null, 0, 0, false, null, null,
-        List.of(), null, List.of());
+    return new Volume(meta, null, "", false, false, null, List.of(), null, null, 0, 0, false, null, null, List.of(), null, List.of(), 0, null);
   }
 
   /** Creates a volume that is bound to the given node. */
@@ -276,7 +284,7 @@ public record Volume(
     // The successor can have reported the first stamp before it took over.
     boolean reported = stamped || (found != null && found.isSameInstance(stamp()));
     Volume moved =
-        boundTo(successor).withGeneration(generation).withStamped(reported).withNewer(newer);
+        boundTo(successor).withGeneration(generation).withStamped(reported).withNewer(newer).withPosition(position).withFormer(former);
     return moved.withMissing(stamped ? !matches(found) : missing);
   }
 

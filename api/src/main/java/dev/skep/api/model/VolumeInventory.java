@@ -86,6 +86,13 @@ public record VolumeInventory(
     return new VolumeInventory(local, nonLocal, stamps, optionDigests, owners, first, truncated);
   }
 
+  /** Returns a copy that omits the given local volumes. */
+  public VolumeInventory without(Set<String> names) {
+    return names.isEmpty()
+        ? this
+        : new VolumeInventory(local.stream().filter(name -> !names.contains(name)).toList(), nonLocal, stamps, optionDigests, owners, incomplete, truncated);
+  }
+
   private <T> Map<String, T> listed(Map<String, T> all) {
     Map<String, T> listed = new HashMap<>(all);
     listed.keySet().retainAll(Set.copyOf(local));

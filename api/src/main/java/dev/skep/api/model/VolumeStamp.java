@@ -26,6 +26,11 @@ public record VolumeStamp(Id volume, long generation, String hostname, boolean b
     return volume.equals(other.volume) && generation > other.generation;
   }
 
+  /** Returns the stamp of a copy that is not the bound one of this generation. */
+  public VolumeStamp asOutdated() {
+    return new VolumeStamp(volume, generation, hostname, false);
+  }
+
   /** Returns whether both stamps identify the bound copy of the same generation. */
   public boolean isSameInstance(VolumeStamp other) {
     return bound && other.bound && volume.equals(other.volume) && generation == other.generation;

@@ -12,7 +12,10 @@ public final class FeatureLevel {
   /** The level of skep 0.1, and of a Raft log that has not raised it. */
   public static final int INITIAL = 1;
 
-  private static final int SUPPORTED = 1;
+  /** The level from which a volume records its position and its former primary. */
+  public static final int VOLUME_HISTORY = 2;
+
+  private static final int SUPPORTED = 2;
 
   private FeatureLevel() {}
 

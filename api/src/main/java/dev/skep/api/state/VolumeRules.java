@@ -194,6 +194,8 @@ record VolumeRules(StateDraft draft) {
         ? volume
             .withGeneration(found.generation())
             .withLineage(found.generation())
+            .withPosition(0)
+            .withFormer(null)
             .withNewer(null)
             .withRetiredStandby()
         : volume.withNewer(found);

@@ -12,6 +12,7 @@ import dev.skep.api.model.Standby;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.FeatureLevel;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.api.value.TaskState;
 import java.time.Instant;
@@ -225,7 +226,8 @@ public final class Failovers {
   public static Volume started(
       ClusterState state, Volume volume, Id attempt, boolean automatic, boolean forced) {
     Standby.Round round = latestRound(state, volume).orElseThrow();
-    Failover failover = new Failover(round.capture(), round.capturedAt(), automatic, forced, false);
+    boolean anyRound = !automatic && hasDamagedCopy(state, List.of(volume));
+    Failover failover = new Failover(round.capture(), round.capturedAt(), automatic, forced, false, anyRound);
     return volume
         .withMove(
             new Volume.Move(round.copy().node(), attempt)
@@ -240,6 +242,17 @@ public final class Failovers {
                 .distinct()
                 .sorted()
                 .toList());
+  }
+
+  /**
+   * Returns whether the latest failover of a group has failed because its copy was changed or has
+   * lost its round. A user can accept that copy with another, forced failover.
+   */
+  public static boolean hasDamagedCopy(ClusterState state, List<Volume> group) {
+    return state.featureLevel() >= FeatureLevel.VOLUME_HISTORY
+        && group.stream()
+            .flatMap(volume -> Stream.ofNullable(volume.moveFailure()))
+            .anyMatch(failure -> failure.has(ReasonCode.VOLUME_ROUND_MISSING));
   }
 
   /** Returns the detail of the event that reports the start of a group's failover. */

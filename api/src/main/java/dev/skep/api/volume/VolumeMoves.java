@@ -2,6 +2,8 @@ package dev.skep.api.volume;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.Reason;
+import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
@@ -93,6 +95,36 @@ public final class VolumeMoves {
           });
     }
     return List.copyOf(group.values());
+  }
+
+  /**
+   * Returns why the services that follow the given volumes would lack local data on another node.
+   * A volume that they only read is not bound, so it does not travel, and the engine would create
+   * an empty one.
+   */
+  public static Optional<Reason> findMissingData(ClusterState state, List<Volume> group, Node target) {
+    return group.stream()
+        .flatMap(volume ->
+            state
+                .servicesMounting(volume.name())
+                .flatMap(service -> usesWith(state, service, volume.name())))
+        .filter(use -> !use.writable() && use.scope() != VolumeUse.Scope.UNPINNED)
+        .filter(use -> !use.followsBinding() || state.volumeByName(use.name()).map(Volume::node).isEmpty())
+        .map(VolumeUse::name)
+        .filter(name -> group.stream().noneMatch(it -> it.name().equals(name)))
+        .filter(target.description()::lacksLocalVolume)
+        .filter(name -> state.nodes().anyMatch(node -> node.description().hasLocalVolume(name)))
+        .min(Comparator.naturalOrder())
+        .map(name -> ReasonCode.NODE_LACKS_VOLUME.of(target.meta().name(), name));
+  }
+
+  /** Returns all uses of the slot that follows a volume, or none if the service has no such slot. */
+  private static Stream<VolumeUse> usesWith(ClusterState state, Service service, String name) {
+    ServiceSpec spec = state.spec(service.id()).orElseThrow();
+    return VolumeUse.slotOf(service.id(), spec, name).stream()
+        .mapToObj(slot -> VolumeUse.of(service.id(), spec, spec.mode(), slot))
+        .filter(uses -> uses.stream().anyMatch(it -> it.name().equals(name) && it.followsBinding()))
+        .flatMap(List::stream);
   }
 
   /** Returns a task of {@link OneTimeWork} that the move of a volume would interrupt now. */

@@ -186,6 +186,16 @@ public final class VolumeRecovery {
         .findFirst();
   }
 
+  /** Returns whether the bound node has an earlier state of a volume instead of its current data. */
+  public static boolean isRewound(ClusterState state, Volume volume) {
+    return volume.missing()
+        && Optional.ofNullable(volume.node())
+            .flatMap(state::node)
+            .map(node -> node.description().volumeStamp(volume.name()))
+            .filter(stamp -> stamp.volume().equals(volume.id()))
+            .isPresent();
+  }
+
   /** Returns why the bound node does not have the current data, or empty if it has. */
   public static Optional<Reason> findDataProblem(ClusterState state, Volume volume) {
     String name = volume.name();
@@ -194,6 +204,9 @@ public final class VolumeRecovery {
           ReasonCode.VOLUME_OUTDATED.of(name, volume.hostname(), volume.newer().hostname()));
     } else if (!volume.missing()) {
       return Optional.empty();
+    }
+    if (isRewound(state, volume)) {
+      return Optional.of(ReasonCode.VOLUME_REWOUND.of(name, volume.hostname()).causedBy(options(state, name)));
     }
     boolean recreated =
         Optional.ofNullable(volume.node())

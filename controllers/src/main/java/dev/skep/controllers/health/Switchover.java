@@ -11,6 +11,7 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.api.volume.Standbys;
 import dev.skep.api.volume.Switchovers;
+import dev.skep.api.volume.VolumeMoves;
 import dev.skep.api.volume.VolumeOperation;
 import dev.skep.controllers.placement.PlacementCheck;
 import dev.skep.controllers.placement.VolumeCopies;
@@ -84,6 +85,8 @@ public record Switchover(List<Volume> volumes, @Nullable Node target, @Nullable 
   private static Optional<Reason> findObstacle(
       ClusterState state, Node source, Standbys.Group group, Node target) {
     return findUnavailable(target)
+        .or(() -> VolumeMoves.findMissingData(state, group.volumes(), target))
+        .or(() -> Standbys.findMissingImage(state, group.volumes()).filter(it -> it.is(ReasonCode.BIND_SOURCE_MISSING) && it.argument("node").equals(target.meta().name())))
         .or(() ->
             group.volumes().stream()
                 .flatMap(volume -> findObstacle(state, source, volume, target).stream())

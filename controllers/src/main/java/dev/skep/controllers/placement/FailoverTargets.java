@@ -4,13 +4,18 @@ import dev.skep.api.model.Node;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Service;
+import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.api.volume.Failovers;
+import dev.skep.api.volume.VolumeMoves;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /** Checks whether the node of a standby copy can take over the tasks of its volumes. */
 public final class FailoverTargets {
@@ -23,20 +28,58 @@ public final class FailoverTargets {
    * @param group volumes that have a complete copy
    */
   public static Optional<Reason> findObstacle(ClusterState state, List<Volume> group) {
-    Node standby = Failovers.standby(state, group);
-    return Failovers.services(state, group).stream()
-        .filter(service ->
-            state.spec(service.id()).orElseThrow().standby() != null
-                || hasFollower(state, service, group))
-        .flatMap(service ->
-            new PlacementCheck(state, service.id())
-                    .whyUnsuitable(standby)
-                    .map(cause ->
-                        ReasonCode.VOLUME_TARGET_UNSUITABLE
-                            .of(service.meta().name(), standby.meta().name())
-                            .causedBy(cause))
-                    .stream())
-        .findFirst();
+    return findObstacle(state, group, Failovers.standby(state, group));
+  }
+
+  /** Like {@link #findObstacle(ClusterState, List)}, for the node of a failover in progress. */
+  public static Optional<Reason> findObstacle(ClusterState state, List<Volume> group, Node standby) {
+    List<Service> services =
+        Failovers.services(state, group).stream()
+            .filter(service -> specOf(state, service).standby() != null || hasFollower(state, service, group))
+            .toList();
+    List<ServiceSpec> arriving = new ArrayList<>(arriving(state, group, standby));
+    for (Service service : services) {
+      Optional<Reason> cause = new PlacementCheck(state, service.id()).whyUnsuitable(standby, arriving);
+      if (cause.isPresent()) {
+        return cause.map(ReasonCode.VOLUME_TARGET_UNSUITABLE.of(service.meta().name(), standby.meta().name())::causedBy);
+      } else if (!specOf(state, service).isJob()) {
+        arriving.add(specOf(state, service));
+      }
+    }
+    return VolumeMoves.findMissingData(state, group, standby);
+  }
+
+  /** Returns the spec of each task that other volumes are about to bring to a node. */
+  private static List<ServiceSpec> arriving(ClusterState state, List<Volume> group, Node node) {
+    return state
+        .volumes()
+        .filter(other -> !group.contains(other) && arrivesBefore(other, group.getFirst(), node))
+        .flatMap(volume ->
+            state
+                .servicesMounting(volume.name())
+                .flatMap(service -> state.tasksOfService(service.id()))
+                .filter(task -> task.shouldRun() && !task.state().isTerminal() && !node.id().equals(task.node()))
+                .filter(task -> VolumeUse.follows(state, task, volume.name())))
+        .distinct()
+        .flatMap(task -> state.spec(task.service()).stream())
+        .toList();
+  }
+
+  /** Failovers can start at the same time. If they do not all fit, the order of their IDs decides. */
+  private static boolean arrivesBefore(Volume other, Volume own, Node node) {
+    Volume.@Nullable Move move = other.move();
+    if (move == null) {
+      return node.id().equals(other.node());
+    }
+    return move.target().equals(node.id())
+        && (own.failover().isEmpty()
+            || other.failover().isEmpty()
+            || Failovers.isSwitching(other)
+            || move.attempt().compareTo(Objects.requireNonNull(own.move()).attempt()) < 0);
+  }
+
+  private static ServiceSpec specOf(ClusterState state, Service service) {
+    return state.spec(service.id()).orElseThrow();
   }
 
   /**

@@ -70,7 +70,12 @@ public final class PlacementCheck {
    * it can.
    */
   public Optional<Reason> whyUnsuitable(Node node) {
-    return UnschedulableReason.forNode(withUpToDateTasks(node), requirements);
+    return whyUnsuitable(node, List.of());
+  }
+
+  /** Like {@link #whyUnsuitable(Node)}, if the node also runs one task of each given spec. */
+  Optional<Reason> whyUnsuitable(Node node, List<ServiceSpec> arriving) {
+    return UnschedulableReason.forNode(withUpToDateTasks(node, arriving), requirements);
   }
 
   TaskRequirements requirements() {
@@ -120,6 +125,10 @@ public final class PlacementCheck {
   }
 
   private CandidateNode withUpToDateTasks(Node node) {
+    return withUpToDateTasks(node, List.of());
+  }
+
+  private CandidateNode withUpToDateTasks(Node node, List<ServiceSpec> arriving) {
     boolean otherTasksMatter = requirements.consumesCapacity() || requirements.maxPerNode() > 0;
     List<Task> tasks =
         otherTasksMatter
@@ -131,6 +140,9 @@ public final class PlacementCheck {
     NodeReservations reservations = NodeReservations.none();
     for (Task task : tasks) {
       reservations = reservations.plus(specOf(task));
+    }
+    for (ServiceSpec spec : arriving) {
+      reservations = reservations.plus(spec);
     }
     CandidateNode candidate = new CandidateNode(node, 0, reservations);
     tasks.stream()

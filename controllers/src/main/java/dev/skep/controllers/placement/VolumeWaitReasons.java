@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Builds the wait reasons of tasks that wait for a volume. */
@@ -67,7 +68,7 @@ public final class VolumeWaitReasons {
         .failover()
         .map(failover ->
             ReasonCode.VOLUME_FAILING_OVER.of(
-                volume.name(), volume.hostname(), Failovers.seconds(failover.capturedAt())))
+                volume.name(), volume.hostname(), Failovers.seconds(failover.capturedAt())).causedBy(Stream.ofNullable(volume.moveFailure()).toList()))
         .orElseGet(() -> ReasonCode.VOLUME_MOVING.of(volume.name(), volume.hostname()));
   }
 

@@ -6,6 +6,7 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.TaskState;
+import dev.skep.api.volume.VolumeRecovery;
 import java.util.Comparator;
 import java.util.Objects;
 import java.util.Optional;
@@ -28,15 +29,16 @@ public record VolumeStatus(Volume volume, boolean displaced) {
             .filter(VolumeUse::followsBinding)
             .flatMap(use -> state.volumeByName(use.name()).stream())
             .filter(volume -> volume.node() != null || volume.hold() != null)
-            .map(volume -> new VolumeStatus(volume, displaces(volume, task)))
+            .map(volume -> new VolumeStatus(volume, displaces(state, volume, task)))
             .max(Comparator.comparing(VolumeStatus::displaced));
   }
 
   /** A running container refers to its volume, which therefore cannot have been deleted. */
-  private static boolean displaces(Volume volume, Task task) {
+  private static boolean displaces(ClusterState state, Volume volume, Task task) {
     return volume.blocksTasks()
         || !Objects.equals(volume.node(), task.node())
         || volume.newer() != null
+        || VolumeRecovery.isRewound(state, volume)
         || (volume.missing() && task.state() != TaskState.RUNNING);
   }
 

@@ -15,6 +15,8 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Transaction.Precondition;
 import dev.skep.api.value.Kind;
+import dev.skep.api.value.TaskState;
+import dev.skep.api.volume.Failbacks;
 import dev.skep.api.volume.Failovers;
 import dev.skep.api.volume.Standbys;
 import dev.skep.api.volume.VolumeAction;
@@ -41,7 +43,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Starts automatic failovers, waits until the tasks on the primary are fenced, and cancels a
  * failover whose conditions have ended. {@link dev.skep.controllers.volume.FailoverPlanner}
- * promotes the copies once they are fenced. The key is the first volume of a group.
+ * promotes the copies once they are fenced. It also lets the first task start on a promoted copy,
+ * which rules out a {@linkplain Failbacks failback}. The key is the first volume of a group.
  */
 public final class FailoverController implements Controller<Id, FailoverController.View> {
   /**
@@ -68,6 +71,7 @@ public final class FailoverController implements Controller<Id, FailoverControll
 
   private static boolean needsAttention(ClusterState state, Volume volume) {
     return volume.failover().isPresent()
+        || volume.former() != null
         || hasOutcome(volume)
         || (volume.standby() != null
             && Failovers.primary(state, List.of(volume)).filter(Node::isDown).isPresent());
@@ -88,7 +92,7 @@ public final class FailoverController implements Controller<Id, FailoverControll
     boolean relevant =
         switch (change) {
           case Change.Updated(Task before, Task after) ->
-              before.desired() != after.desired() || after.state().isTerminal();
+              before.desired() != after.desired() || after.state().isTerminal() || (after.state().isAfter(TaskState.PREPARING) && !before.state().isAfter(TaskState.PREPARING));
           case Change.WaitReasonChanged changed -> changed.kind() == Kind.VOLUME;
           default ->
               switch (change.resource()) {
@@ -112,7 +116,7 @@ public final class FailoverController implements Controller<Id, FailoverControll
                 ? VolumeMoves.of(state, volume.move().attempt())
                 : Standbys.members(state, volume))
         // A volume that was added to a service during its failover is not part of that.
-        .filter(group -> group.stream().map(Volume::failover).distinct().count() == 1)
+        .filter(group -> group.stream().map(FailoverController::attemptOf).distinct().count() == 1)
         .filter(group ->
             group.stream()
                 .filter(volume -> needsAttention(state, volume))
@@ -122,8 +126,15 @@ public final class FailoverController implements Controller<Id, FailoverControll
         .map(group -> new View(state, observations, group));
   }
 
+  private static Optional<Id> attemptOf(Volume volume) {
+    return volume.failover().map(_ -> Objects.requireNonNull(volume.move()).attempt());
+  }
+
   @Override
   public Plan plan(View view, Instant now) {
+    if (view.group().stream().anyMatch(it -> it.former() != null && Failbacks.isTakenOver(view.state(), it))) {
+      return update(view, volume -> volume.withFormer(null));
+    }
     Optional<Failover> failover = view.first().failover();
     if (failover.isEmpty()) {
       return planStart(view, now);
@@ -234,11 +245,19 @@ public final class FailoverController implements Controller<Id, FailoverControll
               standby.meta().name(),
               standby.isDrained() ? ReasonCode.NODE_DRAINED : ReasonCode.NODE_PAUSED));
     }
-    // A manual failover can begin while the primary is up and able to stop its tasks.
     return Failovers.findNewerBinding(state, view.group())
+        .or(() -> findLateObstacle(view, standby).filter(_ -> failover.automatic()))
+        // A manual failover can begin while the primary is up and able to stop its tasks.
         .or(() ->
             Failovers.findUnfencedWriter(state, view.group())
                 .filter(_ -> !failover.automatic() && !failover.forced() && !failover.fenced()));
+  }
+
+  /** The node can lose its room or an image during the fencing. An election changes neither. */
+  private static Optional<Reason> findLateObstacle(View view, Node standby) {
+    return standby.status().state() == Node.State.READY
+        ? FailoverTargets.findObstacle(view.state(), view.group(), standby).or(() -> Standbys.findMissingImage(view.state(), view.group()))
+        : Optional.empty();
   }
 
   private static Reason unavailable(String node, ReasonCode cause) {

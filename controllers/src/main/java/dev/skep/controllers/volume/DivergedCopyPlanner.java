@@ -6,14 +6,16 @@ import dev.skep.api.model.Volume;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.api.volume.DivergedCopies;
+import dev.skep.api.volume.Failbacks;
 import dev.skep.api.volume.Failovers;
+import dev.skep.api.volume.Standbys;
 import dev.skep.api.volume.VolumeOperation;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Decides when the data on a former primary receives its own name. */
+/** Decides when the data on a former primary is bound again, or receives its own name. */
 public final class DivergedCopyPlanner {
   private DivergedCopyPlanner() {}
 
@@ -25,6 +27,26 @@ public final class DivergedCopyPlanner {
     }
   }
 
+  /** A group of volumes that returns to its former primary. */
+  public record Failback(List<Volume> group, Node node) {}
+
+  /** Returns the failback that is due for the group that begins with a volume. */
+  public static Optional<Failback> failback(ClusterState state, String name) {
+    return state
+        .volumeByName(name)
+        .flatMap(volume -> findFailback(state, volume))
+        .filter(it -> it.group().getFirst().name().equals(name))
+        .filter(it -> Failbacks.isDue(state, it.group(), it.node().id()));
+  }
+
+  private static Optional<Failback> findFailback(ClusterState state, Volume volume) {
+    if (volume.former() == null) {
+      return Optional.empty();
+    }
+    List<Volume> group = Standbys.members(state, volume);
+    return Failbacks.findNode(state, group).map(node -> new Failback(group, node));
+  }
+
   /**
    * Returns the copies to rename now. A copy waits until its node is ready and has stopped the
    * tasks that use it, and for the end of a restore on that node.
@@ -34,6 +56,7 @@ public final class DivergedCopyPlanner {
         .filter(it -> DivergedCopies.heldBy(it.volume(), it.node()).equals(Optional.of(it.copy())))
         .filter(it -> it.volume().newer() == null)
         .filter(it -> !isCompletingCopy(it))
+        .filter(it -> findFailback(state, it.volume()).isEmpty())
         .filter(it -> VolumeUse.usersOn(state, it.node().id(), it.volume().name()).isEmpty())
         .filter(it ->
             VolumeOperation.findRestore(state, it.volume().name())

@@ -10,6 +10,7 @@ import dev.skep.api.state.VolumeUse;
 import dev.skep.api.state.index.NodeReservations;
 import dev.skep.api.value.Quantities;
 import dev.skep.api.volume.Switchovers;
+import dev.skep.api.volume.VolumeMoves;
 import dev.skep.controllers.placement.MoveTargets;
 import dev.skep.controllers.placement.NodeEligibility;
 import dev.skep.controllers.volume.DrainPlan.Measurements;
@@ -249,7 +250,10 @@ public final class DrainPlanner {
     }
     return group.volumes().stream()
         .flatMap(volume -> whyOccupied(volume, target.node).stream())
-        .findFirst();
+        .findFirst()
+        .or(() ->
+            VolumeMoves.findMissingData(state, group.volumes(), target.node)
+                .map(it -> "lacks the read-only volume %s (create it there with the same files)".formatted(it.argument("volume"))));
   }
 
   /** A volume that has already left the node determines where the others must go. */

@@ -3,6 +3,7 @@ package dev.skep.controllers.volume;
 import dev.skep.api.Id;
 import dev.skep.api.model.Failover;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.ClusterState;
@@ -28,6 +29,9 @@ public final class FailoverPlanner {
   /** Number of rejected steps after which a failover fails, unless it is already switching. */
   static final int MAX_REJECTIONS = 5;
 
+  /** Number of failed steps before their cause is stored. */
+  static final int MAX_QUIET_FAILURES = 10;
+
   private FailoverPlanner() {}
 
   /**
@@ -47,9 +51,13 @@ public final class FailoverPlanner {
         || (!switching && !Failovers.isPrimaryLost(state, volumes))) {
       return new FailoverStep.Wait();
     } else if (progress.failure() != null) {
-      return switching || progress.rejections() < MAX_REJECTIONS
-          ? new FailoverStep.Retry()
-          : new FailoverStep.Abort(progress.failure().reason());
+      Reason cause = progress.failure().reason();
+      if (!switching && progress.rejections() >= MAX_REJECTIONS) {
+        return new FailoverStep.Abort(cause);
+      }
+      return progress.failures() > MAX_QUIET_FAILURES && volumes.getFirst().moveFailure() == null
+          ? new FailoverStep.RecordFailure(ReasonCode.VOLUME_FAILOVER_RETRYING.of(standby.meta().name()).causedBy(cause))
+          : new FailoverStep.Retry();
     } else if (progress.observed().isEmpty()) {
       return new FailoverStep.Inspect();
     }
@@ -64,7 +72,10 @@ public final class FailoverPlanner {
     boolean areStandbyCopies =
         volumes.stream()
             .allMatch(it -> copyOf(it, progress).filter(StoredVolume::incomplete).isPresent());
-    Optional<Id> round = selectRound(progress.observed(), failover).filter(_ -> areStandbyCopies);
+    Optional<Id> round =
+        selectRound(progress.observed(), failover)
+            .or(() -> Optional.of(failover.capture()).filter(_ -> failover.anyRound()))
+            .filter(_ -> areStandbyCopies);
     if (round.isEmpty()) {
       return roundMissing(standby, failover);
     }
@@ -81,7 +92,7 @@ public final class FailoverPlanner {
     return observed.getFirst().rounds().stream()
         // The time of an unchanged round advances only in the cluster state.
         .filter(round ->
-            round.capture().equals(failover.capture())
+            failover.anyRound() || round.capture().equals(failover.capture())
                 || !round.capturedAt().isBefore(failover.capturedAt()))
         .map(Round::capture)
         .filter(capture -> observed.stream().allMatch(it -> holds(it, capture)))
@@ -101,11 +112,12 @@ public final class FailoverPlanner {
     List<Volume> incomplete =
         volumes.stream().filter(it -> copyOf(it, progress).orElseThrow().incomplete()).toList();
     if (incomplete.isEmpty()) {
-      // The node lists a copy only after flushing the removal of its marker to disk.
+      // The node lists a copy only after flushing the removal of its marker to disk. It never
+      // does if a user deletes the copy first.
       return volumes.stream().map(Volume::name).anyMatch(standby.description()::lacksLocalVolume)
-          ? new FailoverStep.Wait()
+          ? new FailoverStep.Retry()
           : new FailoverStep.Complete();
-    } else if (!incomplete.stream()
+    } else if (!failover.anyRound() && !incomplete.stream()
         .allMatch(it -> holds(observationOf(it, progress), failover.capture()))) {
       return roundMissing(standby, failover);
     }

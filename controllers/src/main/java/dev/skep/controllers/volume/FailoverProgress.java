@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param promoted whether this leader has promoted the observed copies
  * @param failure the failure of the latest step, or null
  * @param rejections the number of steps that the node has rejected
+ * @param failures the number of steps that have failed in any way
  */
 public record FailoverProgress(
     Id attempt,
@@ -23,7 +24,8 @@ public record FailoverProgress(
     List<Observation> observed,
     boolean promoted,
     @Nullable StepFailure failure,
-    int rejections) {
+    int rejections,
+    int failures) {
   /** A complete state that a standby copy holds. */
   public record Round(Id capture, Instant capturedAt) {}
 
@@ -37,19 +39,19 @@ public record FailoverProgress(
 
   /** Returns the progress before the first step. */
   public static FailoverProgress start(Id attempt, long term) {
-    return new FailoverProgress(attempt, term, List.of(), false, null, 0);
+    return new FailoverProgress(attempt, term, List.of(), false, null, 0, 0);
   }
 
   /** Returns the progress after {@link FailoverStep.Inspect}. */
   public FailoverProgress afterInspection(List<Observation> copies) {
-    return new FailoverProgress(attempt, term, List.copyOf(copies), false, null, rejections);
+    return new FailoverProgress(attempt, term, List.copyOf(copies), false, null, rejections, failures);
   }
 
   /** Returns the progress after any other step has succeeded. */
   public FailoverProgress after(FailoverStep step) {
     return switch (step) {
       case FailoverStep.Promote _ ->
-          new FailoverProgress(attempt, term, observed, true, null, rejections);
+          new FailoverProgress(attempt, term, observed, true, null, rejections, failures);
       case FailoverStep.Wait _, FailoverStep.RecordPromoted _ -> this;
       default -> afterInspection(List.of());
     };
@@ -58,6 +60,6 @@ public record FailoverProgress(
   /** Returns the progress after a step has failed. It may have had its effect. */
   public FailoverProgress afterFailure(StepFailure cause) {
     return new FailoverProgress(
-        attempt, term, List.of(), false, cause, rejections + (cause.unreachable() ? 0 : 1));
+        attempt, term, List.of(), false, cause, rejections + (cause.unreachable() ? 0 : 1), failures + 1);
   }
 }

@@ -10,11 +10,14 @@ public sealed interface FailoverStep {
   /** Ends the work of this leader. */
   record Done() implements FailoverStep {}
 
-  /** Waits for the fence, or for a report of the standby's node. */
+  /** Waits for the fence, or for the standby's node. */
   record Wait() implements FailoverStep {}
 
-  /** Waits for a fixed time after a failure. */
+  /** Waits for a change or a fixed time, after which the copies are inspected again. */
   record Retry() implements FailoverStep {}
+
+  /** Stores why the steps keep failing, and continues. */
+  record RecordFailure(Reason cause) implements FailoverStep {}
 
   /** Observes the copies and their rounds, and then has a quorum confirm the term. */
   record Inspect() implements FailoverStep {}

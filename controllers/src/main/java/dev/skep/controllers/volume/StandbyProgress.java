@@ -8,6 +8,7 @@ import dev.skep.api.model.Volume;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.Quantities;
 import dev.skep.api.value.StoredVolume;
+import dev.skep.api.volume.VolumeMark;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
@@ -76,7 +77,12 @@ public final class StandbyProgress {
   record Reopening(Instant at, boolean refused) {}
 
   /** A round that a copy holds. */
-  public record Held(Id capture, Instant capturedAt) {}
+  public record Held(Id capture, Instant capturedAt, @Nullable VolumeMark mark) {
+    /** Creates a round whose primary was not marked. */
+    public Held(Id capture, Instant capturedAt) {
+      this(capture, capturedAt, null);
+    }
+  }
 
   /**
    * A target, as its node has shown it.
@@ -91,8 +97,9 @@ public final class StandbyProgress {
    *
    * @param at the capture has every write that was acknowledged before this time
    * @param bytes the disk usage of each volume, by name
+   * @param marks the mark that each volume has received after the capture, by name
    */
-  public record Captured(Id id, Instant at, Duration pause, Map<String, Long> bytes) {}
+  public record Captured(Id id, Instant at, Duration pause, Map<String, Long> bytes, Map<String, VolumeMark> marks) {}
 
   record Location(String volume, Standby.Copy copy) {}
 

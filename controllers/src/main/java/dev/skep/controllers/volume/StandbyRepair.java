@@ -10,6 +10,8 @@ import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.volume.Standbys;
 import dev.skep.api.volume.Switchovers;
+import dev.skep.api.volume.VolumeMark;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -42,8 +44,32 @@ final class StandbyRepair {
   Optional<StandbyStep> correct() {
     return snapshot
         .update(this::withCurrentNodes)
+        .or(this::raisePositions)
         .or(() -> snapshot.update(this::withInheritedRound))
         .or(() -> snapshot.update(this::withHeldRound));
+  }
+
+  /**
+   * Records the marks of the rounds that the copies hold. They are later than the committed ones if
+   * the cluster state has gone back in time, which the primary's disk may have done too.
+   */
+  private Optional<StandbyStep> raisePositions() {
+    List<Volume> raised = volumes.stream().map(this::withHeldMarks).toList();
+    return raised.equals(volumes)
+        ? Optional.empty()
+        : Optional.of(new StandbyStep.Update(raised, StandbyStep.Update.Outcome.NONE));
+  }
+
+  private Volume withHeldMarks(Volume volume) {
+    return progress.held.entrySet().stream()
+        .filter(copy -> copy.getKey().volume().equals(volume.name()))
+        .flatMap(copy -> copy.getValue().stream())
+        .flatMap(round -> Stream.ofNullable(round.mark()))
+        .filter(mark -> mark.generation() == volume.generation())
+        .max(Comparator.comparingLong(VolumeMark::position))
+        .filter(_ -> VolumeMark.appliesTo(state, volume))
+        .map(mark -> mark.recordIn(volume))
+        .orElse(volume);
   }
 
   /** Returns the update that drops a standby for which no service asks, once that is safe. */
@@ -233,7 +259,7 @@ final class StandbyRepair {
       return volume.standby();
     }
     // Without the primary, a round of any time is worth keeping.
-    return (held.isEmpty() && !mayBeComplete(volume, latest.copy()))
+    return (held.isEmpty() && !exists(volume, latest.copy()))
             || Standbys.isPrimaryIntact(state, volume)
         ? Standbys.of(volume)
             .withLatest(null)
@@ -241,15 +267,16 @@ final class StandbyRepair {
         : volume.standby();
   }
 
-  /** A copy that a failed switchover has completed reports no round until it is reopened. */
-  private boolean mayBeComplete(Volume volume, Standby.Copy copy) {
-    return volume.moveFailure() != null
-        && volume.moveFailure().has(ReasonCode.VOLUME_MOVE_FAILED)
-        && state
-            .node(copy.node())
-            .filter(node ->
-                reports(node, volume, copy) || node.description().hasLocalVolume(volume.name()))
-            .isPresent();
+  /**
+   * A copy reports no round if it was changed, or if a failed switchover has completed it. A user
+   * can accept the first, and the second is reopened.
+   */
+  private boolean exists(Volume volume, Standby.Copy copy) {
+    boolean mayBeComplete = volume.moveFailure() != null && volume.moveFailure().has(ReasonCode.VOLUME_MOVE_FAILED);
+    return state
+        .node(copy.node())
+        .filter(node -> reports(node, volume, copy) || (mayBeComplete && node.description().hasLocalVolume(volume.name())))
+        .isPresent();
   }
 
   private boolean lacksLatestRound(Volume volume) {

@@ -4,11 +4,13 @@ import dev.skep.api.Id;
 import dev.skep.api.model.Standby;
 import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeStamp;
+import dev.skep.api.volume.VolumeMark;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /** A step that {@link StandbyPlanner} has chosen. Each can be interrupted and repeated. */
 public sealed interface StandbyStep {
@@ -76,6 +78,7 @@ public sealed interface StandbyStep {
    * Sends a volume's capture.
    *
    * @param keep the committed round, if it is in that copy
+   * @param mark the mark that the copy records for the round, or null
    */
   record Send(
       Id primary,
@@ -83,7 +86,7 @@ public sealed interface StandbyStep {
       Standby.Copy copy,
       Id capture,
       Instant capturedAt,
-      Optional<Id> keep)
+      Optional<Id> keep, @Nullable VolumeMark mark)
       implements Call {}
 
   /**

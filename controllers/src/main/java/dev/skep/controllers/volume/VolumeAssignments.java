@@ -20,6 +20,7 @@ import dev.skep.api.volume.Switchovers;
 import dev.skep.api.volume.VolumeRecovery;
 import dev.skep.api.wire.agent.AssignedVolume;
 import dev.skep.api.wire.agent.AssignedVolume.Requirement;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -99,6 +100,7 @@ public final class VolumeAssignments {
             (node.id().equals(volume.node()) ? Optional.of(boundCopy(volume)) : otherCopy(volume))
                 .stream())
         .forEach(volume -> assigned.put(volume.name(), volume));
+    holdDisplacedTasks(assigned);
     Stream<String> restoring =
         state
             .backups()
@@ -121,6 +123,22 @@ public final class VolumeAssignments {
             BackupTargets.locate(state, name).stream().anyMatch(it -> it.id().equals(node.id())))
         .forEach(name -> keepCapture(assigned, name, CapturePurpose.BACKUP));
     return List.copyOf(assigned.values());
+  }
+
+  /** A failback changes the binding while a task may be about to start on the previous node. */
+  private void holdDisplacedTasks(Map<String, AssignedVolume> assigned) {
+    state
+        .tasksOnNode(node.id())
+        .filter(task -> !task.state().isTerminal())
+        .sorted(Comparator.comparing(Task::id))
+        .forEach(task ->
+            VolumeUse.bindings(state, task).stream()
+                .filter(volume -> !node.id().equals(volume.node()))
+                .map(volume -> assigned.getOrDefault(volume.name(), unbound(volume.name(), false, null)))
+                .forEach(it ->
+                    assigned.put(
+                        it.name(),
+                        it.withHeld(true).withTasks(Stream.concat(it.tasks().stream(), Stream.of(task.id())).toList()))));
   }
 
   private static void keepCapture(
@@ -171,7 +189,7 @@ public final class VolumeAssignments {
     }
     return new AssignedVolume(
         name,
-        !volume.missing()
+        (!volume.missing() || VolumeRecovery.isRewound(state, volume))
             && (volume.isBusy() || isMounted(name) || users.stream().anyMatch(Task::shouldRun)),
         volume.stamp(),
         requirement,
@@ -180,7 +198,10 @@ public final class VolumeAssignments {
             .map(Task::id)
             .sorted()
             .toList(),
-        waitFor(volume));
+        waitFor(volume),
+        List.of(),
+        volume.position(),
+        volume.former() != null);
   }
 
   private String waitFor(Volume volume) {
@@ -213,7 +234,7 @@ public final class VolumeAssignments {
                 && DivergedCopies.heldBy(volume, node).isEmpty()
                 && found != null
                 && volume.stamp().supersedes(found)
-            ? new VolumeStamp(volume.id(), volume.generation(), volume.hostname(), false)
+            ? volume.stamp().asOutdated()
             : null;
     return protect || stamp != null
         ? Optional.of(unbound(volume.name(), protect, stamp))

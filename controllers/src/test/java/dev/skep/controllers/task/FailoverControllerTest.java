@@ -7,6 +7,7 @@ import static dev.skep.controllers.volume.FailoverCluster.SINGLETON;
 import static dev.skep.controllers.volume.FailoverCluster.standby;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.skep.api.model.ContainerSpec.Mount;
 import dev.skep.api.model.IsolationPolicy;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Reason;
@@ -31,6 +32,7 @@ import dev.skep.controllers.volume.FailoverCluster;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -316,5 +318,55 @@ class FailoverControllerTest {
 
     assertThat(Optional.ofNullable(db.volume("data").move()).map(Volume.Move::target))
         .contains(Samples.id("b2"));
+  }
+
+  /** The time of an unchanged round can advance for one volume while the other is not in its group. */
+  @Test
+  void fencesAGroupWhoseRoundHasDifferentTimes() {
+    Standby standby = Standbys.of(db.volume("wal"));
+    Standby.Round earlier = Objects.requireNonNull(standby.latest()).withCapturedAt(fixture.now().minusSeconds(1));
+    fixture.put(db.volume("wal").withStandby(standby.withLatest(earlier)));
+
+    db.setState("a", Node.State.DOWN);
+    db.cluster.settleAfter(FENCE);
+
+    assertThat(db.status()).isEqualTo("fenced");
+  }
+
+  @Test
+  void isCanceledIfTheStandbyLosesTheImageDuringTheFencing() {
+    db.setState("a", Node.State.DOWN);
+    Reason missing = ReasonCode.STANDBY_IMAGE_MISSING.of("b", "db", "not found");
+    fixture.apply(new Mutation.SetWaitReason(Kind.VOLUME, db.volume("data").id(), missing));
+
+    db.cluster.settle();
+
+    assertThat(db.status()).isEqualTo(REFUSED + missing.message());
+  }
+
+  @Test
+  void isRefusedWhileTheStandbyLacksAVolumeThatTheServiceOnlyReads() {
+    db.cluster.hasVolumes("c", "keys");
+    fixture.updateService("db", SpecModifier.mount(Mount.of(Mount.Type.VOLUME, "keys", "/keys", true)));
+
+    db.setState("a", Node.State.DOWN);
+    assertThat(db.status()).startsWith(REFUSED + "node b lacks volume keys");
+
+    db.cluster.hasVolumes("b", "keys");
+    db.cluster.settle();
+    assertThat(db.status()).isEqualTo("fencing");
+  }
+
+  @Test
+  void isRefusedIfAnotherVolumeBringsATaskThatTakesTheRoom() {
+    fixture.updateService("db", SpecModifier.hostPort(5432));
+    db.reportStamps("c", Map.of("other", db.volume("data").stamp()));
+    fixture.service("other", 1, SpecModifier.volume("other"), SpecModifier.hostPort(5432));
+    db.cluster.settle();
+    fixture.put(db.volume("other").withMove(new Volume.Move(Samples.id("b"), Samples.id("move"))));
+
+    db.setState("a", Node.State.DOWN);
+
+    assertThat(db.status()).startsWith(REFUSED + "service db cannot run on node b");
   }
 }

@@ -4,9 +4,12 @@ import static dev.skep.controllers.volume.FailoverCluster.ROUND;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.Failover;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.StandbySpec;
+import dev.skep.api.model.Volume;
 import dev.skep.api.state.Samples;
 import dev.skep.controllers.ClusterFixture;
 import dev.skep.controllers.volume.FailoverProgress.Observation;
@@ -120,7 +123,8 @@ class FailoverPlannerTest {
     progress = progress.after(step);
     assertThat(next()).isEqualTo(new FailoverStep.MarkComplete(List.of("copy-wal")));
     assertThat(after(copy("data", "complete ID"), copy("wal", "complete ID")))
-        .isEqualTo(new FailoverStep.Wait());
+        .as("a copy that is deleted before its report is noticed by the next inspection")
+        .isEqualTo(new FailoverStep.Retry());
     db.cluster.hasVolumes("b", "data", "wal");
     assertThat(next()).isEqualTo(new FailoverStep.Complete());
   }
@@ -148,5 +152,29 @@ class FailoverPlannerTest {
 
     db.beginSwitch();
     assertThat(next()).isEqualTo(new FailoverStep.Retry());
+  }
+
+  @Test
+  void causeOfAStepThatKeepsFailingIsStoredOnce() {
+    db.beginSwitch();
+    for (int i = 0; i <= FailoverPlanner.MAX_QUIET_FAILURES; i++) {
+      progress = progress.afterFailure(new StepFailure("no space left on device", false));
+    }
+    Reason cause = ((FailoverStep.RecordFailure) next()).cause();
+    assertThat(cause.message()).contains("no space left on device", "skep node rm --force b");
+
+    db.fixture.put(db.volume("data").withMoveFailure(cause));
+    assertThat(next()).isEqualTo(new FailoverStep.Retry());
+  }
+
+  @Test
+  void userCanAcceptAnOlderRoundOrAChangedCopy() {
+    for (String name : FailoverCluster.VOLUMES) {
+      Volume volume = db.volume(name);
+      Failover accepted = volume.failover().orElseThrow().withAnyRound(true);
+      db.fixture.put(volume.withMove(Objects.requireNonNull(volume.move()).withFailover(accepted)));
+    }
+    assertThat(promoted(List.of(RECORDED, OLDER), List.of(OLDER))).contains(OLDER.capture());
+    assertThat(promoted(List.of(RECORDED), List.of())).contains(RECORDED.capture());
   }
 }

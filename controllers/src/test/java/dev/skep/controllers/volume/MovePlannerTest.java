@@ -462,4 +462,15 @@ class MovePlannerTest {
                     List.of())));
     assertThat(describe(next())).isEqualTo("Delete");
   }
+
+  @Test
+  void serviceIsNotStoppedIfTheTargetLacksTheSourceOfABindMount() {
+    fixture.apply(new Mutation.DescribeNode(Samples.id("b"), fixture.node("b").description().withPullsBeforeUpdates(true)));
+    pass(1, 1);
+    VolumeMoves.Pull pull = VolumeMoves.pulls(fixture.state(), Samples.id("b")).getFirst();
+    PullResult result = new PullResult(pull.id(), pull.service().id(), "", "/srv/uploads");
+    nodes = nodes.withPulls(Map.of(Samples.id("b"), List.of(result)));
+
+    assertThat(describe(next())).isEqualTo("Abort BindSourceMissing");
+  }
 }

@@ -21,6 +21,7 @@ import dev.skep.api.value.StoredVolume;
 import dev.skep.api.volume.Failovers;
 import dev.skep.api.volume.IncompleteCopies;
 import dev.skep.api.volume.Standbys;
+import dev.skep.api.volume.VolumeMark;
 import dev.skep.api.volume.VolumeMoves;
 import dev.skep.api.volume.VolumeRecovery;
 import dev.skep.controllers.ClusterFixture;
@@ -43,6 +44,7 @@ import org.junit.jupiter.api.Test;
 
 /** A database on node a has the volumes {@code data} and {@code wal}. Nodes b and c are empty. */
 class StandbyPlannerTest {
+  private Map<String, VolumeMark> marks = Map.of();
   private static final Duration EVERY = Duration.ofSeconds(10);
   private static final Id SWITCHOVER = Samples.id("switchover");
   private static final List<String> VOLUMES = List.of("data", "wal");
@@ -179,7 +181,7 @@ class StandbyPlannerTest {
                   Objects.requireNonNullElse(unchanged, capture.id()),
                   fixture.now(),
                   Duration.ZERO,
-                  Map.of()));
+                  Map.of(), marks));
       case StandbyStep.Create create -> create(create.volume(), create.copy());
       case StandbyStep.Reuse reuse -> create(reuse.volume(), reuse.copy());
       case StandbyStep.Inherit inherit -> {
@@ -791,5 +793,36 @@ class StandbyPlannerTest {
 
     assertThat(standby().copies())
         .containsExactly(new Standby.Copy(successor, "b", round.copy().id()));
+  }
+
+  @Test
+  void roundCommitsTheMarkOfItsCaptureWithoutChangingAnyAssignment() {
+    run();
+    Volume before = cluster.volume("data");
+    marks = Map.of("data", new VolumeMark(before.generation(), 7));
+
+    runAfter(EVERY);
+
+    assertThat(cluster.volume("data").position()).isEqualTo(7);
+    assertThat(Standbys.isRoundResult(new Change.Updated(before, cluster.volume("data")))).isTrue();
+  }
+
+  /** The manager and the primary are one host, which was restored from an image. */
+  @Test
+  void markOfARoundThatTheStateLacksIsRecordedBeforeTheNextCapture() {
+    fixture.finalizeUpgrade();
+    run();
+    long generation = cluster.volume("data").generation();
+    rounds.put(
+        key("data", latest().copy()),
+        List.of(
+            new StandbyProgress.Held(Samples.id("lost"), fixture.now(), new VolumeMark(generation, 9)),
+            new StandbyProgress.Held(latest().capture(), fixture.now(), new VolumeMark(generation - 1, 20))));
+    List<Long> expected = new ArrayList<>();
+    fails = call -> call instanceof StandbyStep.Capture && expected.add(cluster.volume("data").position());
+
+    runAfter(EVERY);
+
+    assertThat(expected).containsExactly(9L);
   }
 }

@@ -85,7 +85,7 @@ public record StandardLeaderTasks(
                 autoscaler,
                 new BackupTask(volumes, captures, new BackupTask.Manager(node, clock, export)),
                 new CertificateTask(node, volumes, clock, random),
-                new DivergedCopyTask(standbyCopies),
+                new DivergedCopyTask(standbyCopies, captures),
                 new ErrorRateTask(load::updates),
                 new FailoverTask(volumes, standbyCopies),
                 new GitSyncTask(gitSync, clock),

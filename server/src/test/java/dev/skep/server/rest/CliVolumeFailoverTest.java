@@ -71,7 +71,7 @@ class CliVolumeFailoverTest {
     leader =
         manager.run(
             new FailoverTask(manager::volumes, manager.standbyCopies()),
-            new DivergedCopyTask(manager.standbyCopies()),
+            new DivergedCopyTask(manager.standbyCopies(), manager.captures()),
             manager.moves());
   }
 

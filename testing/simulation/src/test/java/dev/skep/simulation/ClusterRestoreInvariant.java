@@ -59,6 +59,11 @@ final class ClusterRestoreInvariant implements Invariant {
   }
 
   @Override
+  public void onVolumeRewound(SimHost host, SimVolume volume) {
+    current.remove(volume.name);
+  }
+
+  @Override
   public void check(Commit commit) {
     current.values().removeIf(data -> isUsedWithoutNode(data, commit.after()));
     for (Change change : commit.committed().changes()) {

@@ -82,8 +82,8 @@ final class FailoverInvariant implements Invariant {
           && task.desired() == TaskState.REMOVE) {
         forgotten.add(task.id());
       } else if (change instanceof Change.Updated(Volume before, Volume after)) {
-        if (before.node() == null && after.node() != null) {
-          // If a user gives up the promoted copy, the former primary can be bound again.
+        if (after.node() != null && (before.node() == null || (before.former() != null && before.move() == null))) {
+          // The former primary is bound again in a failback, or if a user gives up the promoted copy.
           diverged.removeIf(copy ->
               copy.host().node().equals(after.node())
                   && copy.original().name.equals(after.name())
@@ -142,6 +142,11 @@ final class FailoverInvariant implements Invariant {
   @Override
   public void onVolumeDeleted(SimHost host, SimVolume volume) {
     diverged.removeIf(copy -> copy.host().equals(host) && copy.isIn(volume));
+  }
+
+  @Override
+  public void onVolumeRewound(SimHost host, SimVolume volume) {
+    diverged.removeIf(copy -> copy.original().equals(volume));
   }
 
   /** A restored state that lacks a failover binds the former primary again. */

@@ -1,6 +1,7 @@
 package dev.skep.simulation;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.SavedSnapshot;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Transaction;
 import dev.skep.api.store.CommitResult;
@@ -43,6 +44,12 @@ interface Invariant {
 
   /** Called when a user deletes a volume on a host, for example with a prune. */
   default void onVolumeDeleted(SimHost host, SimVolume volume) {}
+
+  /** Called when a host's volume has gone back to an earlier image of its disk. */
+  default void onVolumeRewound(SimHost host, SimVolume volume) {}
+
+  /** Called when a backup begins to save a version of a volume's files. */
+  default void onSnapshotRead(SavedSnapshot snapshot, SimVolume.Content files) {}
 
   /** Called when a container starts, before its first write to a volume. */
   default void onVolumeOpened(SimVolume volume) {}

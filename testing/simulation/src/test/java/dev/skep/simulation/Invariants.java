@@ -2,6 +2,7 @@ package dev.skep.simulation;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.SavedSnapshot;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Transaction;
@@ -144,6 +145,14 @@ final class Invariants {
 
   void onVolumeDeleted(SimHost host, SimVolume volume) {
     invariants.forEach(invariant -> invariant.onVolumeDeleted(host, volume));
+  }
+
+  void onVolumeRewound(SimHost host, SimVolume volume) {
+    invariants.forEach(invariant -> invariant.onVolumeRewound(host, volume));
+  }
+
+  void onSnapshotRead(SavedSnapshot snapshot, SimVolume.Content files) {
+    invariants.forEach(invariant -> invariant.onSnapshotRead(snapshot, files));
   }
 
   void onVolumeOpened(SimVolume volume) {

@@ -14,8 +14,10 @@ import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeRestore;
 import dev.skep.api.model.VolumeRestore.Phase;
 import dev.skep.api.state.Backup;
+import dev.skep.api.volume.LastBackup;
 import dev.skep.api.volume.Standbys;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -38,7 +40,11 @@ class ScriptedVolumeSimulationTest
           Script::saveThatOutlastsItsRunIsIgnored,
           Script::backupWaitsForASlowStop,
           Script::saveIsRepeatedAfterATaskThatHasBeenDeleted,
-          Script::failoverJustAfterASwitchoverPromotesTheFormerPrimary);
+          Script::failoverJustAfterASwitchoverPromotesTheFormerPrimary,
+          Script::primaryThatGoesBackInTimeFailsOver,
+          Script::firstRemedyIsASnapshotThatIsNewerThanTheStandby,
+          script -> script.serviceThatCannotStartReturnsToThePrimary(false),
+          script -> script.serviceThatCannotStartReturnsToThePrimary(true));
 
   @Test
   void everyScriptPasses() {
@@ -220,12 +226,7 @@ class ScriptedVolumeSimulationTest
 
     void failoverJustAfterASwitchoverPromotesTheFormerPrimary() {
       SimHost former = host();
-      StandbySpec standby =
-          StandbySpec.every(Duration.ofSeconds(5)).withMaxAge(Duration.ofHours(1));
-      world.submit(
-          new ServiceOperations(world, world.generator())
-              .update(VOLUME, it -> it.withStandby(standby)));
-      await("the standby has a round", () -> Standbys.of(binding()).latest() != null);
+      addStandby(Duration.ofSeconds(5));
       world.submit("switch over", (state, it) -> SwitchoverAdmission.start(state, it, VOLUME));
       await("the switchover ends", () -> Standbys.of(binding()).inherited() != null);
       SimHost primary = host();
@@ -239,6 +240,84 @@ class ScriptedVolumeSimulationTest
       await("the copy is promoted", () -> hasOccurred("promoted the former primary"));
       awaitWriter(VOLUME);
       assertThat(host()).isSameAs(former);
+    }
+
+    void primaryThatGoesBackInTimeFailsOver() {
+      SimHost primary = move();
+      addStandby(Duration.ofSeconds(5));
+      Runnable image = cluster.takeImage(primary);
+      SimVolume.Content later = awaitRound();
+      primary.crash(false);
+      image.run();
+      world.boot(primary);
+
+      await("the primary is outdated", () -> hasOccurred("rewound primary detected"));
+      cluster.followFirstRemedy(VOLUME);
+
+      await("the volume fails over", () -> host() != primary);
+      awaitWriter(VOLUME);
+      assertThat(data().content.includes(later)).as("the later writes are in use").isTrue();
+    }
+
+    void firstRemedyIsASnapshotThatIsNewerThanTheStandby() {
+      SimHost primary = move();
+      addStandby(Duration.ofHours(1));
+      Runnable image = cluster.takeImage(primary);
+      world.runFor(5_000);
+      cluster.apply(BackupOperations.backup("files", "s3:files", VOLUME));
+      await("the backup exists", () -> cluster.state().backups().count() == 2);
+      world.submit(BackupOperations.run("files"));
+      await("a snapshot exists", () -> LastBackup.of(cluster.state(), VOLUME).isPresent());
+      primary.crash(false);
+      image.run();
+      world.boot(primary);
+
+      await("the primary is outdated", () -> hasOccurred("rewound primary detected"));
+      cluster.followFirstRemedy(VOLUME);
+
+      assertThat(cluster.observed()).contains("first remedy is a restore");
+    }
+
+    /** A primary that has also gone back in time has less than the promoted copy. */
+    void serviceThatCannotStartReturnsToThePrimary(boolean rewound) {
+      SimHost primary = move();
+      addStandby(Duration.ofSeconds(5));
+      Runnable image = cluster.takeImage(primary);
+      awaitRound();
+      SimVolume original = data();
+      world.hosts().forEach(host -> host.engine().lacksImages = host != primary);
+      primary.crash(false);
+      await("the primary is down", () -> cluster.state().node(primary.node()).orElseThrow().isDown());
+      cluster.followFirstRemedy(VOLUME);
+      await("the volume fails over", () -> host() != primary);
+      SimVolume.Content latest = original.content;
+      if (rewound) {
+        image.run();
+      }
+      world.boot(primary);
+
+      await("the former primary is bound or renamed", () -> binding().diverged().isEmpty());
+      assertThat(host() == primary).as("the volume has failed back").isEqualTo(!rewound);
+      if (!rewound) {
+        awaitWriter(VOLUME);
+        assertThat(data().content.includes(latest)).as("all writes are in use").isTrue();
+      }
+    }
+
+    private void addStandby(Duration every) {
+      StandbySpec standby = StandbySpec.every(every).withMaxAge(Duration.ofHours(3));
+      world.submit(new ServiceOperations(world, world.generator()).update(VOLUME, it -> it.withStandby(standby)));
+      await("the standby has a round", () -> Standbys.of(binding()).latest() != null);
+    }
+
+    /** Waits for another write and for a round that has it, and returns that version. */
+    private SimVolume.Content awaitRound() {
+      awaitWriter(VOLUME);
+      world.runFor(1_000);
+      SimVolume.Content written = data().content;
+      Instant now = world.eventQueue().now();
+      await("a later round is committed", () -> Standbys.latest(List.of(binding())).filter(it -> it.capturedAt().isAfter(now)).isPresent());
+      return written;
     }
 
     /** Moves the volume to a worker, and returns that host once the task runs there. */

@@ -178,13 +178,21 @@ final class SimAgent {
       host.engine().reconcileVolumes(node, volumes);
     }
     return volumesOf(task)
-        .noneMatch(volume -> volume.awaitsConfirmation(host.engine().inventory()));
+        .noneMatch(volume -> volume.held() || volume.awaitsConfirmation(host.engine().inventory()));
   }
 
   private boolean hasBoundVolumes(Id task) {
+    if (volumes != null && volumesOf(task).anyMatch(this::isRewound)) {
+      host.engine().reconcileVolumes(node, volumes);
+    }
     return volumesOf(task)
         .allMatch(volume ->
             volume.waitFor().isEmpty() && volume.isSatisfiedBy(host.engine().inventory()));
+  }
+
+  private boolean isRewound(AssignedVolume volume) {
+    SimEngine engine = host.engine();
+    return engine.volume(volume.name()).filter(it -> volume.isRewound(engine.inventory(), it.position)).isPresent();
   }
 
   private void scheduleWithJitter(Runnable action) {

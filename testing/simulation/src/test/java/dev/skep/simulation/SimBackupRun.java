@@ -7,6 +7,7 @@ import dev.skep.api.model.SavedSnapshot;
 import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.ScheduledBackup.Result;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.volume.VolumeMark;
 import dev.skep.controllers.backup.BackupObservation;
 import dev.skep.controllers.backup.BackupObservation.CaptureStatus;
 import dev.skep.controllers.backup.BackupObservation.VolumeStatus;
@@ -15,9 +16,11 @@ import dev.skep.controllers.backup.BackupStep;
 import dev.skep.controllers.backup.RetentionPolicy;
 import dev.skep.controllers.backup.WriterWatch;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Function;
@@ -36,6 +39,9 @@ final class SimBackupRun extends SimLeaderActivity {
   private Map<String, VolumeStatus> inspected = Map.of();
   private final Map<String, CaptureStatus> captures = new HashMap<>();
   private int retries;
+
+  /** The files of the captures, by the name of their volume. */
+  private final Map<String, SimVolume.Content> captured = new HashMap<>();
 
   SimBackupRun(
       SimWorld world,
@@ -154,6 +160,7 @@ final class SimBackupRun extends SimLeaderActivity {
           } else if (take) {
             captures.put(volume, CaptureStatus.Taken.of(planned, volume, node.id()));
             invariant.onCaptured(captureOf(volume), host, volume, planned);
+            captured.put(volume, host.engine().volume(volume).orElseThrow().content);
           } else {
             captures.put(volume, new CaptureStatus.Prepared());
           }
@@ -184,6 +191,10 @@ final class SimBackupRun extends SimLeaderActivity {
               save.source() != BackupStep.Source.LIVE,
               save.captureError());
       started.put(target, snapshot);
+      Optional.ofNullable(captured.get(target))
+          .filter(_ -> save.source() == BackupStep.Source.CAPTURE)
+          .or(() -> host.engine().volume(target).map(it -> it.content))
+          .ifPresent(files -> world.invariants().onSnapshotRead(snapshot, files));
       if (save.source() == BackupStep.Source.CAPTURE) {
         invariant.onCaptureRead(snapshot.id(), captureOf(target));
       } else {
@@ -211,17 +222,44 @@ final class SimBackupRun extends SimLeaderActivity {
             step();
             return;
           }
-          record(
-              save,
-              target -> {
-                SavedSnapshot snapshot = Objects.requireNonNull(started.get(target));
-                invariant.onSnapshotFinished(snapshot.id());
-                repository.add(planned, backup, snapshot);
-                return isReachable(host) && !isUnlucky(0.1) && host.engine().hasVolume(target)
-                    ? Result.saved(snapshot)
-                    : Result.failed(target, "restic failed");
-              });
+          Set<String> failed = new HashSet<>();
+          for (String target : save.targets()) {
+            SavedSnapshot snapshot = Objects.requireNonNull(started.get(target));
+            invariant.onSnapshotFinished(snapshot.id());
+            repository.add(planned, backup, snapshot);
+            if (!isReachable(host) || isUnlucky(0.1) || !host.engine().hasVolume(target)) {
+              failed.add(target);
+            }
+          }
+          markSaved(
+              save.targets(),
+              host,
+              failed,
+              () -> record(save, target -> failed.contains(target) ? Result.failed(target, "restic failed") : Result.saved(Objects.requireNonNull(started.get(target)))));
         }));
+  }
+
+  /** Marks the volumes one after another, and adds those that cannot be marked to the failed. */
+  private void markSaved(List<String> targets, SimHost host, Set<String> failed, Runnable then) {
+    if (targets.isEmpty()) {
+      then.run();
+      return;
+    }
+    String name = targets.getFirst();
+    Runnable next = () -> markSaved(targets.subList(1, targets.size()), host, failed, then);
+    try {
+      state()
+          .volumeByName(name)
+          .filter(it -> !failed.contains(name) && host.node().equals(it.node()))
+          .filter(it -> VolumeMark.appliesTo(state(), it))
+          .map(this::mark)
+          .ifPresentOrElse(
+              mark -> submit("mark " + name, (state, request) -> BackupAdmission.recordPosition(state, request, name, mark), next),
+              next);
+    } catch (EngineException _) {
+      failed.add(name);
+      next.run();
+    }
   }
 
   private void whenUnblocked(Runnable action) {

@@ -8,6 +8,7 @@ import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.wire.agent.AssignedTask;
 import dev.skep.api.wire.agent.AssignedVolume;
+import dev.skep.api.wire.agent.WrittenStamps;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -15,6 +16,7 @@ import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -53,6 +55,14 @@ final class SimEngine {
    * protection, to check that the instructions suffice.
    */
   private final Set<String> kept = new HashSet<>();
+
+  private WrittenStamps written = new WrittenStamps();
+
+  /** Whether the host can get no image, so that it creates no container. */
+  boolean lacksImages;
+
+  /** Whether the disk rejects the writes of containers. */
+  boolean readOnly;
 
   private int boots;
   private boolean available = true;
@@ -147,6 +157,7 @@ final class SimEngine {
   }
 
   void endOutage() {
+    readOnly = false;
     if (!available) {
       available = true;
       recoveryListener.run();
@@ -166,7 +177,7 @@ final class SimEngine {
    * string on success.
    */
   void create(AssignedTask task, Consumer<String> done) {
-    boolean fails = world.failureRandom().withProbability(world.faultSettings().startFailureRate);
+    boolean fails = world.failureRandom().withProbability(world.faultSettings().startFailureRate) || lacksImages;
     if (world.failureRandom().withProbability(world.faultSettings().pullStallRate)) {
       stalledPulls.add(task.id());
       stallPull(task, done, world.eventQueue().millis() + world.faultSettings().pullStallTimeout);
@@ -269,11 +280,14 @@ final class SimEngine {
   /** Sets the listener that is notified of every volume change, replacing the previous one. */
   void volumeListener(Runnable changed) {
     volumeListener = changed;
+    // The listener belongs to a new agent, which does not remember the stamps of the previous one.
+    written = new WrittenStamps();
   }
 
   /** Protects and stamps the volumes on behalf of a node's agent. */
   void reconcileVolumes(Id node, List<AssignedVolume> assigned) {
     guarded.clear();
+    written.retain(assigned);
     for (AssignedVolume instructions : assigned) {
       volume(instructions.name())
           .ifPresent(volume -> {
@@ -281,9 +295,14 @@ final class SimEngine {
               guarded.add(volume.name);
               kept.remove(volume.name);
             }
-            if (instructions.needsStamp(inventory)) {
+            if (instructions.needsStamp(inventory())) {
               volume.stamp = instructions.stamp();
               volume.stampedBy = node;
+              written.add(instructions);
+              updateInventory();
+            }
+            if (instructions.isRewound(inventory(), volume.position)) {
+              volume.stamp = Objects.requireNonNull(instructions.stamp()).asOutdated();
               updateInventory();
             }
           });
@@ -357,7 +376,9 @@ final class SimEngine {
   }
 
   private void write(Container container) {
-    volumesOf(container).forEach(volume -> volume.write(world.eventQueue().now()));
+    if (!readOnly) {
+      volumesOf(container).forEach(volume -> volume.write(world.eventQueue().now()));
+    }
   }
 
   private Stream<SimVolume> volumesOf(Container container) {
@@ -385,7 +406,7 @@ final class SimEngine {
   }
 
   VolumeInventory inventory() {
-    return inventory;
+    return written.filter().apply(inventory);
   }
 
   /** Returns whether an image pull is stalled. */

@@ -8,6 +8,7 @@ import dev.skep.api.model.Node;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.Standby;
 import dev.skep.api.model.Volume;
+import dev.skep.api.volume.Failbacks;
 import dev.skep.api.volume.Standbys;
 import dev.skep.api.volume.VolumeMoves;
 import dev.skep.controllers.volume.DivergedCopyPlanner;
@@ -57,7 +58,7 @@ final class SimFailoverActivity extends SimLeaderActivity {
             .orElse(List.of());
     if (!group.isEmpty() && group.getFirst().name().equals(name)) {
       failOver(group);
-    } else if (!renameDivergedCopy() && !setAsideRetainedRound()) {
+    } else if (!failBack() && !renameDivergedCopy() && !setAsideRetainedRound()) {
       stepAfterChange();
     }
   }
@@ -88,6 +89,8 @@ final class SimFailoverActivity extends SimLeaderActivity {
     switch (step) {
       case FailoverStep.Done _, FailoverStep.Wait _ -> stepAfter(POLL_INTERVAL);
       case FailoverStep.Retry _ -> stepAfter(RETRY_DELAY);
+      case FailoverStep.RecordFailure(Reason cause) ->
+          submit("record the failure of " + name, (state, request) -> FailoverAdmission.recordFailure(state, request, attempt, cause));
       case FailoverStep.Inspect _ ->
           call(
               () -> {
@@ -157,6 +160,21 @@ final class SimFailoverActivity extends SimLeaderActivity {
         .engine()
         .volume(volume.name())
         .filter(it -> it.incomplete && it.copy.equals(moveOf(volume).copy()));
+  }
+
+  private boolean failBack() {
+    Optional<DivergedCopyPlanner.Failback> due = DivergedCopyPlanner.failback(state(), name);
+    due.ifPresent(failback ->
+        call(
+            () -> {
+              Id node = failback.node().id();
+              boolean current =
+                  failback.group().stream()
+                      .allMatch(it -> mark(node, it.name(), Failbacks.stampOf(it), Objects.requireNonNull(it.former()).position()).isPresent());
+              submit("fail back " + name, (state, request) -> FailoverAdmission.failBack(state, request, failback.group(), node, current));
+            },
+            _ -> stepAfter(RETRY_DELAY)));
+    return due.isPresent();
   }
 
   private boolean renameDivergedCopy() {

@@ -52,8 +52,12 @@ final class SimImagePuller {
       boolean stalls = world.failureRandom().withProbability(world.faultSettings().pullStallRate);
       process.schedule(
           stalls ? STALL_TIMEOUT : world.latencyRandom().between(5, MAX_PULL_TIME),
-          () -> finish(template, stalls ? "the registry is not responding" : ""));
+          () -> finish(template, stalls || lacksImages(template) ? "the registry is not responding" : ""));
     }
+  }
+
+  private boolean lacksImages(AssignedTask template) {
+    return world.hostOf(template.node()).filter(host -> host.engine().lacksImages).isPresent();
   }
 
   private void finish(AssignedTask template, String error) {

@@ -5,11 +5,15 @@ import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.decision.Request;
 import dev.skep.api.Id;
 import dev.skep.api.model.Standby;
+import dev.skep.api.model.Volume;
+import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.StoredVolume;
+import dev.skep.api.volume.VolumeMark;
 import dev.skep.controllers.volume.StepFailure;
 import java.time.Instant;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
@@ -95,6 +99,11 @@ abstract class SimLeaderActivity {
   /** Commits a request in this term, and then performs the next step. */
   final void submit(
       String description, BiFunction<ClusterState, Request, AdmittedRequest> admission) {
+    submit(description, admission, this::step);
+  }
+
+  /** Commits a request in this term, and then runs an action. */
+  final void submit(String description, BiFunction<ClusterState, Request, AdmittedRequest> admission, Runnable then) {
     Operation inTerm =
         Operation.of(
             description,
@@ -106,7 +115,7 @@ abstract class SimLeaderActivity {
               return admitted.withTransaction(admitted.transaction().withTerm(term));
             },
             _ -> {});
-    new Submission(world, actor, inTerm, _ -> stepAfter(POLL_INTERVAL)).admit();
+    new Submission(world, actor, inTerm, _ -> schedule(POLL_INTERVAL, then)).admit();
   }
 
   /** Makes engine calls after the duration of a step. */
@@ -149,6 +158,21 @@ abstract class SimLeaderActivity {
     if (isUnlucky(0.08)) {
       throw new EngineException("the call failed", world.failureRandom().withProbability(0.5));
     }
+  }
+
+  /** Increments the counter of a copy, unless it lacks the stamp or has gone back in time. */
+  final Optional<VolumeMark> mark(Id node, String name, VolumeStamp stamp, long expected) {
+    return connect(node)
+        .engine()
+        .volume(name)
+        .filter(it -> it.stamp != null && it.stamp.isSameInstance(stamp) && it.position >= expected)
+        .map(it -> new VolumeMark(stamp.generation(), ++it.position));
+  }
+
+  /** Marks the bound copy of a volume, or throws if its node does not have the current data. */
+  final VolumeMark mark(Volume volume) {
+    return mark(Objects.requireNonNull(volume.node()), volume.name(), volume.stamp(), volume.position())
+        .orElseThrow(() -> new EngineException("the volume is not the bound one", false));
   }
 
   final Optional<StoredVolume> inspect(Id node, String name) {

@@ -3,6 +3,7 @@ package dev.skep.simulation;
 import dev.skep.admission.volume.StandbyAdmission;
 import dev.skep.api.Id;
 import dev.skep.api.model.Standby;
+import dev.skep.api.volume.VolumeMark;
 import dev.skep.controllers.volume.StandbyPlanner;
 import dev.skep.controllers.volume.StandbyProgress;
 import dev.skep.controllers.volume.StandbyStep;
@@ -164,8 +165,13 @@ final class SimStandbyRounds extends SimLeaderActivity {
       invariant.observe("unchanged capture");
     }
     originals.forEach(it -> it.capture = new SimVolume.Round(id, it, it.content, start));
+    Map<String, VolumeMark> marks = new HashMap<>();
+    originals.stream()
+        .flatMap(it -> state().volumeByName(it.name).stream())
+        .filter(volume -> VolumeMark.appliesTo(state(), volume))
+        .forEach(volume -> marks.put(volume.name(), mark(volume)));
     respond();
-    progress.afterCapture(new StandbyProgress.Captured(id, start, Duration.ZERO, Map.of()));
+    progress.afterCapture(new StandbyProgress.Captured(id, start, Duration.ZERO, Map.of(), marks));
   }
 
   private void inherit(StandbyStep.Inherit step) {
@@ -195,7 +201,7 @@ final class SimStandbyRounds extends SimLeaderActivity {
                               round.capture(),
                               round.original(),
                               round.content(),
-                              step.capturedAt())),
+                              step.capturedAt(), step.mark())),
                       receiver.rounds.stream().limit(1))
                   .toList();
           respond();
@@ -221,7 +227,7 @@ final class SimStandbyRounds extends SimLeaderActivity {
   private List<StandbyProgress.Held> rounds(String name, Standby.Copy copy) {
     return find(name, copy).stream()
         .flatMap(it -> it.rounds.stream())
-        .map(it -> new StandbyProgress.Held(it.capture(), it.capturedAt()))
+        .map(it -> new StandbyProgress.Held(it.capture(), it.capturedAt(), it.mark()))
         .toList();
   }
 

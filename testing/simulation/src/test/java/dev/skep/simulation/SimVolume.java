@@ -3,6 +3,7 @@ package dev.skep.simulation;
 import dev.skep.api.Id;
 import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.value.StoredVolume;
+import dev.skep.api.volume.VolumeMark;
 import java.time.Instant;
 import java.util.HashSet;
 import java.util.List;
@@ -11,6 +12,7 @@ import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** A volume on a simulated engine. Its content is the ground truth, which no planner can see. */
@@ -50,6 +52,9 @@ final class SimVolume {
 
   Content content = Content.EMPTY;
 
+  /** The counter that the node increments for each {@link VolumeMark}. */
+  long position;
+
   /** The versions that writes and restores have produced on this volume, by their time. */
   private final NavigableMap<Instant, Content> versions = new TreeMap<>();
 
@@ -60,7 +65,23 @@ final class SimVolume {
   List<Round> rounds = List.of();
 
   /** A capture of the content of an original, and the time that a copy records for it. */
-  record Round(Id capture, SimVolume original, Content content, Instant capturedAt) {}
+  record Round(Id capture, SimVolume original, Content content, Instant capturedAt, @Nullable VolumeMark mark) {
+    Round(Id capture, SimVolume original, Content content, Instant capturedAt) {
+      this(capture, original, content, capturedAt, null);
+    }
+  }
+
+  /** Returns the action that takes the files, the counter, and the capture back to this moment. */
+  Consumer<Instant> takeImage() {
+    Content files = content;
+    long counter = position;
+    @Nullable Round captured = capture;
+    return now -> {
+      replace(files, now);
+      position = counter;
+      capture = captured;
+    };
+  }
 
   /** Records a write that a container has acknowledged. */
   void write(Instant now) {

@@ -4,17 +4,24 @@ import static dev.skep.simulation.BackupOperations.backup;
 import static dev.skep.simulation.BackupOperations.service;
 
 import dev.skep.admission.decision.RejectedException;
+import dev.skep.admission.volume.FailoverAdmission;
 import dev.skep.admission.volume.VolumeAdmission;
 import dev.skep.api.model.IsolationPolicy;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.Reason;
+import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.StandbySpec;
 import dev.skep.api.model.Volume;
+import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.SpecModifier;
 import dev.skep.api.value.Kind;
+import dev.skep.api.volume.Failovers;
+import dev.skep.api.volume.VolumeRecovery;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -22,7 +29,9 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.stream.LongStream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A simulated cluster whose services write to volumes. It runs all volume tasks of the leader with
@@ -46,6 +55,7 @@ final class VolumeCluster {
   private final SimStandbyTasks standbyTasks;
   private final VolumeInstanceInvariant instances = new VolumeInstanceInvariant();
   private final ClusterRestoreInvariant clusterRestores;
+  private final NewestDataInvariant newest;
   private final List<ServiceSpec> services = new ArrayList<>();
   private final List<ScheduledBackup> backups = new ArrayList<>();
 
@@ -59,6 +69,8 @@ final class VolumeCluster {
     world.invariants().add(new VolumeModelInvariant());
     world.invariants().add(instances);
     world.invariants().add(clusterRestores);
+    newest = new NewestDataInvariant(world);
+    world.invariants().add(newest);
     defineServices();
     backups.add(backup(RESTORED_BACKUP, "s3:remote", "db"));
     if (has(VolumeFeature.BACKUPS)) {
@@ -75,7 +87,7 @@ final class VolumeCluster {
   private void defineServices() {
     ServiceSpec db = SpecModifier.volume("db-wal").apply(service("db", 1, "db"));
     ServiceSpec files = service("files", 1, "files");
-    if (has(VolumeFeature.FAILOVERS)) {
+    if (has(VolumeFeature.FAILOVERS) || has(VolumeFeature.FAULTY_HOSTS)) {
       db =
           db.withTask(db.task().withIsolation(new IsolationPolicy(null, Duration.ofSeconds(15))))
               .withStandby(STANDBY.withFailover(StandbySpec.Failover.AUTOMATIC));
@@ -139,6 +151,7 @@ final class VolumeCluster {
     Set<String> all = new TreeSet<>(volumeTasks.observed());
     all.addAll(standbyTasks.observed());
     all.addAll(clusterRestores.observed());
+    all.addAll(newest.observed());
     return all;
   }
 
@@ -173,6 +186,46 @@ final class VolumeCluster {
   void apply(ScheduledBackup backup) {
     world.submit(
         BackupOperations.apply(backup, !has(VolumeFeature.BACKUPS) || world.isFaultFree()));
+  }
+
+  /**
+   * Takes an image of the disk of a host, and returns the action that restores it. That affects the
+   * volumes that still have the same stamp.
+   */
+  Runnable takeImage(SimHost host) {
+    List<Runnable> steps = new ArrayList<>();
+    for (SimVolume volume : host.engine().volumes()) {
+      @Nullable VolumeStamp stamp = volume.stamp;
+      Consumer<Instant> image = volume.takeImage();
+      steps.add(() -> {
+        if (stamp != null && stamp.bound() && stamp.equals(volume.stamp) && volume.exchanges.isEmpty()) {
+          world.trace().log("! " + host.name(), "volume " + volume.name + " goes back in time");
+          image.accept(world.eventQueue().now());
+          world.invariants().onVolumeRewound(host, volume);
+        }
+      });
+    }
+    return () -> steps.forEach(Runnable::run);
+  }
+
+  /** Runs the first command that skep advises for a volume, if it continues from another copy. */
+  void followFirstRemedy(String name) {
+    ClusterState state = state();
+    @Nullable Volume volume = state.volumeByName(name).filter(it -> it.node() != null).orElse(null);
+    if (volume == null || !Failovers.isPrimaryLost(state, List.of(volume))) {
+      return;
+    }
+    Reason advice = VolumeRecovery.options(state, name);
+    if (advice.is(ReasonCode.VOLUME_FAILOVER_AVAILABLE)) {
+      newest.checkFailoverAdvice(state, volume);
+      world.submit("fail over " + name, (now, request) -> FailoverAdmission.start(now, request, name, null));
+    } else if (advice.is(ReasonCode.VOLUME_RESTORABLE)) {
+      newest.checkRestoreAdvice(state, volume);
+      state.nodesById().stream()
+          .filter(Node::acceptsTasks)
+          .findFirst()
+          .ifPresent(node -> world.submit(BackupOperations.restore(RESTORED_BACKUP, name, node.meta().name())));
+    }
   }
 
   /** Prunes a host. The invariants check the result before they accept it as a user's deletion. */

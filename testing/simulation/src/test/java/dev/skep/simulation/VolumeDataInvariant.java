@@ -166,7 +166,7 @@ final class VolumeDataInvariant implements Invariant {
     }
   }
 
-  /** A user can delete either volume just before the commit. */
+  /** A user can delete either volume just before the commit, and the source can go back in time. */
   private void checkMoved(Volume volume, Id target) {
     observe("move succeeded");
     Optional<SimVolume> original =
@@ -174,7 +174,7 @@ final class VolumeDataInvariant implements Invariant {
             .or(() -> find(Objects.requireNonNull(volume.node()), volume.name()));
     if (find(target, volume.name())
         .filter(copy ->
-            copy.incomplete || original.filter(it -> it.content != copy.content).isPresent())
+            copy.incomplete || original.filter(it -> !copy.content.includes(it.content)).isPresent())
         .isPresent()) {
       throw new InvariantViolation(
           "the copy that a move binds has every acknowledged write", volume.name());

@@ -29,6 +29,12 @@ enum VolumeFeature {
   /** The services have standbys. Primaries fail, and volumes fail over with or without a user. */
   FAILOVERS(0.6),
 
+  /**
+   * The services have standbys. Disks go back in time or turn read-only, and the nodes of standbys
+   * cannot run the services. Users follow the first remedy of a task that waits.
+   */
+  FAULTY_HOSTS(0.4),
+
   /** All managers are lost once, and the cluster is restored from an earlier state. */
   CLUSTER_RESTORES(0.3);
 

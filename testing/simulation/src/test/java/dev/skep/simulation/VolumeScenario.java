@@ -73,6 +73,7 @@ final class VolumeScenario implements Invariant {
     features.forEach(scenario::start);
     world.runUntil(FAULT_PHASE_DURATION);
     world.stopFaults();
+    world.hosts().forEach(host -> host.engine().lacksImages = false);
     new VolumeRecoveryCheck(world, scenario.cluster).run();
     return scenario.cluster.observed();
   }
@@ -87,6 +88,7 @@ final class VolumeScenario implements Invariant {
       case STANDBYS -> repeat(20_000, this::changeStandby);
       case SWITCHOVERS -> repeat(10_000, this::switchOver);
       case FAILOVERS -> repeat(6_000, this::failOver);
+      case FAULTY_HOSTS -> repeat(8_000, this::breakHost);
       case CLUSTER_RESTORES ->
           world.eventQueue().schedule(faults.between(0, 45_000), this::backUpCluster);
     }
@@ -225,6 +227,51 @@ final class VolumeScenario implements Invariant {
       case 7, 8, 9 -> cluster.prune(anyHost());
       default -> requestFailover(name);
     }
+  }
+
+  private void breakHost() {
+    String name = random.pick(VolumeCluster.STANDBY_VOLUMES);
+    Optional<Volume> volume = state().volumeByName(name).filter(this::canFailOver);
+    if (volume.isEmpty() || world.eventQueue().millis() < nextFailureAt) {
+      cluster.followFirstRemedy(name);
+      return;
+    }
+    SimHost primary = cluster.hostOf(name).orElseThrow();
+    switch (faults.below(3)) {
+      case 0 -> restoreFromImage(primary);
+      case 1 -> makeReadOnly(primary);
+      default -> {
+        Id standby = Failovers.round(state(), List.of(volume.get())).copy().node();
+        SimEngine engine = world.hostOf(standby).orElseThrow().engine();
+        world.trace().log("! " + standby, "can get no images");
+        engine.lacksImages = true;
+        world.eventQueue().schedule(faults.between(30_000, 120_000), () -> engine.lacksImages = false);
+        failPrimary(name);
+      }
+    }
+    nextFailureAt = world.eventQueue().millis() + MIN_FAILURE_INTERVAL;
+  }
+
+  /** The host dies some time after the image was taken, and returns early or after a failover. */
+  private void restoreFromImage(SimHost host) {
+    Runnable image = cluster.takeImage(host);
+    duringFaults(
+        faults.between(1_000, 20_000),
+        () -> {
+          cutPower(host);
+          image.run();
+          if (faults.withProbability(0.6)) {
+            world.eventQueue().schedule(faults.between(1_000, 15_000), () -> world.boot(host));
+          }
+        });
+  }
+
+  /** The agent reports a failed disk as a failed engine, whose containers keep running. */
+  private void makeReadOnly(SimHost host) {
+    world.trace().log("! " + host.name(), "has a read-only disk");
+    host.engine().beginOutage(true);
+    host.engine().readOnly = true;
+    world.eventQueue().schedule(faults.between(20_000, 80_000), host.engine()::endOutage);
   }
 
   private void requestFailover(String name) {

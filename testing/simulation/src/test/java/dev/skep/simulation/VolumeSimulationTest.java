@@ -63,6 +63,10 @@ class VolumeSimulationTest implements FeatureSimulation {
         "promotion after an interrupted round",
         "renamed",
         "VolumePrimaryReturned",
+        // Faulty hosts
+        "rewound primary detected",
+        "failed back",
+        "first remedy is a failover",
         // Restores of the cluster state
         "cluster restored",
         "outdated binding detected");

@@ -19,6 +19,8 @@ import org.jspecify.annotations.Nullable;
  * @param waitFor what those tasks must wait for before they start, as a phrase that can follow
  *     {@code waiting for}; empty if they need not wait
  * @param captures the purposes of the captures that the node must keep; it deletes all others
+ * @param position the lowest value that the counter of the copy with the stamp can have
+ * @param held whether the tasks must not start after their containers have been created
  */
 @Withers
 public record AssignedVolume(
@@ -28,7 +30,9 @@ public record AssignedVolume(
     Requirement requirement,
     List<Id> tasks,
     String waitFor,
-    List<CapturePurpose> captures)
+    List<CapturePurpose> captures,
+    long position,
+    boolean held)
     implements AssignedVolumeBuilder.With {
   public AssignedVolume {
     tasks = List.copyOf(tasks);
@@ -43,7 +47,7 @@ public record AssignedVolume(
       Requirement requirement,
       List<Id> tasks,
       String waitFor) {
-    this(name, protect, stamp, requirement, tasks, waitFor, List.of());
+    this(name, protect, stamp, requirement, tasks, waitFor, List.of(), 0, false);
   }
 
   /** Identifies the volumes that a task can use. */
@@ -67,6 +71,16 @@ public record AssignedVolume(
       case EXISTS -> found.local().contains(name);
       case STAMPED -> present != null && stamp != null && present.isSameInstance(stamp);
     };
+  }
+
+  /**
+   * Returns whether the bound instance has gone back in time, so that the node must stamp it as
+   * outdated.
+   *
+   * @param counter the value of its counter, which was read after these instructions had arrived
+   */
+  public boolean isRewound(VolumeInventory found, long counter) {
+    return counter < position && withRequirement(Requirement.STAMPED).isSatisfiedBy(found);
   }
 
   /**

@@ -389,10 +389,17 @@ public sealed interface SessionMessage {
    * The result of one requested image pull.
    *
    * @param error why the node does not have the image, or an empty string if it does
+   * @param missingPath the source of a bind mount that the node lacks, or an empty string
    */
-  record PullResult(Id request, Id service, String error) {
+  record PullResult(Id request, Id service, String error, String missingPath) {
     public PullResult {
       error = Task.Status.sanitize(error);
+      missingPath = Task.Status.sanitize(Immutable.string(missingPath));
+    }
+
+    /** Creates the result of a node that has the sources of all bind mounts. */
+    public PullResult(Id request, Id service, String error) {
+      this(request, service, error, "");
     }
   }
 

@@ -7,6 +7,7 @@ import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.CapturePurpose;
+import dev.skep.api.volume.VolumeMark;
 import dev.skep.controllers.backup.BackupObservation.CaptureStatus;
 import dev.skep.controllers.backup.BackupStep;
 import dev.skep.server.leader.volume.VolumeCaptures;
@@ -18,6 +19,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.Collectors;
 
@@ -115,6 +117,19 @@ final class RunCaptures {
   /** Returns the capture of a volume whose status is {@link CaptureStatus.Taken}. */
   Capture get(String volume) {
     return Objects.requireNonNull(taken.get(volume));
+  }
+
+  /** Marks a volume whose data has been saved. Returns empty if the node cannot do so. */
+  Optional<VolumeMark> mark(Volume volume) throws InterruptedException {
+    try {
+      return Optional.of(nodes.mark(volume));
+    } catch (VolumeException e) {
+      if (VolumeException.failureOf(e).reason().is(ReasonCode.VOLUME_NOT_BOUND_INSTANCE)) {
+        throw e;
+      }
+      // The snapshot is worth more than its mark, which a full disk can prevent.
+      return Optional.empty();
+    }
   }
 
   /** Fails unless the files of a capture have been unchanged since it was taken. */

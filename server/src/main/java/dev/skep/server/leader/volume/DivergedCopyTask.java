@@ -1,27 +1,33 @@
 package dev.skep.server.leader.volume;
 
 import dev.skep.admission.volume.FailoverAdmission;
+import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.ScheduledBackup;
+import dev.skep.api.model.Service;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.volume.Failbacks;
 import dev.skep.controllers.volume.DivergedCopyPlanner;
 import dev.skep.controllers.volume.DivergedCopyPlanner.Entry;
+import dev.skep.controllers.volume.DivergedCopyPlanner.Failback;
 import dev.skep.server.leader.runtime.LeaderTask;
 import dev.skep.server.leader.runtime.NextStep;
 import dev.skep.server.leader.runtime.TermContext;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Renames the data on former primaries, as {@link DivergedCopyPlanner} decides. Each volume is a
+ * Binds or renames the data on former primaries, as {@link DivergedCopyPlanner} decides. Each volume is a
  * key, so that a node that hangs delays no other volume.
  */
 public final class DivergedCopyTask implements LeaderTask<String> {
@@ -31,9 +37,11 @@ public final class DivergedCopyTask implements LeaderTask<String> {
   private static final Logger LOG = LoggerFactory.getLogger(DivergedCopyTask.class);
 
   private final StandbyCopies copies;
+  private final VolumeCaptures captures;
 
-  public DivergedCopyTask(StandbyCopies copies) {
+  public DivergedCopyTask(StandbyCopies copies, VolumeCaptures captures) {
     this.copies = copies;
+    this.captures = captures;
   }
 
   @Override
@@ -54,7 +62,7 @@ public final class DivergedCopyTask implements LeaderTask<String> {
   public boolean affects(Change change, ClusterState state) {
     return switch (change.resource()) {
       case Volume _ -> true;
-      case Node _, ScheduledBackup _ -> !keys(state).isEmpty();
+      case Node _, Service _, ScheduledBackup _ -> !keys(state).isEmpty();
       case Task task -> !task.shouldRun() && !keys(state).isEmpty();
       case null, default -> false;
     };
@@ -85,7 +93,12 @@ public final class DivergedCopyTask implements LeaderTask<String> {
             (state, request) ->
                 FailoverAdmission.recordRename(state, request, volume, entry.copy(), entry.node()));
       }
-      if (own(DivergedCopyPlanner.renamable(context.state())).isEmpty()) {
+      Optional<Failback> failback = DivergedCopyPlanner.failback(context.state(), volume);
+      if (failback.isPresent()) {
+        failBack(failback.get());
+        context.await(state -> !DivergedCopyPlanner.failback(state, volume).equals(failback), RETRY_DELAY);
+        return NextStep.NOW;
+      } else if (own(DivergedCopyPlanner.renamable(context.state())).isEmpty()) {
         return NextStep.ON_CHANGE;
       }
       for (Entry entry : own(DivergedCopyPlanner.renamable(context.confirmedState()))) {
@@ -109,6 +122,29 @@ public final class DivergedCopyTask implements LeaderTask<String> {
       }
       context.await(state -> own(DivergedCopyPlanner.renamable(state)).isEmpty(), RETRY_DELAY);
       return NextStep.NOW;
+    }
+
+    /** The former primary can have returned from an earlier image of its disk. */
+    private void failBack(Failback failback) throws InterruptedException {
+      Id node = failback.node().id();
+      try {
+        boolean current = isCurrent(failback);
+        context.commit(FailoverAdmission.OPERATION, (state, request) -> FailoverAdmission.failBack(state, request, failback.group(), node, current));
+      } catch (VolumeException e) {
+        if (logged.add(volume)) {
+          LOG.warn("cannot check the former primary of volume {}; will retry: {}", volume, e.getMessage());
+        }
+      }
+    }
+
+    private boolean isCurrent(Failback failback) throws InterruptedException {
+      for (Volume member : failback.group()) {
+        long expected = Objects.requireNonNull(member.former()).position();
+        if (captures.mark(failback.node().id(), member.name(), Failbacks.stampOf(member), expected).isEmpty()) {
+          return false;
+        }
+      }
+      return true;
     }
 
     private List<Entry> own(List<Entry> entries) {

@@ -2,6 +2,7 @@ package dev.skep.server.leader.volume;
 
 import dev.skep.admission.volume.FailoverAdmission;
 import dev.skep.api.Id;
+import dev.skep.api.model.Failover;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.Change;
@@ -97,13 +98,19 @@ public final class FailoverTask implements LeaderTask<Id> {
         case FailoverStep.Done _ -> {}
         case FailoverStep.Wait _ ->
             context.await(state -> !FailoverPlanner.next(state, progress).equals(step));
-        case FailoverStep.Retry _ -> context.sleep(RETRY_DELAY);
+        case FailoverStep.Retry _ -> context.await(state -> !FailoverPlanner.next(state, progress).equals(step), RETRY_DELAY);
+        case FailoverStep.RecordFailure(Reason cause) ->
+            commit(step, (state, request) -> FailoverAdmission.recordFailure(state, request, attempt, cause));
         case FailoverStep.Inspect _ -> {
           return progress.afterInspection(inspect(volumes));
         }
         case FailoverStep.Promote(List<Volume> selected, Id capture) -> {
           for (Volume volume : selected) {
-            copies.promote(target(volume), capture);
+            if (volume.failover().filter(Failover::anyRound).isPresent()) {
+              copies.promoteChanged(target(volume), capture);
+            } else {
+              copies.promote(target(volume), capture);
+            }
           }
         }
         case FailoverStep.RecordPromoted(Id capture) ->

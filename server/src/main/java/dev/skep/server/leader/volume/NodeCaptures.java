@@ -7,15 +7,18 @@ import dev.skep.agent.transfer.TransferMessage.CaptureSkipped;
 import dev.skep.agent.transfer.TransferMessage.CaptureValidity;
 import dev.skep.agent.transfer.TransferMessage.CheckCapture;
 import dev.skep.agent.transfer.TransferMessage.Succeeded;
+import dev.skep.api.Id;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.value.Quantities;
+import dev.skep.api.volume.VolumeMark;
 import dev.skep.api.wire.compose.ComposeValues;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /** Takes captures through the nodes' transfer servers. It does not trust their responses. */
 public record NodeCaptures(RsyncTransfer transfer) implements VolumeCaptures {
@@ -46,6 +49,13 @@ public record NodeCaptures(RsyncTransfer transfer) implements VolumeCaptures {
   public boolean isValid(Request request) throws InterruptedException {
     CheckCapture check = new CheckCapture(namesOf(request), request.purpose(), request.id());
     return transfer.call(request.node(), check, CaptureValidity.class).valid();
+  }
+
+  @Override
+  public Optional<VolumeMark> mark(Id node, String volume, VolumeStamp stamp, long expected)
+      throws InterruptedException {
+    long position = transfer.call(node, new TransferMessage.Mark(volume, stamp, expected), TransferMessage.Marked.class).position();
+    return Optional.of(new VolumeMark(stamp.generation(), position)).filter(_ -> position > expected);
   }
 
   private <T extends TransferMessage> T call(Request request, boolean prepareOnly, Class<T> type)

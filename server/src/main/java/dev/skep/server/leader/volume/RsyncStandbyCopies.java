@@ -44,7 +44,7 @@ public record RsyncStandbyCopies(RsyncTransfer transfer) implements StandbyCopie
   }
 
   private static HeldRound label(Round round) {
-    return new HeldRound(round.capture(), round.capturedAt());
+    return new HeldRound(round.capture(), round.capturedAt(), round.mark());
   }
 
   @Override
@@ -53,15 +53,24 @@ public record RsyncStandbyCopies(RsyncTransfer transfer) implements StandbyCopie
         new ListRounds(target.volume(), target.copy(), transfer.tokens().forTerm(target.term()));
     return transfer.call(target.node(), request, Rounds.class).rounds().stream()
         .limit(MAX_ROUNDS)
-        .map(round -> new Round(round.capture(), round.capturedAt()))
+        .map(round -> new Round(round.capture(), round.capturedAt(), round.mark()))
         .toList();
   }
 
   @Override
   public void promote(Target target, Id round) throws InterruptedException {
+    promote(target, round, false);
+  }
+
+  @Override
+  public void promoteChanged(Target target, Id round) throws InterruptedException {
+    promote(target, round, true);
+  }
+
+  private void promote(Target target, Id round, boolean changed) throws InterruptedException {
     transfer.call(
         target.node(),
-        new Promote(target.volume(), target.copy(), transfer.tokens().forPromotion(target), round),
+        new Promote(target.volume(), target.copy(), transfer.tokens().forPromotion(target), round, changed),
         Succeeded.class);
   }
 

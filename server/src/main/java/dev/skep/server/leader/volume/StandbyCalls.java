@@ -3,9 +3,11 @@ package dev.skep.server.leader.volume;
 import dev.skep.admission.volume.VolumeLookup;
 import dev.skep.api.Id;
 import dev.skep.api.model.Standby;
+import dev.skep.api.model.Volume;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.CapturePurpose;
 import dev.skep.api.value.StoredVolume;
+import dev.skep.api.volume.VolumeMark;
 import dev.skep.controllers.volume.StandbyProgress;
 import dev.skep.controllers.volume.StandbyStep;
 import java.time.Duration;
@@ -64,7 +66,7 @@ record StandbyCalls(
         yield progress -> progress.afterInheriting(inherit, rounds);
       }
       case StandbyStep.Measure measure -> measure(measure, state);
-      case StandbyStep.Capture capture -> capture(capture, term);
+      case StandbyStep.Capture capture -> capture(capture, state, term);
       case StandbyStep.Create(Id primary, String volume, Standby.Copy copy) -> {
         try (NodeVolumes source = NodeVolumes.connect(connector, state, primary);
             NodeVolumes target = NodeVolumes.connect(connector, state, copy.node())) {
@@ -82,7 +84,7 @@ record StandbyCalls(
         copies.send(
             send.primary(),
             target(send.volume(), send.copy(), term),
-            new StandbyCopies.Round(send.capture(), send.capturedAt()),
+            new StandbyCopies.Round(send.capture(), send.capturedAt(), send.mark()),
             send.keep(),
             update -> {
               // A node repeats its last report while it hangs, for example on its disk.
@@ -132,7 +134,7 @@ record StandbyCalls(
         progress.afterMeasurement(step, hostname, needed, available, clock.instant());
   }
 
-  private Consumer<StandbyProgress> capture(StandbyStep.Capture step, long term)
+  private Consumer<StandbyProgress> capture(StandbyStep.Capture step, ClusterState state, long term)
       throws InterruptedException {
     Instant start = clock.instant();
     long startNanos = System.nanoTime();
@@ -150,15 +152,22 @@ record StandbyCalls(
         Collections.min(List.of(result.offset(), Duration.ofNanos(System.nanoTime() - startNanos)));
     Map<String, Long> bytes = new HashMap<>();
     result.volumes().forEach((name, files) -> bytes.put(name, files.bytes()));
+    Map<String, VolumeMark> marks = new HashMap<>();
+    for (String name : step.plan().stamps().keySet()) {
+      Optional<Volume> volume = state.volumeByName(name).filter(it -> VolumeMark.appliesTo(state, it));
+      if (volume.isPresent()) {
+        marks.put(name, captures.mark(volume.get()));
+      }
+    }
     var captured =
-        new StandbyProgress.Captured(result.id(), start.plus(offset), result.pause(), bytes);
+        new StandbyProgress.Captured(result.id(), start.plus(offset), result.pause(), bytes, marks);
     return progress -> progress.afterCapture(captured);
   }
 
   private List<StandbyProgress.Held> rounds(String volume, Standby.Copy copy, long term)
       throws InterruptedException {
     return copies.rounds(target(volume, copy, term)).stream()
-        .map(round -> new StandbyProgress.Held(round.capture(), round.capturedAt()))
+        .map(round -> new StandbyProgress.Held(round.capture(), round.capturedAt(), round.mark()))
         .toList();
   }
 

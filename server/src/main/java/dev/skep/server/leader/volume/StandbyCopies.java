@@ -2,10 +2,12 @@ package dev.skep.server.leader.volume;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Standby;
+import dev.skep.api.volume.VolumeMark;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Operates on the standby copies of volumes. Such a copy is an incomplete volume with the
@@ -39,6 +41,9 @@ public interface StandbyCopies {
    * it, and a pass that starts after the failover has ended makes it a standby copy again.
    */
   void promote(Target target, Id round) throws InterruptedException;
+
+  /** Promotes a round even if its files have been changed since it was received. */
+  void promoteChanged(Target target, Id round) throws InterruptedException;
 
   /**
    * Creates the copy in place of a complete volume with the same name, whose files it inherits so
@@ -77,8 +82,13 @@ public interface StandbyCopies {
    */
   record Target(Id node, String volume, String copy, long term) {}
 
-  /** A complete state of a copy, with the ID and the time of its capture. */
-  record Round(Id capture, Instant capturedAt) {
+  /** A complete state of a copy, with the ID, time, and mark of its capture. */
+  record Round(Id capture, Instant capturedAt, @Nullable VolumeMark mark) {
+    /** Creates a round whose primary was not marked. */
+    public Round(Id capture, Instant capturedAt) {
+      this(capture, capturedAt, null);
+    }
+
     static Round of(Standby.Round round) {
       return new Round(round.capture(), round.capturedAt());
     }

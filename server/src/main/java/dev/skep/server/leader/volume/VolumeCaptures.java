@@ -1,10 +1,15 @@
 package dev.skep.server.leader.volume;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.ReasonCode;
+import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.value.CapturePurpose;
+import dev.skep.api.volume.VolumeMark;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 
 /**
  * Takes crash-consistent local copies of a node's volumes. A <em>capture</em> is a directory next
@@ -45,6 +50,26 @@ public interface VolumeCaptures {
    * @throws VolumeException if the node fails
    */
   boolean isValid(Request request) throws InterruptedException;
+
+  /**
+   * Increments the {@linkplain VolumeMark counter} of a node's copy of a volume, durably.
+   *
+   * @param expected the lowest value that the counter can have
+   * @return the new mark, or empty if the copy lacks the stamp or has gone back in time
+   * @throws VolumeException if the node fails
+   */
+  Optional<VolumeMark> mark(Id node, String volume, VolumeStamp stamp, long expected)
+      throws InterruptedException;
+
+  /**
+   * Marks the bound copy of a volume.
+   *
+   * @throws VolumeException also if the node does not have the current data
+   */
+  default VolumeMark mark(Volume volume) throws InterruptedException {
+    return mark(Objects.requireNonNull(volume.node()), volume.name(), volume.stamp(), volume.position())
+        .orElseThrow(() -> new VolumeException(ReasonCode.VOLUME_NOT_BOUND_INSTANCE.of(volume.name(), volume.hostname())));
+  }
 
   /**
    * The parameters of a capture.

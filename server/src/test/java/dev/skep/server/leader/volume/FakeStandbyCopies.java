@@ -100,6 +100,11 @@ public final class FakeStandbyCopies implements StandbyCopies {
     run(Operation.PROMOTE, target, store -> store.promote(target.volume(), target.copy(), round));
   }
 
+  @Override
+  public void promoteChanged(Target target, Id round) throws InterruptedException {
+    run(Operation.PROMOTE, target, _ -> {});
+  }
+
   /** A volume without a stamp is rejected, as it is on a real node. */
   @Override
   public void createFromPrevious(Target target, long generation, Optional<Round> round)

@@ -1,12 +1,15 @@
 package dev.skep.server.leader.volume;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.value.CapturePurpose;
+import dev.skep.api.volume.VolumeMark;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Function;
 
@@ -86,6 +89,11 @@ public final class FakeVolumeCaptures implements VolumeCaptures {
                 .capture(name, request.purpose())
                 .filter(it -> it.id().equals(request.id()))
                 .isPresent());
+  }
+
+  @Override
+  public Optional<VolumeMark> mark(Id node, String volume, VolumeStamp stamp, long expected) {
+    return Optional.of(new VolumeMark(stamp.generation(), expected + 1));
   }
 
   /** A volume without a stamp is accepted, because most tests have no agent that writes one. */

@@ -46,7 +46,7 @@ class FencingTokensTest {
         Volume.bound(Metadata.of(Samples.id("data"), "data", Map.of()), Samples.node("a"))
             .withStandby(Standby.NONE.withTarget(copy));
     Volume.Move move = new Volume.Move(node, Samples.id("attempt"));
-    Failover failover = new Failover(Samples.id("round"), Instant.EPOCH, true, false, true);
+    Failover failover = new Failover(Samples.id("round"), Instant.EPOCH, true, false, true, false);
 
     advance(10, 7, idle);
     long round = tokens.forRound(target);

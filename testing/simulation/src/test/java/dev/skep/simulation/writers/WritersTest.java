@@ -467,7 +467,7 @@ class WritersTest {
   }
 
   private static void cancelFailover(RecordingCluster cluster) {
-    Failover failover = new Failover(Samples.id("round"), Instant.EPOCH, true, false, false);
+    Failover failover = new Failover(Samples.id("round"), Instant.EPOCH, true, false, false, false);
     Volume.Move move = new Volume.Move(N2.id(), Samples.id("failover")).withFailover(failover);
     Volume volume = Volume.bound(Metadata.of(Samples.id("returned"), "returned", Map.of()), N1);
     cluster.commit(List.of(new Mutation.Put(volume.withMove(move))));

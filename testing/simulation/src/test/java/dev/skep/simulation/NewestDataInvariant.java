@@ -1,0 +1,222 @@
+package dev.skep.simulation;
+
+import dev.skep.api.model.SavedSnapshot;
+import dev.skep.api.model.ScheduledBackup;
+import dev.skep.api.model.Volume;
+import dev.skep.api.model.VolumeRestore;
+import dev.skep.api.state.Change;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.volume.LastBackup;
+import dev.skep.api.volume.Standbys;
+import dev.skep.simulation.SimVolume.Content;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+
+/**
+ * Checks that newer data wins. It compares the content of the copies, which no planner can see.
+ *
+ * <ul>
+ *   <li>A task starts only with all writes of the committed round and of the latest snapshot, unless
+ *       a failover, restore, or release has given them up since.
+ *   <li>The first remedy for a lost volume does not pass over a copy that has more writes.
+ *   <li>A former primary that returns is not given up for a copy that no container has mounted.
+ * </ul>
+ */
+final class NewestDataInvariant implements Invariant {
+  private final SimWorld world;
+  private final Set<String> observed = new TreeSet<>();
+
+  /** The files of the snapshots of the current data, by the ID of the snapshot. */
+  private final Map<String, Saved> snapshots = new HashMap<>();
+
+  /** The former primaries whose promoted copies no container has mounted, by the volume's name. */
+  private final Map<String, Former> formers = new TreeMap<>();
+
+  /** The hosts whose disks have gone back in time or have lost a volume. */
+  private final Set<String> damaged = new TreeSet<>();
+
+  private record Saved(String volume, Content files) {}
+
+  private record Former(SimHost host, SimVolume copy, SimHost successor) {}
+
+  NewestDataInvariant(SimWorld world) {
+    this.world = world;
+  }
+
+  /** Returns the outcomes that have occurred. */
+  Set<String> observed() {
+    return observed;
+  }
+
+  @Override
+  public void onSnapshotRead(SavedSnapshot snapshot, Content files) {
+    snapshots.put(snapshot.id(), new Saved(snapshot.target(), files));
+  }
+
+  @Override
+  public void onVolumeRewound(SimHost host, SimVolume volume) {
+    onVolumeDeleted(host, volume);
+  }
+
+  @Override
+  public void onVolumeDeleted(SimHost host, SimVolume volume) {
+    damaged.add(host.name());
+    formers.values().removeIf(former -> former.host().equals(host));
+  }
+
+  @Override
+  public void onClusterRestored(ClusterState lost, ClusterState restored) {
+    snapshots.clear();
+    formers.clear();
+  }
+
+  @Override
+  public void check(Commit commit) {
+    for (Change change : commit.committed().changes()) {
+      switch (change) {
+        case Change.Updated(Volume before, Volume after) -> onUpdate(before, after);
+        case Change.Deleted(Volume volume) -> giveUp(volume.name());
+        case Change.Updated(ScheduledBackup _, ScheduledBackup after) ->
+            after
+                .activeRestores()
+                .filter(restore -> restore.phase() == VolumeRestore.Phase.SWITCHING)
+                .forEach(restore -> giveUp(restore.volume()));
+        default -> {}
+      }
+    }
+  }
+
+  private void onUpdate(Volume before, Volume after) {
+    if (after.missing() && copyOf(after).filter(it -> it.stamp != null).isPresent()) {
+      observed.add("rewound primary detected");
+    }
+    if (before.generation() == after.generation()) {
+      return;
+    }
+    Former former = formers.remove(after.name());
+    if (former != null && former.host().node().equals(after.node())) {
+      observed.add("failed back");
+    }
+    boolean moved = before.move() != null && before.failover().isEmpty();
+    if (!moved) {
+      giveUp(after.name());
+    }
+    // The volumes of a group return together or not at all.
+    formers.values().removeIf(_ -> before.failover().isEmpty());
+    if (before.failover().isPresent()
+        && before.former() == null
+        && before.stamped()
+        && !damaged.contains(before.hostname())
+        && world.consensus().restores() == 0) {
+      copyOf(before)
+          .ifPresent(copy -> formers.put(after.name(), new Former(hostOf(before), copy, hostOf(after))));
+    }
+  }
+
+  private void giveUp(String volume) {
+    snapshots.values().removeIf(saved -> saved.volume().equals(volume));
+    formers.remove(volume);
+  }
+
+  @Override
+  public void checkContainers(ClusterState state, List<SimHost> hosts) {
+    formers
+        .values()
+        .removeIf(former ->
+            former.successor().engine().containers().stream()
+                .anyMatch(it -> it.volumes().contains(former.copy().name)));
+    formers.forEach((name, former) -> {
+      if (!former.host().engine().volumes().contains(former.copy())) {
+        throw new InvariantViolation("writes are given up only for a service that can start", name);
+      }
+    });
+  }
+
+  @Override
+  public void onVolumeOpened(SimVolume opened) {
+    ClusterState state = world.consensus().state();
+    state
+        .volumeByName(opened.name)
+        .filter(volume -> copyOf(volume).equals(Optional.of(opened)))
+        .filter(_ -> world.consensus().restores() == 0)
+        .stream()
+        .flatMap(volume -> Stream.concat(roundOf(volume).stream(), snapshotOf(state, volume).stream()))
+        .filter(copy -> !opened.content.includes(copy))
+        .findAny()
+        .ifPresent(_ -> {
+          throw new InvariantViolation("no task starts without the writes of a round or snapshot", opened.name);
+        });
+  }
+
+  /**
+   * Checks the advice to fail over. A snapshot is an alternative only if it is consistent, and no
+   * other volume is needed with it.
+   */
+  void checkFailoverAdvice(ClusterState state, Volume volume) {
+    observed.add("first remedy is a failover");
+    if (volume.name().equals("files") && compareTimes(state, volume) > 0) {
+      requireNewest(volume, roundOf(volume), snapshotOf(state, volume));
+    }
+  }
+
+  /** Checks the advice to restore the latest snapshot. */
+  void checkRestoreAdvice(ClusterState state, Volume volume) {
+    observed.add("first remedy is a restore");
+    if (volume.name().equals("files") && compareTimes(state, volume) < 0) {
+      requireNewest(volume, snapshotOf(state, volume), roundOf(volume));
+    }
+  }
+
+  /** The clocks are skewed, so skep is not blamed for times that contradict the content. */
+  private static int compareTimes(ClusterState state, Volume volume) {
+    return LastBackup.of(state, volume.name())
+        .map(LastBackup::snapshot)
+        .filter(it -> it.consistent() && it.takenAt().isAfter(volume.meta().createdAt()))
+        .flatMap(snapshot ->
+            Optional.ofNullable(Standbys.of(volume).latest())
+                .map(round -> snapshot.takenAt().compareTo(round.capturedAt())))
+        .orElse(0);
+  }
+
+  private static void requireNewest(Volume volume, Optional<Content> chosen, Optional<Content> other) {
+    if (chosen.isPresent() && other.filter(it -> it != chosen.get() && it.includes(chosen.get())).isPresent()) {
+      throw new InvariantViolation("the first remedy loses the least", volume.name());
+    }
+  }
+
+  private Optional<Content> roundOf(Volume volume) {
+
+    return Optional.ofNullable(Standbys.of(volume).latest())
+        .flatMap(round ->
+            world
+                .hostOf(round.copy().node())
+                .flatMap(host -> host.engine().volume(volume.name()))
+                .flatMap(copy -> copy.round(round.capture())))
+        .map(SimVolume.Round::content)
+        .filter(files -> files != Content.EMPTY);
+  }
+
+  private Optional<Content> snapshotOf(ClusterState state, Volume volume) {
+    return LastBackup.of(state, volume.name())
+        .map(last -> snapshots.get(last.snapshot().id()))
+        .map(Saved::files)
+        .filter(files -> files != Content.EMPTY);
+  }
+
+  private SimHost hostOf(Volume volume) {
+    return world.hostOf(Objects.requireNonNull(volume.node())).orElseThrow();
+  }
+
+  private Optional<SimVolume> copyOf(Volume volume) {
+    return Optional.ofNullable(volume.node())
+        .flatMap(world::hostOf)
+        .flatMap(host -> host.engine().volume(volume.name()));
+  }
+}
