@@ -91,7 +91,7 @@ lint-selection: lint-javascript ### Run the linters as CI does: on the recently 
 selection: ### Print the integration tests that `make e2e` and CI run for this commit (SHARE=N selects another share)
 	@$(call tests,rotation) --share=$(SHARE) --list=true
 
-chaos: require-root $(if $(DIST),build,dist) ### Run all features together under random faults (MINUTES=10; SEED=N repeats a schedule; FAVOR=a,b favors faults, transfer, standby, or routes; DIST=DIR tests another build)
+chaos: require-root $(if $(DIST),build,dist) ### Run all features together under random faults (MINUTES=10; SEED=N repeats a schedule; FAVOR=a,b favors faults, transfer, standby, routes, or disaster; DIST=DIR tests another build)
 	@$(JDK) && $(CHAOS) '$(or $(DIST),target/dist/skep)' "$(SEED)" '$(MINUTES)' target '$(FAVOR)'
 
 mutations: ### Check that the simulation detects each injected bug (BUGS=a,b selects bugs)

@@ -32,6 +32,9 @@ import java.util.function.Consumer;
  * given host.
  */
 public final class Host {
+  /** A script that replaces the directory $1 with a copy of $0. */
+  private static final String REPLACE = "rm -rf \"$1\" && cp -a \"$0\" \"$1\"";
+
   private final TestBed bed;
   private final String name;
   private final String address;
@@ -404,6 +407,38 @@ public final class Host {
     stopEngine();
     exec("sh", "-c", "mkdir \"$0\" && rm -rf \"$1\" && ln -s \"$0\" \"$1\"", data, link).orThrow();
     restartEngine();
+  }
+
+  /** Returns the directory that has the engine's volumes, as seen inside the host. */
+  public Path volumes() {
+    return directory().resolve("docker/volumes");
+  }
+
+  /**
+   * Saves a volume's directory, including the files next to its data, for {@link #rewindVolume}.
+   */
+  public void saveVolume(String volume) {
+    String[] copy = {"sh", "-c", REPLACE, volumes().resolve(volume).toString(), savedCopy(volume)};
+    // The copy fails if a file is deleted meanwhile.
+    if (!Wait.until(Command.DEFAULT_TIMEOUT, () -> exec(copy).succeeded())) {
+      exec(copy).orThrow();
+    }
+  }
+
+  /**
+   * Replaces a volume's directory with its {@linkplain #saveVolume saved copy}, as the restore of a
+   * disk image does. The host must be down, and must not have a {@linkplain #formatDisk formatted
+   * disk}.
+   */
+  public void rewindVolume(String volume) {
+    List<String> prefix = bed.bridge().init().nsenterPrefix("mount");
+    Command.of(prefix, "sh", "-c", REPLACE, savedCopy(volume), volumes().resolve(volume).toString())
+        .run()
+        .orThrow();
+  }
+
+  private String savedCopy(String volume) {
+    return directory().resolve("saved-" + volume).toString();
   }
 
   /** Fills the {@linkplain #disk() disk} completely. */

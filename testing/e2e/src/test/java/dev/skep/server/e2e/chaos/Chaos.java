@@ -175,8 +175,12 @@ public final class Chaos {
       boolean recovered = new Recovery(workload).await(Duration.ZERO);
       for (int round = 1; recovered && (round == 1 || Instant.now().isBefore(end)); round++) {
         recorder.note("round " + round);
+        Optional<List<Step>> steps = schedule.map(Schedule::nextRound);
+        if (!runDisasters(steps.orElse(List.of()))) {
+          break;
+        }
         Preview preview = Preview.prepare(workload, round);
-        runConcurrently(schedule.map(this::nextRound).orElseGet(this::scriptedRound), preview);
+        runConcurrently(steps.map(this::concurrentSteps).orElseGet(this::scriptedRound), preview);
         printNewViolations();
         cluster.hosts().forEach(cluster::requireDaemon);
         recovered = recover();
@@ -212,8 +216,24 @@ public final class Chaos {
     return new Recovery(workload).await(QUIET_PERIOD);
   }
 
-  private Stream<Runnable> nextRound(Schedule schedule) {
-    return schedule.nextRound().stream()
+  /** Runs each disaster among the steps alone, and returns whether the cluster has recovered. */
+  private boolean runDisasters(List<Step> steps) {
+    for (Step step : steps.stream().filter(Disasters::includes).toList()) {
+      run(step);
+      cluster.hosts().forEach(cluster::requireDaemon);
+      if (!new Recovery(workload).await(Duration.ZERO)) {
+        return false;
+      }
+      workload.journal().readCopies();
+      workload.backups().testNewSnapshots();
+      printNewViolations();
+    }
+    return true;
+  }
+
+  private Stream<Runnable> concurrentSteps(List<Step> steps) {
+    return steps.stream()
+        .filter(step -> !Disasters.includes(step))
         .map(step ->
             () -> {
               sleep(step.offset());

@@ -106,7 +106,7 @@ final class ChaosCluster implements AutoCloseable {
     }
   }
 
-  private static boolean hasQuorum(JsonNode status) {
+  static boolean hasQuorum(JsonNode status) {
     return status.path("quorum").path("available").asBoolean();
   }
 

@@ -22,15 +22,18 @@ import dev.skep.server.e2e.chaos.Event.PortProbe;
 import dev.skep.server.e2e.chaos.Event.Prune;
 import dev.skep.server.e2e.chaos.Event.Read;
 import dev.skep.server.e2e.chaos.Event.RecoveryWait;
+import dev.skep.server.e2e.chaos.Event.Remedy;
 import dev.skep.server.e2e.chaos.Event.Renewal;
 import dev.skep.server.e2e.chaos.Event.RepeatedPush;
 import dev.skep.server.e2e.chaos.Event.Request;
 import dev.skep.server.e2e.chaos.Event.Restore;
 import dev.skep.server.e2e.chaos.Event.Revision;
+import dev.skep.server.e2e.chaos.Event.Rewind;
 import dev.skep.server.e2e.chaos.Event.ScheduledRun;
 import dev.skep.server.e2e.chaos.Event.Snapshot;
 import dev.skep.server.e2e.chaos.Event.StandbyReport;
 import dev.skep.server.e2e.chaos.Event.Status;
+import dev.skep.server.e2e.chaos.Event.UnusableStandby;
 import dev.skep.server.e2e.chaos.Event.VolumeDeleted;
 import dev.skep.server.e2e.chaos.Event.Write;
 import java.time.Duration;
@@ -127,7 +130,7 @@ class ChecksTest {
   }
 
   /** The first node writes two entries, and the second node writes one after a failover. */
-  private void failOver(int reportedSecond, Set<String> diverged) {
+  private void failOver(int reportedSecond, Set<String> diverged, JournalCopies.Copy... copies) {
     events.add(new JournalEntry(at(10), "node-1", "a/1"));
     events.add(new JournalEntry(at(20), "node-1", "a/2"));
     events.add(new StandbyReport(at(30), "node-1", at(reportedSecond)));
@@ -135,7 +138,7 @@ class ChecksTest {
     events.add(new JournalEntry(at(60), "node-2", "b/1"));
     events.add(new StandbyReport(at(70), "node-2", at(65)));
     events.add(new StandbyReport(at(80), "node-1", at(75)));
-    events.add(new JournalCopies(at(90), Set.of("a/1", "b/1"), diverged));
+    events.add(new JournalCopies(at(90), Set.of("a/1", "b/1"), diverged, List.of(copies)));
   }
 
   @Test
@@ -154,6 +157,90 @@ class ChecksTest {
   void divergedCopyMustKeepTheEntriesThatAFailoverGaveUp() {
     failOver(15, Set.of());
     assertViolation("JournalCheck", "a/2", "diverged copy");
+  }
+
+  private static JournalCopies.Copy copyOn(String node) {
+    return new JournalCopies.Copy(node, "copy/entries", Set.of("a/1", "a/2"));
+  }
+
+  private void followRemedy(int second, String diagnosis) {
+    String advice =
+        "; run 'skep volume failover journal_data', or as a last resort, restore s25 on node-3";
+    events.add(new Remedy(at(second), new Problem("journal_writer", diagnosis + advice)));
+  }
+
+  @Test
+  void remedyMayLeaveEntriesOnlyOnTheNodeThatTheStatusNamed() {
+    followRemedy(40, "node-1 is down");
+    failOver(15, Set.of("a/1", "a/2"), copyOn("node-1"));
+    assertThat(violations()).isEmpty();
+
+    events.clear();
+    followRemedy(40, "node-1 is down");
+    failOver(15, Set.of("a/1", "a/2"), copyOn("node-1"), copyOn("node-3"));
+    assertViolation("JournalCheck", "a/2", "skep volume failover", "copy/entries on node-3 has it");
+  }
+
+  @Test
+  void onlyAnAutomaticFailoverMayIgnoreANewerSnapshot() {
+    failOver(15, Set.of("a/1", "a/2"));
+    snapshotJournal(25, "a/1", "a/2");
+    // The journal has continued before this remedy.
+    followRemedy(65, "node-2 is down");
+    assertThat(violations()).isEmpty();
+
+    followRemedy(40, "node-1 is down");
+    assertViolation("JournalCheck", "a/2", "snapshot s25 has it");
+  }
+
+  @Test
+  void remedyMayIgnoreASnapshotThatTheStatusNamed() {
+    failOver(15, Set.of("a/1", "a/2"));
+    snapshotJournal(25, "a/1", "a/2");
+    followRemedy(40, "node-1 is down, and the newer snapshot s25 is not consistent");
+    assertThat(violations()).isEmpty();
+  }
+
+  /** The only primary loses its second entry, and continues without it. */
+  private void rewind(int copySecond, int reportedSecond) {
+    events.clear();
+    events.add(new JournalEntry(at(10), "node-1", "a/1"));
+    events.add(new JournalEntry(at(20), "node-1", "a/2"));
+    events.add(new Rewind(at(copySecond), at(35), "node-1"));
+    events.add(new StandbyReport(at(30), "node-1", at(reportedSecond)));
+    events.add(new JournalEntry(at(60), "node-1", "b/1"));
+    events.add(new StandbyReport(at(70), "node-1", at(65)));
+    events.add(new JournalCopies(at(90), Set.of("a/1", "b/1"), Set.of(), List.of()));
+  }
+
+  @Test
+  void rewoundDiskMayLoseOnlyEntriesAfterItsCopyAndTheReportedTime() {
+    rewind(12, 15);
+    assertThat(violations()).isEmpty();
+
+    rewind(12, 25);
+    assertViolation("JournalCheck", "a/2", "reported time");
+
+    rewind(22, 15);
+    assertViolation("JournalCheck", "a/2", "diverged copy");
+  }
+
+  @Test
+  void snapshotBeforeAReturnToThePrimaryMayLackOnlyEntriesAfterTheReportedTime() {
+    events.add(new JournalEntry(at(10), "node-1", "a/1"));
+    events.add(new JournalEntry(at(20), "node-1", "a/2"));
+    events.add(new UnusableStandby(at(21), at(60)));
+    events.add(new StandbyReport(at(30), "node-1", at(15)));
+    events.add(new StandbyReport(at(40), "node-2", Instant.MIN));
+    events.add(new JournalCopies(at(90), Set.of("a/1", "a/2"), Set.of(), List.of()));
+    snapshotJournal(45, "a/1");
+    assertThat(violations()).isEmpty();
+
+    snapshotJournal(50);
+    assertViolation("JournalSnapshotCheck", "s50 lacks entry a/1");
+    events.removeLast();
+    snapshotJournal(65, "a/1");
+    assertViolation("JournalSnapshotCheck", "s65 lacks entry a/2");
   }
 
   private void snapshotJournal(int second, String... entries) {

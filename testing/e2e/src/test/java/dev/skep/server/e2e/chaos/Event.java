@@ -203,8 +203,34 @@ sealed interface Event {
    *
    * @param current the IDs in the journal's volume
    * @param diverged the IDs in all of its diverged copies
+   * @param copies every copy on any host, including rounds, captures, and renamed volumes
    */
-  record JournalCopies(Instant start, Set<String> current, Set<String> diverged) implements Event {}
+  record JournalCopies(Instant start, Set<String> current, Set<String> diverged, List<Copy> copies)
+      implements Event {
+    /** A file with entries, whose path is relative to the volumes of its node. */
+    record Copy(String node, String path, Set<String> entries) {}
+  }
+
+  /**
+   * The replacement of the journal's volume on a node with an earlier copy of itself.
+   *
+   * @param start the time of that copy
+   * @param end a time at which the host was off
+   */
+  record Rewind(Instant start, Instant end, String node) implements Event {
+    /** Returns whether the node has lost an entry. */
+    boolean destroys(JournalEntry entry) {
+      return entry.node().equals(node)
+          && entry.start().isAfter(start.minus(JournalCheck.CLOCK_ERROR))
+          && entry.start().isBefore(end.plus(JournalCheck.CLOCK_ERROR));
+    }
+  }
+
+  /** A period in which the journal's primary was lost, and its standby could not run the writer. */
+  record UnusableStandby(Instant start, Instant end) implements Event {}
+
+  /** A run of the first remedy of a problem, unless the command has failed. */
+  record Remedy(Instant start, Problem problem) implements Event {}
 
   /**
    * The test restore of a snapshot of the journal that is listed as complete.

@@ -62,12 +62,13 @@ final class Faults {
       List<Operation> entries = ALL.stream().filter(fault -> key(fault).equals(name)).toList();
       if (entries.isEmpty()) {
         throw new IllegalArgumentException(
-            "no such fault: %s; choose %s, %s, %s, or from %s"
+            "no such fault: %s; choose %s, %s, %s, %s, or from %s"
                 .formatted(
                     name,
                     Transfers.FAVOR,
                     Standbys.FAVOR,
                     RouteFaults.FAVOR,
+                    Disasters.FAVOR,
                     ALL.stream().map(Faults::key).distinct().toList()));
       }
       Collections.nCopies(FAVORED_ENTRIES, entries).forEach(faults::addAll);

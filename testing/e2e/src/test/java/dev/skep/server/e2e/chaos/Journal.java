@@ -9,6 +9,7 @@ import com.google.common.base.CharMatcher;
 import com.google.common.base.Splitter;
 import dev.skep.server.e2e.chaos.Event.JournalCopies;
 import dev.skep.server.e2e.chaos.Event.JournalEntry;
+import dev.skep.server.e2e.chaos.Event.Rewind;
 import dev.skep.testbed.Host;
 import dev.skep.testbed.process.ExecResult;
 import dev.skep.testbed.process.Wait;
@@ -22,6 +23,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 import tools.jackson.databind.JsonNode;
 
 /** The service with a standby. Its writer appends entries to a volume. */
@@ -65,9 +67,35 @@ final class Journal {
         .map(cluster.bed()::host);
   }
 
+  /** Returns whether another manager reports that the volume is no longer bound to a host. */
+  boolean hasLeft(Host primary) {
+    return cluster.managers().stream()
+        .filter(manager -> !manager.equals(primary))
+        .flatMap(manager -> cluster.get(manager, "/volumes/" + VOLUME).stream())
+        .anyMatch(volume -> !volume.path("node").asString("").equals(primary.name()));
+  }
+
+  /** Returns whether the standby has every entry that was acknowledged before a time. */
+  boolean hasRoundAfter(Instant time) {
+    return view()
+        .map(volume -> volume.path("standby").path("capturedAt"))
+        .filter(it -> it.isString() && Instant.parse(it.asString()).isAfter(time))
+        .isPresent();
+  }
+
+  /** Returns the source of a bind mount that only the writer has. It is alone in its directory. */
+  Path settings() {
+    return shared.resolveSibling("journal/settings");
+  }
+
   /** Returns whether the writer has acknowledged an entry. */
   boolean hasEntries() {
-    return !read(shared.resolve("journal.log")).isEmpty();
+    return countEntries() > 0;
+  }
+
+  /** Returns the number of entries that the writer has acknowledged. */
+  long countEntries() {
+    return read(shared.resolve("journal.log")).lines().count();
   }
 
   /** Makes the writer also rewrite a large file while an operation runs. */
@@ -84,8 +112,9 @@ final class Journal {
   void readCopies() {
     collectEntries();
     Instant start = Instant.now();
-    List<String> acknowledged =
-        recorder.history().all(JournalEntry.class).stream().map(JournalEntry::id).toList();
+    History history = recorder.history();
+    List<JournalEntry> acknowledged = history.all(JournalEntry.class);
+    List<Rewind> rewinds = history.all(Rewind.class);
     Set<String> current = new HashSet<>();
     Set<String> diverged = new HashSet<>();
     var _ =
@@ -102,14 +131,29 @@ final class Journal {
                     .forEach(copy -> diverged.addAll(entries(host, copy)));
               }
               return acknowledged.stream()
+                      .filter(entry -> rewinds.stream().noneMatch(it -> it.destroys(entry)))
+                      .map(JournalEntry::id)
                       .allMatch(entry -> current.contains(entry) || diverged.contains(entry))
                   || retryLater();
             });
-    recorder.add(new JournalCopies(start, current, diverged));
+    List<JournalCopies.Copy> copies = cluster.hosts().stream().flatMap(Journal::copies).toList();
+    recorder.add(new JournalCopies(start, current, diverged, copies));
     recorder.note(
         "the journal has %d of %d acknowledged entries"
             .formatted(
-                acknowledged.stream().filter(current::contains).count(), acknowledged.size()));
+                acknowledged.stream().map(JournalEntry::id).filter(current::contains).count(),
+                acknowledged.size()));
+  }
+
+  /** Searches the host's disk, so the result does not depend on which copies skep lists. */
+  private static Stream<JournalCopies.Copy> copies(Host host) {
+    String volumes = host.volumes() + "/";
+    return exec(host, "find", volumes, "-name", "entries", "-type", "f", "-printf", "%P\\n")
+        .stdout()
+        .lines()
+        .map(path ->
+            new JournalCopies.Copy(
+                host.name(), path, Set.copyOf(parse(exec(host, "cat", volumes + path).stdout()))));
   }
 
   private void collectEntries() {

@@ -27,4 +27,9 @@ record Problem(String subject, String message) {
   Optional<String> remedy() {
     return QUOTED_COMMAND.matcher(message).results().map(match -> match.group(1)).findFirst();
   }
+
+  /** Returns the part of the message that precedes the first command. */
+  String diagnosis() {
+    return QUOTED_COMMAND.split(message, 2)[0];
+  }
 }

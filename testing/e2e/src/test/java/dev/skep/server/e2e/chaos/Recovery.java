@@ -3,14 +3,18 @@ package dev.skep.server.e2e.chaos;
 import static dev.skep.server.e2e.chaos.ChaosCluster.sleep;
 
 import dev.skep.server.e2e.chaos.Event.RecoveryWait;
+import dev.skep.server.e2e.chaos.Event.Remedy;
 import dev.skep.server.e2e.chaos.Event.Request;
 import dev.skep.server.e2e.chaos.Event.Restore;
 import dev.skep.server.e2e.chaos.Event.Status;
+import dev.skep.testbed.process.ExecResult;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -89,25 +93,41 @@ final class Recovery {
     if (Instant.now().isBefore(nextCliCall)) {
       return;
     }
-    List<String> remedies =
-        Problem.parseDegraded(workload.cluster().skep("status").stdout()).stream()
-            .flatMap(problem -> problem.remedy().stream())
-            .toList();
+    Map<String, Problem> remedies = new LinkedHashMap<>();
+    for (Problem problem : Problem.parseDegraded(workload.cluster().skep("status").stdout())) {
+      problem.remedy().ifPresent(remedy -> remedies.putIfAbsent(remedy, problem));
+    }
     Instant now = Instant.now();
     nextCliCall = now.plus(CLI_INTERVAL);
-    advisedSince.keySet().retainAll(remedies);
-    remedies.forEach(remedy -> advisedSince.putIfAbsent(remedy, now));
-    remedies.stream()
-        .filter(remedy -> advisedSince.getOrDefault(remedy, now).plus(REMEDY_DELAY).isBefore(now))
+    advisedSince.keySet().retainAll(remedies.keySet());
+    remedies.keySet().forEach(remedy -> advisedSince.putIfAbsent(remedy, now));
+    remedies.entrySet().stream()
+        .filter(it -> advisedSince.getOrDefault(it.getKey(), now).plus(REMEDY_DELAY).isBefore(now))
         .findFirst()
-        .ifPresent(this::run);
+        .ifPresent(due -> {
+          advisedSince.remove(due.getKey());
+          follow(
+              recorder,
+              due.getValue(),
+              arguments -> workload.backups().restore(Restore.Consent.NONE, arguments));
+        });
   }
 
-  private void run(String remedy) {
-    advisedSince.remove(remedy);
-    String[] arguments = remedy.substring("skep ".length()).split(" ", -1);
+  /**
+   * Runs the first remedy of a problem, which must have one.
+   *
+   * @param cli runs the CLI with the given arguments
+   */
+  static void follow(Recorder recorder, Problem problem, Function<String[], ExecResult> cli) {
+    String remedy = problem.remedy().orElseThrow();
+    Instant start = Instant.now();
     recorder.disturb(
         "remedy '" + remedy + "'",
-        () -> workload.backups().restore(Restore.Consent.NONE, arguments));
+        () -> {
+          // A command that times out or loses its connection may still take effect.
+          if (cli.apply(remedy.substring("skep ".length()).split(" ", -1)).exitCode() != 1) {
+            recorder.add(new Remedy(start, problem));
+          }
+        });
   }
 }

@@ -21,22 +21,30 @@ final class Schedule {
 
   /** The number of steps of each kind in a round. */
   private record Mix(
-      int faults, int actions, int transfers, int standbys, int routeFaults, int changes) {}
+      int faults,
+      int actions,
+      int transfers,
+      int standbys,
+      int routeFaults,
+      int changes,
+      int disasters) {}
 
   /** The first round has only faults and actions, because a single round must stay short. */
-  private static final Mix FIRST_ROUND = new Mix(6, 4, 0, 0, 0, 0);
+  private static final Mix FIRST_ROUND = new Mix(6, 4, 0, 0, 0, 0, 0);
 
-  private static final Mix LATER_ROUND = new Mix(6, 4, 2, 1, 1, 0);
+  private static final Mix LATER_ROUND = new Mix(6, 4, 2, 1, 1, 0, 1);
 
   /** Has fewer other steps, which would often keep a transfer from starting. */
-  private static final Mix TRANSFER_ROUND = new Mix(2, 2, 7, 0, 0, 0);
+  private static final Mix TRANSFER_ROUND = new Mix(2, 2, 7, 0, 0, 0, 0);
 
   /** The operations on the standby run one after another, and a failover takes a minute. */
-  private static final Mix STANDBY_ROUND = new Mix(2, 2, 0, 5, 0, 0);
+  private static final Mix STANDBY_ROUND = new Mix(2, 2, 0, 5, 0, 0, 2);
 
-  private static final Mix ROUTE_ROUND = new Mix(2, 2, 0, 0, 10, 0);
+  private static final Mix ROUTE_ROUND = new Mix(2, 2, 0, 0, 10, 0, 0);
 
-  private static final Mix STEADY_ROUND = new Mix(0, 4, 0, 0, 0, 2);
+  private static final Mix STEADY_ROUND = new Mix(0, 4, 0, 0, 0, 2, 0);
+
+  private static final Mix DISASTER_ROUND = new Mix(0, 0, 0, 0, 0, 0, Disasters.ALL.size());
 
   /** The host that a step affects. It is looked up when the step starts. */
   enum Target {
@@ -70,6 +78,7 @@ final class Schedule {
   private final Deque<Operation> standbys = new ArrayDeque<>();
   private final Deque<Operation> routeFaults = new ArrayDeque<>();
   private final Deque<Operation> changes = new ArrayDeque<>();
+  private final Deque<Operation> disasters = new ArrayDeque<>();
   private final List<Mix> favoredMixes;
   private int rounds;
 
@@ -77,8 +86,8 @@ final class Schedule {
    * Creates a schedule.
    *
    * @param names the {@linkplain Faults#favoring faults to favor}, which may include {@link
-   *     Transfers#FAVOR}, {@link Standbys#FAVOR} and {@link RouteFaults#FAVOR}; or only {@link
-   *     SteadyChanges#FAVOR} for a schedule without faults
+   *     Transfers#FAVOR}, {@link Standbys#FAVOR}, {@link RouteFaults#FAVOR} and {@link
+   *     Disasters#FAVOR}; or only {@link SteadyChanges#FAVOR} for a schedule without faults
    * @throws IllegalArgumentException if a name is unknown
    */
   static Schedule favoring(long seed, String names) {
@@ -95,6 +104,9 @@ final class Schedule {
     }
     if (faults.removeIf(RouteFaults.FAVOR::equals)) {
       mixes.add(ROUTE_ROUND);
+    }
+    if (faults.removeIf(Disasters.FAVOR::equals)) {
+      mixes.add(DISASTER_ROUND);
     }
     return new Schedule(seed, Faults.favoring(String.join(",", faults)), mixes);
   }
@@ -133,6 +145,9 @@ final class Schedule {
     }
     for (int i = 0; i < mix.changes(); i++) {
       steps.add(step(draw(changes, SteadyChanges.ALL)));
+    }
+    for (int i = 0; i < mix.disasters(); i++) {
+      steps.add(step(draw(disasters, Disasters.ALL)));
     }
     steps.sort(Comparator.comparing(Step::offset));
     return steps;

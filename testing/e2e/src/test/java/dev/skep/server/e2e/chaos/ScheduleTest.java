@@ -73,6 +73,19 @@ class ScheduleTest {
   }
 
   @Test
+  void disastersRunOnceEachIfFavoredAndAlsoInOtherRounds() {
+    for (long seed = 0; seed < SEEDS; seed++) {
+      assertThat(rounds(seed, 1, "disaster"))
+          .extracting(Step::operation)
+          .containsExactlyInAnyOrderElementsOf(Disasters.ALL);
+      assertThat(rounds(seed, 2, "standby")).extracting(Step::operation).containsAll(Disasters.ALL);
+      assertThat(rounds(seed, 5)).extracting(Step::operation).containsAll(Disasters.ALL);
+      assertThat(rounds(seed, 1)).noneMatch(Disasters::includes);
+      assertThat(rounds(seed, 5, "steady")).noneMatch(Disasters::includes);
+    }
+  }
+
+  @Test
   void roundThatFavorsRoutesHasEveryRouteFault() {
     for (long seed = 0; seed < SEEDS; seed++) {
       assertThat(rounds(seed, 1, "routes"))

@@ -164,9 +164,6 @@ final class Standbys {
   }
 
   private boolean isPromoted() {
-    return cluster.managers().stream()
-        .filter(manager -> !manager.equals(primary))
-        .flatMap(manager -> cluster.get(manager, "/volumes/" + Journal.VOLUME).stream())
-        .anyMatch(volume -> !volume.path("node").asString("").equals(primary.name()));
+    return journal.hasLeft(primary);
   }
 }

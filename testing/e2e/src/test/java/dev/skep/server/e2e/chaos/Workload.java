@@ -126,6 +126,8 @@ final class Workload implements AutoCloseable {
     values.put("SHARED", shared.toString());
     values.put("LOOPBACK_PORT", String.valueOf(LOOPBACK_PORT));
     values.put("QUERY", Rows.QUERY);
+    write(journal.settings().resolve("empty"), "");
+    values.put("JOURNAL_SETTINGS", journal.settings().toString());
     cluster.skep(host, "apply", "-f", render("cluster.yml").toString()).orThrow();
     Path dockerfile =
         write(

@@ -6,7 +6,7 @@ services:
     environment: {NODE: "{{.Node.Hostname}}"}
     network_mode: none
     stop_grace_period: 3s
-    volumes: ["data:/data", "@SHARED@:/shared"]
+    volumes: ["data:/data", "@SHARED@:/shared", "@JOURNAL_SETTINGS@:/settings:ro"]
     x-skep:
       singleton: true
       standby: {every: 10s, max_pause: 5s, failover: automatic, max_age: 10m}
