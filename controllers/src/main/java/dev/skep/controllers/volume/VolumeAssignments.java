@@ -200,7 +200,8 @@ public final class VolumeAssignments {
             .toList(),
         waitFor(volume),
         List.of(),
-        volume.position(),
+        // The exchange of a restore resets the counter, which matters only if the restore fails.
+        volume.hold() != null && volume.hold().until() == null ? 0 : volume.position(),
         volume.former() != null);
   }
 

@@ -360,13 +360,13 @@ class FailoverControllerTest {
   @Test
   void isRefusedIfAnotherVolumeBringsATaskThatTakesTheRoom() {
     fixture.updateService("db", SpecModifier.hostPort(5432));
-    db.reportStamps("c", Map.of("other", db.volume("data").stamp()));
+    db.cluster.hasVolumes("c", "other");
     fixture.service("other", 1, SpecModifier.volume("other"), SpecModifier.hostPort(5432));
     db.cluster.settle();
     fixture.put(db.volume("other").withMove(new Volume.Move(Samples.id("b"), Samples.id("move"))));
 
     db.setState("a", Node.State.DOWN);
 
-    assertThat(db.status()).startsWith(REFUSED + "service db cannot run on node b");
+    assertThat(db.status()).as(() -> fixture.events().toString()).startsWith(REFUSED + "service db cannot run on node b");
   }
 }

@@ -128,6 +128,7 @@ final class SimVolumeRestore extends SimLeaderActivity {
       SimVolume.Content previous = volume.content;
       volume.replace(other.content, now());
       other.content = previous;
+      volume.position = 0;
       volume.exchanges.add(id);
       volume.recreated = other.recreated;
     }

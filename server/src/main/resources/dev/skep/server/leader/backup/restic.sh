@@ -139,6 +139,8 @@ case $command in
       mv "$staging/_data" "$incoming"
     fi
     if [ -e "$incoming" ]; then
+      # The data goes back in time. If the restore fails from here on, the missing counter reveals that.
+      rm -f "$volume/skep-position"
       : >"$marker"
       : >"$staging/skep-exchanged"
       if [ -e "$volume/_data" ]; then mv "$volume/_data" "$staging/_data"; fi
