@@ -409,7 +409,7 @@ class LayeringTest {
    */
   private static final class Subsystems implements SliceAssignment {
     private static final Pattern SUBSYSTEM =
-        Pattern.compile("dev\\.skep\\.\\w+\\.(?:(?:wire|validation|cluster|leader|ops)\\.)?\\w+");
+        Pattern.compile("dev\\.skep\\.\\w+\\.(?:(?:wire|cluster|leader|ops)\\.)?\\w+");
 
     @Override
     public SliceIdentifier getIdentifierOf(JavaClass type) {

@@ -1,11 +1,11 @@
 package dev.skep.admission.policy;
 
+import dev.skep.api.engine.EngineOptionValidator;
+import dev.skep.api.engine.PlaceholderContext;
+import dev.skep.api.engine.VolumeOptions;
 import dev.skep.api.model.EngineOptions.Tuning;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.Mode;
-import dev.skep.api.validation.engine.EngineOptionValidator;
-import dev.skep.api.validation.engine.PlaceholderContext;
-import dev.skep.api.validation.engine.VolumeOptions;
 import dev.skep.api.validation.rules.ConstraintSyntax;
 import dev.skep.api.value.ImageName;
 import dev.skep.api.value.PushedImage;

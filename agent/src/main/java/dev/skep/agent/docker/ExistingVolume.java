@@ -3,9 +3,9 @@ package dev.skep.agent.docker;
 import static dev.skep.agent.docker.EngineModel.orEmpty;
 
 import dev.skep.agent.runtime.RuntimeFailure;
+import dev.skep.api.engine.VolumeOptions;
 import dev.skep.api.model.ContainerSpec.Mount;
 import dev.skep.api.model.Stack;
-import dev.skep.api.validation.engine.VolumeOptions;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

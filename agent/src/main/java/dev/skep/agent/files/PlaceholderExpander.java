@@ -1,13 +1,13 @@
 package dev.skep.agent.files;
 
 import dev.skep.agent.runtime.RuntimeFailure;
+import dev.skep.api.engine.Placeholder;
+import dev.skep.api.engine.Placeholder.Expression;
+import dev.skep.api.engine.PlaceholderContext;
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.ContainerSpec.Mount;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.TaskSpec;
-import dev.skep.api.validation.engine.Placeholder;
-import dev.skep.api.validation.engine.Placeholder.Expression;
-import dev.skep.api.validation.engine.PlaceholderContext;
 import dev.skep.api.validation.rules.TemplateRules;
 import dev.skep.api.validation.rules.Violation;
 import dev.skep.api.value.Strings;

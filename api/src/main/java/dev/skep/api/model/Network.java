@@ -2,7 +2,7 @@ package dev.skep.api.model;
 
 import dev.skep.api.Id;
 import dev.skep.api.Withers;
-import dev.skep.api.validation.engine.OverlayOptions;
+import dev.skep.api.engine.OverlayOptions;
 import dev.skep.api.value.Cidr;
 import dev.skep.api.value.Immutable;
 import dev.skep.api.value.Ipv4;

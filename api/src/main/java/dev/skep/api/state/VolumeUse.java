@@ -1,15 +1,15 @@
 package dev.skep.api.state;
 
 import dev.skep.api.Id;
+import dev.skep.api.engine.Placeholder;
+import dev.skep.api.engine.PlaceholderContext;
+import dev.skep.api.engine.VolumeOptions;
 import dev.skep.api.model.ContainerSpec.Mount;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.Mode;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.Volume;
-import dev.skep.api.validation.engine.Placeholder;
-import dev.skep.api.validation.engine.PlaceholderContext;
-import dev.skep.api.validation.engine.VolumeOptions;
 import dev.skep.api.value.Kind;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -1,6 +1,7 @@
 package dev.skep.api.volume;
 
 import dev.skep.api.Id;
+import dev.skep.api.engine.VolumeOptions;
 import dev.skep.api.model.ContainerSpec.Mount;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
@@ -12,7 +13,6 @@ import dev.skep.api.model.Volume;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.PreviousSpec;
 import dev.skep.api.state.VolumeUse;
-import dev.skep.api.validation.engine.VolumeOptions;
 import dev.skep.api.value.ImageName;
 import java.util.ArrayList;
 import java.util.List;

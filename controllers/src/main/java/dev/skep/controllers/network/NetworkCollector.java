@@ -1,6 +1,8 @@
 package dev.skep.controllers.network;
 
 import dev.skep.api.Id;
+import dev.skep.api.engine.Placeholder;
+import dev.skep.api.engine.PlaceholderContext;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.NodeNetworkStatus;
@@ -10,8 +12,6 @@ import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.ClusterState;
-import dev.skep.api.validation.engine.Placeholder;
-import dev.skep.api.validation.engine.PlaceholderContext;
 import dev.skep.api.value.Kind;
 import dev.skep.api.wire.agent.NodeNetworks.Backend;
 import java.util.HashMap;

@@ -1,13 +1,13 @@
 package dev.skep.controllers.network;
 
 import dev.skep.api.Id;
+import dev.skep.api.engine.OverlayOptions;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.NodeNetworkStatus.Attachment;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.index.NetworkUsage;
-import dev.skep.api.validation.engine.OverlayOptions;
 import dev.skep.api.value.Ipv4;
 import dev.skep.api.wire.agent.NodeNetworks;
 import dev.skep.api.wire.agent.NodeNetworks.Backend;

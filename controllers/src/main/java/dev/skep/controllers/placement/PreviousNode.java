@@ -1,11 +1,11 @@
 package dev.skep.controllers.placement;
 
 import dev.skep.api.Id;
+import dev.skep.api.engine.VolumeOptions;
 import dev.skep.api.model.ContainerSpec.Mount;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.ClusterState;
-import dev.skep.api.validation.engine.VolumeOptions;
 import dev.skep.api.value.TaskState;
 import java.util.Comparator;
 import java.util.Optional;

@@ -1,10 +1,10 @@
 package dev.skep.controllers.task;
 
+import dev.skep.api.engine.Placeholder;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.VolumeUse;
-import dev.skep.api.validation.engine.Placeholder;
 import dev.skep.api.value.Kind;
 import java.util.stream.Stream;
 

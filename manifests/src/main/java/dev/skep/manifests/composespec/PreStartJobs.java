@@ -1,7 +1,7 @@
 package dev.skep.manifests.composespec;
 
-import dev.skep.api.validation.engine.Placeholder;
-import dev.skep.api.validation.engine.VolumeOptions;
+import dev.skep.api.engine.Placeholder;
+import dev.skep.api.engine.VolumeOptions;
 import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.Mapping.Entry;
 import dev.skep.api.wire.json.Position;

@@ -1,6 +1,6 @@
 package dev.skep.manifests.docker;
 
-import dev.skep.api.validation.engine.SpellingSuggester;
+import dev.skep.api.engine.SpellingSuggester;
 import java.util.Collection;
 
 /** Builds the error messages for references to resources that the file does not declare. */

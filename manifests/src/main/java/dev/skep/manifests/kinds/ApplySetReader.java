@@ -1,9 +1,9 @@
 package dev.skep.manifests.kinds;
 
+import dev.skep.api.engine.SpellingSuggester;
 import dev.skep.api.intent.DesiredObject;
 import dev.skep.api.intent.DesiredObjects;
 import dev.skep.api.intent.ManifestKind;
-import dev.skep.api.validation.engine.SpellingSuggester;
 import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.Position;
 import dev.skep.api.wire.json.Scalar;

@@ -1,8 +1,8 @@
 package dev.skep.manifests.normalize;
 
 import dev.skep.api.Bytes;
-import dev.skep.api.validation.engine.Placeholder;
-import dev.skep.api.validation.engine.VolumeOptions;
+import dev.skep.api.engine.Placeholder;
+import dev.skep.api.engine.VolumeOptions;
 import dev.skep.api.value.FileArchive;
 import dev.skep.api.value.NameRules;
 import dev.skep.api.wire.json.Mapping;

@@ -1,12 +1,12 @@
 package dev.skep.manifests.support;
 
+import dev.skep.api.engine.LogOptions;
+import dev.skep.api.engine.SpellingSuggester;
 import dev.skep.api.model.ContainerSpec.LogDriver;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.Dependency;
 import dev.skep.api.model.TaskSpec.Placement;
 import dev.skep.api.model.TaskSpec.RestartPolicy;
-import dev.skep.api.validation.engine.LogOptions;
-import dev.skep.api.validation.engine.SpellingSuggester;
 import dev.skep.api.validation.rules.ConstraintSyntax;
 import dev.skep.api.wire.json.Position;
 import dev.skep.manifests.tree.Problems;

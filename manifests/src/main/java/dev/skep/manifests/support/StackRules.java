@@ -1,9 +1,9 @@
 package dev.skep.manifests.support;
 
+import dev.skep.api.engine.Placeholder;
+import dev.skep.api.engine.VolumeOptions;
 import dev.skep.api.intent.DesiredNetwork;
 import dev.skep.api.intent.DesiredStack;
-import dev.skep.api.validation.engine.Placeholder;
-import dev.skep.api.validation.engine.VolumeOptions;
 import dev.skep.api.validation.rules.NetworkRules;
 import dev.skep.api.value.NameRules;
 import dev.skep.api.wire.json.Mapping;

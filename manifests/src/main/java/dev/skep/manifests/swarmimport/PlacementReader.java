@@ -1,8 +1,8 @@
 package dev.skep.manifests.swarmimport;
 
+import dev.skep.api.engine.VolumeOptions;
 import dev.skep.api.model.ContainerSpec.Mount;
 import dev.skep.api.model.ServiceSpec;
-import dev.skep.api.validation.engine.VolumeOptions;
 import dev.skep.api.wire.json.Tree;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,6 +1,6 @@
 package dev.skep.manifests.swarmimport;
 
-import dev.skep.api.validation.engine.Placeholder;
+import dev.skep.api.engine.Placeholder;
 import dev.skep.api.wire.json.JsonObjectBuilder;
 import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.Tree;

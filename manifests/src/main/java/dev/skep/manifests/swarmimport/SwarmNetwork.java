@@ -1,6 +1,6 @@
 package dev.skep.manifests.swarmimport;
 
-import dev.skep.api.validation.engine.OverlayOptions;
+import dev.skep.api.engine.OverlayOptions;
 import dev.skep.api.value.Cidr;
 import dev.skep.api.wire.json.JsonObjectBuilder;
 import dev.skep.api.wire.json.Tree;

@@ -1,6 +1,6 @@
 package dev.skep.manifests.validate;
 
-import dev.skep.api.validation.engine.SpellingSuggester;
+import dev.skep.api.engine.SpellingSuggester;
 import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.Tree;
 import java.util.List;

@@ -2,7 +2,7 @@ package dev.skep.manifests.validate;
 
 import com.networknt.schema.Error;
 import com.networknt.schema.path.NodePath;
-import dev.skep.api.validation.engine.SpellingSuggester;
+import dev.skep.api.engine.SpellingSuggester;
 import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.Position;
 import dev.skep.api.wire.json.Scalar;

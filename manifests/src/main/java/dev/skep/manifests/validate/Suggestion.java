@@ -1,6 +1,6 @@
 package dev.skep.manifests.validate;
 
-import dev.skep.api.validation.engine.SpellingSuggester;
+import dev.skep.api.engine.SpellingSuggester;
 import java.util.Collection;
 import java.util.Map;
 import java.util.Optional;

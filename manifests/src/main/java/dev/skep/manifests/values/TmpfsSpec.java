@@ -1,6 +1,6 @@
 package dev.skep.manifests.values;
 
-import dev.skep.api.validation.engine.SpellingSuggester;
+import dev.skep.api.engine.SpellingSuggester;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;

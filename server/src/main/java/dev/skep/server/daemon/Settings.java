@@ -1,7 +1,7 @@
 package dev.skep.server.daemon;
 
 import dev.skep.agent.docker.TaskSocket;
-import dev.skep.api.validation.engine.SpellingSuggester;
+import dev.skep.api.engine.SpellingSuggester;
 import dev.skep.server.cluster.dispatcher.HostPort;
 import dev.skep.server.engineproxy.EngineAddress;
 import java.io.IOException;

@@ -2,12 +2,12 @@ package dev.skep.server.ops;
 
 import dev.skep.admission.decision.AdmissionWarning;
 import dev.skep.admission.decision.AdmittedRequest;
+import dev.skep.api.engine.Placeholder;
 import dev.skep.api.intent.DesiredObjects;
 import dev.skep.api.model.ContainerSpec.Mount;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Stack;
 import dev.skep.api.state.ClusterState;
-import dev.skep.api.validation.engine.Placeholder;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Stream;

@@ -2,8 +2,8 @@ package dev.skep.server.rest;
 
 import dev.skep.admission.decision.RejectedException;
 import dev.skep.admission.decision.Rejection;
+import dev.skep.api.engine.SpellingSuggester;
 import dev.skep.api.state.ClusterState;
-import dev.skep.api.validation.engine.SpellingSuggester;
 import dev.skep.api.value.Kind;
 import java.util.List;
 import java.util.function.Supplier;

@@ -2,6 +2,8 @@ package dev.skep.api.state.index;
 
 import dev.skep.api.Id;
 import dev.skep.api.Withers;
+import dev.skep.api.engine.Placeholder;
+import dev.skep.api.engine.PlaceholderContext;
 import dev.skep.api.model.ContainerSpec.Mount;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.Node;
@@ -13,8 +15,6 @@ import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.StateTables;
-import dev.skep.api.validation.engine.Placeholder;
-import dev.skep.api.validation.engine.PlaceholderContext;
 import dev.skep.api.value.Kind;
 import io.vavr.collection.HashMap;
 import io.vavr.collection.Map;

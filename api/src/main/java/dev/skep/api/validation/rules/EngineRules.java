@@ -1,5 +1,8 @@
 package dev.skep.api.validation.rules;
 
+import dev.skep.api.engine.EngineOptionValidator;
+import dev.skep.api.engine.LogOptions;
+import dev.skep.api.engine.VolumeOptions;
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.ContainerSpec.FileReference;
 import dev.skep.api.model.ContainerSpec.Mount;
@@ -9,9 +12,6 @@ import dev.skep.api.model.EngineOptions.Tuning;
 import dev.skep.api.model.Stack;
 import dev.skep.api.model.TaskSpec;
 import dev.skep.api.model.TaskSpec.Amount;
-import dev.skep.api.validation.engine.EngineOptionValidator;
-import dev.skep.api.validation.engine.LogOptions;
-import dev.skep.api.validation.engine.VolumeOptions;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

@@ -1,7 +1,7 @@
 package dev.skep.api.validation.rules;
 
+import dev.skep.api.engine.OverlayOptions;
 import dev.skep.api.model.Network;
-import dev.skep.api.validation.engine.OverlayOptions;
 import dev.skep.api.value.Cidr;
 import dev.skep.api.value.Ipv4;
 import java.util.ArrayList;

@@ -1,12 +1,12 @@
 package dev.skep.api.validation.rules;
 
 import dev.skep.api.Id;
+import dev.skep.api.engine.VolumeOptions;
 import dev.skep.api.model.ContainerSpec.Mount;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.StandbySpec;
 import dev.skep.api.model.TaskSpec;
 import dev.skep.api.state.VolumeUse;
-import dev.skep.api.validation.engine.VolumeOptions;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;

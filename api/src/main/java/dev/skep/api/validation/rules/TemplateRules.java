@@ -1,11 +1,11 @@
 package dev.skep.api.validation.rules;
 
+import dev.skep.api.engine.Placeholder;
+import dev.skep.api.engine.PlaceholderContext;
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.ContainerSpec.Mount;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.TaskSpec;
-import dev.skep.api.validation.engine.Placeholder;
-import dev.skep.api.validation.engine.PlaceholderContext;
 import java.util.List;
 
 /**

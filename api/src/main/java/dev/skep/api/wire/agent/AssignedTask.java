@@ -2,13 +2,13 @@ package dev.skep.api.wire.agent;
 
 import dev.skep.api.Id;
 import dev.skep.api.Withers;
+import dev.skep.api.engine.PlaceholderContext;
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Stack;
 import dev.skep.api.model.TaskSpec;
-import dev.skep.api.validation.engine.PlaceholderContext;
 import dev.skep.api.value.Immutable;
 import dev.skep.api.value.Ipv4;
 import dev.skep.api.value.TaskState;

@@ -1,6 +1,6 @@
 package dev.skep.cli.command.base;
 
-import dev.skep.api.validation.engine.SpellingSuggester;
+import dev.skep.api.engine.SpellingSuggester;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Supplier;

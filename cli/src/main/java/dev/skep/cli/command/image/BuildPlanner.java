@@ -1,7 +1,7 @@
 package dev.skep.cli.command.image;
 
+import dev.skep.api.engine.SpellingSuggester;
 import dev.skep.api.intent.Problem;
-import dev.skep.api.validation.engine.SpellingSuggester;
 import dev.skep.api.value.Architectures;
 import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.Position;

@@ -1,6 +1,6 @@
 package dev.skep.cli.command.list;
 
-import dev.skep.api.validation.engine.SpellingSuggester;
+import dev.skep.api.engine.SpellingSuggester;
 import dev.skep.cli.command.base.CliException;
 import java.util.Iterator;
 import java.util.Optional;

@@ -1,6 +1,6 @@
 package dev.skep.cli.command.list;
 
-import dev.skep.api.validation.engine.SpellingSuggester;
+import dev.skep.api.engine.SpellingSuggester;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.api.wire.rest.ErrorResponse;
 import dev.skep.cli.client.DaemonException;

@@ -1,10 +1,10 @@
-package dev.skep.api.validation.engine;
+package dev.skep.api.engine;
 
 import dev.skep.api.Id;
+import dev.skep.api.engine.Placeholder.Expression;
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.ServiceSpec;
-import dev.skep.api.validation.engine.Placeholder.Expression;
 import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;

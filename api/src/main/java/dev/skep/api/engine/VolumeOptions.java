@@ -1,4 +1,4 @@
-package dev.skep.api.validation.engine;
+package dev.skep.api.engine;
 
 import dev.skep.api.Id;
 import java.util.Arrays;
