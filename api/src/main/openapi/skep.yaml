@@ -2687,7 +2687,7 @@ paths:
           in: query
           description: >-
             The kind of the object to return events for: a manifest kind in lowercase, `service`, `task`, `certificate`,
-            or `set`. Requires `ref`.
+            `volume`, or `set`. Requires `ref`.
           schema: { type: string }
         - name: ref
           in: query
@@ -5085,6 +5085,39 @@ components:
         standby:
           description: The standby copy, or null if no service asks for one.
           oneOf: [{ $ref: "#/components/schemas/StandbyView" }, { type: "null" }]
+        history:
+          description: All copies, newest first, including snapshots and copies that have other names.
+          type: array
+          items: { $ref: "#/components/schemas/VolumeViewHistoryEntry" }
+    VolumeViewHistoryEntry:
+      type: object
+      description: A copy from which the volume's services might continue.
+      required: [role, name, node, backup, command]
+      properties:
+        role:
+          description: The copy's relation to the volume.
+          type: string
+          enum:
+            [newer, primary, outdated, standby, snapshot, diverged, retained, pre-restore, released, previous, unknown,
+             recreated, incomplete, missing]
+        name:
+          description: The name of the volume that has the data, or the short ID of a snapshot.
+          type: string
+        node:
+          description: The hostname of the node that has the copy, or empty for a snapshot.
+          type: string
+        backup:
+          description: The name of the backup that saved a snapshot, or empty.
+          type: string
+        time:
+          description: The time after which the copy lacks writes, or null if it is current or that is unknown.
+          type: [string, "null"]
+          format: date-time
+        command:
+          description: >-
+            The shell command that continues from the copy, or empty if there is none. A comment at its end states what
+            you must do first.
+          type: string
     StandbyView:
       type: object
       description: The standby copy of a volume. The volume is protected only if `capturedAt` is set.
@@ -6714,6 +6747,9 @@ components:
           items: { type: string }
         blocked:
           description: Whether a service cannot start on the node, which a warning explains.
+          type: boolean
+        unused:
+          description: Whether no service mounts the volume, so that the restore stops no task.
           type: boolean
     JobView:
       type: object

@@ -14,7 +14,7 @@ import dev.skep.api.volume.Failovers;
 import dev.skep.controllers.health.StandbyHealth;
 import java.util.Optional;
 import java.util.SortedMap;
-import java.util.function.Predicate;
+import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /** Checks the standbys of services against the other services and the nodes. */
@@ -33,19 +33,19 @@ public final class StandbyCheck {
       return;
     }
     SortedMap<Id, ServiceSpec> after = tx.servicesAfter(state);
-    Predicate<Id> isChanged = id -> !state.spec(id).equals(Optional.ofNullable(after.get(id)));
+    SortedMap<Id, ServiceSpec> changed = new TreeMap<>(after);
+    changed.entrySet().removeIf(it -> state.spec(it.getKey()).equals(Optional.of(it.getValue())));
     after.forEach((id, spec) -> {
       if (spec.standby() == null) {
         return;
       }
-      after.forEach((otherId, other) -> {
-        if (isChanged.test(id) || isChanged.test(otherId)) {
-          requirePinned(id, spec, otherId, other);
-          unfencedWriters(id, spec, otherId, other)
-              .forEach(text -> tx.warn(new AdmissionWarning(text, false)));
-        }
-      });
-      if (isChanged.test(id)) {
+      (changed.containsKey(id) ? after : changed)
+          .forEach((otherId, other) -> {
+            requirePinned(id, spec, otherId, other);
+            unfencedWriters(id, spec, otherId, other)
+                .forEach(text -> tx.warn(new AdmissionWarning(text, false)));
+          });
+      if (changed.containsKey(id)) {
         findMissingNode(state, spec).ifPresent(text -> tx.warn(new AdmissionWarning(text, false)));
       }
     });

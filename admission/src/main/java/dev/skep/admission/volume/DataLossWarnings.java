@@ -17,12 +17,16 @@ import dev.skep.api.volume.HistoryPosition;
 import dev.skep.api.volume.HistoryPosition.Order;
 import dev.skep.api.volume.LastBackup;
 import dev.skep.api.volume.Standbys;
+import dev.skep.api.volume.VolumeCopy;
+import dev.skep.api.volume.VolumeCopy.Role;
+import dev.skep.api.volume.VolumeHistory;
 import dev.skep.api.volume.VolumeRecovery;
 import dev.skep.controllers.health.Switchover;
 import java.time.temporal.ChronoUnit;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -53,15 +57,12 @@ public final class DataLossWarnings {
     } else if (node.filter(it -> !it.isDown()).isEmpty()) {
       return harm(unavailable(state, volume), ifLost(state, name), loss, writers(state, volume));
     }
-    boolean nothingToLose =
-        VolumeRecovery.options(state, name).is(ReasonCode.VOLUME_WITHOUT_BACKUP)
-            && Standbys.of(volume).current().isEmpty()
-            && VolumeLookup.holders(state, name).stream()
-                .allMatch(it -> it.id().equals(volume.node()));
-    return nothingToLose
+    boolean isOutdated = VolumeHistory.on(state, name, node.get()).role() == Role.OUTDATED;
+    return !VolumeRecovery.releaseLosesData(state, name)
         ? Optional.empty()
         : harm(
-            "volume %s was deleted on node %s.".formatted(name, volume.hostname()),
+            "volume %s %s on node %s."
+                .formatted(name, isOutdated ? "is outdated" : "was deleted", volume.hostname()),
             recovery(state, name, "To get its data back"),
             loss);
   }
@@ -112,13 +113,8 @@ public final class DataLossWarnings {
     } else if (volume.newer() != null) {
       return harm(outdated(volume, volume.newer()), loss);
     }
-    boolean isNewest =
-        VolumeRecovery.prefersSnapshot(state, name)
-            && VolumeRecovery.findSnapshotAfterStandby(state, volume)
-                .filter(last -> last.snapshot().id().equals(snapshot))
-                .isPresent();
     String standby =
-        VolumeRecovery.failover(state, name).filter(_ -> !isNewest).map(Reason::message).orElse("");
+        VolumeRecovery.findFailoverInsteadOf(state, name, snapshot).map(Reason::message).orElse("");
     if (target.id().equals(volume.node()) || isOnReadyNode(state, volume)) {
       return standby.isEmpty()
           ? Optional.empty()
@@ -127,9 +123,10 @@ public final class DataLossWarnings {
                   .formatted(name, standby),
               loss);
     }
+    Reason first = VolumeRecovery.options(state, name);
     String newer =
-        standby.isEmpty()
-            ? VolumeRecovery.divergedCopy(state, name).map(Reason::message).orElse("")
+        first.is(ReasonCode.VOLUME_DIVERGED_COPY_AVAILABLE)
+            ? first.causedBy(List.of()).message()
             : standby;
     return harm(
         unavailable(state, volume) + (newer.isEmpty() ? "" : " If it cannot, " + newer + "."),
@@ -154,11 +151,13 @@ public final class DataLossWarnings {
   }
 
   /**
-   * Returns the warning for deleting a node's copy of a volume that a service mounts. There is none
-   * if the copy is older than an available primary, as it is after a move.
+   * Returns the warning for deleting a node's copy of a volume. There is none if the copy is older
+   * than an available primary, as it is after a move. If no service pins the volume, there is one
+   * only for writes that the user may not know about.
    */
   static Optional<AdmissionWarning> ofDeletion(ClusterState state, String name, Node node) {
-    if (DivergedCopies.isOn(state, node, name)) {
+    VolumeCopy.Local copy = VolumeHistory.on(state, name, node);
+    if (copy.role() == Role.DIVERGED) {
       return harm(
           "volume %s on node %s has the writes that a failover, release or restore has left behind."
               .formatted(name, node.meta().name()),
@@ -177,31 +176,26 @@ public final class DataLossWarnings {
       return harm(
           "the standby copy on node %s may be the only copy of volume %s."
               .formatted(node.meta().name(), name),
-          "To use it, run 'skep volume failover %s'.".formatted(name),
+          keepStandbyCopy(state, name),
           "Its data is lost when it is deleted.");
     }
     Optional<Volume> volume = state.volumeByName(name);
     String host = node.meta().name();
-    Optional<Volume> other = volume.filter(it -> !node.id().equals(it.node()));
-    Order order =
-        other
-            .map(it -> HistoryPosition.of(it, node).compareWith(new HistoryPosition.Primary()))
-            .orElse(Order.UNKNOWN);
+    Order order = copy.position().compareWith(new HistoryPosition.Primary());
     boolean hasPrimary =
-        other.filter(it -> isOnReadyNode(state, it) && !it.isMissingOrOutdated()).isPresent();
-    if (order == Order.NEWER) {
-      return harm(
-          "the copy of volume %s on node %s is newer than the bound one.".formatted(name, host),
-          "Recover its writes first, because they are lost when it is deleted.");
-    } else if (services.isEmpty() || (hasPrimary && order == Order.OLDER)) {
+        volume
+            .filter(it -> !node.id().equals(it.node()))
+            .filter(it -> isOnReadyNode(state, it) && !it.isMissingOrOutdated())
+            .isPresent();
+    @Nullable VolumeStamp stamp = node.description().volumeStamp(name);
+    boolean isForeign =
+        stamp != null && volume.filter(it -> it.id().equals(stamp.volume())).isEmpty();
+    if (isForeign) {
+      return ofOrder(Order.UNKNOWN, name, host);
+    } else if (services.isEmpty() && order != Order.NEWER) {
       return Optional.empty();
-    } else if (order == Order.DIVERGED) {
-      return ofReleasedCopy(name, host);
-    } else if (hasPrimary) {
-      return harm(
-          "volume %s on node %s is not known to be an earlier copy of the bound one."
-              .formatted(name, host),
-          "Check its files on that node first, because they are lost when it is deleted.");
+    } else if (hasPrimary || order == Order.NEWER || order == Order.DIVERGED) {
+      return ofOrder(order, name, host);
     }
     Optional<AdmissionWarning> standby = volume.flatMap(it -> ofOnlyGoodCopy(state, it, node));
     if (standby.isPresent()) {
@@ -234,9 +228,12 @@ public final class DataLossWarnings {
                             .formatted(volume.hostname())),
                 isReconnecting(state, volume)
                     ? "Wait until that node is ready, and repeat the command."
-                    : "To continue with that copy, run 'skep volume failover %s'."
-                        .formatted(volume.name()),
+                    : keepStandbyCopy(state, volume.name()),
                 "Without it, no failover is possible, and its data is lost."));
+  }
+
+  private static String keepStandbyCopy(ClusterState state, String name) {
+    return VolumeRecovery.failover(state, name).map(it -> "To use it, " + it + ".").orElse("");
   }
 
   /** Returns the warning for a move that replaces a copy that is not known to be older. */
@@ -244,11 +241,10 @@ public final class DataLossWarnings {
     String host = target.meta().name();
     if (!target.description().hasLocalVolume(volume.name())) {
       return Optional.empty();
-    } else if (volume.releasedNodes().contains(target.id())) {
-      return ofReleasedCopy(volume.name(), host);
     }
-    return volume.node() != null
-        ? Optional.empty()
+    Order order = HistoryPosition.of(volume, target).compareWith(new HistoryPosition.Primary());
+    return volume.node() != null || order == Order.DIVERGED
+        ? ofOrder(order, volume.name(), host)
         : harm(
             "volume %s is not bound, so the copy on node %s may be the current one."
                 .formatted(volume.name(), host),
@@ -256,23 +252,25 @@ public final class DataLossWarnings {
             "With --replace, its data is lost.");
   }
 
-  /**
-   * Returns a warning if a move replaces a volume that the user has not named, and that is not a
-   * previous copy of the bound one.
-   */
-  static Optional<AdmissionWarning> ofCompanionReplacement(
-      Volume companion, String named, Node target) {
-    String name = companion.name();
-    boolean isPreviousCopy =
-        Optional.ofNullable(target.description().volumeStamp(name))
-            .filter(stamp -> stamp.volume().equals(companion.id()))
-            .isPresent();
-    return !target.description().hasLocalVolume(name) || isPreviousCopy
-        ? Optional.empty()
-        : harm(
-            "volume %s moves together with volume %s, and node %s has another volume with that name."
-                .formatted(name, named, target.meta().name()),
-            "With --replace, its data is lost.");
+  /** Returns the warning for deleting a copy that has the given order relative to the primary. */
+  private static Optional<AdmissionWarning> ofOrder(Order order, String name, String host) {
+    return switch (order) {
+      case OLDER -> Optional.empty();
+      case NEWER ->
+          harm(
+              "the copy of volume %s on node %s is newer than the bound one.".formatted(name, host),
+              "Recover its writes first, because they are lost when it is deleted.");
+      case DIVERGED ->
+          harm(
+              "the copy of volume %s on node %s may have writes that no other copy has."
+                  .formatted(name, host),
+              "Recover them on that node first, because they are lost when the copy is deleted.");
+      case UNKNOWN ->
+          harm(
+              "volume %s on node %s is not known to be an earlier copy of a bound volume."
+                  .formatted(name, host),
+              "Check its files on that node first, because they are lost when it is deleted.");
+    };
   }
 
   /** Returns a warning for each running job that uses a volume, which ends with the consequence. */
@@ -287,13 +285,6 @@ public final class DataLossWarnings {
                 false))
         .distinct()
         .toList();
-  }
-
-  private static Optional<AdmissionWarning> ofReleasedCopy(String name, String host) {
-    return harm(
-        "the released copy of volume %s on node %s may have writes that no other copy has."
-            .formatted(name, host),
-        "Recover them on that node first, because they are lost when the copy is deleted.");
   }
 
   /**
@@ -462,6 +453,8 @@ public final class DataLossWarnings {
   }
 
   private static Optional<AdmissionWarning> harm(String... sentences) {
-    return Optional.of(new AdmissionWarning(String.join(" ", sentences).strip(), true));
+    String message =
+        Stream.of(sentences).filter(it -> !it.isEmpty()).collect(Collectors.joining(" "));
+    return Optional.of(new AdmissionWarning(message, true));
   }
 }

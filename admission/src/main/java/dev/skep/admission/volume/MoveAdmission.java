@@ -118,7 +118,6 @@ public final class MoveAdmission {
     for (Volume companion : VolumeMoves.companions(state, name, source)) {
       requireMovable(state, companion);
       begin(state, tx, companion, source, target, move);
-      DataLossWarnings.ofCompanionReplacement(companion, name, target).ifPresent(tx::warn);
     }
     return tx.build();
   }
@@ -196,7 +195,7 @@ public final class MoveAdmission {
             .anyMatch(node ->
                 node.meta().name().equals(newer.hostname())
                     && node.status().state() == Node.State.READY);
-    return "%3$s 'skep volume move %1$s %2$s' first. If the copy on that node is lost, run 'skep volume release %1$s'."
+    return "%3$s 'skep volume move %1$s %2$s' first. If the copy on that node is lost, run 'skep volume release --force %1$s'."
         .formatted(
             volume.name(),
             newer.hostname(),

@@ -10,6 +10,7 @@ import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.volume.Switchovers;
+import dev.skep.api.volume.VolumeRecovery;
 import dev.skep.controllers.health.Switchover;
 import java.util.Objects;
 import java.util.Optional;
@@ -59,8 +60,8 @@ public final class SwitchoverAdmission {
       throw Rejection.failedPrecondition(
           "a switchover needs the latest writes to volume %s, but node %s is down or has left the cluster"
               .formatted(volume.name(), volume.hostname()),
-          "Wait for the node. If it is lost, run 'skep volume failover %s', which continues with the latest standby copy."
-              .formatted(volume.name()));
+          "Wait for the node. If it is lost, %s."
+              .formatted(VolumeRecovery.options(state, volume.name())));
     }
   }
 }

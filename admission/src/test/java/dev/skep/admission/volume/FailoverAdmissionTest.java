@@ -168,16 +168,18 @@ class FailoverAdmissionTest {
     reportTask(TaskState.SHUTDOWN);
     report("a", Node.State.DOWN);
     saveSnapshot(CAPTURED.minusSeconds(1), true);
-    assertThat(remedies()).containsExactly("skep volume failover data", "skep volume restore data");
+    assertThat(remedies())
+        .containsExactly("skep volume failover data", "skep volume restore --force data");
     assertThat(harms(START)).isEmpty();
 
     saveSnapshot(cluster.state().time().plusSeconds(1), true);
 
-    assertThat(remedies()).containsExactly("skep volume restore data", "skep volume failover data");
+    assertThat(remedies())
+        .containsExactly("skep volume restore --force data", "skep volume failover --force data");
     assertThat(harms(START))
         .singleElement()
         .asString()
-        .contains("snapshot 1a2b", "'skep volume restore data'");
+        .contains("snapshot 1a2b", "'skep volume restore --force data'");
     assertThat(harms(restoreOn("c"))).singleElement().asString().doesNotContain("failover");
   }
 
@@ -187,7 +189,7 @@ class FailoverAdmissionTest {
     report("a", Node.State.DOWN);
     saveSnapshot(cluster.state().time().plusSeconds(1), false);
 
-    assertThat(remedies()).startsWith("skep volume failover data");
+    assertThat(remedies()).startsWith("skep volume failover --force data");
     assertThat(harms(START)).singleElement().asString().contains("snapshot 1a2b");
   }
 

@@ -232,7 +232,8 @@ class VolumeAdmissionTest {
     assertThat(rejection(move("b", false))).endsWith("but does not exist there");
 
     report("a", Node.State.DOWN);
-    assertThat(cluster.rejection(move("b", false)).hint()).contains("skep volume release data");
+    assertThat(cluster.rejection(move("b", false)).hint())
+        .contains("skep volume release --force data");
   }
 
   @Test
@@ -396,6 +397,14 @@ class VolumeAdmissionTest {
         .anyMatch(AdmissionWarning::requiresForce);
 
     run("db", 1, "a");
+    assertThat(cluster.evaluate(move("b", true)).warnings())
+        .anyMatch(AdmissionWarning::requiresForce);
+
+    VolumeInventory previous =
+        VolumeInventory.of(List.of("data"), List.of())
+            .withStamps(Map.of("data", new VolumeStamp(data().id(), 1, "b", true)));
+    apply(
+        new Mutation.DescribeNode(id("b"), Samples.node("b").description().withVolumes(previous)));
     assertThat(cluster.evaluate(move("b", true)).warnings()).isEmpty();
   }
 }

@@ -5,6 +5,7 @@ import dev.skep.api.value.Immutable;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
+import java.time.format.DateTimeParseException;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.regex.Matcher;
@@ -23,7 +24,7 @@ import java.util.regex.Pattern;
 public record DivergedCopy(
     Id node, String hostname, long generation, Instant capturedAt, Instant failedOverAt) {
   private static final String INFIX = "-diverged-";
-  private static final Pattern NAME = Pattern.compile("(.+)" + INFIX + "\\d{8}T\\d{6}Z");
+  private static final Pattern NAME = Pattern.compile("(.+)" + INFIX + "(\\d{8}T\\d{6}Z)");
   private static final DateTimeFormatter TIME =
       DateTimeFormatter.ofPattern("uuuuMMdd'T'HHmmss'Z'", Locale.ROOT).withZone(ZoneOffset.UTC);
 
@@ -50,6 +51,19 @@ public record DivergedCopy(
   public static Optional<String> volumeOf(String name) {
     Matcher matcher = NAME.matcher(name);
     return matcher.matches() ? Optional.of(matcher.group(1)) : Optional.empty();
+  }
+
+  /** Returns the time in the name of a diverged copy, or empty if the name has no valid one. */
+  public static Optional<Instant> timeOf(String name) {
+    Matcher matcher = NAME.matcher(name);
+    try {
+      return matcher.matches()
+          ? Optional.of(TIME.parse(matcher.group(2), Instant::from))
+          : Optional.empty();
+    } catch (DateTimeParseException _) {
+      // A user can create a volume with any name.
+      return Optional.empty();
+    }
   }
 
   /**

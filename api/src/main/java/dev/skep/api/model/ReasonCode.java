@@ -163,14 +163,14 @@ public enum ReasonCode {
       "volume, node, newerNode",
       "waiting for volume {volume}, whose copy on node {node} is older than the copy on node {newerNode}; run '{remedy1}' to use the newer copy, or if that is lost, '{remedy2}'",
       safe("skep volume move {volume} {newerNode}", "use the newer copy"),
-      destructive("skep volume release {volume}", "give up the newer copy")),
+      destructive("skep volume release --force {volume}", "give up the newer copy")),
   VOLUME_LEFT_BEHIND(
       Category.VOLUME_UNAVAILABLE,
       "The task's volume is not bound, and the only usable copy was left behind by a move or restore.",
       "volume, node, newerNode",
       "waiting for volume {volume}, whose copy on node {node} has been outdated since the volume was bound to node {newerNode}[; {causes}]; to use the outdated copy, run '{remedy1}', or delete it with '{remedy2}'",
       destructive("skep volume move {volume} {node}", "continue with the outdated copy"),
-      destructive("skep volume rm --node {node} {volume}", "delete the outdated copy")),
+      destructive("skep volume rm --force --node {node} {volume}", "delete the outdated copy")),
   VOLUME_UNCONFIRMED(
       Category.VOLUME_UNAVAILABLE,
       "After a restore of the cluster state, a node that might have a newer copy of the task's volume has not reconnected.",
@@ -228,11 +228,18 @@ public enum ReasonCode {
 
   // ---- ways to continue without the bound copy of a volume
 
+  VOLUME_NEWER_COPY_AVAILABLE(
+      "Another node has a copy that is newer than the unavailable bound one.",
+      "volume, node",
+      "run '{remedy1}' to continue with the newer copy on node {node}[, {causes}]",
+      safe("skep volume move {volume} {node}", "use the newer copy")),
   VOLUME_FAILOVER_AVAILABLE(
-      "Another node has a complete standby copy of the unavailable volume. `time` is that of the copy.",
-      "volume, node, time",
-      "run '{remedy1}' to continue with the standby copy of {time} on node {node}[, {causes}]",
-      destructive("skep volume failover {volume}", "continue without the writes after {time}")),
+      "Another node has a complete standby copy of the unavailable volume. `time` is that of the copy. `force` is set if the command needs `--force`, and `lostNode` if that node may still accept writes.",
+      "volume, node, time, force, lostNode",
+      "[power off node {lostNode} and ]run '{remedy1}' to continue with the standby copy of {time} on node {node}[, {causes}]",
+      destructive(
+          "skep volume failover [--force{force||} ]{volume}",
+          "continue without the writes after {time}")),
   VOLUME_STANDBY_NODE_DOWN(
       "The node that has the standby copy of the unavailable volume is down too.",
       "node, time",
@@ -256,23 +263,24 @@ public enum ReasonCode {
       safe("skep volume inspect --pretty {copy}", "show the copy from before the failover")),
   VOLUME_RESTORABLE(
       "A backup has a complete snapshot of the unavailable volume. `time` is that of the latest one, and `backup` is set if a restore must name it.",
-      "volume, backup, time",
-      "run '{remedy1}' to continue with the snapshot of {time}[, {causes}]",
+      "volume, backup, time, force, lostNode",
+      "[power off node {lostNode} and ]run '{remedy1}' to continue with the snapshot of {time}[, {causes}]",
       destructive(
-          "skep volume restore [--backup {backup} ]{volume}",
+          "skep volume restore [--force{force||} ][--backup {backup} ]{volume}",
           "continue without the writes after {time}")),
   VOLUME_SNAPSHOT_UNKNOWN(
       "A backup covers the unavailable volume, but this cluster has recorded no snapshot that is still available.",
-      "volume, backup",
-      "run '{remedy1}' to look for a snapshot to restore, and if there is none, '{remedy2}' to "
-          + "continue without its data",
+      "volume, backup, lostNode",
+      "run '{remedy1}' to look for a snapshot to restore, and if there is none, "
+          + "[power off node {lostNode} and ]run '{remedy2}' to continue without its data",
       safe("skep backup snapshots {backup}", "list the snapshots in the repository"),
-      destructive("skep volume release {volume}", "continue without the volume's data")),
+      destructive("skep volume release --force {volume}", "continue without the volume's data")),
   VOLUME_WITHOUT_BACKUP(
       "No backup covers the unavailable volume.",
-      "volume",
-      "run '{remedy1}' to continue without its data, which no backup covers",
-      destructive("skep volume release {volume}", "continue without the volume's data")),
+      "volume, force, lostNode",
+      "[power off node {lostNode} and ]run '{remedy1}' to continue without its data, which no backup covers",
+      destructive(
+          "skep volume release [--force{force||} ]{volume}", "continue without the volume's data")),
 
   // ---- failures of volume moves and restores
 
@@ -497,7 +505,7 @@ public enum ReasonCode {
   STANDBY_NAME_IN_USE(
       "The node has another volume with the name that the standby copy needs.",
       "volume, node",
-      "has another volume named {volume} (if you no longer need its data, delete it with skep volume rm --node {node} {volume})"),
+      "has another volume named {volume} (check its files, and if you no longer need them, delete it with skep volume rm --force --node {node} {volume})"),
   STANDBY_NODE_HAS_RELEASED_COPY(
       "A copy that a release or restore has abandoned has the name that the standby copy needs.",
       "volume",

@@ -187,9 +187,12 @@ public final class AbandonedVolumes {
         switch (use.scope()) {
           case SINGLE, SLOT -> "";
           case SHARED ->
-              "service %s would no longer be pinned to volume %s on node %s; keep one replica, or put"
-                  + " {{.Task.Slot}} in the volume's name. With several replicas, the data is lost to"
-                  + " the tasks on other nodes, and the tasks on that node write to the same files";
+              "service %s would no longer be pinned to volume %s on node %s; keep one replica. To"
+                  + " share files such as uploads between replicas, use object storage or an NFS"
+                  + " volume. Only if each replica has its own data, put {{.Task.Slot}} in the"
+                  + " volume's name. See docs/guides/volumes.md#share-files-between-replicas. With"
+                  + " several replicas, the data is lost to the tasks on other nodes, and the tasks on"
+                  + " that node write to the same files";
           case UNPINNED ->
               "service %s would no longer be pinned to volume %s on node %s; to use another node, move"
                   + " the volume instead. Without pinning, the data is lost to a task that starts on"
@@ -229,7 +232,16 @@ public final class AbandonedVolumes {
     return Optional.of(
             "volume %s, which may lack the latest writes to volume %s,"
                 .formatted(name, bound.name()))
-        .filter(_ -> !bound.missing());
+        .filter(_ -> !bound.missing() || hasNewerCopy(state, bound, name));
+  }
+
+  /** Returns whether a lost volume has a copy that precedes the named volume in its history. */
+  private static boolean hasNewerCopy(ClusterState state, Volume lost, String name) {
+    return VolumeHistory.of(state, lost.name()).stream()
+        .filter(VolumeCopy::hasData)
+        .findFirst()
+        .filter(copy -> !copy.name().equals(name))
+        .isPresent();
   }
 
   private static String targetOf(Id service, ServiceSpec spec, Volume volume) {

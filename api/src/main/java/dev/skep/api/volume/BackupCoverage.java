@@ -164,7 +164,9 @@ public final class BackupCoverage {
         .flatMap(node -> Optional.ofNullable(node.description().volumes()).stream())
         .flatMap(inventory -> inventory.local().stream())
         .filter(name -> spec.covers(name) && !saved.contains(name) && !mounted.contains(name))
+        // The status advises deleting these copies.
         .filter(name -> VolumeRestore.volumeOfStaging(name).isEmpty())
+        .filter(name -> DivergedCopy.volumeOf(name).isEmpty())
         .forEach(name ->
             omit(name, "no service has bound it; to save it, add its exact name to 'volumes'"));
     return List.copyOf(warnings.values());

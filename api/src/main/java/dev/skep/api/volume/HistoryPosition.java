@@ -60,7 +60,12 @@ public sealed interface HistoryPosition {
     Standby standby = Standbys.of(volume);
     @Nullable VolumeStamp stamp = node.description().volumeStamp(volume.name());
     if (node.id().equals(volume.node())) {
-      return volume.missing() ? new Unknown() : new Primary();
+      // A copy that has the volume's stamp without being the bound instance went back in time.
+      boolean rewound =
+          stamp != null
+              && stamp.volume().equals(volume.id())
+              && !stamp.isSameInstance(volume.stamp());
+      return !volume.missing() ? new Primary() : rewound ? new Abandoned() : new Unknown();
     } else if (volume.releasedNodes().contains(node.id())
         || DivergedCopies.heldBy(volume, node).isPresent()
         || standby.retained().stream().anyMatch(it -> it.copy().node().equals(node.id()))) {

@@ -25,7 +25,8 @@ public record LastBackup(ScheduledBackup backup, SavedSnapshot snapshot) {
     return all(state, volume).filter(it -> !it.snapshot.onVolumeDisk()).findFirst();
   }
 
-  private static Stream<LastBackup> all(ClusterState state, String volume) {
+  /** Returns the latest complete snapshot of each backup, newest first. */
+  static Stream<LastBackup> all(ClusterState state, String volume) {
     return state
         .backups()
         .flatMap(
@@ -38,9 +39,7 @@ public record LastBackup(ScheduledBackup backup, SavedSnapshot snapshot) {
 
   /** Returns the command that restores the snapshot, without quotes. */
   public String restoreCommand(ClusterState state) {
-    return "skep volume restore "
-        + (isDefault(state) ? "" : "--backup " + backup.meta().name() + " ")
-        + snapshot.target();
+    return VolumeRecovery.restore(state, this).remedies().getFirst().command();
   }
 
   /** Returns whether a restore selects the backup without {@code --backup}. */

@@ -15,13 +15,16 @@ import dev.skep.api.state.VolumeUse;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -86,12 +89,59 @@ public final class Standbys {
 
   /** Returns the volumes for which a service asks for a standby, without their companions. */
   public static Stream<Volume> requested(ClusterState state) {
-    return state.standbyServices().findAny().isEmpty()
+    return state
+        .standbyServices()
+        .flatMap(service ->
+            volumesOf(state, service.id(), specOf(state, service))
+                .filter(volume -> follows(state, service, volume)))
+        .distinct();
+  }
+
+  /** Returns the stored volumes that a spec mounts in any slot. */
+  private static Stream<Volume> volumesOf(ClusterState state, Id service, ServiceSpec spec) {
+    List<VolumeUse> uses = VolumeUse.of(service, spec, spec.mode(), 1);
+    return uses.stream().anyMatch(use -> use.scope() == VolumeUse.Scope.SLOT)
+        ? state.volumes().filter(it -> VolumeUse.isMountedBy(service, spec, it.name()))
+        : uses.stream().flatMap(use -> state.volumeByName(use.name()).stream());
+  }
+
+  /**
+   * Returns the volumes whose group a change of a service or volume can create, alter, or end. They
+   * are its own volumes before and after the change, and those that tasks need with them.
+   */
+  public static Collection<Volume> regroupedBy(Change change, ClusterState state) {
+    Stream<Volume> changed =
+        switch (change) {
+          case Change.Updated(Service before, Service after) ->
+              before.revision().equals(after.revision())
+                      && before.isRemoving() == after.isRemoving()
+                  ? Stream.empty()
+                  : Stream.concat(volumesOf(state, before), volumesOf(state, after));
+          default ->
+              switch (change.resource()) {
+                case Service service -> volumesOf(state, service);
+                case Volume volume -> Stream.of(volume);
+                case null, default -> Stream.empty();
+              };
+        };
+    Map<String, Volume> linked = new TreeMap<>();
+    changed.forEach(volume -> {
+      if (linked.putIfAbsent(volume.name(), volume) == null) {
+        VolumeMoves.usedWith(state, volume.name(), _ -> true)
+            .forEach(other -> linked.put(other.name(), other));
+      }
+    });
+    return linked.values();
+  }
+
+  /** The commit that changes a service can delete its revision, which leaves its mounts unknown. */
+  private static Stream<Volume> volumesOf(ClusterState state, Service service) {
+    return service.isRemoving()
         ? Stream.empty()
         : state
-            .volumes()
-            .filter(volume ->
-                followers(state, volume).anyMatch(it -> specOf(state, it).standby() != null));
+            .serviceRevision(service.revision())
+            .map(revision -> volumesOf(state, service.id(), revision.spec()))
+            .orElseGet(state::volumes);
   }
 
   /** Returns the groups of bound volumes for which a service asks for a standby, sorted by name. */

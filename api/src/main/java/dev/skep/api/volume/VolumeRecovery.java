@@ -1,7 +1,6 @@
 package dev.skep.api.volume;
 
 import dev.skep.api.Id;
-import dev.skep.api.model.DivergedCopy;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
@@ -32,19 +31,128 @@ public final class VolumeRecovery {
   private VolumeRecovery() {}
 
   /**
-   * Returns how to continue without the bound copy of a volume: with the newest of its standby
-   * copy, a diverged copy, and a snapshot, and otherwise with a release. The message is a clause
-   * that starts with a verb.
+   * Returns how to continue without the bound copy of a volume: with the first usable copy in its
+   * {@linkplain VolumeHistory history}, and otherwise with a release. Each command has {@code
+   * --force} if it needs that. The message is a clause that starts with a verb.
    */
   public static Reason options(ClusterState state, String volume) {
+    Optional<Reason> failover = failover(state, volume);
     Reason fallback = withoutStandby(state, volume);
-    return failover(state, volume)
-        .or(() -> divergedCopy(state, volume))
-        .map(copy ->
-            prefersSnapshot(state, volume)
-                ? followedBy(fallback, copy)
-                : followedBy(copy, fallback))
-        .orElse(fallback);
+    Reason first =
+        VolumeHistory.of(state, volume).stream()
+            .flatMap(copy ->
+                (switch (copy) {
+                      case VolumeCopy.Snapshot(LastBackup last, _) ->
+                          Optional.of(last)
+                              .filter(it -> isAvailable(state, it))
+                              .filter(_ -> failover.isEmpty() || prefersSnapshot(state, volume))
+                              .map(it -> restore(state, it));
+                      case VolumeCopy.Local local ->
+                          local.position() instanceof HistoryPosition.At
+                              ? failover
+                              : adviceFor(state, volume, local);
+                    })
+                    .stream())
+            .findFirst()
+            .or(() -> failover)
+            .orElse(fallback);
+    return first.equals(fallback)
+        ? failover.map(it -> followedBy(first, it)).orElse(first)
+        : followedBy(first, fallback);
+  }
+
+  /** Returns the advice to use a newer copy, or a diverged copy that has its own name. */
+  private static Optional<Reason> adviceFor(
+      ClusterState state, String name, VolumeCopy.Local copy) {
+    @Nullable Volume volume = state.volumeByName(name).orElse(null);
+    @Nullable Node node = state.node(copy.node()).orElse(null);
+    if (volume == null || volume.node() == null || node == null || node.isDown()) {
+      return Optional.empty();
+    } else if (copy.role() == VolumeCopy.Role.NEWER && volume.hasNewerCopyOn(node)) {
+      return Optional.of(ReasonCode.VOLUME_NEWER_COPY_AVAILABLE.of(name, copy.hostname()));
+    }
+    return copy.role() == VolumeCopy.Role.DIVERGED && !copy.name().equals(name)
+        ? Optional.of(ReasonCode.VOLUME_DIVERGED_COPY_AVAILABLE.of(copy.name(), copy.hostname()))
+        : Optional.empty();
+  }
+
+  /**
+   * Returns the shell command with which the services of a volume continue from one of its copies.
+   * A comment at its end states what the user must do first. The result is empty if the copy is in
+   * use, or if no command can select it now.
+   */
+  public static Optional<String> command(ClusterState state, String name, VolumeCopy copy) {
+    return switch (copy) {
+      case VolumeCopy.Snapshot(LastBackup last, _) ->
+          isAvailable(state, last) ? commandOf(restore(state, last)) : Optional.empty();
+      case VolumeCopy.Local local ->
+          state
+              .node(local.node())
+              .filter(node -> !node.isDown())
+              .flatMap(node -> command(state, name, local, node));
+    };
+  }
+
+  private static Optional<String> command(
+      ClusterState state, String name, VolumeCopy.Local copy, Node node) {
+    Optional<Volume> bound = state.volumeByName(name).filter(it -> it.node() != null);
+    String move = "skep volume move " + name + " " + copy.hostname();
+    String release = "skep volume release --force " + name;
+    return switch (copy.role()) {
+      case NEWER -> bound.filter(it -> it.hasNewerCopyOn(node)).map(_ -> move);
+      case OUTDATED, RECREATED -> Optional.of(bound.isPresent() ? release : move);
+      case STANDBY ->
+          bound.filter(it -> Standbys.isPrimaryIntact(state, it)).isPresent()
+                  && failover(state, name).isEmpty()
+              ? Optional.of("skep volume switchover " + name)
+              : failover(state, name)
+                  .filter(it -> it.is(ReasonCode.VOLUME_FAILOVER_AVAILABLE))
+                  .flatMap(VolumeRecovery::commandOf);
+      case DIVERGED, PRE_RESTORE ->
+          DivergedCopies.awaitsRename(state, node, copy.name())
+              ? Optional.empty()
+              : Optional.of(
+                  "skep apply --force -f FILE  # first set 'name: %s' for the volume in FILE"
+                      .formatted(copy.name()));
+      case PREVIOUS, UNKNOWN ->
+          bound.isEmpty()
+              ? Optional.of(move)
+              : bound
+                  .filter(it -> Failovers.isPrimaryLost(state, List.of(it)))
+                  .map(_ -> afterPowerOff(release + " && " + move, lostNode(state, name)));
+      // After a release, a waiting task would start with an empty volume before the move.
+      case RELEASED -> Optional.of(move).filter(_ -> bound.isEmpty());
+      case PRIMARY, SNAPSHOT, RETAINED, INCOMPLETE, MISSING -> Optional.empty();
+    };
+  }
+
+  private static Optional<String> commandOf(Reason advice) {
+    return advice.causedBy(List.of()).remedies().stream()
+        .findFirst()
+        .map(remedy -> afterPowerOff(remedy.command(), advice.argument("lostNode")));
+  }
+
+  private static String afterPowerOff(String command, String hostname) {
+    return hostname.isEmpty() ? command : command + "  # first power off node " + hostname;
+  }
+
+  /**
+   * Returns the hostname of the node that has a volume's current data if it is down or has left the
+   * cluster, and otherwise an empty string. Its tasks may still be writing.
+   */
+  private static String lostNode(ClusterState state, String name) {
+    List<Node> nodes = BackupTargets.locate(state, name);
+    if (!nodes.stream().allMatch(Node::isDown)) {
+      return "";
+    }
+    return nodes.isEmpty()
+        ? state.volumeByName(name).map(Volume::hostname).orElse("")
+        : nodes.getFirst().meta().name();
+  }
+
+  /** Returns the argument that adds {@code --force} to a remedy if it is not empty. */
+  private static String force(boolean required) {
+    return required ? "true" : "";
   }
 
   private static Reason followedBy(Reason first, Reason lastResort) {
@@ -110,11 +218,21 @@ public final class VolumeRecovery {
     }
     Node standby = Failovers.standby(state, group);
     Instant time = Failovers.seconds(Failovers.round(state, group).capturedAt());
+    boolean unfenced = Failovers.findUnfencedWriter(state, group).isPresent();
+    boolean forced =
+        unfenced
+            || Failovers.findReplacedCompanion(state, group).isPresent()
+            || group.stream().anyMatch(it -> findSnapshotAfterStandby(state, it).isPresent());
     return Optional.of(
         standby.isDown()
             ? ReasonCode.VOLUME_STANDBY_NODE_DOWN.of(standby.meta().name(), time)
             : ReasonCode.VOLUME_FAILOVER_AVAILABLE
-                .of(name, standby.meta().name(), time)
+                .of(
+                    name,
+                    standby.meta().name(),
+                    time,
+                    force(forced),
+                    unfenced ? volume.hostname() : "")
                 .causedBy(
                     Stream.ofNullable(volume.moveFailure())
                         .filter(it ->
@@ -124,47 +242,69 @@ public final class VolumeRecovery {
                         .toList()));
   }
 
-  /**
-   * Returns the advice to use the latest diverged copy, unless a snapshot is newer. After a
-   * failover, it is the only other copy until the first round to the new standby is complete.
-   */
-  public static Optional<Reason> divergedCopy(ClusterState state, String name) {
-    if (state.volumeByName(name).map(Volume::node).isEmpty()) {
-      return Optional.empty();
-    }
-    // The names of a volume's copies sort by time.
-    String snapshot =
-        lastBackup(state, name)
-            .map(last -> DivergedCopy.nameAt(name, last.snapshot().takenAt()))
-            .orElse("");
-    return DivergedCopies.renamed(state).reversed().stream()
-        .filter(copy -> copy.volume().equals(name) && !copy.node().isDown())
-        .filter(copy -> copy.name().compareTo(snapshot) > 0)
-        .findFirst()
-        .map(copy ->
-            ReasonCode.VOLUME_DIVERGED_COPY_AVAILABLE.of(copy.name(), copy.node().meta().name()));
+  private static Optional<LastBackup> lastBackup(ClusterState state, String volume) {
+    return LastBackup.all(state, volume).filter(last -> isAvailable(state, last)).findFirst();
   }
 
-  private static Optional<LastBackup> lastBackup(ClusterState state, String volume) {
-    boolean hasDisk = BackupTargets.locate(state, volume).stream().anyMatch(node -> !node.isDown());
-    return hasDisk ? LastBackup.of(state, volume) : LastBackup.offNode(state, volume);
+  private static boolean isAvailable(ClusterState state, LastBackup last) {
+    return !last.snapshot().onVolumeDisk()
+        || BackupTargets.locate(state, last.snapshot().target()).stream()
+            .anyMatch(node -> !node.isDown());
+  }
+
+  /** Returns the advice to restore a snapshot. */
+  static Reason restore(ClusterState state, LastBackup last) {
+    String name = last.snapshot().target();
+    String lostNode = lostNode(state, name);
+    return ReasonCode.VOLUME_RESTORABLE.of(
+        name,
+        last.isDefault(state) ? "" : last.backup().meta().name(),
+        last.snapshot().takenAt().truncatedTo(ChronoUnit.SECONDS),
+        force(
+            !lostNode.isEmpty()
+                || state.volumeByName(name).map(Volume::newer).isPresent()
+                || findFailoverInsteadOf(state, name, last.snapshot().id()).isPresent()),
+        lostNode);
+  }
+
+  /**
+   * Returns the advice to fail over, unless a restore of the snapshot with the given ID loses less.
+   */
+  public static Optional<Reason> findFailoverInsteadOf(
+      ClusterState state, String name, String snapshot) {
+    return failover(state, name)
+        .filter(_ ->
+            !prefersSnapshot(state, name)
+                || lastBackup(state, name)
+                    .filter(last -> last.snapshot().id().equals(snapshot))
+                    .isEmpty());
+  }
+
+  /**
+   * Returns whether a release gives up anything. That is false only if the bound node is up and has
+   * lost the volume, no other copy has data, and no backup covers it.
+   */
+  public static boolean releaseLosesData(ClusterState state, String name) {
+    return !lostNode(state, name).isEmpty()
+        || state.backups().anyMatch(backup -> backup.spec().covers(name))
+        || VolumeHistory.of(state, name).stream()
+            .anyMatch(copy -> copy.role() != VolumeCopy.Role.PRIMARY && copy.hasData());
   }
 
   private static Reason withoutStandby(ClusterState state, String volume) {
     return lastBackup(state, volume)
-        .map(last ->
-            ReasonCode.VOLUME_RESTORABLE.of(
-                volume,
-                last.isDefault(state) ? "" : last.backup().meta().name(),
-                last.snapshot().takenAt().truncatedTo(ChronoUnit.SECONDS)))
+        .map(last -> restore(state, last))
         .or(() ->
             state
                 .backups()
                 .filter(backup -> backup.spec().covers(volume))
                 .map(backup -> backup.meta().name())
                 .min(Comparator.naturalOrder())
-                .map(backup -> ReasonCode.VOLUME_SNAPSHOT_UNKNOWN.of(volume, backup)))
-        .orElseGet(() -> ReasonCode.VOLUME_WITHOUT_BACKUP.of(volume));
+                .map(backup ->
+                    ReasonCode.VOLUME_SNAPSHOT_UNKNOWN.of(volume, backup, lostNode(state, volume))))
+        .orElseGet(() ->
+            ReasonCode.VOLUME_WITHOUT_BACKUP.of(
+                volume, force(releaseLosesData(state, volume)), lostNode(state, volume)));
   }
 
   /** Returns whether a node is down, and is not expected to return from a reboot. */

@@ -6,6 +6,7 @@
  *   <li>{@link dev.skep.api.volume.VolumeBinding}: whether the bound node has the current data.
  *   <li>{@link dev.skep.api.volume.VolumeOperation}: the operations in progress.
  *   <li>{@link dev.skep.api.volume.VolumeAction}: the operations that exclude an action.
+ *   <li>{@link dev.skep.api.volume.VolumeHistory}: all copies, newest first.
  *   <li>{@link dev.skep.api.volume.HistoryPosition}: which of two copies has the later writes.
  * </ul>
  */

@@ -14,7 +14,7 @@ class ReasonTest {
   private static final Reason NODE_DOWN =
       ReasonCode.VOLUME_NODE_DOWN
           .of("data", "node1")
-          .causedBy(ReasonCode.VOLUME_WITHOUT_BACKUP.of("data"));
+          .causedBy(ReasonCode.VOLUME_WITHOUT_BACKUP.of("data", "", ""));
 
   @Test
   void messageIncludesArgumentsAndRemedy() {

@@ -51,9 +51,13 @@ class VolumeModelPageTest {
 
       ## Copies
 
-      `HistoryPosition` determines whether one copy is newer or older than another, has diverged from it, or has an unknown history.
-      While a service pins a volume, deleting a copy requires `--force` unless it is older than an available primary. The advice
-      for a lost volume starts with the newer of the standby copy and the latest snapshot.
+      `VolumeHistory` lists all copies of a volume, newest first. Each `VolumeCopy` has a role and a `HistoryPosition`, which
+      determines whether it is newer or older than another copy, has diverged from it, or has an unknown history.
+
+      - The advice for a lost volume starts with the first usable copy in the list.
+      - Replacing a copy requires `--force` unless it is older than the primary.
+      - Deleting a copy requires `--force` if it is newer or diverged, or has the stamp of a volume that the cluster does not
+        know. While a service pins the volume, it does unless the copy is older than an available primary.
       """;
 
   @Test

@@ -95,6 +95,8 @@ public final class DescribeFormatter {
       }
       case "ingress" ->
           IngressFormatter.describe(RecordMapper.read(object, IngressView.class), out);
+      case "volume" ->
+          out.add(VolumeFormatter.pretty(RecordMapper.read(object, VolumeView.class), now).strip());
       case "set" -> set(RecordMapper.read(object, ApplySetView.class));
       case "cluster" -> cluster(RecordMapper.read(object, ClusterView.class));
       case "secret" -> out.add(PayloadFormatter.pretty(object, true).strip());

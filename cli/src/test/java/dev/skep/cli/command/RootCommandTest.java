@@ -109,7 +109,6 @@ class RootCommandTest {
         "get planets | unknown kind 'planets'",
         "describe planets mars | unknown kind 'planets': use one of cluster, node,",
         "describe servce web | did you mean 'service'?",
-        "describe volume data | did you mean 'skep volume inspect --pretty VOLUME'?",
         "get events | did you mean 'skep watch --since 1h'?",
         "describe networks | specify the name or ID of the network",
         "service ls --format {{.Name | template parsing error: at character 8: unclosed action",

@@ -9,6 +9,7 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.api.state.index.NodeReservations;
 import dev.skep.api.value.Quantities;
+import dev.skep.api.volume.HistoryPosition;
 import dev.skep.api.volume.Switchovers;
 import dev.skep.controllers.placement.MoveTargets;
 import dev.skep.controllers.placement.NodeEligibility;
@@ -278,10 +279,7 @@ public final class DrainPlanner {
       return Optional.of("has a released copy of %s, which may have later writes".formatted(name));
     }
     // The user has not chosen the node, so a volume that only has the same name needs more consent.
-    boolean isPreviousCopy =
-        Optional.ofNullable(node.description().volumeStamp(name))
-            .filter(stamp -> stamp.volume().equals(volume.id()))
-            .isPresent();
+    boolean isPreviousCopy = HistoryPosition.of(volume, node) instanceof HistoryPosition.Previous;
     if (replace == Replace.ANY || (isPreviousCopy && replace == Replace.PREVIOUS_COPIES)) {
       return agreed.test(name, node)
           ? Optional.empty()

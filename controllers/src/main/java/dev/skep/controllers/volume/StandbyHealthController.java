@@ -58,24 +58,20 @@ public final class StandbyHealthController implements Controller<Id, StandbyHeal
         switch (change.resource()) {
           case Volume volume when volume.standby() != null && Standbys.isRoundResult(change) ->
               Stream.of(volume.id());
-          case Volume volume ->
-              Stream.of(
-                      Stream.of(volume),
-                      state.standbyVolumes(),
-                      Standbys.groupOf(state, volume.name()).stream()
-                          .map(it -> it.volumes().getFirst()))
-                  .flatMap(volumes -> volumes.map(Volume::id));
-          case Service _ when !keepsSpec(change) -> candidates(state);
-          case Node _ when !keepsNodeStatus(change) -> candidates(state);
+          case Node node when !keepsNodeStatus(change) -> volumesOn(state, node.id());
+          case Volume _, Service _ -> Standbys.regroupedBy(change, state).stream().map(Volume::id);
           case null, default -> Stream.empty();
         };
     return keys.collect(Collectors.toSet());
   }
 
-  private static boolean keepsSpec(Change change) {
-    return change instanceof Change.Updated(Service before, Service after)
-        && before.revision().equals(after.revision())
-        && before.isRemoving() == after.isRemoving();
+  /** Returns the volumes that have their primary or a standby copy on a node. */
+  private static Stream<Id> volumesOn(ClusterState state, Id node) {
+    return (state.standbyServices().findAny().isEmpty() ? Stream.<Volume>empty() : state.volumes())
+        .filter(volume ->
+            node.equals(volume.node())
+                || Standbys.of(volume).copies().anyMatch(copy -> copy.node().equals(node)))
+        .map(Volume::id);
   }
 
   private static boolean keepsNodeStatus(Change change) {

@@ -7,6 +7,7 @@ import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Standby;
 import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeStamp;
+import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.OneTimeWork;
 import dev.skep.api.state.VolumeUse;
@@ -110,6 +111,15 @@ public final class StandbyPlanner {
       keys.add(group.name());
     }
     return keys;
+  }
+
+  /** Returns whether a change of a service or volume concerns a standby, or one that is needed. */
+  public static boolean isAffectedBy(Change change, ClusterState state) {
+    if (change instanceof Change.Updated(Volume before, _) && before.standby() != null) {
+      return !Standbys.isRoundResult(change);
+    }
+    return Standbys.regroupedBy(change, state).stream()
+        .anyMatch(it -> it.standby() != null || Standbys.groupOf(state, it.name()).isPresent());
   }
 
   /** Returns the next step. The caller reports it and its result to the progress. */

@@ -82,12 +82,20 @@ public final class SwitchoverController implements Controller<Id, SwitchoverCont
               case Volume _, Node _, Service _, ScheduledBackup _, Task _ -> true;
               case null, default -> false;
             };
-    if (!relevant) {
+    if (!relevant || !mayHaveWork(change, state)) {
       return Set.of();
     }
     boolean frequent = change.resource() instanceof Task || Standbys.isRoundResult(change);
     return keys(state, frequent ? state.standbyVolumes() : candidates(state))
         .collect(Collectors.toSet());
+  }
+
+  /** Without a drain, the only work is to clear the outcome of the previous one. */
+  private static boolean mayHaveWork(Change change, ClusterState state) {
+    return change.resource() instanceof Node
+        || (change.resource() instanceof Volume volume && volume.hasGivenUpSwitchover())
+        || (candidates(state).findAny().isPresent()
+            && state.nodesById().stream().anyMatch(Switchovers::isDraining));
   }
 
   @Override

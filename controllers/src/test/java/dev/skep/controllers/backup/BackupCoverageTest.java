@@ -30,7 +30,8 @@ class BackupCoverageTest {
 
   @Test
   void namesAnUnboundVolumeUnlessAnotherBackupSavesIt() {
-    backups.cluster().hasVolumes("a", "data", "data-old", "data-pre-restore-0a1b2c3d");
+    String diverged = DivergedCopy.nameAt("data", fixture.now());
+    backups.cluster().hasVolumes("a", "data", "data-old", "data-pre-restore-0a1b2c3d", diverged);
     backups.deploy();
     backups.configure(spec -> spec.withVolumes(List.of("data*")));
     assertThat(warnings())

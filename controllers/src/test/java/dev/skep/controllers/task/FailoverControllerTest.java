@@ -179,7 +179,7 @@ class FailoverControllerTest {
             "'skep volume failover data'",
             "2026-01-01T12:00:00Z",
             "max_age is 60 s",
-            "'skep volume release data'");
+            "'skep volume release --force data'");
     db.setState("a", Node.State.READY);
     assertThat(db.status()).isEmpty();
   }

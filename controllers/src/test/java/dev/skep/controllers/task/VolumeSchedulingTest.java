@@ -497,7 +497,7 @@ class VolumeSchedulingTest {
         new SavedSnapshot("data", "1a2b3c4d", Samples.id("b"), fixture.now(), false);
     fixture.put(Samples.backup("nightly", "data").addLastSnapshot(saved));
     assertThat(VolumeRecovery.options(fixture.state(), "data").message())
-        .contains("'skep volume restore data'")
+        .contains("'skep volume restore --force data'")
         .doesNotContain(diverged);
   }
 

@@ -210,4 +210,49 @@ class StandbyHealthControllerTest {
     assertThat(events()).contains("StandbyDisabled");
     assertThat(state.volumes()).allMatch(volume -> state.waitReason(volume.id()).isEmpty());
   }
+
+  @Test
+  void changesOfUnrelatedObjectsWakeNoStandby() {
+    completeRound(0);
+    Node third = Samples.node("c");
+    Volume other = Volume.bound(Metadata.of(Samples.id("files"), "files", Map.of()), third);
+    List<Mutation> mutations =
+        new ArrayList<>(Samples.create(SpecModifier.volume("files").apply(Samples.spec("web", 1))));
+    mutations.addAll(List.of(new Mutation.Put(third), new Mutation.Put(other)));
+
+    ApplyResult result =
+        state.apply(new LogEntry(Transaction.of(Samples.id("unrelated"), mutations), now));
+
+    assertThat(result.changes())
+        .noneMatch(change -> StandbyPlanner.isAffectedBy(change, result.state()))
+        .flatMap(change -> controller.affectedKeys(change, result.state()))
+        .containsOnly(other.id());
+  }
+
+  @Test
+  void serviceWithoutAStandbyThatAddsAVolumeToTheGroupWakesIt() {
+    completeRound(0);
+    Metadata meta = Metadata.of(Samples.id("archive"), "archive", Map.of());
+    commit(List.of(new Mutation.Put(Volume.bound(meta, PRIMARY).withStamped(true))));
+
+    commit(
+        Samples.create(
+            SpecModifier.applyAll(
+                Samples.spec("export", 1),
+                SpecModifier.volume("wal"),
+                SpecModifier.volume("archive"))));
+    advance(61);
+
+    assertThat(events()).containsExactly("StandbyDegraded");
+  }
+
+  @Test
+  void volumeThatLeavesTheGroupWakesTheRest() {
+    completeRound(0);
+
+    commit(List.of(new Mutation.Delete(Kind.VOLUME, Samples.id("data"))));
+    advance(151);
+
+    assertThat(events()).containsExactly("StandbyDegraded");
+  }
 }

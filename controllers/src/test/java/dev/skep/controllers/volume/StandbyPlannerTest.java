@@ -589,7 +589,7 @@ class StandbyPlannerTest {
 
     assertThat(Failovers.findMissingCopy(fixture.state(), rest)).isPresent();
     assertThat(VolumeRecovery.options(fixture.state(), "data").message())
-        .startsWith("run 'skep volume restore data'");
+        .startsWith("power off node a and run 'skep volume restore --force data'");
   }
 
   /** Leaves the volumes as a switchover from node c does. */

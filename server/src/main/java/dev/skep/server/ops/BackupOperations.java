@@ -8,6 +8,7 @@ import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.VolumeUse;
 import dev.skep.api.wire.rest.BackupSnapshotView;
 import dev.skep.api.wire.rest.VolumeRestoreRequest;
 import dev.skep.controllers.backup.SnapshotListing;
@@ -147,7 +148,9 @@ public final class BackupOperations {
           node.meta().name(),
           snapshot,
           ImpactReview.unconfirmedWarnings(result.admitted(), obstacles),
-          !obstacles.isEmpty());
+          !obstacles.isEmpty(),
+          !VolumeUse.isMounted(state, volume)
+              && VolumeUse.usersOn(state, node.id(), volume).isEmpty());
     });
   }
 

@@ -20,6 +20,7 @@ import dev.skep.api.value.StoredVolume;
 import dev.skep.api.volume.VolumeMoves;
 import dev.skep.api.wire.rest.VolumeView;
 import dev.skep.api.wire.rest.VolumeView.MoveStatus;
+import dev.skep.controllers.volume.RemovalPlanner;
 import dev.skep.server.cluster.store.AdmissionFunction;
 import dev.skep.server.cluster.store.SubmitResult;
 import dev.skep.server.leader.volume.NodeVolumes;
@@ -236,9 +237,11 @@ public final class VolumeOperations {
     checkName(name);
     Store store = change.cluster().store();
     return blocking(() -> {
-      List<Node> nodes = VolumeAdmission.selectForRemoval(latest(store), name, node, all, force);
-      for (Node holder : nodes) {
-        deleteData(store.state(), name, holder);
+      ClusterState admitted = latest(store);
+      RemovalPlanner planner = new RemovalPlanner(admitted, name);
+      List<Node> nodes = VolumeAdmission.selectForRemoval(admitted, name, node, all, force);
+      for (Node holder : planner.order(nodes)) {
+        deleteData(store, planner, holder, force);
         commit(
             change,
             (state, request) -> VolumeAdmission.recordRemoval(state, request, name, holder));
@@ -254,19 +257,25 @@ public final class VolumeOperations {
     }
   }
 
-  private void deleteData(ClusterState state, String name, Node node) {
-    Optional<Id> bound = state.volumeByName(name).map(Volume::node);
-    // The cleanup can delete an incomplete copy first.
-    boolean wasIncomplete =
-        Optional.ofNullable(node.description().volumes())
-            .filter(it -> it.incomplete().containsKey(name))
-            .isPresent();
+  private void deleteData(Store store, RemovalPlanner planner, Node node, boolean force) {
+    String name = planner.name();
+    String host = node.meta().name();
     try (NodeVolumes volumes = new NodeVolumes(connector, node)) {
-      if (volumes.get(store -> store.inspect(name)).filter(StoredVolume::local).isPresent()) {
-        volumes.run(store -> store.remove(name));
-      } else if (!bound.equals(Optional.of(node.id())) && !wasIncomplete) {
-        throw Rejection.notFound(
-            "node %s has no local volume named %s".formatted(node.meta().name(), name));
+      Optional<StoredVolume> observed = volumes.get(engine -> engine.inspect(name));
+      ClusterState latest = latest(store);
+      VolumeAdmission.selectForRemoval(latest, name, node.id().toString(), false, force);
+      switch (planner.plan(latest, node.id(), observed)) {
+        case RemovalPlanner.Delete(StoredVolume volume) ->
+            volumes.run(engine -> engine.removeIfUnchanged(volume));
+        case RemovalPlanner.Forget _ -> {}
+        case RemovalPlanner.NotFound _ ->
+            throw Rejection.notFound("node %s has no local volume named %s".formatted(host, name));
+        case RemovalPlanner.Changed _ ->
+            throw Rejection.failedPrecondition(
+                "volume %s has just changed, so its copy on node %s was not deleted"
+                    .formatted(name, host),
+                "Check its copies with 'skep describe volume %s', and repeat the command."
+                    .formatted(name));
       }
     }
   }

@@ -84,6 +84,9 @@ final class EventViews {
       // The Ingress can be described even if it does not exist.
       case "ingress" -> entry -> entry.event().kind() == Kind.INGRESS;
       case "certificate" -> within(WatchTargets.resolve(state, "certificate/" + ref));
+      // An unbound volume is not stored.
+      case "volume" ->
+          entry -> entry.event().kind() == Kind.VOLUME && entry.event().name().equals(ref);
       case "set" -> of(idByName(state, Kind.SET, ref));
       default -> of(ObjectLookup.named(state, storedKind(kind), Resource.class, ref).id());
     };
@@ -94,7 +97,7 @@ final class EventViews {
         .map(ManifestKind::storedKind)
         .orElseThrow(() ->
             ApiException.invalid(
-                "invalid kind '%s': must be %s, service, task, certificate or set"
+                "invalid kind '%s': must be %s, service, task, certificate, volume or set"
                     .formatted(
                         name,
                         String.join(

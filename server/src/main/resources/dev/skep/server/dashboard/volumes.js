@@ -139,9 +139,15 @@ function Details({ feed, volume, backups, reload }) {
       ['Backup', saving.length > 0 ? html`<${Links} kind="backup" names=${namesOf(saving)} />` : 'none'],
       ['Last backup', html`<${LastBackup} snapshot=${lastBackup} />${lastBackup && html` <code class="muted">${lastBackup.id}</code>`}`],
       ['Standby', !volume.standby && 'none'],
-      ['Data from before a failover', volume.divergedCopies.length > 0 && html`<${Links} kind="volume" names=${volume.divergedCopies} />`],
     ]} />
-    <${Section} title="Copies" columns=${['Node', 'Status', 'Size', 'Used by']} rows=${copies.map((copy) => [
+    <${Section} title="Copies" columns=${['Copy', 'Name', 'Location', 'Age', 'To continue from it']} rows=${(volume.history ?? []).map((copy) => [
+      copy.role,
+      copy.backup || copy.name === name ? copy.name : html`<${Link} kind="volume" name=${copy.name} />`,
+      copy.backup ? html`<${Link} kind="backup" name=${copy.backup} />` : copy.node,
+      copy.time ? html`<${Age} time=${copy.time} />` : copy.role === 'primary' && 'current',
+      copy.command && html`<code>${copy.command}</code>`,
+    ])} />
+    <${Section} title="Nodes" columns=${['Node', 'Status', 'Size', 'Used by']} rows=${copies.map((copy) => [
       html`<${NodeLink} copy=${copy} />`,
       html`<${Status} copy=${copy} />`,
       html`<${Size} copy=${copy} /><p class="detail">${copy.sizeError}</p>`,

@@ -628,6 +628,9 @@ class DashboardIT {
 
     show("volumes");
     browser.awaitText("2h old, pause 40 ms");
+    show("volume/" + volume.name());
+    List.of("To continue from it", "current", "standby").forEach(browser::awaitText);
+    assertThat(AccessibilityChecker.violations(browser)).isEmpty();
     show("service/guarded_db");
     List.of("Standby copies", "2h old, pause 40 ms", "3 rounds", "slow or stuck")
         .forEach(browser::awaitText);

@@ -210,22 +210,23 @@ class CliLostVolumeTest {
 
     String problem = awaitProblem("which is down");
     assertThat(problem)
-        .containsPattern("wait for the node.*snapshot of 20")
+        .containsPattern("wait for the node.*power off node node-2.*snapshot of 20")
         .doesNotContain("release");
-    assertThat(firstCommand(problem)).isEqualTo("volume restore data");
+    assertThat(firstCommand(problem)).isEqualTo("volume restore --force data");
     assertThat(needsForce("volume restore data"))
         .containsPattern("wait for it.*writes since snapshot \\w+ of 20.*Two writers");
     assertThat(needsForce("volume release data"))
         .containsSubsequence(
-            "wait for it", "'skep volume restore data'", "an empty volume", "Two writers");
-    assertThat(needsForce("node rm node-2")).contains("'skep volume restore data'");
+            "wait for it", "'skep volume restore --force data'", "an empty volume", "Two writers");
+    assertThat(needsForce("node rm node-2")).contains("'skep volume restore --force data'");
     assertThat(rejected("node rm --drain node-2"))
-        .contains("'skep volume restore data'", "--force")
+        .contains("'skep volume restore --force data'", "--force")
         .doesNotContain("volume move");
-    assertThat(firstCommand(rejected("volume move data node-1"))).isEqualTo("volume restore data");
-    assertThat(firstCommand(rejected("volume rm data"))).isEqualTo("volume restore data");
+    assertThat(firstCommand(rejected("volume move data node-1")))
+        .isEqualTo("volume restore --force data");
+    assertThat(firstCommand(rejected("volume rm data"))).isEqualTo("volume restore --force data");
 
-    assertThat(run("volume restore data --force")).contains("may have later writes");
+    assertThat(run(firstCommand(problem))).contains("may have later writes");
 
     awaitRunningOn(SELF);
     assertThat(manager.volumes(SELF).get("data")).isEqualTo(SAVED);
@@ -308,13 +309,15 @@ class CliLostVolumeTest {
         .doesNotContain("Two writers");
 
     manager.skipTime(Duration.ofMinutes(16));
-    assertThat(firstCommand(awaitProblem("if it is lost"))).isEqualTo("volume restore data");
+    assertThat(firstCommand(awaitProblem("if it is lost")))
+        .isEqualTo("volume restore --force data");
   }
 
   @Test
   void adviceFollowsTheBackupsWhileTheNodeIsDown() throws IOException {
     manager.failNodeUntilDown(OTHER);
-    assertThat(firstCommand(awaitProblem("no backup covers"))).isEqualTo("volume release data");
+    assertThat(firstCommand(awaitProblem("no backup covers")))
+        .isEqualTo("volume release --force data");
     assertThat(needsForce("volume release data")).contains("No backup covers the volume");
 
     createBackup("nightly");
@@ -372,7 +375,8 @@ class CliLostVolumeTest {
 
   @Test
   void serviceChangesThatAbandonItsVolumeRequireForce() throws IOException {
-    assertThat(needsForce("service scale -d shop_db=2")).contains("keep one replica");
+    assertThat(needsForce("service scale -d shop_db=2"))
+        .contains("keep one replica", "NFS", "volumes.md#share-files-between-replicas");
     assertThat(needsForce("service update -d --mount-rm /data shop_db"))
         .contains("no volume at /data");
     for (String changed : List.of("{name: dta}", "{name: data, x-skep: {pin: false}}")) {
@@ -412,7 +416,7 @@ class CliLostVolumeTest {
     saveSnapshot();
     manager.failNodeUntilDown(OTHER);
     assertThat(cli.skep("volume", "rm", "--node", "node-2", "data").err())
-        .contains("'skep volume restore data'");
+        .contains("'skep volume restore --force data'");
     run("volume restore --force data");
 
     assertThat(cli.skep("volume", "rm", "--node", "node-2", "data").err())

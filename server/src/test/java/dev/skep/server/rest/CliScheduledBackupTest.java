@@ -306,7 +306,7 @@ class CliScheduledBackupTest {
         "/volumes/db_data/restore",
         200,
         new VolumeRestoreRequest.Started(
-            RESTORE.toString(), "nightly", "a", snapshot, List.of(), false));
+            RESTORE.toString(), "nightly", "a", snapshot, List.of(), false, false));
     store(volume());
     storeRestore(outcome, "the final message");
 
@@ -314,6 +314,25 @@ class CliScheduledBackupTest {
     assertThat(result.code()).as(result.err()).isEqualTo(exitCode);
     assertThat(result.out() + result.err())
         .contains("snapshot 4f2a9c1e of db_data, taken at 1970-01-01T00:00:00Z", "final message");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"false, true", "true, false"})
+  void restoreMentionsTasksOnlyIfTheVolumeIsUsed(boolean unused, boolean mentioned) {
+    BackupSnapshotView snapshot =
+        new BackupSnapshotView(
+            "4f2a9c1e", Instant.EPOCH, "db_data", "nightly", "", "", false, true, true);
+    respondOnce(
+        "/volumes/db_data/restore",
+        200,
+        new VolumeRestoreRequest.Started(
+            RESTORE.toString(), "nightly", "a", snapshot, List.of(), false, unused));
+    storeRestore(VolumeRestore.Phase.STOPPING, "");
+
+    CliFixture.CliResult result = cli.skep("volume", "restore", "--timeout=1s", "db_data");
+
+    assertThat(result.err()).contains("'stopping'");
+    assertThat(result.out().contains("Stopping its tasks")).isEqualTo(mentioned);
   }
 
   @Test

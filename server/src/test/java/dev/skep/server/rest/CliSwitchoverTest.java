@@ -206,7 +206,8 @@ class CliSwitchoverTest {
     failNode(OTHER);
     assertThat(run(1, "volume switchover data").err()).contains("node node-2 is down");
     failNode(SELF);
-    assertThat(run(1, "volume switchover data").err()).contains("'skep volume failover data'");
+    assertThat(run(1, "volume switchover data").err())
+        .contains("wait for node node-2, which is down but has a standby copy");
     assertThat(manager.transfer().requests()).isEmpty();
   }
 
@@ -248,7 +249,7 @@ class CliSwitchoverTest {
   void onlyGoodCopyIsNotGivenUpWithoutForce() {
     failNode(SELF);
     assertThat(run(1, "volume rm --node node-2 data").err())
-        .contains("may be its only good copy", "'skep volume failover data'", "--force");
+        .contains("may be its only good copy", "'skep volume failover --force data'", "--force");
     assertThat(DataLossWarnings.ofNodeRemoval(state(), node(OTHER)))
         .hasSize(2)
         .allMatch(it -> it.message().contains("only good copy"));

@@ -179,11 +179,18 @@ class CliVolumeFailoverTest {
     failPrimary();
     assertThat(awaitStatus("skep volume failover"))
         .containsSubsequence(
-            "wait for the node", "'skep volume failover data'", time, "'skep volume release data'");
+            "wait for the node",
+            "'skep volume failover --force data'",
+            time,
+            "'skep volume release --force data'");
     assertThat(rejected("volume release data"))
-        .contains("'skep volume failover data'", time, "--force");
+        .contains("'skep volume failover --force data'", time, "--force");
     assertThat(rejected("volume failover data"))
         .contains("is from " + time, "cannot fence", "lost", "--force");
+    assertThat(run("describe volume data"))
+        .containsPattern(
+            "primary +data +node-2 +current +-\nstandby +data +node-1 +.* ago +"
+                + "skep volume failover --force data  # first power off node node-2\n");
     run("volume failover --dry-run --force data");
     assertThat(volume("data").isBusy()).isFalse();
 
@@ -198,7 +205,10 @@ class CliVolumeFailoverTest {
     Polling.until(() -> VOLUMES.stream().allMatch(name -> volume(name).diverged().isEmpty()));
     assertThat(manager.volumes(OTHER).get(diverged)).isEqualTo(LATEST);
     assertThat(run("volume ls")).containsPattern(diverged + " +node-2 +diverged");
-    assertThat(run("volume inspect --pretty data")).contains(diverged);
+    assertThat(run("volume inspect --pretty data"))
+        .containsPattern("diverged +" + diverged + " +node-2 +.* ago +skep apply --force");
+    assertThat(run("describe volume data")).contains(diverged, "VolumeFailedOver");
+    assertThat(run("describe volume " + diverged)).contains("name: " + diverged);
     assertThat(
             state().events().filter(it -> it.reason().equals("VolumeDiverged")).map(Event::message))
         .anyMatch(message -> message.contains(diverged));
@@ -306,7 +316,7 @@ class CliVolumeFailoverTest {
 
     String inspect = "volume inspect --pretty data" + suffix;
     assertThat(awaitStatus(inspect))
-        .containsSubsequence(inspect, "volume release data")
+        .containsSubsequence(inspect, "volume release --force data")
         .doesNotContain("volume rm --force");
     assertThat(run(inspect)).contains("node-2");
     run("service scale shop_db=0");

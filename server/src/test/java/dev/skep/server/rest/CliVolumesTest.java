@@ -252,6 +252,8 @@ class CliVolumesTest {
     manager.volumes(OTHER).put("data", newer);
 
     assertThat(error("volume", "move", "data", "node-1")).contains("--replace");
+    assertThat(error("volume", "move", "--replace", "data", "node-1")).contains("--force");
+    reportStamp(SELF, new VolumeStamp(binding().id(), binding().generation(), "node-2", false));
     cli.runOk("volume", "move", "--replace", "data", "node-1");
 
     assertThat(manager.volumes(SELF).get("data")).isEqualTo(newer);
@@ -305,7 +307,7 @@ class CliVolumesTest {
     manager.volumes(OTHER).put("data", ROWS);
     manager.transfer().setAvailableBytes(1024);
 
-    assertThat(failure("volume", "move", "--replace", "data", "node-2"))
+    assertThat(failure("volume", "move", "--replace", "--force", "data", "node-2"))
         .contains("the copy needs 2.5");
 
     assertThat(manager.volumes(OTHER).get("data")).isEqualTo(ROWS);
@@ -386,7 +388,7 @@ class CliVolumesTest {
     assertThat(running()).extracting(Task::node).containsExactly(OTHER);
     assertThat(state().tasks().count()).isEqualTo(tasks + 1);
     assertThat(error("volume", "move", "--replace", "wal", "node-1"))
-        .contains("volume data moves together with volume wal", "--force");
+        .contains("volume data on node node-1 is not known to be an earlier copy", "--force");
   }
 
   @Test
@@ -425,7 +427,7 @@ class CliVolumesTest {
     manager.volumes(OTHER).put("data", ROWS);
     failPass(Pass.LIVE);
 
-    assertThat(failure("volume", "move", "--replace", "data", "node-2"))
+    assertThat(failure("volume", "move", "--replace", "--force", "data", "node-2"))
         .contains("earlier copy was already deleted");
   }
 
@@ -473,7 +475,7 @@ class CliVolumesTest {
     manager.volumes(SELF).setStamps(_ -> Optional.empty());
     manager.volumes(OTHER).put("data", ROWS);
 
-    assertThat(failure("volume", "move", "--replace", "data", "node-2"))
+    assertThat(failure("volume", "move", "--replace", "--force", "data", "node-2"))
         .contains("node node-1: volume data was re-created");
 
     assertThat(manager.volumes(OTHER).get("data")).isEqualTo(ROWS);

@@ -52,7 +52,7 @@ final class SyntheticCluster {
     return state;
   }
 
-  private void put(Mutation mutation) {
+  void put(Mutation mutation) {
     batch.add(mutation);
     if (batch.size() == BATCH_SIZE) {
       commit();
@@ -128,6 +128,11 @@ final class SyntheticCluster {
    * @param placement the placement rules of its tasks
    */
   void service(int number, int replicas, TaskSpec.Placement placement) {
+    service(number, replicas, spec(number, replicas, placement));
+  }
+
+  /** Returns the spec of a service that has small reservations. */
+  static ServiceSpec spec(int number, int replicas, TaskSpec.Placement placement) {
     TaskSpec.Amount reserved = new TaskSpec.Amount(100_000_000L, 64L << 20, 0, Map.of());
     TaskSpec task =
         new TaskSpec(
@@ -138,21 +143,23 @@ final class SyntheticCluster {
             List.of(),
             0,
             IsolationPolicy.keep());
-    String name = serviceName(number);
-    ServiceSpec spec =
-        new ServiceSpec(
-            name,
-            Map.of(),
-            task,
-            new Mode.Replicated(replicas),
-            UpdatePolicy.defaults(),
-            UpdatePolicy.defaults(),
-            ServiceSpec.Endpoint.none(),
-            List.of());
+    return new ServiceSpec(
+        serviceName(number),
+        Map.of(),
+        task,
+        new Mode.Replicated(replicas),
+        UpdatePolicy.defaults(),
+        UpdatePolicy.defaults(),
+        ServiceSpec.Endpoint.none(),
+        List.of());
+  }
+
+  /** Adds a service with the given spec, and its pending tasks. */
+  void service(int number, int replicas, ServiceSpec spec) {
     Id service = Id.derive(ROOT, "service", number);
     Id revision = Id.derive(service, "revision", 1);
     put(new Mutation.Put(ServiceRevision.of(revision, service, 1, spec)));
-    put(new Mutation.Put(Service.create(Metadata.of(service, name, Map.of()), revision)));
+    put(new Mutation.Put(Service.create(Metadata.of(service, spec.name(), Map.of()), revision)));
     for (int slot = 1; slot <= replicas; slot++) {
       put(
           new Mutation.Put(

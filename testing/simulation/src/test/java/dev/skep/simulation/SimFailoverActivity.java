@@ -3,18 +3,16 @@ package dev.skep.simulation;
 import dev.skep.admission.volume.FailoverAdmission;
 import dev.skep.admission.volume.StandbyAdmission;
 import dev.skep.api.Id;
-import dev.skep.api.model.DivergedCopy;
-import dev.skep.api.model.Node;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.Standby;
 import dev.skep.api.model.Volume;
-import dev.skep.api.volume.Standbys;
 import dev.skep.api.volume.VolumeMoves;
 import dev.skep.controllers.volume.DivergedCopyPlanner;
 import dev.skep.controllers.volume.FailoverPlanner;
 import dev.skep.controllers.volume.FailoverProgress;
 import dev.skep.controllers.volume.FailoverProgress.Round;
 import dev.skep.controllers.volume.FailoverStep;
+import dev.skep.controllers.volume.RetainedRoundPlanner;
 import dev.skep.controllers.volume.StepFailure;
 import dev.skep.simulation.SimVolume.Content;
 import java.util.List;
@@ -172,48 +170,50 @@ final class SimFailoverActivity extends SimLeaderActivity {
     return finished.isPresent() || due.isPresent();
   }
 
-  /** Follows {@code RetainedRoundTask}, which has no planner. */
   private boolean setAsideRetainedRound() {
-    Optional<Standby.Round> due =
-        state().volumeByName(name).stream()
-            .flatMap(volume -> Standbys.of(volume).retained().stream())
-            .filter(round ->
-                state()
-                    .node(round.copy().node())
-                    .filter(node -> node.status().state() == Node.State.READY)
-                    .isPresent())
+    Optional<RetainedRoundPlanner.Entry> due =
+        RetainedRoundPlanner.due(state()).stream()
+            .filter(entry -> entry.volume().equals(name))
             .findFirst();
-    due.ifPresent(round ->
+    due.ifPresent(entry ->
         call(
             () -> {
-              Optional<String> newName = setAside(round);
+              Optional<String> newName = setAside(entry);
               respond();
               submit(
                   "record the retained round of " + name,
                   (state, request) ->
-                      StandbyAdmission.recordSetAside(state, request, name, round, newName));
+                      StandbyAdmission.recordSetAside(
+                          state, request, name, entry.round(), newName));
             },
             _ -> stepAfter(RETRY_DELAY)));
     return due.isPresent();
   }
 
-  private Optional<String> setAside(Standby.Round round) {
-    SimEngine engine = connect(round.copy().node()).engine();
-    String newName = DivergedCopy.nameAt(name, round.capturedAt());
-    engine
-        .volume(name)
-        .filter(copy ->
-            copy.incomplete && copy.copy.equals(round.copy().id()) && !copy.rounds.isEmpty())
-        .ifPresent(copy -> {
-          if (engine.hasVolume(newName)) {
-            throw new EngineException("volume " + newName + " already exists", false);
-          }
-          note("renames the standby copy of " + name + " to " + newName);
-          invariant.onSetAside(copy);
-          copy.content = copy.round(round.capture()).orElse(copy.rounds.getFirst()).content();
-          engine.renameVolume(name, newName);
-        });
-    return Optional.of(newName).filter(engine::hasVolume);
+  private Optional<String> setAside(RetainedRoundPlanner.Entry entry) {
+    Standby.Copy recorded = entry.round().copy();
+    SimEngine engine = connect(recorded.node()).engine();
+    String newName = entry.newName();
+    Optional<SimVolume> found =
+        engine
+            .volume(name)
+            .filter(it -> it.incomplete && it.copy.equals(recorded.id()) && !it.rounds.isEmpty());
+    List<Id> held =
+        found.stream().flatMap(it -> it.rounds.stream()).map(SimVolume.Round::capture).toList();
+    if (!(RetainedRoundPlanner.plan(entry, engine.hasVolume(newName), held)
+        instanceof RetainedRoundPlanner.Rename rename)) {
+      return Optional.empty();
+    }
+    found.ifPresent(copy -> {
+      if (engine.hasVolume(newName)) {
+        throw new EngineException("volume " + newName + " already exists", false);
+      }
+      note("renames the standby copy of " + name + " to " + newName);
+      invariant.onSetAside(copy);
+      rename.promote().ifPresent(it -> copy.content = copy.round(it).orElseThrow().content());
+      engine.renameVolume(name, newName);
+    });
+    return Optional.of(newName);
   }
 
   private Optional<DivergedCopyPlanner.Entry> own(List<DivergedCopyPlanner.Entry> entries) {

@@ -14,6 +14,8 @@ import dev.skep.api.model.Volume;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.SpecModifier;
 import dev.skep.api.value.Kind;
+import dev.skep.api.value.StoredVolume;
+import dev.skep.controllers.volume.RemovalPlanner;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -36,6 +38,9 @@ final class VolumeCluster {
   static final List<String> STANDBY_VOLUMES = List.of("db", "db-wal", "files");
 
   private static final long POLL_INTERVAL = 1_000;
+
+  /** Maximum time between the inspection and the deletion of a volume, in milliseconds. */
+  private static final long MAX_REMOVAL_DELAY = 1_500;
 
   private static final StandbySpec STANDBY =
       StandbySpec.every(Duration.ofSeconds(5)).withMaxAge(Duration.ofMinutes(10));
@@ -189,18 +194,48 @@ final class VolumeCluster {
     }
   }
 
-  /** Follows {@code skep volume rm --force --node}. */
+  /** Runs {@code skep volume rm --force --node}. Other operations continue after its inspection. */
   void remove(String name, SimHost host) {
-    Node node;
-    try {
-      node = VolumeAdmission.selectForRemoval(state(), name, host.name(), false, true).getFirst();
-    } catch (RejectedException _) {
+    if (selectForRemoval(name, host).isEmpty()) {
       return;
     }
-    if (delete(name, host, false)) {
+    RemovalPlanner planner = new RemovalPlanner(state(), name);
+    Optional<StoredVolume> observed = host.engine().volume(name).map(SimVolume::inspect);
+    world
+        .eventQueue()
+        .schedule(
+            world.latencyRandom().between(10, MAX_REMOVAL_DELAY),
+            () ->
+                selectForRemoval(name, host)
+                    .ifPresent(node ->
+                        remove(name, host, node, planner.plan(state(), node.id(), observed))));
+  }
+
+  private void remove(String name, SimHost host, Node node, RemovalPlanner.Step step) {
+    boolean removed =
+        switch (step) {
+          case RemovalPlanner.Delete(StoredVolume observed) ->
+              host.engine()
+                      .volume(name)
+                      .filter(it -> it.inspect().isUnchangedSince(observed))
+                      .isPresent()
+                  && delete(name, host, false);
+          case RemovalPlanner.Forget _ -> host.isUp() && host.engine().isAvailable();
+          case RemovalPlanner.NotFound _, RemovalPlanner.Changed _ -> false;
+        };
+    if (removed) {
       world.submit(
           "record the removal of " + name,
           (state, request) -> VolumeAdmission.recordRemoval(state, request, name, node));
+    }
+  }
+
+  private Optional<Node> selectForRemoval(String name, SimHost host) {
+    try {
+      return Optional.of(
+          VolumeAdmission.selectForRemoval(state(), name, host.name(), false, true).getFirst());
+    } catch (RejectedException _) {
+      return Optional.empty();
     }
   }
 

@@ -165,7 +165,8 @@ public enum Rule {
           + " data elsewhere; use a local volume, or remove 'standby'"),
   STANDBY_SHARED(
       "'standby' cannot copy volume %s, because several replicas share its name; keep one replica,"
-          + " or put {{.Task.Slot}} in the volume's name"),
+          + " or put {{.Task.Slot}} in the volume's name if each replica has its own data. For"
+          + " uploads, see docs/guides/volumes.md#share-files-between-replicas"),
   STANDBY_SINGLETON(
       "'failover: automatic' requires 'singleton: true', which stops the task on a lost node before"
           + " another one starts"),

@@ -35,6 +35,7 @@ public record VolumeRestoreRequest(
    * @param snapshot the selected snapshot
    * @param warnings the consequences that the user should know about
    * @param blocked whether a service cannot start on the node, which a warning explains
+   * @param unused whether no service mounts the volume, so that the restore stops no task
    */
   public record Started(
       String id,
@@ -42,7 +43,8 @@ public record VolumeRestoreRequest(
       String node,
       BackupSnapshotView snapshot,
       List<String> warnings,
-      boolean blocked) {
+      boolean blocked,
+      boolean unused) {
     public Started {
       warnings = Immutable.list(warnings);
     }

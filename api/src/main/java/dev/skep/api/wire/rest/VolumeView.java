@@ -26,6 +26,7 @@ import org.jspecify.annotations.Nullable;
  *     had at a failover, sorted. This includes those that still await their name.
  * @param lastBackup the latest complete snapshot that the cluster has recorded, or null
  * @param standby the standby copy, or null if no service asks for one
+ * @param history all copies, newest first, including snapshots and copies that have other names
  */
 public record VolumeView(
     String name,
@@ -41,12 +42,36 @@ public record VolumeView(
     List<Copy> copies,
     List<String> divergedCopies,
     @Nullable Snapshot lastBackup,
-    @Nullable StandbyView standby) {
+    @Nullable StandbyView standby,
+    List<HistoryEntry> history) {
   public VolumeView {
     startingServices = Immutable.list(startingServices);
     copies = Immutable.list(copies);
     divergedCopies = Immutable.list(divergedCopies);
+    history = Immutable.list(history);
   }
+
+  /**
+   * A copy from which the volume's services might continue.
+   *
+   * @param role {@code newer}, {@code primary}, {@code outdated}, {@code standby}, {@code
+   *     snapshot}, {@code diverged}, {@code retained}, {@code pre-restore}, {@code released},
+   *     {@code previous}, {@code unknown}, {@code recreated}, {@code incomplete} or {@code missing}
+   * @param name the name of the volume that has the data, or the short ID of a snapshot
+   * @param node the hostname of the node that has the copy, or empty for a snapshot
+   * @param backup the name of the backup that saved a snapshot, or empty
+   * @param time the time after which the copy lacks writes, or null if it is current or that is
+   *     unknown
+   * @param command the shell command that continues from the copy, or empty if there is none. A
+   *     comment at its end states what the user must do first.
+   */
+  public record HistoryEntry(
+      String role,
+      String name,
+      String node,
+      String backup,
+      @Nullable Instant time,
+      String command) {}
 
   /**
    * A move in progress.

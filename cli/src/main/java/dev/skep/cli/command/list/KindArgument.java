@@ -35,7 +35,6 @@ public abstract class KindArgument implements Iterable<String> {
         switch (name) {
           case "event", "events" -> "; did you mean 'skep watch --since 1h'?";
           case "context", "contexts" -> "; did you mean 'skep context ls'?";
-          case "volume", "volumes" -> "; did you mean 'skep volume inspect --pretty VOLUME'?";
           default ->
               found.isPresent()
                   ? "; did you mean 'skep get " + name + "'?"
@@ -65,7 +64,7 @@ public abstract class KindArgument implements Iterable<String> {
   public static final class Describable extends KindArgument {
     @Override
     boolean accepts(Listing<?> listing) {
-      return listing.hasObjectPath() && !listing.equals(Listing.VOLUMES);
+      return listing.hasObjectPath();
     }
   }
 

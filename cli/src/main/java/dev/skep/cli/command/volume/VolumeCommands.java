@@ -12,8 +12,7 @@ import dev.skep.cli.command.list.Filters;
 import dev.skep.cli.command.list.InspectCommand;
 import dev.skep.cli.command.list.ListCommand;
 import dev.skep.cli.command.list.Listing;
-import dev.skep.cli.text.StandbyFormatter;
-import dev.skep.cli.text.VolumeTable;
+import dev.skep.cli.text.VolumeFormatter;
 import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Command;
@@ -94,13 +93,7 @@ public final class VolumeCommands extends CommandGroup {
 
     @Override
     protected String pretty(Tree detail) {
-      VolumeView volume = RecordMapper.read(detail, VolumeView.class);
-      return VolumeTable.of(List.of(volume), now())
-          + StandbyFormatter.describe(List.of(volume), now())
-          + (volume.divergedCopies().isEmpty()
-              ? ""
-              : "\nDiverged copies: " + String.join(", ", volume.divergedCopies()) + "\n")
-          + (volume.moveError().isEmpty() ? "" : "\nLatest move: " + volume.moveError() + "\n");
+      return VolumeFormatter.pretty(RecordMapper.read(detail, VolumeView.class), now());
     }
   }
 

@@ -120,8 +120,9 @@ final class VolumeRestoreCommand extends ClientCommand {
     if (restore.phase().equals("failed")) {
       return WaitStatus.failed(restore.message());
     }
-    if (!phase.equals(restore.phase())) {
-      phase = restore.phase();
+    boolean announced = phase.equals(restore.phase());
+    phase = restore.phase();
+    if (!announced && !(started.unused() && phase.equals("stopping"))) {
       println(
           switch (phase) {
             case "downloading" -> "Downloading and verifying the data";

@@ -2,13 +2,13 @@ package dev.skep.server.leader.volume;
 
 import dev.skep.admission.volume.StandbyAdmission;
 import dev.skep.api.Id;
-import dev.skep.api.model.DivergedCopy;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Standby;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.volume.Standbys;
+import dev.skep.controllers.volume.RetainedRoundPlanner;
 import dev.skep.server.leader.runtime.LeaderTask;
 import dev.skep.server.leader.runtime.NextStep;
 import dev.skep.server.leader.runtime.TermContext;
@@ -17,7 +17,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -25,7 +24,7 @@ import org.slf4j.LoggerFactory;
  * Turns the {@linkplain Standby#retained retained} rounds of a volume into diverged copies, which
  * users can mount and delete. This also frees the volume's name on their nodes. It deletes no data.
  */
-public final class RetainedRoundTask implements LeaderTask<RetainedRoundTask.Key> {
+public final class RetainedRoundTask implements LeaderTask<RetainedRoundPlanner.Entry> {
   /** Delay after a failure. Changes do not shorten it, so that no node is queried in a loop. */
   private static final Duration RETRY_DELAY = Duration.ofSeconds(5);
 
@@ -33,14 +32,6 @@ public final class RetainedRoundTask implements LeaderTask<RetainedRoundTask.Key
 
   private final NodeVolumes.Connector connector;
   private final StandbyCopies copies;
-
-  /** A retained round on a node that is ready. */
-  public record Key(String volume, Standby.Round round) {
-    @Override
-    public String toString() {
-      return volume + " on " + round.copy().hostname();
-    }
-  }
 
   public RetainedRoundTask(NodeVolumes.Connector connector, StandbyCopies copies) {
     this.connector = connector;
@@ -53,18 +44,8 @@ public final class RetainedRoundTask implements LeaderTask<RetainedRoundTask.Key
   }
 
   @Override
-  public Set<Key> keys(ClusterState state) {
-    return state
-        .standbyVolumes()
-        .flatMap(volume ->
-            Standbys.of(volume).retained().stream()
-                .filter(round ->
-                    state
-                        .node(round.copy().node())
-                        .filter(it -> it.status().state() == Node.State.READY)
-                        .isPresent())
-                .map(round -> new Key(volume.name(), round)))
-        .collect(Collectors.toSet());
+  public Set<RetainedRoundPlanner.Entry> keys(ClusterState state) {
+    return Set.copyOf(RetainedRoundPlanner.due(state));
   }
 
   @Override
@@ -74,7 +55,7 @@ public final class RetainedRoundTask implements LeaderTask<RetainedRoundTask.Key
   }
 
   @Override
-  public Activity start(Key key, TermContext context) {
+  public Activity start(RetainedRoundPlanner.Entry key, TermContext context) {
     AtomicBoolean logged = new AtomicBoolean();
     return () -> {
       try {
@@ -96,21 +77,25 @@ public final class RetainedRoundTask implements LeaderTask<RetainedRoundTask.Key
   }
 
   /** Returns the new name, or empty if the copy no longer holds any round. */
-  private Optional<String> setAside(Key key, TermContext context) throws InterruptedException {
+  private Optional<String> setAside(RetainedRoundPlanner.Entry key, TermContext context)
+      throws InterruptedException {
     Standby.Copy copy = key.round().copy();
     var target = new StandbyCopies.Target(copy.node(), key.volume(), copy.id(), context.term());
-    String name = DivergedCopy.nameAt(key.volume(), key.round().capturedAt());
+    String name = key.newName();
     boolean begun;
     try (NodeVolumes node = NodeVolumes.connect(connector, context.confirmedState(), copy.node())) {
       begun = node.get(volumes -> volumes.inspect(name)).isPresent();
     }
-    if (!begun) {
-      List<Id> held = copies.rounds(target).stream().map(StandbyCopies.Round::capture).toList();
-      if (held.isEmpty()) {
-        return Optional.empty();
-      }
-      copies.promote(
-          target, held.contains(key.round().capture()) ? key.round().capture() : held.getFirst());
+    List<Id> held =
+        begun
+            ? List.of()
+            : copies.rounds(target).stream().map(StandbyCopies.Round::capture).toList();
+    if (!(RetainedRoundPlanner.plan(key, begun, held)
+        instanceof RetainedRoundPlanner.Rename rename)) {
+      return Optional.empty();
+    }
+    if (rename.promote().isPresent()) {
+      copies.promote(target, rename.promote().get());
     }
     copies.setAside(target, name);
     return Optional.of(name);

@@ -73,15 +73,10 @@ public final class StandbyTask implements LeaderTask<String> {
 
   @Override
   public boolean affects(Change change, ClusterState state) {
-    return switch (change) {
-      case Change.Updated(Service before, Service after) ->
-          !before.revision().equals(after.revision()) || before.isRemoving() != after.isRemoving();
-      default ->
-          switch (change.resource()) {
-            case Volume _ -> !Standbys.isRoundResult(change);
-            case Service _, Node _, ScheduledBackup _ -> state.count(Kind.VOLUME) > 0;
-            case null, default -> false;
-          };
+    return switch (change.resource()) {
+      case Node _, ScheduledBackup _ -> state.count(Kind.VOLUME) > 0;
+      case Volume _, Service _ -> StandbyPlanner.isAffectedBy(change, state);
+      case null, default -> false;
     };
   }
 

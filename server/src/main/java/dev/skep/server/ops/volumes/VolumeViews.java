@@ -19,6 +19,9 @@ import dev.skep.api.volume.DivergedCopies;
 import dev.skep.api.volume.HistoryPosition;
 import dev.skep.api.volume.LastBackup;
 import dev.skep.api.volume.Standbys;
+import dev.skep.api.volume.VolumeCopy;
+import dev.skep.api.volume.VolumeHistory;
+import dev.skep.api.volume.VolumeHistory.Presence;
 import dev.skep.api.volume.VolumeMoves;
 import dev.skep.api.volume.VolumeRecovery;
 import dev.skep.api.wire.rest.ReasonView;
@@ -167,7 +170,7 @@ public final class VolumeViews {
     return new VolumeView(
         name,
         boundId,
-        bound.map(node -> hostname(volume, node)).orElse(""),
+        bound.map(node -> copyOn(name, node).hostname()).orElse(""),
         volume.map(this::move).orElse(null),
         volume.map(Volume::moveFailure).map(Reason::message).orElse(""),
         volume.map(Volume::moveFailure).map(ReasonView::of).orElse(null),
@@ -190,7 +193,18 @@ public final class VolumeViews {
                     .isEmpty())
             .map(VolumeViews::snapshot)
             .orElse(null),
-        standbys.get(name));
+        standbys.get(name),
+        VolumeHistory.of(state, name).stream().map(copy -> historyEntry(name, copy)).toList());
+  }
+
+  private VolumeView.HistoryEntry historyEntry(String name, VolumeCopy copy) {
+    return new VolumeView.HistoryEntry(
+        copy.role().name().toLowerCase(Locale.ROOT).replace('_', '-'),
+        copy.name(),
+        copy instanceof VolumeCopy.Local local ? local.hostname() : "",
+        copy instanceof VolumeCopy.Snapshot saved ? saved.last().backup().meta().name() : "",
+        copy.time(),
+        VolumeRecovery.command(state, name, copy).orElse(""));
   }
 
   private static Stream<Standby.Copy> standbyCopies(Optional<Volume> volume) {
@@ -234,7 +248,8 @@ public final class VolumeViews {
   private VolumeView.Copy copy(String name, Optional<Volume> volume, Id node) {
     @Nullable VolumeSize size = copies.getOrDefault(name, Map.of()).get(node);
     Optional<Id> bound = volume.map(Volume::node);
-    String status = status(name, volume, node, size);
+    VolumeCopy.Local copy = copyOn(name, node);
+    String status = status(copy.role());
     Set<String> services =
         new TreeSet<>(mountedBy.getOrDefault(new Location(name, node), Set.of()));
     if (bound.map(node::equals).orElse(status.equals("unbound"))) {
@@ -242,7 +257,7 @@ public final class VolumeViews {
     }
     return new VolumeView.Copy(
         node.toString(),
-        hostname(volume, node),
+        copy.hostname(),
         state
             .node(node)
             .map(found -> found.status().state().name().toLowerCase(Locale.ROOT))
@@ -255,57 +270,20 @@ public final class VolumeViews {
         List.copyOf(services));
   }
 
-  private String status(String name, Optional<Volume> volume, Id node, @Nullable VolumeSize size) {
-    if ((size == null || size.incomplete())
-        && volume.filter(found -> node.equals(found.node())).isEmpty()
-        && standbyCopies(volume).anyMatch(copy -> Standbys.isOn(state, copy, node))) {
-      List<Standby.Round> retained = Standbys.of(volume.orElseThrow()).retained();
-      return roundOn(volume, node).filter(retained::contains).isPresent() ? "retained" : "standby";
-    } else if (size != null && size.incomplete()) {
-      return "incomplete";
-    }
-    if (volume.filter(found -> node.equals(found.node())).isPresent()) {
-      if (volume.get().newer() != null) {
-        return "outdated";
-      } else if (volume.get().missing()) {
-        return size == null ? "missing" : "recreated";
-      }
-      boolean missing =
-          size == null
-              && !volume.get().provisional()
-              && state
-                  .node(node)
-                  .filter(host -> host.description().lacksLocalVolume(name))
-                  .isPresent();
-      return missing ? "missing" : "bound";
-    }
-    if (volume.isPresent() && state.node(node).filter(volume.get()::hasNewerCopyOn).isPresent()) {
-      return "newer";
-    } else if (state.node(node).filter(it -> DivergedCopies.isOn(state, it, name)).isPresent()) {
-      return "diverged";
-    } else if (state
-            .node(node)
-            .flatMap(it -> VolumeRecovery.findLeftBehind(state, name, it))
-            .isPresent()
-        && volume.map(Volume::node).isEmpty()) {
-      return "outdated";
-    }
-    return volume.filter(found -> found.releasedNodes().contains(node)).isPresent()
-        ? "released"
-        : "unbound";
+  private VolumeCopy.Local copyOn(String name, Id node) {
+    @Nullable VolumeSize size = copies.getOrDefault(name, Map.of()).get(node);
+    Presence presence =
+        size == null
+            ? Presence.ABSENT
+            : size.incomplete() ? Presence.INCOMPLETE : Presence.COMPLETE;
+    return VolumeHistory.on(state, name, node, presence);
   }
 
-  /** The binding or the standby has the name of a node that has left the cluster. */
-  private String hostname(Optional<Volume> volume, Id node) {
-    return state
-        .node(node)
-        .map(found -> found.meta().name())
-        .or(() ->
-            standbyCopies(volume)
-                .filter(copy -> copy.node().equals(node))
-                .map(Standby.Copy::hostname)
-                .findFirst())
-        .or(() -> volume.map(Volume::hostname))
-        .orElse("");
+  private static String status(VolumeCopy.Role role) {
+    return switch (role) {
+      case PRIMARY -> "bound";
+      case PREVIOUS, UNKNOWN, PRE_RESTORE -> "unbound";
+      default -> role.name().toLowerCase(Locale.ROOT);
+    };
   }
 }

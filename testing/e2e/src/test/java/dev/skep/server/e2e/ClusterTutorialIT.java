@@ -54,6 +54,7 @@ class ClusterTutorialIT {
       run(hosts, "runbooks/production-checklist.md", "");
       assertThat(hosts.ann("skep status").text()).doesNotContain("Warning");
       run(hosts, "runbooks/disk-full.md", "");
+      run(hosts, "runbooks/inspect-snapshot.md", "");
       investigateCrash(hosts);
       removeAccess(hosts, "carol", "runbooks/administrator-leaves.md", "LEAVER=carol " + LOGINS);
       removeAccess(hosts, "dave", "runbooks/laptop-lost.md", "OWNER=dave " + LOGINS);
