@@ -14,7 +14,7 @@ import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Task.StatusCause;
 import dev.skep.api.util.FairSemaphore;
-import dev.skep.api.validation.engine.Placeholder;
+import dev.skep.api.engine.Placeholder;
 import dev.skep.api.value.PushedImage;
 import dev.skep.api.wire.agent.AssignedTask;
 import java.util.Map;

@@ -135,7 +135,7 @@ public final class FailoverAdmission {
     Failovers.findReplacedCompanion(state, group)
         .map(cause -> "%s. A database may not start with both.".formatted(cause))
         .ifPresent(message -> tx.warn(new AdmissionWarning(message, true)));
-    Standbys.findMissingImage(state, group)
+    Standbys.findStartProblem(state, group)
         .map(cause -> "%s. After a failover, the service may not start.".formatted(cause))
         .ifPresent(message -> tx.warn(new AdmissionWarning(message, true)));
     if (Failovers.hasDamagedCopy(state, group)) {

@@ -26,10 +26,10 @@ import java.util.stream.Stream;
  * Computes the condition of a group's standby. It is not part of the condition of a service, so it
  * never fails or delays a rollout.
  *
- * @param missingImage why a service could not start on the node of the latest round
+ * @param startProblem why a service could not start on the node of the latest round
  */
 public record StandbyHealth(
-    ClusterState state, Standbys.Group group, Optional<Reason> missingImage) {
+    ClusterState state, Standbys.Group group, Optional<Reason> startProblem) {
   /** Maximum time for the choice of a node, which includes an election. */
   private static final Duration TARGET_TIMEOUT = Duration.ofMinutes(1);
 
@@ -38,7 +38,7 @@ public record StandbyHealth(
 
   /** Takes the missing image from the wait reason of the volumes. */
   public StandbyHealth(ClusterState state, Standbys.Group group) {
-    this(state, group, Standbys.findMissingImage(state, group.volumes()));
+    this(state, group, Standbys.findStartProblem(state, group.volumes()));
   }
 
   /** Returns whether at least two nodes that are not down satisfy a service's constraints. */
@@ -96,7 +96,7 @@ public record StandbyHealth(
       return HealthView.degraded("StandbyStale", copy + ": " + cause(), deadline());
     }
     Optional<Reason> obstacle =
-        group.problem().filter(_ -> target().isEmpty()).or(() -> missingImage);
+        group.problem().filter(_ -> target().isEmpty()).or(() -> startProblem);
     if (obstacle.isPresent()) {
       return HealthView.degraded(
           "StandbyUnavailable", copy + ", but " + obstacle.get().message(), round.capturedAt());

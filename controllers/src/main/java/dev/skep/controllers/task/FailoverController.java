@@ -172,7 +172,7 @@ public final class FailoverController implements Controller<Id, FailoverControll
             .or(() -> findExcessiveLoss(view, downSince, maxAge.get()))
             .or(() -> Failovers.findUnfencedWriter(state, group))
             .or(() -> FailoverTargets.findObstacle(state, group))
-            .or(() -> Standbys.findMissingImage(state, group));
+            .or(() -> Standbys.findStartProblem(state, group));
     if (refusal.isPresent()) {
       Reason reason = ReasonCode.VOLUME_FAILOVER_REFUSED.of().causedBy(refusal.get());
       // Nodes reconnect within seconds of an election.
@@ -256,7 +256,7 @@ public final class FailoverController implements Controller<Id, FailoverControll
   /** The node can lose its room or an image during the fencing. An election changes neither. */
   private static Optional<Reason> findLateObstacle(View view, Node standby) {
     return standby.status().state() == Node.State.READY
-        ? FailoverTargets.findObstacle(view.state(), view.group(), standby).or(() -> Standbys.findMissingImage(view.state(), view.group()))
+        ? FailoverTargets.findObstacle(view.state(), view.group(), standby).or(() -> Standbys.findStartProblem(view.state(), view.group()))
         : Optional.empty();
   }
 
