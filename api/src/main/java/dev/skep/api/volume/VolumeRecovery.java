@@ -222,6 +222,8 @@ public final class VolumeRecovery {
     boolean forced =
         unfenced
             || Failovers.findReplacedCompanion(state, group).isPresent()
+            || Failovers.hasDamagedCopy(state, group)
+            || Standbys.findStartProblem(state, group).isPresent()
             || group.stream().anyMatch(it -> findSnapshotAfterStandby(state, it).isPresent());
     return Optional.of(
         standby.isDown()
@@ -331,8 +333,7 @@ public final class VolumeRecovery {
     return volume.missing()
         && Optional.ofNullable(volume.node())
             .flatMap(state::node)
-            .map(node -> node.description().volumeStamp(volume.name()))
-            .filter(stamp -> stamp.volume().equals(volume.id()))
+            .filter(node -> HistoryPosition.of(volume, node) instanceof HistoryPosition.Abandoned)
             .isPresent();
   }
 

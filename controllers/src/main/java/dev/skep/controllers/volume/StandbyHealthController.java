@@ -107,9 +107,17 @@ public final class StandbyHealthController implements Controller<Id, StandbyHeal
     StandbyHealth recorded = new StandbyHealth(state, group);
     boolean reported = true;
     for (Service service : group.services()) {
-      Optional<String> error =
-          nodes.pullResult(copy.get().node(), Standbys.pullId(service)).map(PullResult::error);
+      Optional<PullResult> result = nodes.pullResult(copy.get().node(), Standbys.pullId(service));
+      Optional<String> error = result.map(PullResult::error);
       reported &= error.isPresent();
+      Optional<Reason> missingPath =
+          result
+              .map(PullResult::missingPath)
+              .filter(path -> !path.isEmpty())
+              .map(path -> ReasonCode.BIND_SOURCE_MISSING.of(copy.get().hostname(), service.meta().name(), path));
+      if (missingPath.isPresent()) {
+        return new StandbyHealth(state, group, missingPath);
+      }
       if (!error.orElse("").isEmpty()
           && (recorded.startProblem().isPresent() || needsCurrentImage(state, service))) {
         Reason reason =

@@ -7,7 +7,6 @@ import dev.skep.api.model.Reason;
 import dev.skep.api.model.Standby;
 import dev.skep.api.model.Volume;
 import dev.skep.api.volume.Failbacks;
-import dev.skep.api.volume.Standbys;
 import dev.skep.api.volume.VolumeMoves;
 import dev.skep.controllers.volume.DivergedCopyPlanner;
 import dev.skep.controllers.volume.FailoverPlanner;
