@@ -4,6 +4,7 @@ import dev.skep.agent.AssignmentCache.CachedState;
 import dev.skep.agent.fencing.LeaseManager;
 import dev.skep.agent.proxy.ProxyManager;
 import dev.skep.agent.runtime.ContainerRuntime;
+import dev.skep.agent.runtime.SpareFiles;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Task;
@@ -85,6 +86,7 @@ public final class Agent implements AutoCloseable {
   private final AtomicBoolean engineReconnected = new AtomicBoolean();
   private List<ContainerRuntime.Watch> watches = List.of();
   private volatile Consumer<AssignedTask> oomListener = _ -> {};
+  private volatile SpareFiles spareFiles = SpareFiles.NONE;
 
   /** The state that the previous agent process saved in the assignment cache. */
   private volatile CachedState cachedState =
@@ -208,6 +210,7 @@ public final class Agent implements AutoCloseable {
             new DiskComponents.Callbacks(
                 this::reconcilers,
                 this::reclaimRules,
+                needsSpace -> spareFiles.delete(needsSpace),
                 () -> images.ifPresent(ImageGarbageCollector::onSpaceNeeded),
                 outbox::wakeSender,
                 this::scheduleCacheSave));
@@ -535,6 +538,11 @@ public final class Agent implements AutoCloseable {
         reconcilers.statuses(),
         images.map(ImageGarbageCollector::pulled).orElse(Map.of()),
         settings.imageGcThreshold() > 0);
+  }
+
+  /** Sets the files to delete when the disk for volumes is at its limit, and before an eviction. */
+  public void setSpareFiles(SpareFiles files) {
+    spareFiles = files;
   }
 
   /** Sets the listener for each kill for lack of memory in a task. It must return quickly. */

@@ -3,6 +3,7 @@ package dev.skep.agent;
 import dev.skep.agent.AssignmentCache.CachedState;
 import dev.skep.agent.runtime.ContainerRuntime;
 import dev.skep.agent.runtime.NodeStorage;
+import dev.skep.agent.runtime.SpareFiles;
 import java.util.Optional;
 import java.util.function.Supplier;
 
@@ -31,6 +32,7 @@ record DiskComponents(
   record Callbacks(
       Supplier<TaskReconcilers> tasks,
       Supplier<ReclaimRules> rules,
+      SpareFiles spareFiles,
       Runnable onReclaimed,
       Runnable onReportPending,
       Runnable onStateChanged) {}
@@ -50,7 +52,14 @@ record DiskComponents(
     NodeStorage storage = found.get();
     DiskReclaimer reclaimer =
         new DiskReclaimer(
-            runtime, storage, limit, scheduler, agent.rules(), payloads, agent.onReclaimed());
+            runtime,
+            storage,
+            agent.spareFiles(),
+            limit,
+            scheduler,
+            agent.rules(),
+            payloads,
+            agent.onReclaimed());
     Runnable onPressureChanged =
         () -> {
           agent.onReportPending().run();
@@ -67,6 +76,7 @@ record DiskComponents(
                 new DiskEvictor(
                     runtime,
                     it,
+                    agent.spareFiles(),
                     limit,
                     scheduler,
                     agent.tasks(),

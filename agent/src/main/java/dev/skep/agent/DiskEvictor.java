@@ -9,6 +9,7 @@ import dev.skep.agent.runtime.NodeStorage.Disk;
 import dev.skep.agent.runtime.NodeStorage.Footprints;
 import dev.skep.agent.runtime.NodeStorage.TaskFootprint;
 import dev.skep.agent.runtime.RuntimeFailure;
+import dev.skep.agent.runtime.SpareFiles;
 import dev.skep.agent.task.ObservedContainer;
 import dev.skep.agent.task.TaskContext.Failure;
 import dev.skep.api.Id;
@@ -82,6 +83,7 @@ final class DiskEvictor {
 
   private final ContainerRuntime runtime;
   private final NodeStorage storage;
+  private final SpareFiles spareFiles;
   private final EvictionPolicy policy;
   private final AgentScheduler scheduler;
   private final Supplier<TaskReconcilers> tasks;
@@ -122,6 +124,7 @@ final class DiskEvictor {
   DiskEvictor(
       ContainerRuntime runtime,
       NodeStorage storage,
+      SpareFiles spareFiles,
       DiskLimit limit,
       AgentScheduler scheduler,
       Supplier<TaskReconcilers> tasks,
@@ -129,6 +132,7 @@ final class DiskEvictor {
       Runnable onHoldsChanged) {
     this.runtime = runtime;
     this.storage = storage;
+    this.spareFiles = spareFiles;
     this.policy = new EvictionPolicy(limit, this::hasDisposableVolumes);
     this.scheduler = scheduler;
     this.tasks = tasks;
@@ -255,7 +259,10 @@ final class DiskEvictor {
     Optional<Victim> fast = fastWriter(sample, horizon);
     Optional<Victim> victim =
         critical ? policy.select(history, sample, this::isEligible) : Optional.empty();
-    if (fast.isPresent()) {
+    Optional<Victim> next = fast.or(() -> victim);
+    if (next.isPresent() && deleteSpareFiles(next.get(), sample)) {
+      nextMeasurementMillis = elapsedMillis;
+    } else if (fast.isPresent()) {
       evict(fast.get());
     } else if (victim.isPresent()) {
       evictAfterCleanup(victim.get());
@@ -270,6 +277,13 @@ final class DiskEvictor {
     if (EvictionPolicy.isOutdated(history, sample.disks(), sample.at())) {
       append(history, sample, MAX_SAMPLES);
     }
+  }
+
+  /** Returns whether skep's own files have made room on the disk that a task is blamed for. */
+  private boolean deleteSpareFiles(Victim victim, Sample sample) {
+    return sample.disks().stream()
+            .anyMatch(disk -> disk.contents().containsAll(List.of(victim.disk(), Content.VOLUMES)))
+        && spareFiles.delete(() -> true);
   }
 
   private Optional<Victim> fastWriter(Sample sample, Duration horizon) {

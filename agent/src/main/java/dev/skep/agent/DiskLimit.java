@@ -59,6 +59,11 @@ record DiskLimit(int percent) {
     return usages(disks, content).anyMatch(usage -> fullest(usage) > percent - 2 * HYSTERESIS);
   }
 
+  /** Returns whether the disk with some content has reached a usage, in percent. */
+  static boolean hasReached(List<Disk> disks, Content content, int percent) {
+    return usages(disks, content).anyMatch(usage -> fullest(usage) >= percent);
+  }
+
   /** Returns the usage at which disk pressure ends. */
   int recoveryPercent() {
     return percent - HYSTERESIS;

@@ -8,6 +8,7 @@ import dev.skep.agent.runtime.ImageStore.StoredImage;
 import dev.skep.agent.runtime.NodeStorage;
 import dev.skep.agent.runtime.NodeStorage.StoredContainer;
 import dev.skep.agent.runtime.RuntimeFailure;
+import dev.skep.agent.runtime.SpareFiles;
 import dev.skep.agent.task.ObservedContainer;
 import dev.skep.api.Bytes;
 import dev.skep.api.model.DiskPressure.Content;
@@ -31,8 +32,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Frees disk space without the managers. It removes images that their registries have, then the
- * containers of ended tasks, and finally archived logs. It never removes a volume. Thread-safe.
+ * Frees disk space without the managers. It removes the {@link SpareFiles}, the images that their
+ * registries have, the containers of ended tasks, and finally archived logs. It never removes a
+ * volume. Thread-safe.
  */
 final class DiskReclaimer {
   /** Time for which a registry is not queried again about an image that it did not confirm. */
@@ -48,6 +50,7 @@ final class DiskReclaimer {
 
   private final ContainerRuntime runtime;
   private final NodeStorage storage;
+  private final SpareFiles spareFiles;
   private final DiskLimit limit;
   private final AgentScheduler scheduler;
   private final Supplier<ReclaimRules> rules;
@@ -68,6 +71,7 @@ final class DiskReclaimer {
   DiskReclaimer(
       ContainerRuntime runtime,
       NodeStorage storage,
+      SpareFiles spareFiles,
       DiskLimit limit,
       AgentScheduler scheduler,
       Supplier<ReclaimRules> rules,
@@ -75,6 +79,7 @@ final class DiskReclaimer {
       Runnable onReclaimed) {
     this.runtime = runtime;
     this.storage = storage;
+    this.spareFiles = spareFiles;
     this.limit = limit;
     this.scheduler = scheduler;
     this.rules = rules;
@@ -86,6 +91,11 @@ final class DiskReclaimer {
    * Frees space until the disks are well below the limit, or nothing more can be removed. Blocks.
    */
   void reclaim() {
+    // A copy may fill the disk up to the limit, so an earlier deletion would repeat in each round.
+    if (DiskLimit.hasReached(storage.disks(), Content.VOLUMES, limit.percent())) {
+      spareFiles.delete(() ->
+          DiskLimit.hasReached(storage.disks(), Content.VOLUMES, limit.recoveryPercent() + 1));
+    }
     lock.lock();
     try {
       reclaimFromEngine(content -> limit.isAboveTarget(storage.disks(), content));

@@ -3,11 +3,14 @@ package dev.skep.agent;
 import dev.skep.agent.runtime.ContainerRuntime;
 import dev.skep.agent.runtime.RuntimeFailure;
 import java.time.Duration;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * Tracks whether the container engine responds to pings. Heartbeats carry the result, so that the
- * managers stop using a node whose engine has stopped or hangs. Other engine calls are not suitable
- * for this purpose, because they are infrequent and can be slow on a healthy engine.
+ * Tracks whether the container engine responds to pings, and whether the disk of its volumes
+ * accepts writes. Heartbeats carry the result, so that the managers stop using a node whose engine
+ * has stopped, hangs, or has lost its disk. Other engine calls are not suitable for this purpose,
+ * because they are infrequent and can be slow on a healthy engine.
  */
 public final class EngineProbe {
   /**
@@ -19,9 +22,15 @@ public final class EngineProbe {
   /** Interval between pings during an outage. It is short so that a recovery is reported soon. */
   private static final Duration RETRY_INTERVAL = Duration.ofMillis(500);
 
+  /** Interval between checks of the disk, each of which takes a few system calls. */
+  public static final Duration DISK_INTERVAL = Duration.ofSeconds(2);
+
+  private static final Logger LOG = LoggerFactory.getLogger(EngineProbe.class);
+
   private final ContainerRuntime runtime;
   private final Runnable onChanged;
   private volatile String error = "";
+  private volatile String diskFailure = "";
 
   /**
    * Creates a probe, which assumes that the engine responds until the first {@link #check}.
@@ -48,13 +57,35 @@ public final class EngineProbe {
     }
   }
 
+  /** Checks the disk. This method blocks while the disk hangs, so it needs its own thread. */
+  public void checkDisk() {
+    String before = diskFailure;
+    try {
+      diskFailure = runtime.checkDisk();
+    } catch (RuntimeFailure _) {
+      // The ping reports an engine that is unavailable, and the disk keeps its last result.
+    }
+    if (!diskFailure.equals(before)) {
+      if (diskFailure.isEmpty()) {
+        LOG.info("the disk for volumes accepts writes again");
+      } else {
+        LOG.error("{}", diskFailure);
+      }
+      onChanged.run();
+    }
+  }
+
   /** Returns how long to wait before the next {@link #check}. */
   public Duration nextCheckDelay() {
     return error.isEmpty() ? INTERVAL : RETRY_INTERVAL;
   }
 
-  /** Returns why the engine did not respond to the latest ping, or an empty string if it did. */
+  /**
+   * Returns why the engine cannot run tasks, or an empty string if it can. A failed disk takes
+   * precedence, because it can also stop the engine.
+   */
   public String error() {
-    return error;
+    String disk = diskFailure;
+    return disk.isEmpty() ? error : disk;
   }
 }

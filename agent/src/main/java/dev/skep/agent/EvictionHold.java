@@ -2,6 +2,7 @@ package dev.skep.agent;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.DiskPressure.Content;
+import dev.skep.api.model.DiskSpaceWait;
 import dev.skep.api.util.Backoff;
 import dev.skep.api.wire.agent.AssignedTask;
 import java.time.Duration;
@@ -67,7 +68,7 @@ record EvictionHold(
   String describeWait(AssignedTask task, Instant now) {
     String because = ", because an earlier task of the service " + cause;
     if (fullDisk != null) {
-      return "free disk space" + because;
+      return DiskSpaceWait.SUBJECT + because;
     }
     return evicted.spec().equals(task.spec()) && isBackingOff(now)
         ? "a delay of " + BACKOFF.delayAfter(count).toMinutes() + " min" + because

@@ -14,7 +14,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
-import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -67,7 +66,7 @@ record EvictionPolicy(DiskLimit limit, Predicate<TaskFootprint> hasDisposableVol
    * @param removesVolumes whether its anonymous volumes are removed with the container
    * @param inVolumes whether most of the growth is in volumes that are kept, so that the disk stays
    *     full
-   * @param cause what the task did, such as {@code filled the disk for volumes by writing …}
+   * @param cause what the task did, such as {@code filled the disk by writing …}
    */
   record Victim(
       ContainerHandle task,
@@ -344,17 +343,13 @@ record EvictionPolicy(DiskLimit limit, Predicate<TaskFootprint> hasDisposableVol
                 + name;
         inVolumes = !disposable || !Volume.isAnonymous(name);
       }
-      List<Content> contents = gauge.disk().contents();
       return new Victim(
           task.task(),
-          contents.getFirst(),
+          gauge.disk().contents().getFirst(),
           !inVolumes || 100 * ofContainer(task, Footprints.NONE) >= gauge.capacity(),
           disposable,
           inVolumes,
-          "filled the disk for %s by writing at least %s"
-              .formatted(
-                  contents.stream().map(Content::displayName).collect(Collectors.joining(", ")),
-                  written));
+          "filled the disk by writing at least " + written);
     }
   }
 }

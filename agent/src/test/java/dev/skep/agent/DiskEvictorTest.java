@@ -6,6 +6,7 @@ import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.api.Id;
 import dev.skep.api.model.ContainerSpec.Mount;
 import dev.skep.api.model.ProxyService;
+import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Task.StatusCause;
 import dev.skep.api.wire.agent.AssignedTask;
 import java.nio.file.Path;
@@ -48,6 +49,7 @@ class DiskEvictorTest {
   private void restart(int diskLimit) {
     node.settings = Agent.Settings.defaults().withDiskLimit(diskLimit);
     node.replaceAgent(cache);
+    node.agent.setSpareFiles(disk::deleteCapture);
     node.agent.assign(Tasks.fullAssignment(tasks.toArray(AssignedTask[]::new)));
   }
 
@@ -68,7 +70,7 @@ class DiskEvictorTest {
     fillLayer(writer);
 
     assertThat(node.state(writer))
-        .startsWith("failed: task: evicted because it filled the disk for images, containers")
+        .startsWith("failed: task: evicted because it filled the disk by writing at least")
         .contains("900B to its container");
     assertThat(node.status(writer).container()).isNotNull();
     assertThat(disk.layerBytes).isEmpty();
@@ -110,6 +112,7 @@ class DiskEvictorTest {
     AssignedTask second = assign(task(3));
     node.advance(Duration.ofMinutes(5));
     assertThat(node.status(second).message()).startsWith("waiting for free disk space");
+    assertThat(node.status(second).waitReason().orElseThrow().is(ReasonCode.DISK_FULL)).isTrue();
     assertThat(node.state(neighbor)).isEqualTo("running");
 
     disk.volumeBytes = 100;
@@ -297,5 +300,51 @@ class DiskEvictorTest {
 
     assertThat(node.status(writer).error()).isEmpty();
     assertThat(node.agent.isEvictionPending()).isFalse();
+  }
+
+  @Test
+  void captureIsDeletedOnlyWhenItsDiskReachesTheLimit() {
+    disk.captureBytes = 300;
+    disk.foreignBytes = 490;
+    node.advance(Duration.ofMinutes(1));
+    assertThat(disk.captureBytes).isEqualTo(300);
+
+    disk.foreignBytes = 500;
+    node.advance(A_FEW_CHECKS);
+
+    assertThat(disk.captureBytes).isZero();
+    assertThat(node.agent.describe().diskPressure()).isNull();
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {2, 30, 300, 1_000})
+  void writerThatFitsWithoutTheCaptureIsNotEvicted(int bytesPerSecond) {
+    disk.volumeUsers.add(writer.id());
+    disk.captureBytes = 400;
+    node.advance(A_FEW_CHECKS);
+
+    write(
+        writer,
+        bytesPerSecond,
+        650,
+        bytes -> {
+          disk.volumeBytes += bytes;
+          assertThat(disk.disks().getFirst().usage().free()).isPositive();
+        });
+    node.advance(A_FEW_CHECKS);
+
+    assertThat(node.state(writer)).isEqualTo("running");
+  }
+
+  @Test
+  void writerThatDoesNotFitIsEvictedAfterTheCaptureIsDeleted() {
+    disk.volumeUsers.add(writer.id());
+    disk.captureBytes = 400;
+    node.advance(A_FEW_CHECKS);
+
+    write(writer, 100, 900, bytes -> disk.volumeBytes += bytes);
+
+    assertThat(node.state(writer)).contains("evicted");
+    assertThat(disk.captureBytes).isZero();
   }
 }

@@ -25,4 +25,28 @@ class EngineProbeTest {
     assertThat(probe.error()).isEmpty();
     assertThat(changes).hasValue(2);
   }
+
+  @Test
+  void failedDiskIsAnOutageAlthoughTheEngineResponds() {
+    FaultyRuntime runtime = new FaultyRuntime(_ -> FaultyRuntime.Behavior.DEFAULT);
+    AtomicInteger changes = new AtomicInteger();
+    EngineProbe probe = new EngineProbe(runtime, changes::incrementAndGet);
+
+    runtime.diskFailure = "read-only";
+    probe.checkDisk();
+    probe.checkDisk();
+    probe.check();
+    assertThat(probe.error()).isEqualTo("read-only");
+    assertThat(changes).hasValue(1);
+
+    runtime.setOutage(true);
+    probe.checkDisk();
+    assertThat(probe.error()).isEqualTo("read-only");
+
+    runtime.setOutage(false);
+    runtime.diskFailure = "";
+    probe.checkDisk();
+    assertThat(probe.error()).isEmpty();
+    assertThat(changes).hasValue(2);
+  }
 }

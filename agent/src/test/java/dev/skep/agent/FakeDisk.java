@@ -22,6 +22,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
 
 /** A disk of 1,000 bytes that holds the images and archived logs of a {@link FaultyRuntime}. */
 final class FakeDisk implements NodeStorage, ImageStore, LogStore {
@@ -46,6 +47,7 @@ final class FakeDisk implements NodeStorage, ImageStore, LogStore {
   String volumeName = "data";
   long foreignBytes;
   long volumeBytes;
+  long captureBytes;
   long logBytes;
   long usedInodes;
   final AtomicInteger downloads = new AtomicInteger();
@@ -84,9 +86,17 @@ final class FakeDisk implements NodeStorage, ImageStore, LogStore {
     imageOfTask.put(task.id(), task.spec().container().image());
   }
 
+  boolean deleteCapture(BooleanSupplier needsSpace) {
+    boolean deletes = captureBytes > 0 && needsSpace.getAsBoolean();
+    if (deletes) {
+      captureBytes = 0;
+    }
+    return deletes;
+  }
+
   private DiskUsage usage() {
     long used = foreignBytes + volumeBytes + logBytes + partialBytes + images.size() * IMAGE_BYTES;
-    used += layerBytes.values().stream().mapToLong(Long::longValue).sum();
+    used += captureBytes + layerBytes.values().stream().mapToLong(Long::longValue).sum();
     return new DiskUsage(used, SIZE - used, usedInodes, 100 - usedInodes);
   }
 

@@ -74,6 +74,8 @@ final class FaultyRuntime implements ContainerRuntime {
   private volatile boolean unavailable;
   private volatile boolean droppingEvents;
 
+  volatile String diskFailure = "";
+
   /**
    * The simulated behavior of a task's container.
    *
@@ -210,6 +212,12 @@ final class FaultyRuntime implements ContainerRuntime {
   @Override
   public Node.Description describeHost() {
     return delegate.describeHost();
+  }
+
+  @Override
+  public String checkDisk() throws RuntimeFailure {
+    available();
+    return diskFailure;
   }
 
   @Override

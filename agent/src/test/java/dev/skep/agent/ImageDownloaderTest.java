@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.skep.agent.FaultyRuntime.Behavior;
 import dev.skep.agent.runtime.Download;
+import dev.skep.agent.runtime.SpareFiles;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -29,7 +30,14 @@ class ImageDownloaderTest {
     ReclaimRules rules = new ReclaimRules(List.of(), Map.of(), Map.of(), true);
     DiskReclaimer reclaimer =
         new DiskReclaimer(
-            runtime, disk, limit, scheduler, () -> rules, new PayloadStore(), () -> {});
+            runtime,
+            disk,
+            SpareFiles.NONE,
+            limit,
+            scheduler,
+            () -> rules,
+            new PayloadStore(),
+            () -> {});
     return new ImageDownloader(disk, Optional.empty(), limit, reclaimer, scheduler);
   }
 

@@ -59,7 +59,7 @@ class MessageMatchingTest {
           "masks IDs, names and times to recognize a repeated error",
           List.of("TaskMessages"),
           "reads a stored identifier that resembles a phrase",
-          List.of("CertificateSource"));
+          List.of("CertificateSource", "DiskSpaceWait"));
 
   private static final String SCRIPT_MESSAGE = "\\b(message|error|waitingOn)";
 

@@ -124,11 +124,13 @@ public final class StandbyAdmission {
       tx.event(volume, "StandbyAssigned", "copying to node " + target.hostname());
     } else if (after.problem() != null) {
       // The arguments of a problem, such as a duration, can differ in every round.
-      if (before.problem() == null || !before.problem().code().equals(after.problem().code())) {
+      if (after.failure().isPresent()
+          && (before.problem() == null
+              || !before.problem().code().equals(after.problem().code()))) {
         tx.event(volume, "StandbyRoundFailed", after.problem());
       }
     } else if (latest != null
-        && (before.problem() != null
+        && (before.failure().isPresent()
             || before.latest() == null
             || !before.latest().copy().equals(latest.copy()))) {
       tx.event(

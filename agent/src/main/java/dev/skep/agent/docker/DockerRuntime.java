@@ -51,6 +51,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -93,6 +94,8 @@ public final class DockerRuntime implements ContainerRuntime {
 
   /** The data directory, and the directories from the most recent {@code /info} response. */
   private volatile Map<Content, Path> directories;
+
+  private volatile @Nullable DiskWriteProbe diskProbe;
 
   /**
    * Settings of a Docker runtime.
@@ -176,6 +179,21 @@ public final class DockerRuntime implements ContainerRuntime {
   @Override
   public void ping() throws RuntimeFailure {
     engine.ping();
+  }
+
+  @Override
+  public String checkDisk() throws RuntimeFailure {
+    @Nullable DiskWriteProbe probe = diskProbe;
+    if (probe == null || probe.hasFailed()) {
+      // The repair of a disk can give the engine another data root.
+      describe();
+    }
+    Path volumes = Objects.requireNonNull(directories.get(Content.VOLUMES));
+    if (probe == null || !probe.directory().equals(volumes)) {
+      probe = new DiskWriteProbe(volumes);
+      diskProbe = probe;
+    }
+    return probe.check();
   }
 
   @Override

@@ -27,6 +27,18 @@ public interface ContainerRuntime extends AutoCloseable {
    */
   void ping() throws RuntimeFailure;
 
+  /**
+   * Checks that the file system of the volumes accepts writes. A disk that is full, or to which
+   * this process has no access, has not failed. This method blocks while the disk hangs, and one
+   * thread at a time may call it.
+   *
+   * @return the failure with its remedy, or an empty string if there is none
+   * @throws RuntimeFailure if the engine does not report where it stores the volumes
+   */
+  default String checkDisk() throws RuntimeFailure {
+    return "";
+  }
+
   /** Returns the parts of the node description that are available without the engine. */
   Node.Description describeHost();
 

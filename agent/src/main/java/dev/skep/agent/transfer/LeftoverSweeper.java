@@ -95,7 +95,11 @@ final class LeftoverSweeper implements Runnable {
     } else if (server.volumes().find(name).filter(it -> !it.incomplete()).isPresent()) {
       try (Sandbox sandbox = server.sandbox(directory, true, true)) {
         sandbox.deleteEntries(
-            List.of(RoundStore.SIBLING, RoundStore.PROMOTED, RoundDirectories.MIRROR_STATE));
+            List.of(
+                RoundStore.SIBLING,
+                RoundStore.PROMOTED,
+                RoundStore.COMMITTED,
+                RoundDirectories.MIRROR_STATE));
       }
       // A switchover can have made the volume a standby copy again in the meantime.
       server.withEngine(_ -> {

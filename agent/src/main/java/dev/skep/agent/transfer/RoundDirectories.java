@@ -2,6 +2,7 @@ package dev.skep.agent.transfer;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReference;
 
@@ -25,6 +26,20 @@ record RoundDirectories(
   @Override
   public void mirror(Path source, Path target) throws IOException, InterruptedException {
     LocalMirror.copy(server, source, target, target.resolveSibling(MIRROR_STATE), cancellation);
+  }
+
+  @Override
+  public void delete(Path directory) throws IOException, InterruptedException {
+    try (Sandbox sandbox = server.sandbox(directory.resolveSibling(""), true, true)) {
+      sandbox.deleteEntries(List.of(String.valueOf(directory.getFileName()), MIRROR_STATE));
+    }
+  }
+
+  @Override
+  public void clear(Path directory) throws IOException, InterruptedException {
+    try (Sandbox sandbox = server.sandbox(directory, true, true)) {
+      sandbox.deleteAll();
+    }
   }
 
   @Override

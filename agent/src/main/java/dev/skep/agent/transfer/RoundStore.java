@@ -28,7 +28,8 @@ import org.jspecify.annotations.Nullable;
  * written after the files are on disk, and its removal is on disk before they change. It names the
  * inode of its directory, so a rename needs no change to it.
  *
- * <p>Only the session that writes to the copy may call methods other than {@link #list}.
+ * <p>Only the writer of the copy may call methods other than {@link #list}, {@link #isSpare}, and
+ * {@link #recordCommit}.
  */
 final class RoundStore {
   /** The directory next to the data that keeps a round while a pass writes the next one. */
@@ -39,6 +40,34 @@ final class RoundStore {
 
   /** The file next to the data that has the labels. It exists before the sibling does. */
   static final String LABELS = "skep-rounds.json";
+
+  /** The file next to the data that has the ID of a round that the leader has committed. */
+  static final String COMMITTED = "skep-round-committed";
+
+  /**
+   * The file next to the data that exists from the start of a pass until one has verified the data.
+   * A missing label does not show this, because the verified copy of a move has none either.
+   */
+  private static final String UNFINISHED = "skep-unfinished";
+
+  /** A directory that the node can delete, because nothing relies on its files. */
+  enum Spare {
+    /** The sibling, if it has no round, or the data directory has a later, committed one. */
+    SIBLING(RoundStore.SIBLING),
+    /** The files of the data directory, if no pass has verified them. */
+    UNFINISHED_DATA(UNFINISHED);
+
+    private final String evidence;
+
+    Spare(String evidence) {
+      this.evidence = evidence;
+    }
+
+    /** Returns the name of a file next to the data, without which there is nothing to delete. */
+    String evidence() {
+      return evidence;
+    }
+  }
 
   private final Path data;
   private final Path sibling;
@@ -53,6 +82,12 @@ final class RoundStore {
 
     /** Makes the target, which may not exist, identical to the source and flushes it to disk. */
     void mirror(Path source, Path target) throws IOException, InterruptedException;
+
+    /** Deletes the target of a mirror. */
+    void delete(Path directory) throws IOException, InterruptedException;
+
+    /** Deletes the files of a directory, and keeps the directory. */
+    void clear(Path directory) throws IOException, InterruptedException;
 
     /** Fails unless the disk has room for a number of bytes. */
     void requireSpace(long bytes) throws IOException;
@@ -104,6 +139,20 @@ final class RoundStore {
    */
   void prepareForPass(@Nullable Id keep, Path listing, long growth, boolean isRound)
       throws IOException, InterruptedException {
+    freeData(keep, listing, growth, isRound);
+    Files.write(data.resolveSibling(UNFINISHED), new byte[0]);
+  }
+
+  /** Records durably that the data directory is no longer spare. */
+  void finishPass() throws IOException {
+    Path marker = data.resolveSibling(UNFINISHED);
+    if (Files.deleteIfExists(marker)) {
+      AtomicFile.syncParent(marker);
+    }
+  }
+
+  private void freeData(@Nullable Id keep, Path listing, long growth, boolean isRound)
+      throws IOException, InterruptedException {
     List<Labeled> labeled = labeled();
     if (!isRound && labeled.stream().noneMatch(state -> state.directory().equals(data))) {
       directories.requireSpace(growth);
@@ -153,6 +202,7 @@ final class RoundStore {
    * @param listing the file with the list that was verified
    */
   void label(HeldRound round, Path listing) throws IOException {
+    finishPass();
     Label label = new Label(inodeOf(data), TreeFingerprint.of(listing).digest(), round);
     write(Stream.concat(Stream.of(label), labeled().stream().map(Labeled::label)).toList());
   }
@@ -174,6 +224,7 @@ final class RoundStore {
             .toList();
     for (Labeled state : candidates) {
       if (isIntact(state)) {
+        finishPass();
         if (state.directory().equals(sibling)) {
           AtomicFile.rename(sibling, promoted);
           finishPromotion();
@@ -195,6 +246,56 @@ final class RoundStore {
         AtomicFile.rename(data, sibling);
       }
       AtomicFile.rename(promoted, data);
+    }
+  }
+
+  /** Records that the leader has committed a round. Losing this record only keeps a spare state. */
+  void recordCommit(Id round) throws IOException {
+    AtomicFile.writeWithoutSync(data.resolveSibling(COMMITTED), round.toString().getBytes(UTF_8));
+  }
+
+  /** Returns whether the records mark a directory as spare. It reads none of the copy's files. */
+  boolean isSpare(Spare part) throws IOException {
+    if (Files.exists(promoted) || !Files.exists(data.resolveSibling(part.evidence()))) {
+      return false;
+    }
+    List<Labeled> labeled = labeled();
+    return switch (part) {
+      case UNFINISHED_DATA -> labeled.stream().noneMatch(state -> state.directory().equals(data));
+      case SIBLING ->
+          !labeled.isEmpty()
+              && labeled.getFirst().directory().equals(data)
+              && (labeled.size() == 1 || labeled.getFirst().is(committed()));
+    };
+  }
+
+  /** Returns whether a directory is spare, and the round that replaces it is intact. */
+  boolean canDelete(Spare part) throws IOException, InterruptedException {
+    return isSpare(part) && (part == Spare.UNFINISHED_DATA || isIntact(labeled().getFirst()));
+  }
+
+  /** Deletes a directory for which {@link #canDelete} is true. This needs no free space. */
+  void delete(Spare part) throws IOException, InterruptedException {
+    if (part == Spare.UNFINISHED_DATA) {
+      directories.clear(data);
+      finishPass();
+      return;
+    }
+    Label kept = labeled().getFirst().label();
+    try {
+      write(List.of(kept));
+    } catch (IOException _) {
+      // The disk is full. A deletion changes the fingerprint, which invalidates the other label.
+    }
+    directories.delete(sibling);
+  }
+
+  private @Nullable Id committed() throws IOException {
+    try {
+      byte[] content = Files.readAllBytes(data.resolveSibling(COMMITTED));
+      return Id.tryParse(new String(content, UTF_8)).orElse(null);
+    } catch (NoSuchFileException _) {
+      return null;
     }
   }
 

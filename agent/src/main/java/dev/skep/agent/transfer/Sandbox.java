@@ -138,6 +138,13 @@ final class Sandbox implements AutoCloseable {
     await(start(command, _ -> true), "delete files");
   }
 
+  /** Deletes all files of the volume, and keeps its top directory. */
+  void deleteAll() throws IOException, InterruptedException {
+    List<String> command =
+        List.of(programs.path("find"), ListedFile.ROOT, "-mindepth", "1", "-delete");
+    await(start(command, _ -> true), "delete files");
+  }
+
   private static void await(ChildProcess child, String action)
       throws IOException, InterruptedException {
     try (child) {

@@ -61,7 +61,8 @@ public final class TransferLink implements AutoCloseable {
           TransferMessage.CheckCapture.class,
           TransferMessage.CaptureValidity.class,
           TransferMessage.SetAside.class,
-          TransferMessage.ComparePages.class);
+          TransferMessage.ComparePages.class,
+          TransferMessage.RoundCommitted.class);
 
   private final SocketChannel channel;
   private final DataInputStream input;

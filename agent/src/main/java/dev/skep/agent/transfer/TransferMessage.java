@@ -145,6 +145,9 @@ public sealed interface TransferMessage {
   /** The response to {@link ListRounds}, with the newest round first. */
   record Rounds(List<HeldRound> rounds) implements TransferMessage {}
 
+  /** Reports that a round of a standby copy is committed, so that no earlier one is needed. */
+  record RoundCommitted(String volume, String copy, Id round) implements TransferMessage {}
+
   /** Makes a round the data of a standby copy. */
   record Promote(String volume, String copy, long token, Id round) implements TransferMessage {}
 

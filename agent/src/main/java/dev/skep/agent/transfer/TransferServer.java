@@ -1,6 +1,7 @@
 package dev.skep.agent.transfer;
 
 import dev.skep.agent.runtime.RuntimeFailure;
+import dev.skep.agent.runtime.SpareFiles;
 import dev.skep.agent.runtime.VolumeStore;
 import dev.skep.api.wire.agent.AssignedVolume;
 import java.io.IOException;
@@ -38,11 +39,12 @@ public final class TransferServer implements AutoCloseable {
   private final int diskLimit;
   private final Set<TransferSession> sessions = ConcurrentHashMap.newKeySet();
 
-  /** The session that writes to each volume, by the volume's name. */
-  private final Map<String, TransferSession> writers = new ConcurrentHashMap<>();
+  /** The writer of each copy, by the volume's name. */
+  private final Map<String, CopyWriter> writers = new ConcurrentHashMap<>();
 
   private final CaptureLocks captureLocks = new CaptureLocks();
   private final CaptureSweeper captureSweeper = new CaptureSweeper(this);
+  private final SpareFiles spareFiles = new SpareFileCleaner(this);
   private final Freezer freezer;
 
   private final ReentrantLock engineChanges = new ReentrantLock();
@@ -94,6 +96,11 @@ public final class TransferServer implements AutoCloseable {
     captureSweeper.start(assigned);
   }
 
+  /** Returns the files of captures and copies that the node can delete if it needs the space. */
+  public SpareFiles spareFiles() {
+    return spareFiles;
+  }
+
   private void accept() {
     while (listener.isOpen()) {
       try {
@@ -136,7 +143,7 @@ public final class TransferServer implements AutoCloseable {
     return volumes;
   }
 
-  Map<String, TransferSession> writers() {
+  Map<String, CopyWriter> writers() {
     return writers;
   }
 

@@ -17,6 +17,7 @@ import dev.skep.agent.transfer.TransferMessage.PassDone;
 import dev.skep.agent.transfer.TransferMessage.Promote;
 import dev.skep.agent.transfer.TransferMessage.Receive;
 import dev.skep.agent.transfer.TransferMessage.Rename;
+import dev.skep.agent.transfer.TransferMessage.RoundCommitted;
 import dev.skep.agent.transfer.TransferMessage.RoundTooLarge;
 import dev.skep.agent.transfer.TransferMessage.Rounds;
 import dev.skep.agent.transfer.TransferMessage.Send;
@@ -48,7 +49,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Serves one connection of a {@link TransferServer}, which carries one request of a manager. */
-final class TransferSession {
+final class TransferSession implements CopyWriter {
   /** The directory next to a copy's data that has the checkpoint and the highest token. */
   static final String STATE_DIRECTORY = "skep-transfer";
 
@@ -102,6 +103,13 @@ final class TransferSession {
         case Receive request -> receive(request);
         case ListRounds request -> listRounds(request);
         case Promote request -> promote(request);
+        case RoundCommitted(String volume, String copy, Id round) -> {
+          Optional<Path> data = findCopy(volume, copy);
+          if (data.isPresent()) {
+            roundsOf(data.get(), copy, this::requireNotCancelled).recordCommit(round);
+          }
+          yield new Succeeded();
+        }
         case CreateFromPrevious request -> createFromPrevious(request);
         case SetAside(String volume, String copy, String newName) -> {
           server.withEngine(store -> new VolumeHandover(store).setAside(volume, copy, newName));
@@ -169,8 +177,18 @@ final class TransferSession {
     }
   }
 
-  /** Ends the pass from any thread. */
-  void abort() {
+  @Override
+  public long token() {
+    return token;
+  }
+
+  @Override
+  public void awaitEnd() throws InterruptedException {
+    finished.await();
+  }
+
+  @Override
+  public void abort() {
     aborted = true;
     link.close();
     stopPrograms();
@@ -400,7 +418,7 @@ final class TransferSession {
   private Path acquire(String volume, String copy)
       throws IOException, RuntimeFailure, InterruptedException {
     while (true) {
-      TransferSession writer = server.writers().putIfAbsent(volume, this);
+      CopyWriter writer = server.writers().putIfAbsent(volume, this);
       Path data =
           findCopy(volume, copy)
               .orElseThrow(() ->
@@ -409,9 +427,9 @@ final class TransferSession {
       if (writer == null) {
         return data;
       }
-      requireToken(writer.token);
+      requireToken(writer.token());
       writer.abort();
-      writer.finished.await();
+      writer.awaitEnd();
     }
   }
 

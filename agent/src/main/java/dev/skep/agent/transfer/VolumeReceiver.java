@@ -151,6 +151,7 @@ final class VolumeReceiver {
       // The previous checkpoint stays valid, because it does not match the files that have changed.
       plan.verify(results, lastKey);
       Libc.syncFileSystem(state.toString());
+      rounds.finishPass();
     }
     return totals.changedBytes();
   }

@@ -334,6 +334,41 @@ class DockerRuntimeHostIT {
     }
   }
 
+  @Test
+  void taskWithTheLabelsOfAHelperNeitherEndsAProtectionNorHidesItsWrites() throws Exception {
+    Map<String, String> labels =
+        Map.of(PauseContainers.LABEL, "deletion", "dev.skep.volume", "victim");
+    List<Mount> mounts = List.of(Mount.of(Mount.Type.VOLUME, "own", "/data", false));
+    AssignedTask attacker =
+        task(1, "skep/pause:1", container -> container.labels(labels).mounts(mounts));
+    engine.docker("volume", "create", "victim").orThrow();
+    node.agent.assign(fullAssignment(attacker));
+    node.awaitState(attacker, "running");
+    String address = "unix://" + engine.socket();
+    try (DockerEngine client = new DockerEngine(address, DockerEngine.Timeouts.defaults());
+        DockerVolumeStore store = new DockerVolumeStore(address)) {
+      VolumeGuard guard = new VolumeGuard(client);
+      try {
+        assertThat(guard.protect(Set.of("victim"), Instant.now()))
+            .as("no deletion is marked")
+            .isTrue();
+        assertThat(pruneAndListVolumes()).contains("victim");
+        assertThat(store.writingTasks("own")).containsExactly(attacker.name());
+        assertThat(
+                new DockerVolumeLocator(address)
+                    .writers(List.of(store.inspect("own").orElseThrow())))
+            .hasSize(1);
+      } finally {
+        guard.removeAll();
+      }
+      assertThat(engine.exists(attacker.name())).as("the task is not removed as a helper").isTrue();
+    } finally {
+      node.agent.assign(fullAssignment());
+      await().atMost(TIMEOUT).until(node.agent::isIdle);
+      engine.docker("volume", "rm", "-f", "victim", "own");
+    }
+  }
+
   private static String containersOf(String volume) {
     return engine.docker("ps", "-aq", "--filter=volume=" + volume).orThrow().text();
   }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.skep.agent.transfer.TransferMessage.HeldRound;
 import dev.skep.api.Id;
+import dev.skep.api.util.AtomicFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -91,6 +92,74 @@ class RoundStoreTest implements RoundStore.Directories {
     assertThat(new RoundStore(data, "other", this).list()).isEmpty();
   }
 
+  @Test
+  void earlierRoundIsSpareOnlyAfterTheLaterOneIsCommitted() throws Exception {
+    store.recordCommit(round(1).capture());
+    deleteSpare();
+    assertThat(store.list()).containsExactly(round(2), round(1));
+
+    store.recordCommit(round(2).capture());
+    deleteSpare();
+    assertThat(store.list()).containsExactly(round(2));
+    assertThat(data.resolveSibling(RoundStore.SIBLING)).doesNotExist();
+
+    receive(3, 2);
+    assertThat(store.list()).containsExactly(round(3), round(2));
+  }
+
+  @Test
+  void otherRoundIsNotSpareIfItIsLaterOrTheCommittedOneHasChanged() throws Exception {
+    store.recordCommit(round(2).capture());
+    changed = true;
+    assertThat(store.canDelete(RoundStore.Spare.SIBLING)).isFalse();
+
+    changed = false;
+    store.recordCommit(round(1).capture());
+    assertPromotes(1);
+    assertThat(store.canDelete(RoundStore.Spare.SIBLING)).isFalse();
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2})
+  void committedRoundSurvivesTheDeletionOfSpareFilesAtEveryStep(int committed) throws Exception {
+    for (int steps = 0; stepsUntilCrash < 0; steps++) {
+      createCopyWithTwoRounds();
+      store.recordCommit(round(committed).capture());
+      stepsUntilCrash = steps;
+      try {
+        receive(3, committed);
+      } catch (Crash _) {
+        deleteSpare();
+        assertPromotes(committed);
+        deleteSpare();
+        assertThat(data.resolve("file")).hasContent(Integer.toString(committed));
+      }
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void dataOfAMoveIsSpareUntilItIsVerified(boolean verified) throws Exception {
+    store.prepareForPass(round(2).capture(), listing, 0, false);
+    write(data, "moved");
+    if (verified) {
+      store.finishPass();
+    }
+
+    deleteSpare();
+
+    assertThat(Files.exists(data.resolve("file"))).isEqualTo(verified);
+    assertThat(store.list()).containsExactly(round(2));
+  }
+
+  private void deleteSpare() throws Exception {
+    for (RoundStore.Spare part : RoundStore.Spare.values()) {
+      if (store.canDelete(part)) {
+        store.delete(part);
+      }
+    }
+  }
+
   private void receive(int number, int keep) throws Exception {
     store.prepareForPass(round(keep).capture(), listing, 0, true);
     write(data, Integer.toString(number));
@@ -130,6 +199,16 @@ class RoundStoreTest implements RoundStore.Directories {
   public void mirror(Path source, Path target) throws IOException {
     write(target, Files.readString(source.resolve("file")));
     changed = changesDuringMirror;
+  }
+
+  @Override
+  public void delete(Path target) throws IOException {
+    AtomicFile.deleteTree(target);
+  }
+
+  @Override
+  public void clear(Path target) throws IOException {
+    Files.delete(target.resolve("file"));
   }
 
   @Override

@@ -222,6 +222,24 @@ class VolumeCapturerIT implements VolumeLocator {
   }
 
   @Test
+  void captureInUseGivesWayOnACompletelyFullDisk() throws Exception {
+    Id id = capture().id();
+    AtomicReference<Runnable> abort = new AtomicReference<>(() -> {});
+    abort.set(
+        server.captureLocks().read(standby("a"), id, () -> abort.getAndSet(() -> {}).run())::close);
+    assertThat(server.spareFiles().delete(() -> false)).isFalse();
+    assertThat(isValid(id)).isTrue();
+    Shell.run(root(), "cat /dev/zero > filler || true; sync -f .; cat /dev/zero >> filler || true");
+
+    assertThat(server.spareFiles().delete(() -> true)).isTrue();
+
+    await().atMost(LONG).until(() -> !server.spareFiles().delete(() -> true));
+    assertThat(standby("a").path()).doesNotExist();
+    assertThat(standby("b").path()).doesNotExist();
+    assertThat(root().resolve("a/_data/file")).exists();
+  }
+
+  @Test
   void badRequestsLeaveTheCaptureValid() throws Exception {
     Id id = capture().id();
 

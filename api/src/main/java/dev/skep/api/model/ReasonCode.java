@@ -526,6 +526,10 @@ public enum ReasonCode {
       "The standby copy no longer holds the latest round. It is rebuilt from the primary.",
       "node",
       "the standby copy on node {node} was deleted or changed"),
+  STANDBY_QUEUED(
+      "The round waits until one of the primary's slots is free. A stack can use half of them.",
+      "node, stacks",
+      "the round waits for other rounds on node {node}[, which belong to {stacks}]"),
   STANDBY_STALLED(
       "A step of a round has timed out. The round is repeated.",
       "minutes, node",
@@ -649,6 +653,11 @@ public enum ReasonCode {
           + "`status` is the node's report.",
       "status",
       "{status}"),
+  DISK_FULL(
+      "The node has evicted a task of the service whose volume filled the disk. The replacement "
+          + "starts when you have freed space. `status` is the node's report.",
+      "status",
+      "{status}; free space or enlarge the disk, as the runbook docs/runbooks/disk-full.md describes"),
   RESTART_BACKOFF(
       Category.BACKOFF,
       "The restart is delayed because the slot's tasks keep failing.",

@@ -17,7 +17,8 @@ import org.jspecify.annotations.Nullable;
  * @param target the copy that receives the next round, or null while no node is suitable
  * @param latest the latest round that is complete and on disk for all of those volumes, or null. It
  *     is on another node than the target while a new target receives its first round.
- * @param problem why the latest attempt did not complete a round, or null
+ * @param problem why the latest attempt did not complete a round, what the next one waits for, or
+ *     null
  * @param skippedRounds the number of rounds that have been skipped or have failed
  * @param previousNodes the nodes on which a switchover left the volume's previous copy, which a
  *     standby copy may therefore replace
@@ -81,6 +82,11 @@ public record Standby(
   public Stream<Copy> copies() {
     Stream<Round> all = Stream.concat(rounds(), Stream.ofNullable(inherited));
     return Stream.concat(Stream.ofNullable(target), all.map(Round::copy)).distinct();
+  }
+
+  /** Returns the problem, unless it is only a wait for other rounds. */
+  public Optional<Reason> failure() {
+    return Optional.ofNullable(problem).filter(it -> !it.is(ReasonCode.STANDBY_QUEUED));
   }
 
   /** Returns the latest round, or the inherited one that is about to become the latest. */

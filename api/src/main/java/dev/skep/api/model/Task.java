@@ -331,7 +331,11 @@ public record Task(
         return Optional.of(ReasonCode.HEALTH_CHECK_PENDING.of(message));
       }
       return cause == StatusCause.START_DELAYED && TaskState.RUNNING.isAfter(state)
-          ? Optional.of(ReasonCode.START_DELAYED.of(message))
+          ? Optional.of(
+              (DiskSpaceWait.isReportedBy(message)
+                      ? ReasonCode.DISK_FULL
+                      : ReasonCode.START_DELAYED)
+                  .of(message))
           : Optional.empty();
     }
 

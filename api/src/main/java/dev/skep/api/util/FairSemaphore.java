@@ -65,19 +65,7 @@ public final class FairSemaphore {
    * @throws InterruptedException if the thread is interrupted; it then holds no permit
    */
   public boolean tryAcquire(String owner, Duration timeout) throws InterruptedException {
-    Semaphore granted = new Semaphore(0);
-    if (acquireOrEnqueue(owner, granted)) {
-      return true;
-    }
-    boolean acquired = false;
-    try {
-      acquired = granted.tryAcquire(timeout.toNanos(), TimeUnit.NANOSECONDS);
-      return acquired;
-    } finally {
-      if (!acquired) {
-        cancel(owner, granted);
-      }
-    }
+    return acquireWhile(owner, timeout, _ -> false);
   }
 
   /**
@@ -101,6 +89,43 @@ public final class FairSemaphore {
       cancel(owner, granted);
       throw e;
     }
+  }
+
+  /** Decides at intervals whether a thread continues to wait for a permit. */
+  @FunctionalInterface
+  public interface WaitObserver {
+    /** Returns whether to continue, given the current {@link FairSemaphore#holders}. */
+    boolean keepWaiting(List<String> holders) throws InterruptedException;
+  }
+
+  /**
+   * Blocks until the owner has a permit or the observer ends the wait, and returns whether the
+   * owner got one. The thread keeps its place in the queue while the observer runs.
+   *
+   * @throws InterruptedException if the thread is interrupted; it then holds no permit
+   */
+  public boolean acquireWhile(String owner, Duration interval, WaitObserver observer)
+      throws InterruptedException {
+    Semaphore granted = new Semaphore(0);
+    if (acquireOrEnqueue(owner, granted)) {
+      return true;
+    }
+    boolean acquired = false;
+    try {
+      do {
+        acquired = granted.tryAcquire(interval.toNanos(), TimeUnit.NANOSECONDS);
+      } while (!acquired && observer.keepWaiting(holders()));
+      return acquired;
+    } finally {
+      if (!acquired) {
+        cancel(owner, granted);
+      }
+    }
+  }
+
+  /** Returns the number of threads that are waiting for a permit. */
+  public synchronized int queueLength() {
+    return waiting.values().stream().mapToInt(Deque::size).sum();
   }
 
   /** Like {@link #acquire}, but an interrupt only sets the thread's flag. */

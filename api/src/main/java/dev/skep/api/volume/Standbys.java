@@ -75,7 +75,9 @@ public final class Standbys {
      * is stale once an attempt has failed, so a first copy may take as long as it makes progress.
      */
     public boolean isStale(Instant now) {
-      return staleAt().map(now::isAfter).orElseGet(() -> problem().isPresent());
+      return staleAt()
+          .map(now::isAfter)
+          .orElseGet(() -> volumes.stream().anyMatch(it -> of(it).failure().isPresent()));
     }
   }
 

@@ -90,6 +90,8 @@ record SlotHealth(ClusterState state, Instant now, ServiceSpec spec, RolloutAtte
     Optional<Node> node = Optional.ofNullable(task.node()).flatMap(state::node);
     Instant since = node.map(found -> found.status().downSince()).orElse(task.meta().createdAt());
     String waitMessage = waitReason.map(Reason::message).orElse("");
+    Optional<Reason> diskFull =
+        task.status().waitReason().filter(it -> it.is(ReasonCode.DISK_FULL));
     if (waitReason.filter(reason -> reason.has(ReasonCode.NODE_CONNECTING)).isPresent()) {
       return Optional.of(progressing("WaitingForNode", waitMessage, since));
     } else if (isIn(Category.VOLUME_BUSY, waitReason)) {
@@ -105,6 +107,12 @@ record SlotHealth(ClusterState state, Instant now, ServiceSpec spec, RolloutAtte
       String message =
           "node " + node.get().meta().name() + " has not connected since the cluster was restored";
       return Optional.of(degraded("NodeUnavailable", message, node.get().meta().updatedAt()));
+    } else if (diskFull.isPresent()) {
+      String message =
+          "the task on node %s is %s"
+              .formatted(
+                  node.map(found -> found.meta().name()).orElse(""), diskFull.get().message());
+      return Optional.of(degraded("DiskFull", message, since));
     } else if (task.state() == TaskState.RUNNING && !task.isServing()) {
       String message =
           "the container is paused; run 'docker unpause %s' on node %s"

@@ -120,8 +120,12 @@ public record StandbyHealth(
           changedAt());
     }
     String step =
-        target()
-            .map(copy -> "the first copy to node " + copy.hostname() + " is in progress")
+        group
+            .problem()
+            .map(Reason::message)
+            .or(() ->
+                target()
+                    .map(copy -> "the first copy to node " + copy.hostname() + " is in progress"))
             .orElse("no node has been chosen for the standby copy");
     return HealthView.progressing(
         "StandbyCopying", step + ", so the volume is not protected yet", changedAt());

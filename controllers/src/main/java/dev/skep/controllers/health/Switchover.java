@@ -142,7 +142,7 @@ public record Switchover(List<Volume> volumes, @Nullable Node target, @Nullable 
       Standby standby = Standbys.of(volume);
       boolean copying =
           standby.latest() == null
-              && standby.problem() == null
+              && standby.failure().isEmpty()
               && !VolumeCopies.hasNonLocalVolume(target, name);
       return Optional.of(
           (copying ? ReasonCode.SWITCHOVER_AWAITS_FIRST_COPY : ReasonCode.VOLUME_EXISTS_ON_TARGET)

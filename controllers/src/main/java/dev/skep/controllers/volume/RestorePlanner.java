@@ -92,8 +92,7 @@ public final class RestorePlanner {
     return switch (restore.phase()) {
       case DOWNLOADING ->
           switch (progress.stage()) {
-            case DOWNLOADED ->
-                canAdvance() ? new RestoreStep.Advance(restore) : new RestoreStep.Wait();
+            case DOWNLOADED -> canAdvance() ? new RestoreStep.Advance(restore) : waitWithDownload();
             case DELETED -> download();
             default -> inspect(this::prepareDownload);
           };
@@ -120,6 +119,16 @@ public final class RestorePlanner {
 
   private RestoreStep download() {
     return new RestoreStep.Download(restore.id() + "-staging-" + progress.term());
+  }
+
+  /** A backup can delay the switch for hours, in which the services may need the space. */
+  private RestoreStep waitWithDownload() {
+    return node().filter(Node::hasDiskPressure).isPresent()
+        ? abort(
+            ReasonCode.VOLUME_OPERATION_NODE_UNAVAILABLE
+                .of(hostname())
+                .causedBy(ReasonCode.NODE_DISK_PRESSURE.of("")))
+        : new RestoreStep.Wait();
   }
 
   private RestoreStep prepareSwitch(Observation observed) {

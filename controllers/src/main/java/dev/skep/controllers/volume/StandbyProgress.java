@@ -145,6 +145,11 @@ public final class StandbyProgress {
     return term;
   }
 
+  /** Returns whether an attempt to complete a round is in progress. */
+  public boolean isAttempting() {
+    return attempt != null;
+  }
+
   /** Records that a step begins. It is complete after this unless it is an update or a call. */
   public void begin(StandbyStep step, Instant now) {
     held = Map.of();

@@ -22,6 +22,8 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests how the scheduler treats nodes that have a nearly full disk. */
 class DiskPressureSchedulingTest {
@@ -124,5 +126,23 @@ class DiskPressureSchedulingTest {
 
     assertThat(health.reason()).isEqualTo("DiskPressure");
     assertThat(health.message()).contains("'skep describe node full'");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"free disk space, Degraded, DiskFull", "a delay of 1 min, Progressing, Starting"})
+  void onlyAWaitForDiskSpaceDegradesTheService(String wait, String state, String reason) {
+    ClusterFixture cluster = cluster().service("web", 1).tasks("web", "1 pending");
+    Id node = schedule(cluster, 1);
+    Task.Status status =
+        Task.Status.of(TaskState.PREPARING, "waiting for " + wait + ", because it filled the disk")
+            .withCause(Task.StatusCause.START_DELAYED);
+    cluster.apply(new Mutation.ReportTask(cluster.newestTask("web", 1).id(), node, status));
+
+    var health = new ClusterHealth(cluster.state(), cluster.now()).of(cluster.service("web"));
+
+    assertThat(health.state()).isEqualTo(state);
+    assertThat(health.reason()).isEqualTo(reason);
+    assertThat(health.message().matches("the task on node full is waiting .*disk-full.md.*"))
+        .isEqualTo(reason.equals("DiskFull"));
   }
 }

@@ -3,6 +3,7 @@ package dev.skep.controllers.volume;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.DiskPressure;
 import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeRestore;
 import dev.skep.api.model.VolumeRestore.Phase;
@@ -209,5 +210,24 @@ class RestorePlannerTest {
     assertThat(describe(next())).isEqualTo("Done");
     enter(Phase.FAILED);
     assertThat(describe(cleanUp())).isEqualTo("Done");
+  }
+
+  @Test
+  void downloadThatWaitsForABackupGivesWayToDiskPressure() {
+    fixture.service("db", 1, SpecModifier.volume("data"));
+    cluster.settle();
+    inspectAndPerform("complete", "none", "Download");
+    fixture.put(
+        cluster
+            .volume("data")
+            .withHold(new Volume.Hold(Samples.id("run"), fixture.now().plusSeconds(600))));
+    perform(next(), "Wait");
+
+    DiskPressure pressure = new DiskPressure(DiskPressure.Content.VOLUMES, false, 90);
+    fixture.apply(
+        new Mutation.DescribeNode(
+            Samples.id("a"), fixture.node("a").description().withDiskPressure(pressure)));
+
+    perform(next(), "Abort VolumeOperationNodeUnavailable");
   }
 }

@@ -8,6 +8,7 @@ public enum Errno {
   ENOENT(2, "not found"),
   ESRCH(3, "not found"),
   EINTR(4, "interrupted"),
+  EIO(5, "input/output error"),
   ENXIO(6, "no such device or address"),
   EBADF(9, "bad file descriptor"),
   EAGAIN(11, "timed out"),
@@ -19,6 +20,7 @@ public enum Errno {
   ENOTDIR(20, "not a directory"),
   EINVAL(22, "invalid argument"),
   ENOSPC(28, "no space left"),
+  EROFS(30, "read-only file system"),
   ERANGE(34, "out of range"),
   ENODATA(61, "no data available"),
   EPROTONOSUPPORT(93, "protocol not supported by the kernel"),
@@ -29,6 +31,7 @@ public enum Errno {
   ENETDOWN(100, "network is down"),
   ENETUNREACH(101, "network is unreachable"),
   ENOBUFS(105, "no buffer space available"),
+  EUCLEAN(117, "the file system is corrupt"),
   EDQUOT(122, "disk quota exceeded"),
   /** Any other error. {@link KernelException#number} returns the numeric code. */
   OTHER(0, "rejected by the kernel");
@@ -53,7 +56,7 @@ public enum Errno {
   }
 
   /** Returns a short human-readable description. */
-  String description() {
+  public String description() {
     return description;
   }
 }

@@ -44,22 +44,34 @@ public final class FileSystemCalls {
   }
 
   /**
+   * Creates or truncates a file (creat(2)). Unlike the JDK, it reports the error number.
+   *
+   * @throws KernelException if the call fails
+   */
+  public static void create(String path) {
+    Libc.close(open(path));
+  }
+
+  private static int open(String path) {
+    try (Arena arena = Arena.ofConfined()) {
+      MemorySegment name = arena.allocateFrom(path);
+      return Libc.call(
+          "create " + path, errno -> (int) CREAT.invokeExact(errno, name, OWNER_READ_WRITE));
+    }
+  }
+
+  /**
    * Creates or replaces a file, and allocates its blocks without writing them (fallocate(2)).
    *
    * @throws KernelException if the disk is full or the file system does not support allocation
    */
   public static void allocate(String path, long bytes) {
-    try (Arena arena = Arena.ofConfined()) {
-      MemorySegment name = arena.allocateFrom(path);
-      int file =
-          Libc.call(
-              "create " + path, errno -> (int) CREAT.invokeExact(errno, name, OWNER_READ_WRITE));
-      try {
-        Libc.call(
-            "allocate " + path, errno -> (int) FALLOCATE.invokeExact(errno, file, 0, 0L, bytes));
-      } finally {
-        Libc.close(file);
-      }
+    int file = open(path);
+    try {
+      Libc.call(
+          "allocate " + path, errno -> (int) FALLOCATE.invokeExact(errno, file, 0, 0L, bytes));
+    } finally {
+      Libc.close(file);
     }
   }
 }

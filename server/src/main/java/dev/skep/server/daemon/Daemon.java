@@ -251,7 +251,9 @@ final class Daemon implements AutoCloseable {
       // The agent can start a task that mounts this socket as soon as the node resumes.
       if (!settings.simulated()) {
         listenForTasks(vertx, settings.taskSocket().path());
-        listenForTransfers(settings, transferSocket).sweepCaptures(runtime.assignedVolumes());
+        TransferServer transferServer = listenForTransfers(settings, transferSocket);
+        transferServer.sweepCaptures(runtime.assignedVolumes());
+        runtime.setSpareFiles().accept(transferServer.spareFiles());
       }
       resume(node);
       listen(vertx, settings.socket(), settings.socketGroup());

@@ -8,6 +8,7 @@ import dev.skep.agent.fencing.LeaseManager;
 import dev.skep.agent.logs.LogArchive;
 import dev.skep.agent.runtime.ContainerRuntime;
 import dev.skep.agent.runtime.SimulatedRuntime;
+import dev.skep.agent.runtime.SpareFiles;
 import dev.skep.agent.usage.CgroupUsageSource;
 import dev.skep.agent.usage.SimulatedUsageSource;
 import dev.skep.api.Id;
@@ -32,6 +33,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
@@ -44,6 +46,7 @@ import java.util.function.Supplier;
  * @param evictionPending returns whether the current agent has yet to stop the tasks that fill the
  *     disk of the data directory
  * @param assignedVolumes returns the current agent's instructions for volumes, or none
+ * @param setSpareFiles sets the files that the agents that start later delete to free disk space
  */
 record HostRuntime(
     ContainerRuntime probe,
@@ -51,7 +54,8 @@ record HostRuntime(
     ImageLookup images,
     Optional<EngineAddress> engineAddress,
     BooleanSupplier evictionPending,
-    Supplier<List<AssignedVolume>> assignedVolumes) {
+    Supplier<List<AssignedVolume>> assignedVolumes,
+    Consumer<SpareFiles> setSpareFiles) {
   /** A placeholder node ID for the probe runtime, which never creates containers. */
   private static final Id PROBE_NODE_ID = new Id(0, 0);
 
@@ -81,6 +85,7 @@ record HostRuntime(
       Settings settings, HostNetwork.Factory networks, PrometheusRegistry metrics) {
     AtomicReference<BooleanSupplier> evictionPending = new AtomicReference<>(() -> false);
     AtomicReference<Supplier<List<AssignedVolume>>> volumes = new AtomicReference<>(List::of);
+    AtomicReference<SpareFiles> spareFiles = new AtomicReference<>(SpareFiles.NONE);
     NodeAgent.Factory agents =
         (node, assignments, dataPath, reportsAvailable) -> {
           HostNetwork network = networks.open(dataPath.address());
@@ -104,6 +109,7 @@ record HostRuntime(
                   reportsAvailable);
           evictionPending.set(agent::isEvictionPending);
           volumes.set(agent::assignedVolumes);
+          agent.setSpareFiles(Objects.requireNonNull(spareFiles.get()));
           return agent;
         };
     return new HostRuntime(
@@ -114,7 +120,8 @@ record HostRuntime(
             InstantSource.system()),
         Optional.of(EngineAddress.parse(settings.engine())),
         () -> Objects.requireNonNull(evictionPending.get()).getAsBoolean(),
-        () -> Objects.requireNonNull(volumes.get()).get());
+        () -> Objects.requireNonNull(volumes.get()).get(),
+        spareFiles::set);
   }
 
   /** Returns a runtime for the Docker Engine that has a placeholder node ID. */
@@ -157,7 +164,7 @@ record HostRuntime(
                 new AgentMetrics(metrics),
                 reportsAvailable);
     return new HostRuntime(
-        runtime, agents, ImageLookup.none(), Optional.empty(), () -> false, List::of);
+        runtime, agents, ImageLookup.none(), Optional.empty(), () -> false, List::of, _ -> {});
   }
 
   private static Node.Description simulatedHost() {

@@ -12,6 +12,7 @@ import dev.skep.agent.proxy.ProxyManager;
 import dev.skep.agent.proxy.ProxyTraffic;
 import dev.skep.agent.proxy.RoutedPortMonitor;
 import dev.skep.agent.runtime.ContainerRuntime;
+import dev.skep.agent.runtime.SpareFiles;
 import dev.skep.agent.usage.UsageMeter;
 import dev.skep.agent.usage.UsageSource;
 import dev.skep.api.Id;
@@ -41,6 +42,7 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -62,6 +64,9 @@ final class LocalAgent implements NodeAgent {
 
   /** Interval at which expired logs are deleted. A request for logs also deletes them. */
   private static final long LOG_EXPIRY_MINUTES = 60;
+
+  /** Maximum time for which a disk that hangs delays the start of the agent. */
+  private static final long FIRST_DISK_CHECK_SECONDS = 5;
 
   private static final Logger LOG = LoggerFactory.getLogger(LocalAgent.class);
 
@@ -85,6 +90,7 @@ final class LocalAgent implements NodeAgent {
   private final Agent agent;
   private final UsageMeter usage;
   private final EngineProbe engineProbe;
+  private final Thread diskProbe;
   private final NetworkStatusReporter networkStatus;
   private final ScheduledExecutorService timers =
       Executors.newSingleThreadScheduledExecutor(
@@ -162,8 +168,15 @@ final class LocalAgent implements NodeAgent {
     network.watch().accept(agent::onNetworkStatusChanged);
     agent.start();
     this.engineProbe = new EngineProbe(runtime, reportsAvailable);
-    // The first session must not report an unavailable engine as healthy.
+    // The first session must not report an unavailable engine or a failed disk as healthy, which
+    // would cancel a failover.
+    CompletableFuture<Boolean> diskChecked = new CompletableFuture<>();
+    this.diskProbe =
+        Thread.ofPlatform().daemon().name("skep-disk-probe").start(() -> probeDisk(diskChecked));
     engineProbe.check();
+    if (engineProbe.error().isEmpty()) {
+      diskChecked.completeOnTimeout(false, FIRST_DISK_CHECK_SECONDS, TimeUnit.SECONDS).join();
+    }
     this.usage = new UsageMeter(usageSource, agent::statuses, clock);
     metrics.attach(agent, usage, network.connections());
     metrics.attachProbes(dataPlane::status);
@@ -190,6 +203,11 @@ final class LocalAgent implements NodeAgent {
   /** See {@link Agent#assignedVolumes}. */
   List<AssignedVolume> assignedVolumes() {
     return agent.assignedVolumes();
+  }
+
+  /** See {@link Agent#setSpareFiles}. */
+  void setSpareFiles(SpareFiles files) {
+    agent.setSpareFiles(files);
   }
 
   /** See {@link Agent#isEvictionPending}. */
@@ -243,6 +261,25 @@ final class LocalAgent implements NodeAgent {
             LOG.error("failed to ping the container engine; will retry", e);
           }
         }
+      }
+    } catch (InterruptedException e) {
+      // The agent was closed.
+    }
+  }
+
+  /** Runs on a platform thread, because a disk that hangs would block a carrier thread. */
+  private void probeDisk(CompletableFuture<Boolean> checked) {
+    try {
+      while (!executor.isShutdown()) {
+        try {
+          engineProbe.checkDisk();
+        } catch (RuntimeException e) {
+          if (!executor.isShutdown()) {
+            LOG.error("failed to check the disk for volumes; will retry", e);
+          }
+        }
+        checked.complete(true);
+        Thread.sleep(EngineProbe.DISK_INTERVAL);
       }
     } catch (InterruptedException e) {
       // The agent was closed.
@@ -433,6 +470,7 @@ final class LocalAgent implements NodeAgent {
     proxy.ifPresent(ProxyManager::close);
     timers.shutdownNow();
     executor.shutdownNow();
+    diskProbe.interrupt();
     dataPlane.close();
     if (ownsRuntime) {
       runtime.close();

@@ -5,6 +5,7 @@ import static dev.skep.server.rest.InMemoryManager.SELF;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.model.DivergedCopy;
+import dev.skep.api.model.Event;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Standby;
 import dev.skep.api.model.StandbySpec;
@@ -19,7 +20,9 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
@@ -82,7 +85,7 @@ class CliStandbyRoundsTest {
   }
 
   private Standby standby() {
-    return state().volumeByName("data").map(Standbys::of).orElse(Standby.NONE);
+    return standby("data");
   }
 
   private Standby.Round latest() {
@@ -135,6 +138,60 @@ class CliStandbyRoundsTest {
     apply(0, "{}");
 
     Polling.until(() -> interrupted.getCount() == 0);
+  }
+
+  @Test
+  void nodeLearnsWhichRoundIsCommitted() {
+    Polling.until(
+        () -> manager.standbyCopies().committed("data").equals(Optional.of(latest().capture())));
+  }
+
+  @Test
+  void stackWithEndlessCopiesLeavesSlotsToOthersAndNamesTheWait() throws IOException {
+    CountDownLatch end = new CountDownLatch(1);
+    manager
+        .standbyCopies()
+        .setBefore(call -> {
+          if (call.operation() == FakeStandbyCopies.Operation.SEND
+              && call.volume().startsWith("big")) {
+            end.await();
+          }
+        });
+    List<String> big = List.of("big1", "big2", "big3");
+    deploy("hog", big);
+    Polling.until(() -> big.stream().filter(name -> standby(name).problem() != null).count() == 2);
+
+    deploy("wiki", List.of("pages"));
+    Polling.until(() -> standby("pages").latest() != null);
+    String waiting =
+        big.stream().filter(name -> standby(name).problem() != null).findFirst().orElseThrow();
+    assertThat(cli.runOk("volume", "inspect", "--pretty", waiting))
+        .contains(
+            "Progressing", "waits for other rounds on node node-1, which belong to stack hog");
+
+    end.countDown();
+    Polling.until(() -> big.stream().allMatch(name -> standby(name).latest() != null));
+    assertThat(state().events().map(Event::reason)).doesNotContain("StandbyRoundFailed");
+  }
+
+  private Standby standby(String volume) {
+    return state().volumeByName(volume).map(Standbys::of).orElse(Standby.NONE);
+  }
+
+  /** Deploys a stack that has a service with a standby for each volume. */
+  private void deploy(String stack, List<String> volumes) throws IOException {
+    StringBuilder services = new StringBuilder("name: " + stack + "\nservices:\n");
+    StringBuilder declared = new StringBuilder("volumes:\n");
+    for (String name : volumes) {
+      manager.volumes(SELF).put(name, OLD);
+      Polling.until(() -> state().node(SELF).orElseThrow().description().hasLocalVolume(name));
+      services.append(
+          "  %1$s: {image: 'db:1', volumes: ['%1$s:/data'], x-skep: {standby: {every: 1h}}}\n"
+              .formatted(name));
+      declared.append("  %1$s: {name: %1$s}\n".formatted(name));
+    }
+    cli.write(stack + ".yml", services.append(declared).toString());
+    cli.runOk("apply", "-f", stack + ".yml");
   }
 
   @Test

@@ -528,7 +528,8 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
 
   /** Returns a task that runs the rounds of standby volumes, which a test must run. */
   StandbyTask standbyTask() {
-    return new StandbyTask(this::volumes, transfer, captures, standbyCopies, clock);
+    return new StandbyTask(
+        this::volumes, transfer, captures, standbyCopies, clock, Duration.ofMillis(500));
   }
 
   /** Returns the task that moves volumes, which a test must run. */

@@ -127,7 +127,8 @@ public sealed interface SessionMessage {
    *     or 0 if it has applied none
    * @param conflictingPorts the routing mesh ports that another process on the host already uses;
    *     see {@link Node.Description}
-   * @param engineError why the container engine does not respond, or an empty string if it does
+   * @param engineError why the container engine cannot run tasks, because it does not respond or
+   *     its disk has failed, or an empty string
    * @param clockSkewSeconds how far the host's clock is ahead of the cluster's time, negative if it
    *     is behind, or 0 if the difference is within {@link ClusterTime#TOLERANCE}
    */

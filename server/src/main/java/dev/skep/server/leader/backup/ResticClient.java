@@ -221,7 +221,10 @@ public record ResticClient(
         backup.spec().timeout());
   }
 
-  /** Writes a snapshot to the staging volume, verifies the files, and flushes them to disk. */
+  /**
+   * Writes a snapshot to the staging volume, verifies the files, and flushes them to disk. It fails
+   * if the node has no room for them, or if its disk fills up in the meantime.
+   */
   void download(VolumeRestore restore) {
     String path = "/restore" + ResticOutput.pathOf(restore.source());
     restic(

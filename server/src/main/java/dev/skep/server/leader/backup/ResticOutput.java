@@ -46,7 +46,7 @@ final class ResticOutput {
   /** The exit code of a backup that could not read all files. */
   private static final int INCOMPLETE = 3;
 
-  /** The exit code of a verification that would fill the disk. It is the number of ENOSPC. */
+  /** The exit code of a download that would fill the disk. It is the number of ENOSPC. */
   private static final int NO_SPACE = 28;
 
   private ResticOutput() {}
@@ -221,7 +221,8 @@ final class ResticOutput {
     return switch (exit.code()) {
       case INCOMPLETE ->
           "the snapshot is incomplete; if files changed while they were read, add them to 'exclude', or set 'x-skep.backup.stop' on the service";
-      case NO_SPACE -> "there is no room for the scratch volume";
+      case NO_SPACE ->
+          "the disk has too little free space for the snapshot; free space, or choose another node";
       case ContainerRunner.Exit.TIMED_OUT ->
           "restic timed out; check the repository's address and credentials, and the node's firewall";
       default -> "restic failed with exit code " + exit.code();

@@ -16,6 +16,7 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.controllers.certificate.CertificatePlanner;
 import dev.skep.controllers.certificate.CertificatePlanner.Action;
 import dev.skep.controllers.certificate.CertificatePlanner.Agenda;
+import dev.skep.controllers.health.ClusterHealth;
 import dev.skep.server.leader.runtime.ConcurrencyLimit;
 import dev.skep.server.leader.runtime.LeaderTask;
 import dev.skep.server.leader.runtime.NextStep;
@@ -30,7 +31,7 @@ import java.util.stream.Collectors;
 
 /** Performs the actions that {@link CertificatePlanner} chooses for each certificate. */
 public final class CertificateTask implements LeaderTask<CertificateTask.Key> {
-  /** Maximum number of hosts for which ACME requests are in progress. */
+  /** Maximum number of one stack's hosts for which ACME requests are in progress. */
   static final int MAX_ACME_HOSTS = 4;
 
   /** Maximum time between plans, which bounds the effect of a change of the clock. */
@@ -121,12 +122,11 @@ public final class CertificateTask implements LeaderTask<CertificateTask.Key> {
               .orElse(MAX_IDLE));
     }
     Action action = agenda.due().get();
-    context.acquire(
-        switch (action) {
-          case ORDER, CHECK_RENEWAL -> remote;
-          case ORDER_WITH_DNS -> lego;
-          case CREATE_ACCOUNT, SIGN, IMPORT, WARN, DISCARD_OUTDATED -> local;
-        });
+    switch (action) {
+      case ORDER, CHECK_RENEWAL -> context.acquire(remote, stackOf(context.state(), key));
+      case ORDER_WITH_DNS -> context.acquire(lego);
+      case CREATE_ACCOUNT, SIGN, IMPORT, WARN, DISCARD_OUTDATED -> context.acquire(local);
+    }
     // A deposed leader must not repeat an order of its successor.
     ClusterState state = context.confirmedState();
     if (!plan(state, key).due().equals(agenda.due())) {
@@ -135,6 +135,15 @@ public final class CertificateTask implements LeaderTask<CertificateTask.Key> {
     new CertificateAction(dependencies, context, state, key.name()).run(action);
     // The commit of the result, or the change that has made it outdated, causes a wake-up.
     return NextStep.after(MAX_IDLE);
+  }
+
+  /** A deployer chooses the hosts of its routes, and can make their validation slow. */
+  private static String stackOf(ClusterState state, Key key) {
+    return state.routes(key.name()).stream()
+        .flatMap(route -> state.service(route.service()).stream())
+        .map(ClusterHealth::stackName)
+        .findFirst()
+        .orElse("");
   }
 
   /** The state can be ahead of the runner, which then has yet to replace the key. */

@@ -3,11 +3,12 @@ package dev.skep.server.leader.runtime;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.store.Leadership;
 import dev.skep.api.store.StoreException;
+import dev.skep.api.util.FairSemaphore;
 import dev.skep.api.util.Futures;
 import dev.skep.server.cluster.store.AdmissionFunction;
 import dev.skep.server.cluster.store.ClusterAccess;
 import java.time.Duration;
-import java.util.Set;
+import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
@@ -27,7 +28,10 @@ public final class TermContext {
   private final ClusterAccess cluster;
   private final long term;
   private final Signal commits;
-  private final Set<ConcurrencyLimit> acquired = ConcurrentHashMap.newKeySet();
+
+  /** The stack for which the current step holds each limit. */
+  private final Map<ConcurrencyLimit, String> acquired = new ConcurrentHashMap<>();
+
   private volatile boolean canceled;
 
   TermContext(ClusterAccess cluster, long term, Signal commits) {
@@ -147,15 +151,34 @@ public final class TermContext {
    * limit until it ends. The wait can be long, so read the state again afterward.
    */
   public void acquire(ConcurrencyLimit limit) throws InterruptedException {
+    acquire(limit, "");
+  }
+
+  /**
+   * Waits as {@link #acquire(ConcurrencyLimit)} does, for one of the slots that a stack may use.
+   */
+  public void acquire(ConcurrencyLimit limit, String stack) throws InterruptedException {
+    acquireWhile(limit, stack, Duration.ofDays(1), _ -> true);
+  }
+
+  /**
+   * Waits for one of the slots that a stack may use, and returns false if the observer ends the
+   * wait.
+   *
+   * @param observer called after each interval with the stacks that hold the slots
+   */
+  public boolean acquireWhile(
+      ConcurrencyLimit limit, String stack, Duration interval, FairSemaphore.WaitObserver observer)
+      throws InterruptedException {
     checkCanceled();
-    if (!acquired.contains(limit)) {
-      limit.permits.acquire();
-      acquired.add(limit);
+    if (!acquired.containsKey(limit) && limit.permits.acquireWhile(stack, interval, observer)) {
+      acquired.put(limit, stack);
     }
+    return acquired.containsKey(limit);
   }
 
   void releaseLimits() {
-    acquired.forEach(limit -> limit.permits.release());
+    acquired.forEach((limit, stack) -> limit.permits.release(stack));
     acquired.clear();
   }
 

@@ -6,6 +6,7 @@ import dev.skep.agent.transfer.TransferMessage.ListRounds;
 import dev.skep.agent.transfer.TransferMessage.Promote;
 import dev.skep.agent.transfer.TransferMessage.Receive;
 import dev.skep.agent.transfer.TransferMessage.Rename;
+import dev.skep.agent.transfer.TransferMessage.RoundCommitted;
 import dev.skep.agent.transfer.TransferMessage.Rounds;
 import dev.skep.agent.transfer.TransferMessage.Send;
 import dev.skep.agent.transfer.TransferMessage.SetAside;
@@ -55,6 +56,13 @@ public record RsyncStandbyCopies(RsyncTransfer transfer) implements StandbyCopie
         .limit(MAX_ROUNDS)
         .map(round -> new Round(round.capture(), round.capturedAt()))
         .toList();
+  }
+
+  @Override
+  public void reportCommit(Target target, Id round) throws InterruptedException {
+    transfer.tokens().forTerm(target.term());
+    transfer.call(
+        target.node(), new RoundCommitted(target.volume(), target.copy(), round), Succeeded.class);
   }
 
   @Override

@@ -35,6 +35,12 @@ public interface StandbyCopies {
   List<Round> rounds(Target target) throws InterruptedException;
 
   /**
+   * Reports that a round has been committed, so that the node can delete the earlier one if it
+   * needs the space. It has no effect if the copy does not exist.
+   */
+  void reportCommit(Target target, Id round) throws InterruptedException;
+
+  /**
    * Makes a round the volume's data, durably. The volume stays incomplete until the caller marks
    * it, and a pass that starts after the failover has ended makes it a standby copy again.
    */

@@ -1,11 +1,9 @@
 package dev.skep.server.leader.volume;
 
 import dev.skep.admission.volume.StandbyAdmission;
-import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.Service;
-import dev.skep.api.model.Standby;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
@@ -14,42 +12,33 @@ import dev.skep.api.volume.Standbys;
 import dev.skep.controllers.volume.StandbyPlanner;
 import dev.skep.controllers.volume.StandbyProgress;
 import dev.skep.controllers.volume.StandbyStep;
-import dev.skep.server.leader.runtime.ConcurrencyLimit;
 import dev.skep.server.leader.runtime.LeaderTask;
 import dev.skep.server.leader.runtime.NextStep;
 import dev.skep.server.leader.runtime.TermContext;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Runs the rounds of standby volumes. The key of a group is the name of its first volume. This
  * class is thread-safe.
  */
 public final class StandbyTask implements LeaderTask<String> {
-  /** Maximum number of concurrent captures and transfers of one primary that update a copy. */
-  private static final int MAX_ROUNDS_PER_NODE = 4;
-
-  /** Maximum number for first copies, which take so long that they must not delay other rounds. */
-  private static final int MAX_FIRST_COPIES_PER_NODE = 2;
+  /**
+   * A wait for a slot is recorded at this interval, which is shorter than the margin for staleness.
+   */
+  private static final Duration WAIT_REPORT_INTERVAL = Duration.ofSeconds(10);
 
   private final StandbyCalls calls;
   private final InstantSource clock;
-
-  /** The limits are per node, so that a node that hangs does not delay the others. */
-  private final Map<Id, Limits> limits = new ConcurrentHashMap<>();
-
-  private record Limits(ConcurrencyLimit rounds, ConcurrencyLimit firstCopies) {}
+  private final StandbySlots slots;
 
   public StandbyTask(
       NodeVolumes.Connector connector,
@@ -57,6 +46,18 @@ public final class StandbyTask implements LeaderTask<String> {
       VolumeCaptures captures,
       StandbyCopies copies,
       InstantSource clock) {
+    this(connector, transfer, captures, copies, clock, WAIT_REPORT_INTERVAL);
+  }
+
+  /** Creates a task whose rounds record a wait for a slot at another interval. */
+  public StandbyTask(
+      NodeVolumes.Connector connector,
+      VolumeTransfer transfer,
+      VolumeCaptures captures,
+      StandbyCopies copies,
+      InstantSource clock,
+      Duration waitReportInterval) {
+    this.slots = new StandbySlots(waitReportInterval);
     this.calls = new StandbyCalls(connector, transfer, captures, copies, clock);
     this.clock = clock;
   }
@@ -87,7 +88,7 @@ public final class StandbyTask implements LeaderTask<String> {
 
   @Override
   public Activity start(String volume, TermContext context) {
-    limits.keySet().removeIf(node -> context.state().node(node).isEmpty());
+    slots.forgetRemovedNodes(context.state());
     return new Rounds(context, new StandbyProgress(volume, context.term()));
   }
 
@@ -98,18 +99,43 @@ public final class StandbyTask implements LeaderTask<String> {
 
     private final TermContext context;
     private final StandbyProgress progress;
+    private final RoundCommitReporter commits;
 
     Rounds(TermContext context, StandbyProgress progress) {
       this.context = context;
       this.progress = progress;
+      this.commits = new RoundCommitReporter(calls.copies(), progress.volume(), context.term());
     }
 
     @Override
     public NextStep step() throws InterruptedException {
-      StandbyStep step = StandbyPlanner.next(context.state(), progress, clock.instant());
-      if (step instanceof StandbyStep.Capture || step instanceof StandbyStep.Send) {
-        acquireLimit();
+      commits.update(context.state());
+      StandbyStep step = plan();
+      if (!needsSlot(step)) {
+        return perform(step);
+      } else if (!slots.acquire(context, progress.volume(), () -> needsSlot(plan()))) {
+        return NextStep.NOW;
       }
+      // The attempt keeps its slot, so that a capture does not age in the queue.
+      NextStep next;
+      do {
+        next = perform(plan());
+      } while (progress.isAttempting() && context.isActive());
+      return next;
+    }
+
+    private StandbyStep plan() {
+      return StandbyPlanner.next(context.state(), progress, clock.instant());
+    }
+
+    /** Recording a wait changes the volumes, which ends an attempt, so its first step waits. */
+    private static boolean needsSlot(StandbyStep step) {
+      return step instanceof StandbyStep.Inspect
+          || step instanceof StandbyStep.Capture
+          || step instanceof StandbyStep.Send;
+    }
+
+    private NextStep perform(StandbyStep step) throws InterruptedException {
       if (step instanceof StandbyStep.Capture
           || step instanceof StandbyStep.Send
           || step instanceof StandbyStep.Inherit
@@ -133,25 +159,6 @@ public final class StandbyTask implements LeaderTask<String> {
         case StandbyStep.Retry _, StandbyStep.Abort _ -> {}
       }
       return NextStep.NOW;
-    }
-
-    private void acquireLimit() throws InterruptedException {
-      @Nullable Volume volume = context.state().volumeByName(progress.volume()).orElse(null);
-      if (volume != null && volume.node() != null) {
-        Limits node =
-            limits.computeIfAbsent(
-                volume.node(),
-                _ ->
-                    new Limits(
-                        new ConcurrencyLimit(MAX_ROUNDS_PER_NODE),
-                        new ConcurrencyLimit(MAX_FIRST_COPIES_PER_NODE)));
-        Standby standby = Standbys.of(volume);
-        boolean updates =
-            standby.latest() != null
-                && standby.latest().copy().equals(standby.target())
-                && !standby.previousNodes().contains(standby.latest().copy().node());
-        context.acquire(updates ? node.rounds() : node.firstCopies());
-      }
     }
 
     /** Performs a call on another thread, so that a node that hangs cannot block the activity. */

@@ -31,13 +31,48 @@ skip_pids() {
   while [ $((i += 1)) -le 500 ]; do (:); done
 }
 
-# Restores a snapshot into a directory, and compares the files with the snapshot.
+# Prints the bytes that a download may still write to a directory. The services keep a tenth of the file system, or
+# 5 GiB if that is less.
+room() {
+  reserve=$(($(stat -f -c '%b * %S / 10' "$1")))
+  [ "$reserve" -lt 5368709120 ] || reserve=5368709120
+  echo $(($(stat -f -c '%a * %S' "$1") - reserve))
+}
+
+# Fails unless a directory has room for the size and the files in the output of `restic stats`.
+require_room() {
+  size=$(number total_uncompressed_size "$2")
+  [ "$size" -gt 0 ] || size=$(number total_size "$2")
+  # Each file can occupy one more block than its size.
+  missing=$((size + 4096 * $(number total_file_count "$2") - $(room "$1")))
+  if [ "$missing" -gt 0 ]; then
+    echo "another $((missing / 1048576 + 1)) MiB is required" >&2
+    exit 28
+  fi
+}
+
+# Versions before 0.15 fill the holes of sparse files.
+sparse_option() {
+  case $(restic restore --help) in *--sparse*) echo --sparse ;; esac
+}
+
+# Restores a snapshot into a target, and compares the files with the snapshot. The third argument is the volume that
+# receives them. If its disk fills up, the files are deleted at once, because the leader may be unable to do that.
 download() {
-  # Versions before 0.15 fill the holes of sparse files.
-  sparse=
-  case $(restic restore --help) in *--sparse*) sparse=--sparse ;; esac
   # Without a lock, a restore works with read-only credentials and after a crash during a prune.
-  restic restore --no-lock --verify $sparse --target "$2" "$1"
+  restic restore --no-lock --verify $(sparse_option) --target "$2" "$1" &
+  pid=$!
+  while kill -0 $pid 2>/dev/null; do
+    if [ "$(room "$3")" -lt 0 ] || [ $(($(stat -f -c '%d - %c / 20' "$3"))) -lt 0 ]; then
+      echo "the disk filled up during the download" >&2
+      kill -KILL $pid 2>/dev/null || :
+      wait $pid 2>/dev/null || :
+      find "$3" -mindepth 1 -delete || :
+      exit 28
+    fi
+    sleep 0.2 2>/dev/null || sleep 1
+  done
+  wait $pid
 }
 
 # Prints a number from a JSON object. restic omits some of them if they are zero.
@@ -102,17 +137,8 @@ case $command in
     ;;
   verify)
     stats=$(restic stats --no-lock --mode restore-size --json "$1")
-    # Each file can occupy one more block than its size.
-    needed=$(($(number total_size "$stats") + 4096 * $(number total_file_count "$stats")))
-    # The services keep a tenth of the file system, or 5 GiB if that is less.
-    reserve=$(($(stat -f -c '%b * %S / 10' "$2")))
-    [ "$reserve" -lt 5368709120 ] || reserve=5368709120
-    free=$(($(stat -f -c '%a * %S' "$2")))
-    if [ $((needed + reserve)) -gt "$free" ]; then
-      echo "$(((needed + reserve) / 1048576 + 1)) MiB of free space is required, but $((free / 1048576)) MiB is available" >&2
-      exit 28
-    fi
-    download "$1" "$2"
+    require_room "$2" "$stats"
+    download "$1" "$2" "$2"
     ;;
   restore)
     # The staging volume of a deposed leader's restore may have the previous data by now.
@@ -120,7 +146,12 @@ case $command in
       echo "the staging volume is not empty" >&2
       exit 1
     fi
-    download "$1" /restore
+    # The size of a sparse file includes its holes, so only the distinct data is certain to need space.
+    mode=restore-size
+    [ -z "$(sparse_option)" ] || mode=raw-data
+    stats=$(restic stats --no-lock --mode $mode --json "$1")
+    require_room "$2" "$stats"
+    download "$1" /restore "$2"
     sync -f "$2"
     ;;
   exchange)

@@ -20,6 +20,16 @@ class ResticScriptTest {
   private static final String CRASH =
       "mv() { n=$((n + 1)); [ $n != %d ] || exit 137; command mv \"$@\"; }\n";
 
+  /** Describes a disk with 1,000 inodes and 1,000,000 bytes, which is full once a file exists. */
+  private static final String DISK =
+      """
+      stat() {
+        [ -e "$4/filler" ] && free=99 || free=1000
+        echo "$3" | sed "s/%a/$free/; s/%[bcdS]/1000/g"
+      }
+      sync() { :; }
+      """;
+
   @TempDir private Path root;
 
   @BeforeEach
@@ -76,7 +86,7 @@ class ResticScriptTest {
   @ParameterizedTest
   @CsvSource({"staging/_data, false", "staging/_data/restored, true"})
   void downloadWritesOnlyToAnEmptyVolume(String directory, boolean writes) {
-    String script = "restic() { echo \"$1\"; }; sync() { :; }\n" + ResticClient.SCRIPT;
+    String script = DISK + "restic() { echo \"$1\"; }\n" + ResticClient.SCRIPT;
 
     ExecResult result =
         Command.of("sh", "-c", script, "sh", "restore", "id", root + "/" + directory).run();
@@ -106,8 +116,7 @@ class ResticScriptTest {
   @CsvSource({"--sparse, true", "--verify, false"})
   void downloadKeepsHolesIfResticCan(String help, boolean sparse) {
     String stubs =
-        "restic() { [ \"$2\" = --help ] && echo %s || echo \"$@\"; }; sync() { :; }\n"
-            .formatted(help);
+        "restic() { [ \"$2\" = --help ] && echo %s || echo \"$@\"; }\n".formatted(help) + DISK;
     ExecResult result =
         Command.of(
                 "sh",
@@ -127,12 +136,63 @@ class ResticScriptTest {
     String stubs =
         """
         restic() { [ "$1" = stats ] && echo '{"total_size":%d,"total_file_count":2}' || echo "$1"; }
-        stat() { echo "$3" | sed 's/%%[ab]/1000/; s/%%S/1000/'; }
         """
-            .formatted(size);
+                .formatted(size)
+            + DISK;
     ExecResult result =
         Command.of("sh", "-c", stubs + ResticClient.SCRIPT, "sh", "verify", "id", "/scratch").run();
     assertThat(result.exitCode()).as(result.stderr()).isEqualTo(exitCode);
     assertThat(result.stdout()).isEqualTo(exitCode == 0 ? "restore\n" : "");
+  }
+
+  private ExecResult restore(String restic) {
+    String volume = root + "/volume/_data/previous";
+    String script = "volume=" + volume + "\n" + DISK + restic + ResticClient.SCRIPT;
+    return Command.of("sh", "-c", script, "sh", "restore", "id", volume).run();
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "--verify, 800000, 0, 0",
+    "--verify, 950000, 0, 28",
+    "--sparse, 99000000, 800000, 0",
+    "--sparse, 950000, 950000, 28"
+  })
+  void restoreDownloadsOnlyWhatCanFit(String help, long size, long distinctBytes, int exitCode) {
+    ExecResult result =
+        restore(
+            """
+            restic() {
+              case $* in
+                *--help*) echo %s ;;
+                *restore-size*) echo '{"total_size":%d,"total_file_count":2}' ;;
+                *raw-data*) echo '{"total_size":5,"total_uncompressed_size":%d}' ;;
+                *) echo "$1" ;;
+              esac
+            }
+            """
+                .formatted(help, size, distinctBytes));
+
+    assertThat(result.exitCode()).as(result.stderr()).isEqualTo(exitCode);
+    assertThat(result.stdout()).isEqualTo(exitCode == 0 ? "restore\n" : "");
+  }
+
+  @Test
+  void downloadEndsAndDeletesItsFilesWhenTheDiskFillsUp() {
+    ExecResult result =
+        restore(
+            """
+            restic() { case $* in *--verify*) : >"$volume/filler"; exec sleep 60 ;; esac; }
+            """);
+
+    assertThat(result.exitCode()).as(result.stderr()).isEqualTo(28);
+    assertThat(result.stderr()).contains("filled up");
+    assertThat(root.resolve("volume/_data/previous")).isEmptyDirectory();
+  }
+
+  @Test
+  void failedDownloadKeepsTheExitCodeOfRestic() {
+    assertThat(restore("restic() { case $* in *--verify*) return 7 ;; esac; }\n").exitCode())
+        .isEqualTo(7);
   }
 }

@@ -508,9 +508,9 @@ class LeaderTaskRunnerTest {
     add("b");
     expect("b");
     add("c");
-    until(() -> limit.permits.getQueueLength() == 1);
+    until(() -> limit.permits.queueLength() == 1);
     add("d");
-    until(() -> limit.permits.getQueueLength() == 2);
+    until(() -> limit.permits.queueLength() == 2);
 
     fail.release();
     expect("c");
@@ -519,7 +519,7 @@ class LeaderTaskRunnerTest {
     leader.depose();
 
     awaitNoThreads();
-    assertThat(limit.permits.availablePermits()).isEqualTo(2);
+    assertThat(limit.permits.holders()).isEmpty();
   }
 
   @Test

@@ -6,7 +6,9 @@ import dev.skep.api.value.CapturePurpose;
 import dev.skep.api.value.StoredVolume;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -15,6 +17,7 @@ import java.util.function.Function;
 public final class FakeStandbyCopies implements StandbyCopies {
   private final Function<Id, FakeVolumeStore> stores;
   private final List<Call> calls = new CopyOnWriteArrayList<>();
+  private final Map<String, Id> committed = new ConcurrentHashMap<>();
   private volatile Hook before = _ -> {};
   private volatile Hook after = _ -> {};
 
@@ -93,6 +96,16 @@ public final class FakeStandbyCopies implements StandbyCopies {
     run(Operation.ROUNDS, target, _ -> {});
     FakeVolumeStore store = stores.apply(target.node());
     return store.isCopy(target.volume(), target.copy()) ? store.rounds(target.volume()) : List.of();
+  }
+
+  @Override
+  public void reportCommit(Target target, Id round) {
+    committed.put(target.volume(), round);
+  }
+
+  /** Returns the round of a volume that was last reported as committed. */
+  public Optional<Id> committed(String volume) {
+    return Optional.ofNullable(committed.get(volume));
   }
 
   @Override

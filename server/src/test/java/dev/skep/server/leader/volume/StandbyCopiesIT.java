@@ -31,6 +31,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
@@ -57,6 +58,7 @@ class StandbyCopiesIT {
 
   @TempDir private Path directory;
   private final List<AutoCloseable> resources = new ArrayList<>();
+  private final Map<String, TransferServer> servers = new HashMap<>();
 
   /** The description of the files of each capture. */
   private final Map<Round, String> contents = new HashMap<>();
@@ -101,10 +103,12 @@ class StandbyCopiesIT {
 
           @Override
           public Path root() {
-            return directory.resolve("volumes");
+            return data.resolve("../..").normalize();
           }
         };
-    resources.add(TransferServer.listen(socket, volumes, 0));
+    TransferServer server = TransferServer.listen(socket, volumes, 0);
+    resources.add(server);
+    servers.put(node, server);
     return UnixDomainSocketAddress.of(socket);
   }
 
@@ -132,6 +136,46 @@ class StandbyCopiesIT {
       // The leader fails to commit every third round.
       kept = seed % 3 == 2 ? kept : next;
     }
+  }
+
+  @Test
+  void spareStateGivesWayOnceTheLaterRoundIsCommitted() throws Exception {
+    Round first = capture("echo 1 > file");
+    send(first, first);
+    Round second = capture("echo 2 > file");
+    send(second, first);
+    deleteSpareFiles();
+    assertThat(copies.rounds(TARGET)).containsExactly(second, first);
+
+    copies.reportCommit(TARGET, second.capture());
+    deleteSpareFiles();
+    assertThat(copies.rounds(TARGET)).containsExactly(second);
+
+    Round third = capture("echo 3 > file");
+    send(third, second);
+    assertPromotes(second);
+    assertPromotes(third);
+  }
+
+  @Test
+  void copyOfAMoveGivesWayUntilItIsVerified() throws Exception {
+    shell(original, "mkdir dir; echo 1 > dir/file");
+    for (VolumeTransfer.Pass pass : VolumeTransfer.Pass.values()) {
+      transfer.copy(
+          new VolumeTransfer.Request("data", SOURCE, TARGET.node(), TARGET.copy(), 1, pass, 0),
+          _ -> {});
+
+      deleteSpareFiles();
+
+      assertThat(copy).isDirectory();
+      assertThat(Files.exists(copy.resolve("dir/file")))
+          .isEqualTo(pass == VolumeTransfer.Pass.FINAL);
+    }
+  }
+
+  private void deleteSpareFiles() {
+    TransferServer target = Objects.requireNonNull(servers.get("b"));
+    await().atMost(TIMEOUT).until(() -> !target.spareFiles().delete(() -> true));
   }
 
   @Test
