@@ -63,7 +63,8 @@ public final class TransferLink implements AutoCloseable {
           TransferMessage.SetAside.class,
           TransferMessage.ComparePages.class,
           TransferMessage.Mark.class,
-          TransferMessage.Marked.class);
+          TransferMessage.Marked.class,
+          TransferMessage.RoundCommitted.class);
 
   private final SocketChannel channel;
   private final DataInputStream input;

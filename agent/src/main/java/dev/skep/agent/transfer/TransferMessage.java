@@ -158,6 +158,9 @@ public sealed interface TransferMessage {
    */
   record Promote(String volume, String copy, long token, Id round, boolean changed) implements TransferMessage {}
 
+  /** Reports that a round of a standby copy is committed, so that no earlier one is needed. */
+  record RoundCommitted(String volume, String copy, Id round) implements TransferMessage {}
+
   /**
    * Turns an outdated copy of at most the given generation into a standby copy.
    *
