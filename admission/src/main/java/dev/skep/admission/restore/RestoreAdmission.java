@@ -10,8 +10,10 @@ import dev.skep.admission.stack.ExpiryRules;
 import dev.skep.admission.volume.BackupAdmission;
 import dev.skep.admission.volume.MoveAdmission;
 import dev.skep.api.Id;
+import dev.skep.api.model.Cluster;
 import dev.skep.api.model.Event;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.Task;
@@ -31,20 +33,42 @@ import dev.skep.api.value.TaskState;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
-/** Derives the first state of a restored cluster from the state in a backup. */
+/**
+ * Derives the first state of a cluster that may have lost commits, because it is restored from a
+ * backup or forced on one manager. Both get the same protection:
+ *
+ * <ul>
+ *   <li>Revisions and event numbers are skipped, and the cluster gets a new recovery ID.
+ *   <li>The other managers become workers. They are presumed lost, so their tasks are replaced
+ *       after the usual grace period.
+ *   <li>The workers keep their tasks until they reconnect or a timeout expires.
+ *   <li>Each node may have volumes that the state does not list, until it reconnects. That includes
+ *       the remaining manager.
+ *   <li>Volume moves, failovers, backup runs and volume restores are canceled.
+ *   <li>A volume whose first container did not exist yet counts as created by a lost commit.
+ *   <li>Expiring stacks start their lifetime again, and no existing volume is deleted with them.
+ * </ul>
+ */
 public final class RestoreAdmission {
   /**
-   * Minimum number of revisions that a restore skips. One more is skipped for each millisecond
-   * since the backup, which exceeds the number of commits that were lost. Clients and nodes resume
-   * from revisions, so a revision must never name two different states.
+   * Minimum number of skipped revisions. One more is skipped for each millisecond since the state
+   * was current, which exceeds the number of commits that were lost. Clients and nodes resume from
+   * revisions, so a revision must never name two different states.
    */
   private static final long MIN_SKIPPED_REVISIONS = 1_000_000;
+
+  /**
+   * How long the workers of a forced cluster are awaited. They know the manager's address, so they
+   * need only the time to try those of the lost managers.
+   */
+  private static final Duration FORCED_RECONNECT_TIMEOUT = Duration.ofMinutes(2);
 
   private static final String OPERATION = "restore";
 
@@ -57,59 +81,100 @@ public final class RestoreAdmission {
   }
 
   /**
-   * Returns the state in which a new node is the only manager.
+   * Describes a loss of commits.
    *
-   * <ul>
-   *   <li>The previous managers become workers. They are presumed lost, so their tasks are replaced
-   *       after the usual grace period.
-   *   <li>The workers keep their tasks until they reconnect or the timeout expires.
-   *   <li>Each node may have volumes that the backup does not list, until it reconnects. That
-   *       includes the new node.
-   *   <li>The previous node of the new manager's host is removed, and passes on its labels.
-   *   <li>Volume moves, backup runs and volume restores are canceled.
-   *   <li>A volume whose first container did not exist yet counts as created after the backup.
-   *   <li>Expiring stacks start their lifetime again, and no existing volume is deleted with them.
-   * </ul>
+   * @param since a time before all lost commits
+   * @param event the event that reports the recovery
+   * @param cause why the operations in progress fail
+   * @param manager the ID of the only manager afterward, which need not be in the state yet
+   * @param deadline the time until which the workers are awaited
+   * @param advice the end of the status message of an awaited node
+   */
+  private record Loss(
+      Instant since, Event event, Reason cause, Id manager, Instant deadline, String advice) {}
+
+  /**
+   * Returns the state of a restored cluster, in which a new node is the only manager. The previous
+   * node of its host is removed, and passes on its labels.
    *
    * @param reconnectTimeout how long the workers are awaited
    * @throws dev.skep.admission.decision.RejectedException if the manager's addresses are unusable
    */
   public static ClusterState restore(
       Backup backup, Request request, NewNode manager, Duration reconnectTimeout) {
-    Instant now = request.receivedAt();
-    long skipped =
-        MIN_SKIPPED_REVISIONS + Math.max(0, Duration.between(backup.createdAt(), now).toMillis());
-    Revision revision = new Revision(backup.state().revision().value() + skipped);
+    String message = "restored from a backup that was created at " + format(backup.createdAt());
+    Loss loss =
+        new Loss(
+            backup.createdAt(),
+            Event.of(OPERATION, backup.cluster(), "ClusterRestored", message),
+            ReasonCode.CLUSTER_RESTORED.of(),
+            manager.id(),
+            request.receivedAt().plus(reconnectTimeout),
+            "; run 'skep swarm reconnect %s' on it"
+                .formatted(manager.manager().orElseThrow().apiAddress()));
     RestoreAdmission restore =
-        new RestoreAdmission(Snapshot.fork(backup.state(), revision), request);
+        new RestoreAdmission(afterLoss(backup.state(), request, loss), request);
     List<Node> previous =
         backup.state().nodesById().stream().filter(node -> isSameHost(node, manager)).toList();
-    restore.recordRestore(backup, skipped);
-    restore.cancelVolumeMoves();
-    restore.cancelBackups();
-    restore.releaseProvisionalBindings();
-    restore.apply(
-        (state, step) -> ExpiryRules.afterRestore(state, new TransactionBuilder(step, OPERATION)));
-    restore.awaitWorkers(now.plus(reconnectTimeout), manager);
-    restore.apply((state, step) -> ManagerAdmission.demoteOthers(state, step, manager.id()));
     restore.apply((state, step) -> NodeAdmission.admit(state, step, manager));
-    restore.awaitManager(now.plus(reconnectTimeout), manager.id());
+    restore.awaitManager(loss.deadline(), manager.id());
     if (previous.size() == 1) {
       restore.replace(previous.getFirst(), manager.id());
     }
     return restore.state;
   }
 
+  /**
+   * Returns the state of a forced new cluster, which has no term.
+   *
+   * @param state the last state of the remaining manager
+   * @param manager the ID of that manager
+   */
+  public static ClusterState forceNewCluster(ClusterState state, Request request, Id manager) {
+    @Nullable Cluster cluster = state.cluster().orElse(null);
+    if (cluster == null) {
+      // The initialization was interrupted, and continues when the manager starts.
+      return Snapshot.fork(state, state.revision());
+    }
+    Instant now = Collections.max(List.of(request.receivedAt(), state.time()));
+    String message = "forced a new cluster from the state of " + format(state.time());
+    Loss loss =
+        new Loss(
+            state.time(),
+            Event.of(OPERATION, cluster, "ClusterForced", message),
+            ReasonCode.CLUSTER_FORCED.of(),
+            manager,
+            now.plus(FORCED_RECONNECT_TIMEOUT),
+            "");
+    return afterLoss(state, request, loss);
+  }
+
+  private static ClusterState afterLoss(ClusterState last, Request request, Loss loss) {
+    long skipped =
+        MIN_SKIPPED_REVISIONS
+            + Math.max(0, Duration.between(loss.since(), request.receivedAt()).toMillis());
+    Revision revision = new Revision(last.revision().value() + skipped);
+    RestoreAdmission recovery = new RestoreAdmission(Snapshot.fork(last, revision), request);
+    recovery.emit(loss.event(), skipped);
+    recovery.cancelVolumeMoves(loss.cause());
+    recovery.cancelBackups(loss.cause());
+    recovery.releaseProvisionalBindings();
+    recovery.apply(
+        (state, step) -> ExpiryRules.afterRestore(state, new TransactionBuilder(step, OPERATION)));
+    recovery.awaitNodes(loss);
+    recovery.apply((state, step) -> ManagerAdmission.demoteOthers(state, step, loss.manager()));
+    return recovery.state;
+  }
+
   /** Skips event numbers too, because webhook receivers discard a number that they have seen. */
-  private void recordRestore(Backup backup, long skipped) {
-    String message = "restored from a backup that was created at " + format(backup.createdAt());
-    Event event =
-        Event.of(OPERATION, backup.cluster(), "ClusterRestored", message)
+  private void emit(Event event, long skipped) {
+    Event numbered =
+        event
             .withActor(request.requester())
             .withNumber(state.events().mapToLong(Event::number).max().orElse(0) + skipped);
     apply((_, step) -> {
       TransactionBuilder tx = new TransactionBuilder(step, OPERATION);
-      tx.mutate(new Mutation.EmitEvent(event));
+      tx.mutate(new Mutation.EmitEvent(numbered));
       return tx.build();
     });
   }
@@ -125,31 +190,30 @@ public final class RestoreAdmission {
   }
 
   /**
-   * A move may have finished after the backup. Repeating it would overwrite the volume that is in
-   * use with the outdated source.
+   * A lost commit may have finished a move. Repeating it would overwrite the volume that is in use
+   * with the outdated source.
    */
-  private void cancelVolumeMoves() {
+  private void cancelVolumeMoves(Reason cause) {
     for (Volume volume : state.volumes().sorted(Comparator.comparing(Volume::id)).toList()) {
       Volume.@Nullable Move move = volume.move();
       if (move != null) {
-        apply((current, step) ->
-            MoveAdmission.abort(current, step, move.attempt(), ReasonCode.CLUSTER_RESTORED.of()));
+        apply((current, step) -> MoveAdmission.abort(current, step, move.attempt(), cause));
       }
     }
   }
 
-  /** A volume restore may have finished after the backup. Repeating it would replace newer data. */
-  private void cancelBackups() {
+  /** A lost commit may have finished a restore. Repeating it would replace newer data. */
+  private void cancelBackups(Reason cause) {
     for (ScheduledBackup backup :
         state.backups().sorted(Comparator.comparing(ScheduledBackup::id)).toList()) {
-      apply((_, step) -> BackupAdmission.abortAll(step, backup, ReasonCode.CLUSTER_RESTORED.of()));
+      apply((_, step) -> BackupAdmission.abortAll(step, backup, cause));
     }
   }
 
   /**
-   * A provisional binding may have been dropped after the backup. The volume that replaced it has
-   * another ID, so its stamp would not reveal that the binding is outdated. The tasks are placed
-   * again, unless they perform one-time work, which may have run since.
+   * A lost commit may have dropped a provisional binding. The volume that replaced it has another
+   * ID, so its stamp would not reveal that the binding is outdated. The tasks are placed again,
+   * unless they perform one-time work, which may have run since.
    */
   private void releaseProvisionalBindings() {
     for (Volume volume :
@@ -172,24 +236,26 @@ public final class RestoreAdmission {
     }
   }
 
-  private void awaitWorkers(Instant deadline, NewNode manager) {
+  private void awaitNodes(Loss loss) {
     String message =
-        "waiting until %s for the node to reconnect; run 'skep swarm reconnect %s' on it"
-            .formatted(format(deadline), manager.manager().orElseThrow().apiAddress());
+        "waiting until %s for the node to reconnect%s"
+            .formatted(format(loss.deadline()), loss.advice());
     apply((current, step) -> {
       TransactionBuilder tx = new TransactionBuilder(step, OPERATION);
       for (Node node : current.nodesById()) {
         Node.Status unknown = new Node.Status(Node.State.UNKNOWN, message, node.status().address());
         Node.Status status;
-        if (node.isDown()) {
+        if (node.id().equals(loss.manager())) {
+          status = unknown.withReconnectBy(loss.deadline());
+        } else if (node.isDown()) {
           status = node.status().withReconnectBy(step.receivedAt());
         } else if (node.role() == Node.Role.MANAGER) {
           status =
               unknown
-                  .withMessage("the node was a manager before the cluster was restored")
+                  .withMessage("the node was a manager before the cluster was recovered")
                   .withReconnectBy(step.receivedAt());
         } else {
-          status = unknown.withReconnectBy(deadline);
+          status = unknown.withReconnectBy(loss.deadline());
         }
         tx.mutate(new Mutation.ReportNode(node.id(), status));
       }

@@ -223,7 +223,7 @@ public final class ExpiryRules {
             tx.event(
                 stack,
                 "ExpiryPostponed",
-                "expires in %s, because the cluster was restored; its existing volumes will be kept"
+                "expires in %s, because the cluster was recovered; its existing volumes will be kept"
                     .formatted(expiry.ttlText()));
           });
     }

@@ -117,6 +117,7 @@ public final class MoveAdmission {
     begin(state, tx, volume, source, target, move);
     for (Volume companion : VolumeMoves.companions(state, name, source)) {
       requireMovable(state, companion);
+      requireAllCopiesKnown(state, companion.name());
       begin(state, tx, companion, source, target, move);
       DataLossWarnings.ofCompanionReplacement(companion, name, target).ifPresent(tx::warn);
     }
@@ -125,7 +126,7 @@ public final class MoveAdmission {
 
   /** A new generation would supersede a newer copy that an awaited node has not reported yet. */
   private static void requireAllCopiesKnown(ClusterState state, String name) {
-    VolumeRecovery.findAwaitedNode(state, null)
+    VolumeRecovery.findAwaitedNode(state, List.of(name), null)
         .map(node -> node.meta().name())
         .ifPresent(node -> {
           throw Rejection.failedPrecondition(

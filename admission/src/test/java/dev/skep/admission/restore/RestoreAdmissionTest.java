@@ -11,6 +11,7 @@ import dev.skep.api.model.Event;
 import dev.skep.api.model.JobHistory;
 import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.Volume;
@@ -107,6 +108,42 @@ class RestoreAdmissionTest {
   @Test
   void workerWithTheSameHostnameAtAnotherAddressIsKept() {
     assertThat(restoreOn("w1", "10.0.0.9").node(Samples.id("w1"))).isPresent();
+  }
+
+  private ClusterState forceOnM1() {
+    return RestoreAdmission.forceNewCluster(
+        fixture.state(), new Request(Samples.id("force"), now, "force"), Samples.id("m1"));
+  }
+
+  @Test
+  void forcedClusterKeepsItsManagerAndAwaitsItLikeTheWorkers() {
+    fixture.and(List.of(new Mutation.Put(Samples.node("m2"))));
+
+    ClusterState state = forceOnM1();
+
+    assertThat(state.nodes().filter(node -> node.role() == Node.Role.MANAGER).map(Node::id))
+        .containsExactly(Samples.id("m1"));
+    assertThat(node(state, "m1").status().reconnectBy()).isEqualTo(now.plusSeconds(120));
+    assertThat(node(state, "w1").status().reconnectBy()).isEqualTo(now.plusSeconds(120));
+    assertThat(node(state, "m2").status().reconnectBy()).isEqualTo(now);
+    assertThat(state.cluster().orElseThrow().recovery()).isNotNull();
+  }
+
+  @Test
+  void forcedClusterSkipsRevisionsAndEventNumbersAndCancelsMoves() {
+    Volume volume =
+        Volume.bound(Metadata.of(Samples.id("data"), "data", Map.of()), node(fixture.state(), "w1"))
+            .withMove(new Volume.Move(Samples.id("m1"), Samples.id("move")));
+    fixture.and(List.of(new Mutation.Put(volume)));
+
+    ClusterState state = forceOnM1();
+
+    assertThat(state.revision().value()).isGreaterThan(AGE.toMillis());
+    assertThat(state.events().filter(event -> event.reason().equals("ClusterForced")))
+        .singleElement()
+        .matches(event -> event.number() > AGE.toMillis());
+    assertThat(state.volumeByName("data").orElseThrow().moveFailure())
+        .matches(failure -> failure.has(ReasonCode.CLUSTER_FORCED));
   }
 
   @Test

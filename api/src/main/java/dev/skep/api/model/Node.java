@@ -71,8 +71,8 @@ public record Node(
   }
 
   /**
-   * Returns whether the node has neither connected nor been marked down since a restore, so that
-   * its tasks are unconfirmed.
+   * Returns whether the node has neither connected nor been marked down since the cluster was
+   * restored or forced, so that its tasks are unconfirmed.
    */
   public boolean isAwaited() {
     return status.reconnectBy() != null && !isDown();
@@ -166,8 +166,8 @@ public record Node(
    * @param downTimes the commit times at which the node recently went down, oldest first and at
    *     most {@link #MAX_DOWN_TIMES}; they are assigned at commit
    * @param reconnectBy the time until which the node is not marked down although it has no session,
-   *     because the cluster was restored from a backup. It remains set until the node is ready,
-   *     because its stored volumes are as old as the backup until then. Otherwise null.
+   *     because the cluster was restored or forced. It remains set until the node has listed its
+   *     volumes and is ready, because the stored ones can be outdated until then. Otherwise null.
    * @param arrivedAt the commit time at which the node joined or returned after being down; null if
    *     it is down or {@linkplain Cluster.Spec#autoRebalance automatic rebalancing} was off
    * @param clockSkewed whether the message reports that the node's clock differs from the cluster's

@@ -173,7 +173,7 @@ public enum ReasonCode {
       destructive("skep volume rm --node {node} {volume}", "delete the outdated copy")),
   VOLUME_UNCONFIRMED(
       Category.VOLUME_UNAVAILABLE,
-      "After a restore of the cluster state, a node that might have a newer copy of the task's volume has not reconnected.",
+      "After the cluster was restored or forced, a node that might have a newer copy of the volume has not reconnected.",
       "volume, node",
       "waiting for volume {volume}, of which node {node} may have a newer copy; check that node with '{remedy1}', and wait for it or reconnect it; if it is lost, run '{remedy2}' to continue without any later writes on it",
       safe("skep describe node {node}", "check whether the node has reconnected"),
@@ -301,6 +301,10 @@ public enum ReasonCode {
       "The operation was in progress when the cluster state was saved.",
       "",
       "the cluster was restored from a backup"),
+  CLUSTER_FORCED(
+      "The operation was in progress in the state from which a new cluster was forced.",
+      "",
+      "a new cluster was forced"),
   BACKUP_TIMEOUT_EXCEEDED(
       "The operation has not finished within the timeout of its backup.",
       "timeout",
@@ -469,13 +473,13 @@ public enum ReasonCode {
       "service, node",
       "service {service} may still have a task on node {node} that is not a singleton"),
   VOLUME_BINDING_SUPERSEDED(
-      "The cluster state was restored from a backup, and the volume has had another primary since.",
+      "The cluster was restored or forced, and the volume has had another primary since.",
       "volume, node",
       "node {node} has a newer copy of volume {volume}"),
   VOLUME_BINDING_UNCONFIRMED(
-      "The cluster state was restored from a backup, and a node has not reported its volumes since.",
+      "The cluster was restored or forced, and a node has not reported its volumes since.",
       "node",
-      "node {node} has not reconnected since the cluster was restored, and may have a newer copy"),
+      "node {node} has not reconnected since the cluster was recovered, and may have a newer copy"),
   VOLUME_DIVERGED(
       "A former primary has returned, and its data has been renamed to `copy`. `time` is that of the promoted standby copy.",
       "copy, node, time",

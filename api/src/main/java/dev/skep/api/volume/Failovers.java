@@ -134,7 +134,8 @@ public final class Failovers {
             ReasonCode.VOLUME_BINDING_SUPERSEDED.of(volume.name(), volume.newer().hostname()));
       }
     }
-    return VolumeRecovery.findAwaitedNode(state, Objects.requireNonNull(group.getFirst().node()))
+    return VolumeRecovery.findAwaitedNode(
+            state, group.stream().map(Volume::name).toList(), group.getFirst().node())
         .map(node -> ReasonCode.VOLUME_BINDING_UNCONFIRMED.of(node.meta().name()));
   }
 

@@ -6,6 +6,7 @@ import dev.skep.api.model.Node;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Volume;
+import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.Kind;
@@ -175,15 +176,29 @@ public final class VolumeRecovery {
   }
 
   /**
-   * Returns another node that is awaited after a restore of the cluster state. Until it reconnects,
-   * it may have a newer copy of any bound volume.
+   * Returns a node that may have a newer copy of one of some volumes, because it has not reported
+   * since the cluster was restored or forced. Any node counts until it is marked down. A node that
+   * has or receives a copy of one of the volumes counts until it reconnects or is removed, because
+   * a lost commit may have bound that copy.
    *
    * @param boundNode the node to ignore, or null
    */
-  public static Optional<Node> findAwaitedNode(ClusterState state, @Nullable Id boundNode) {
+  public static Optional<Node> findAwaitedNode(
+      ClusterState state, List<String> volumes, @Nullable Id boundNode) {
     return state.nodesById().stream()
-        .filter(node -> node.isAwaited() && !node.id().equals(boundNode))
+        .filter(node -> node.status().reconnectBy() != null && !node.id().equals(boundNode))
+        .filter(node ->
+            !node.isDown() || volumes.stream().anyMatch(name -> receivesCopy(state, name, node)))
         .findFirst();
+  }
+
+  /** After a move or failover has been canceled, only the inventory may show its target. */
+  private static boolean receivesCopy(ClusterState state, String volume, Node node) {
+    @Nullable VolumeInventory inventory = node.description().volumes();
+    return (inventory != null && inventory.incomplete().containsKey(volume))
+        || state.volumeByName(volume).stream()
+            .flatMap(Standbys::nodesOf)
+            .anyMatch(node.id()::equals);
   }
 
   /** Returns why the bound node does not have the current data, or empty if it has. */

@@ -34,7 +34,10 @@ public final class DaemonClient {
   /** Timeout for requests that a manager serves from memory, such as a health check. */
   private static final Duration SHORT_TIMEOUT = Duration.ofSeconds(2);
 
-  /** Timeout for requests that read a backup repository. The daemon allows restic 5 minutes. */
+  /**
+   * Timeout for requests that read a backup repository or load a recovered state. The daemon allows
+   * them 5 minutes.
+   */
   private static final Duration LONG_TIMEOUT = Duration.ofMinutes(6);
 
   static {

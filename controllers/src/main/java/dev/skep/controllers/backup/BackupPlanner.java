@@ -430,7 +430,7 @@ public final class BackupPlanner {
 
   /** A hold would bind an unbound volume to its only known copy, which may be outdated. */
   private Optional<String> findUnconfirmedCopy(Node node, List<String> group) {
-    return VolumeRecovery.findAwaitedNode(state, node.id())
+    return VolumeRecovery.findAwaitedNode(state, group, node.id())
         .filter(
             _ -> group.stream().anyMatch(it -> state.volumeByName(it).map(Volume::node).isEmpty()))
         .map(awaited -> ReasonCode.VOLUME_BINDING_UNCONFIRMED.of(awaited.meta().name()).message());

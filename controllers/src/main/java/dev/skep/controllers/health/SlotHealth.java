@@ -103,7 +103,7 @@ record SlotHealth(ClusterState state, Instant now, ServiceSpec spec, RolloutAtte
       return Optional.of(progressing("Rescheduling", message, since));
     } else if (node.filter(Node::isAwaited).isPresent()) {
       String message =
-          "node " + node.get().meta().name() + " has not connected since the cluster was restored";
+          "node " + node.get().meta().name() + " has not connected since the cluster was recovered";
       return Optional.of(degraded("NodeUnavailable", message, node.get().meta().updatedAt()));
     } else if (task.state() == TaskState.RUNNING && !task.isServing()) {
       String message =

@@ -73,6 +73,8 @@ public final class NodeAvailabilityController
   private static final String RESTARTING = "skepd is restarting as planned";
   private static final String SHUTTING_DOWN = "host is shutting down";
   private static final String SHUT_DOWN = "host has shut down";
+  private static final String VOLUMES_NOT_LISTED =
+      "node has reconnected, but has not listed its volumes; check 'docker volume ls' on it";
   private static final String FLAPPING =
       "node is flapping; no new tasks until its connection is stable";
   private static final String GRACE_PERIOD_EXPIRED =
@@ -291,7 +293,23 @@ public final class NodeAvailabilityController
             Optional.of(now.isBefore(deadline) && deadline.isBefore(expiry) ? deadline : expiry));
   }
 
+  /**
+   * Keeps a node awaited after a recovery until it has listed its volumes. Before that, neither the
+   * other nodes' tasks nor its own assignments can take its later copies into account.
+   */
+  private static Plan planUnlisted(Node node, NodeObservation observation) {
+    Node.Status status = node.status().withMessage(VOLUMES_NOT_LISTED);
+    Plan plan =
+        status.equals(node.status())
+            ? Plan.empty()
+            : Plan.of(List.of(new Mutation.ReportNode(node.id(), status)));
+    return plan.withRequeueAt(Optional.of(observation.leaseExpiry()));
+  }
+
   private Plan planReady(Node node, NodeObservation observation, Instant now) {
+    if (node.status().reconnectBy() != null && observation.description().volumes() == null) {
+      return planUnlisted(node, observation);
+    }
     List<Mutation> mutations = new ArrayList<>();
     Node.Description description = withLastKnownReports(observation.description(), node);
     if (!node.description().equals(description)) {
@@ -321,15 +339,11 @@ public final class NodeAvailabilityController
     return Plan.of(mutations).withRequeueAt(Optional.of(next));
   }
 
-  /**
-   * Keeps the stored volumes and network status until the agent has reported them again. Volumes
-   * that were restored from a backup are outdated, so they are not kept.
-   */
+  /** Keeps the stored volumes and network status until the agent has reported them again. */
   private static Node.Description withLastKnownReports(Node.Description observed, Node node) {
     Node.Description stored = node.description();
-    boolean keepVolumes = observed.volumes() == null && node.status().reconnectBy() == null;
     return observed
-        .withVolumes(keepVolumes ? stored.volumes() : observed.volumes())
+        .withVolumes(observed.volumes() == null ? stored.volumes() : observed.volumes())
         .withNetwork(observed.network() == null ? stored.network() : observed.network());
   }
 

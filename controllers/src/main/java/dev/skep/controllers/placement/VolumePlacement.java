@@ -65,7 +65,8 @@ final class VolumePlacement {
         if (problem.isPresent()) {
           return new Blocked(problem.get());
         }
-        Optional<Node> awaited = VolumeRecovery.findAwaitedNode(state, volume.node());
+        Optional<Node> awaited =
+            VolumeRecovery.findAwaitedNode(state, List.of(use.name()), volume.node());
         if (awaited.isPresent()) {
           return new Blocked(VolumeWaitReasons.unconfirmed(volume.name(), awaited.get()));
         }
@@ -115,6 +116,10 @@ final class VolumePlacement {
         if (unknown && !node.isDown()) {
           return Optional.of(new Blocked(VolumeWaitReasons.inventoryMissing(name, node)));
         }
+      }
+      Optional<Node> awaited = VolumeRecovery.findAwaitedNode(state, List.of(name), null);
+      if (awaited.isPresent()) {
+        return Optional.of(new Blocked(VolumeWaitReasons.unconfirmed(name, awaited.get())));
       }
       List<Node> holders = VolumeCopies.holders(state, name);
       if (holders.size() == 1) {

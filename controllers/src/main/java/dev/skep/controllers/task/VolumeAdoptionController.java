@@ -55,7 +55,7 @@ public final class VolumeAdoptionController
     Stream<Id> services =
         switch (change) {
           case Change.Updated(Service _, Service after) -> Stream.of(after.id());
-          case Change.Updated(Node before, Node _) when before.isAwaited() ->
+          case Change.Updated(Node before, Node _) when before.status().reconnectBy() != null ->
               state.services().map(Service::id);
           case Change.Deleted(Node _) -> state.services().map(Service::id);
           case Change.Updated(Node _, Node after) ->
@@ -83,10 +83,6 @@ public final class VolumeAdoptionController
 
   @Override
   public Optional<View> observe(ClusterState state, Observations observations, Id key) {
-    if (VolumeRecovery.findAwaitedNode(state, null).isPresent()) {
-      // The new generation would supersede a newer copy on that node.
-      return Optional.empty();
-    }
     List<Task> desired =
         state
             .tasksOfService(key)
@@ -97,6 +93,9 @@ public final class VolumeAdoptionController
         .flatMap(service ->
             desired.stream()
                 .flatMap(task -> unbound(state, service, task, isOnlyTask(task, desired))))
+        // The new generation would supersede a newer copy on an awaited node.
+        .filter(view ->
+            VolumeRecovery.findAwaitedNode(state, List.of(view.volume().name()), null).isEmpty())
         .findFirst();
   }
 

@@ -208,11 +208,14 @@ public final class StandbyPlanner {
 
   private StandbyStep planRound(Standbys.Group group) {
     Optional<Reason> problem = findPrimaryProblem(group);
+    Optional<Node> awaited = VolumeRecovery.findAwaitedNode(state, group.names(), group.primary());
     if (problem.isPresent()) {
       return report(problem.get());
+    } else if (awaited.filter(Node::isDown).isPresent()) {
+      return report(ReasonCode.VOLUME_UNCONFIRMED.of(group.name(), awaited.get().meta().name()));
     } else if (!snapshot.isReady(group.primary())
         || volumes.stream().anyMatch(Volume::provisional)
-        || VolumeRecovery.findAwaitedNode(state, group.primary()).isPresent()) {
+        || awaited.isPresent()) {
       return WAIT;
     }
     Optional<StandbyStep> choice = chooseTarget(group);

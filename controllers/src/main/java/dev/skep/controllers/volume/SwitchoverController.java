@@ -104,13 +104,11 @@ public final class SwitchoverController implements Controller<Id, SwitchoverCont
           .filter(volume -> node.id().equals(volume.node()) && volume.hasGivenUpSwitchover())
           .sorted(Comparator.comparing(Volume::name))
           .forEach(volume -> update(view, volume, afterDrain(volume)));
-    } else if (Switchovers.isDraining(node)
-        && node.status().state() == Node.State.READY
-        && VolumeRecovery.findAwaitedNode(state, node.id()).isEmpty()) {
+    } else if (Switchovers.isDraining(node) && node.status().state() == Node.State.READY) {
       // A restore must not start at the same time.
       state.backups().map(Precondition::unchanged).forEach(view.preconditions::add);
       Switchover.from(state, node).stream()
-          .filter(SwitchoverController::isDue)
+          .filter(switchover -> isDue(switchover) && !awaitsNode(state, node, switchover))
           .forEach(switchover -> decide(state, view, node, switchover));
     }
     return view;
@@ -123,6 +121,14 @@ public final class SwitchoverController implements Controller<Id, SwitchoverCont
             .filter(_ -> Switchovers.hasFailed(volume))
             .flatMap(failure -> failure.causes().stream().findFirst())
             .orElse(null));
+  }
+
+  /** A target that is down makes the switchover impossible, so no binding would change. */
+  private static boolean awaitsNode(ClusterState state, Node node, Switchover switchover) {
+    List<String> names = switchover.volumes().stream().map(Volume::name).toList();
+    return VolumeRecovery.findAwaitedNode(state, names, node.id())
+        .filter(awaited -> !awaited.isDown() || !awaited.equals(switchover.target()))
+        .isPresent();
   }
 
   /** A node that is reconnecting, as all do after an election, is soon either ready or down. */

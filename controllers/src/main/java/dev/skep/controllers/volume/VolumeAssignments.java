@@ -47,7 +47,7 @@ public final class VolumeAssignments {
   }
 
   /**
-   * Returns whether the stored volumes of a node are still those of a restored backup. The node
+   * Returns whether the stored volumes of a node are still those of a recovered state. The node
    * receives no assignments until then, because they would end the protection of its later copies.
    */
   public static boolean awaitsInventory(ClusterState state, Id node) {
@@ -77,6 +77,7 @@ public final class VolumeAssignments {
           !before.revision().equals(after.revision()) || before.isRemoving() != after.isRemoving();
       case Change.Updated(Node before, Node after) ->
           !Objects.equals(before.description().volumes(), after.description().volumes())
+              || !Objects.equals(before.status().reconnectBy(), after.status().reconnectBy())
               || (before.isAwaited() != after.isAwaited());
       case Change.Updated(ScheduledBackup before, ScheduledBackup after) ->
           !before.restores().equals(after.restores())
@@ -187,9 +188,9 @@ public final class VolumeAssignments {
     if (volume.isMissingOrOutdated()) {
       return "the current data of volume " + volume.name();
     }
-    return VolumeRecovery.findAwaitedNode(state, node.id())
+    return VolumeRecovery.findAwaitedNode(state, List.of(volume.name()), node.id())
         .map(awaited ->
-            "node %s to reconnect, because it may have a newer copy of volume %s"
+            "node %1$s to reconnect, because it may have a newer copy of volume %2$s; if the node is lost, run 'skep node rm --force %1$s'"
                 .formatted(awaited.meta().name(), volume.name()))
         .orElse("");
   }

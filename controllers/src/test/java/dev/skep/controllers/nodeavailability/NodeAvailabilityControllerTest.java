@@ -14,6 +14,7 @@ import dev.skep.controllers.Observations.NodeObservation;
 import dev.skep.controllers.Plan;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -124,16 +125,27 @@ class NodeAvailabilityControllerTest {
   }
 
   @Test
-  void restoredVolumeInventoryIsDiscardedWhenTheNodeReconnects() {
+  void nodeThatReconnectsIsAwaitedUntilItHasListedItsVolumes() {
     ClusterFixture fixture = awaitedAfterRestore(Duration.ofHours(1));
     Node.Description unlisted = fixture.node("a").description().withVolumes(null);
+    VolumeInventory later = VolumeInventory.of(List.of("data"), List.of());
     fixture.apply(new Mutation.DescribeNode(NODE_A, unlisted.withVolumes(VolumeInventory.EMPTY)));
 
     fixture
         .observeNode("a", observation(fixture.now().plus(LEASE), ADDRESS, unlisted))
         .reconcile(AVAILABILITY, NODE_A);
 
-    assertThat(fixture.node("a").description().volumes()).isNull();
+    assertThat(fixture.node("a").isAwaited()).isTrue();
+    assertThat(fixture.node("a").acceptsTasks()).isFalse();
+    assertThat(status(fixture).message()).contains("has not listed its volumes");
+
+    fixture
+        .observeNode(
+            "a", observation(fixture.now().plus(LEASE), ADDRESS, unlisted.withVolumes(later)))
+        .reconcile(AVAILABILITY, NODE_A);
+
+    assertThat(status(fixture).reconnectBy()).isNull();
+    assertThat(fixture.node("a").description().volumes()).isEqualTo(later);
   }
 
   @Test

@@ -7,12 +7,14 @@ import static dev.skep.api.state.SpecModifier.replicas;
 import static dev.skep.api.state.SpecModifier.volume;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.skep.api.Id;
 import dev.skep.api.model.ContainerSpec.Mount;
 import dev.skep.api.model.DivergedCopy;
 import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.SavedSnapshot;
 import dev.skep.api.model.ServiceSpec.Mode;
+import dev.skep.api.model.Standby;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.TaskSpec;
 import dev.skep.api.model.Volume;
@@ -38,6 +40,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests where volumes are bound, and which tasks follow them. */
 class VolumeSchedulingTest {
@@ -237,6 +240,36 @@ class VolumeSchedulingTest {
     cluster.settle();
 
     assertThat(cluster.waitReason("db")).contains("volume data, which exists on nodes a, c;");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void nodeThatIsDownStaysAwaitedForAVolumeOfWhichItReceivesACopy(boolean isStandby) {
+    runAndStamp();
+    Id a = Samples.id("a");
+    Node.Status down = new Node.Status(Node.State.DOWN, "", "").withReconnectBy(fixture.now());
+    fixture.apply(new Mutation.ReportNode(a, down));
+    assertThat(assignedTo("b").getFirst().waitFor()).as("without a copy").isEmpty();
+
+    if (isStandby) {
+      Standby standby = Standby.NONE.withTarget(new Standby.Copy(a, "a", "copy"));
+      fixture.put(cluster.volume("data").withStandby(standby));
+    } else {
+      cluster.reports("a", VolumeInventory.EMPTY.withIncomplete(Map.of("data", "copy")));
+    }
+    assertThat(assignedTo("b").getFirst().waitFor()).contains("skep node rm --force a");
+    fixture.reportTask(fixture.newestTask("db", 1), TaskState.FAILED);
+    cluster.settleAfter(Duration.ofMinutes(1));
+    assertThat(cluster.waitReason("db")).contains("skep node rm --force a");
+
+    Node awaited = fixture.node("a");
+    Change reconnected =
+        new Change.Updated(awaited, awaited.withStatus(fixture.node("b").status()));
+    assertThat(VolumeAssignments.isAffectedBy(List.of(reconnected), fixture.state())).isTrue();
+
+    fixture.apply(new Mutation.Delete(Kind.NODE, a));
+    cluster.settleAfter(Duration.ofMinutes(1));
+    assertThat(cluster.running("db")).containsExactly("1@b");
   }
 
   @Test

@@ -147,7 +147,7 @@ public final class AtomixStore implements Store {
 
   /**
    * Makes this manager the only member of its cluster. The store must not be open. See {@link
-   * RaftNode#forceNewCluster}.
+   * RaftNode#forceNewCluster}. A {@link StoreRebuild} is pending afterward.
    */
   public static void forceNewCluster(StoreSettings settings) throws IOException {
     RaftNode.forceNewCluster(settings.raft());

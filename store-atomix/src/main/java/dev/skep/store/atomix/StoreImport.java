@@ -49,12 +49,16 @@ public final class StoreImport {
    * @throws IOException if the files cannot be written
    */
   public static void run(StoreSettings settings, ClusterState state) throws IOException {
-    StoreStateMachine machine =
-        new StoreStateMachine(
-            Runnable::run, new LocalEntryCache(), new PendingCommits(Runnable::run));
+    run(settings, state, 0);
+  }
+
+  /** Like {@link #run(StoreSettings, ClusterState)}, but all terms are later than the given one. */
+  static void run(StoreSettings settings, ClusterState state, long term) throws IOException {
+    StoreStateMachine machine = newMachine();
     ElectionListener listener = new ElectionListener();
     try (PeerTransport transport = PeerTransport.open(settings.peers());
         RaftNode raft = RaftNode.open(settings.raft(), transport, machine, listener)) {
+      raft.advanceTerm(term);
       await(raft.start(new StartMode.Bootstrap(Set.of(settings.self().toString()))));
       await(listener.elected);
       Iterator<Resource> resources =
@@ -67,6 +71,27 @@ public final class StoreImport {
       }
       await(raft.propose(command(Snapshot.header(state), List.of())));
     }
+  }
+
+  /** The last state of a store, and the latest term that the store has used. */
+  record Contents(ClusterState state, long term) {}
+
+  /** Applies the whole Raft log of a single-member store that is not open. */
+  static Contents read(StoreSettings settings) throws IOException {
+    StoreStateMachine machine = newMachine();
+    ElectionListener listener = new ElectionListener();
+    try (PeerTransport transport = PeerTransport.open(settings.peers());
+        RaftNode raft = RaftNode.open(settings.raft(), transport, machine, listener)) {
+      await(raft.start(new StartMode.Join(Set.of())));
+      await(listener.elected);
+      await(raft.barrier());
+      return new Contents(machine.state(), Math.max(raft.leader().term(), machine.state().term()));
+    }
+  }
+
+  private static StoreStateMachine newMachine() {
+    return new StoreStateMachine(
+        Runnable::run, new LocalEntryCache(), new PendingCommits(Runnable::run));
   }
 
   private static List<Resource> nextPart(Iterator<Resource> resources) {

@@ -13,6 +13,7 @@ import dev.skep.api.state.Snapshot;
 import dev.skep.api.value.Kind;
 import dev.skep.store.atomix.log.RaftSettings;
 import dev.skep.store.atomix.raft.StartMode;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -23,9 +24,12 @@ import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests that a store starts with exactly the state that was imported. */
 class StoreImportTest {
@@ -44,6 +48,50 @@ class StoreImportTest {
   @Tag("slow")
   void stateThatExceedsTheSizeLimitOfACommandIsImported() throws Exception {
     assertImported(state(100_000, RaftSettings.MAX_COMMAND_BYTES * 3 / 2));
+  }
+
+  /** The points at which a crash can interrupt a rebuild, with the files that it leaves. */
+  enum Crash {
+    AFTER_THE_MARKER,
+    DURING_THE_IMPORT,
+    BETWEEN_THE_RENAMES,
+    BEFORE_THE_CLEANUP
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void forcedStoreIsRebuiltOnceDespiteACrash(Crash crash) throws Exception {
+    Path store = directory.resolve("store");
+    StoreSettings settings = settings(store);
+    ClusterState state = state(3, 0);
+    StoreImport.run(settings, state, 40);
+    Files.writeString(Files.createDirectories(store.resolve("damaged")).resolve("tail"), "kept");
+    UnaryOperator<ClusterState> skip =
+        last -> Snapshot.fork(last, new Revision(last.revision().value() + REVISION.value()));
+    assertThat(StoreRebuild.isPending(store)).isFalse();
+
+    AtomixStore.forceNewCluster(settings);
+    switch (crash) {
+      case AFTER_THE_MARKER -> Files.delete(store.resolve("forced-new-cluster"));
+      case DURING_THE_IMPORT ->
+          StoreImport.run(settings(directory.resolve("store.next")), state(1, 0));
+      case BETWEEN_THE_RENAMES, BEFORE_THE_CLEANUP -> {
+        Files.move(store, directory.resolve("store.previous"));
+        Path next = crash == Crash.BETWEEN_THE_RENAMES ? directory.resolve("store.next") : store;
+        StoreImport.run(settings(next), skip.apply(state), 42);
+      }
+    }
+    assertThat(StoreRebuild.isPending(store)).isTrue();
+    StoreRebuild.complete(settings, skip);
+
+    assertThat(StoreRebuild.isPending(store)).isFalse();
+    assertThat(directory.toFile().list()).containsExactly("store");
+    assertThat(store.resolve("damaged/tail")).hasContent("kept");
+    StoreImport.Contents rebuilt = StoreImport.read(settings);
+    assertThat(rebuilt.term()).isGreaterThan(42);
+    assertThat(rebuilt.state().revision().value()).isEqualTo(2 * REVISION.value());
+    assertThat(Snapshot.resources(rebuilt.state()).toList())
+        .isEqualTo(Snapshot.resources(state).toList());
   }
 
   /** Returns a state whose nodes have labels that do not compress well. */
@@ -69,16 +117,20 @@ class StoreImportTest {
         Snapshot.restore(Snapshot.header(ClusterState.EMPTY), resources), REVISION);
   }
 
-  private void assertImported(ClusterState state) throws Exception {
+  private static StoreSettings settings(Path directory) throws Exception {
     StoreSettings defaults =
         TestManager.settings(
             SELF, directory, new TestAuthority().manager(SELF.toString()), Map.of());
-    StoreSettings settings =
-        defaults.withRaft(
-            defaults
-                .raft()
-                .withElectionTimeout(Duration.ofMillis(40))
-                .withHeartbeatInterval(Duration.ofMillis(20)));
+    return defaults.withRaft(
+        defaults
+            .raft()
+            .withDirectory(directory)
+            .withElectionTimeout(Duration.ofMillis(40))
+            .withHeartbeatInterval(Duration.ofMillis(20)));
+  }
+
+  private void assertImported(ClusterState state) throws Exception {
+    StoreSettings settings = settings(directory);
 
     StoreImport.run(settings, state);
 

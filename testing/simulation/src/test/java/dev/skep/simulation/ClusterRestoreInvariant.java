@@ -16,9 +16,10 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * Checks that a restore of the cluster state does not return a volume to an outdated copy. The data
+ * Checks that a restored or forced cluster does not return a volume to an outdated copy. The data
  * that was current before it must survive, and the next task must start with that data, unless a
- * user or a failover gives it up, or its node is marked down before it reconnects.
+ * user or a failover gives it up, or its node is marked down before it reconnects and is not known
+ * to have the standby copy.
  */
 final class ClusterRestoreInvariant implements Invariant {
   private final SimWorld world;
@@ -40,7 +41,8 @@ final class ClusterRestoreInvariant implements Invariant {
 
   @Override
   public void onClusterRestored(ClusterState lost, ClusterState restored) {
-    observed.add("cluster restored");
+    boolean hasNewNode = restored.nodes().anyMatch(node -> lost.node(node.id()).isEmpty());
+    observed.add(hasNewNode ? "cluster restored" : "cluster forced");
     for (Volume volume : lost.volumes().filter(it -> it.node() != null && it.stamped()).toList()) {
       SimHost host = world.hostOf(Objects.requireNonNull(volume.node())).orElseThrow();
       host.engine()
@@ -76,7 +78,10 @@ final class ClusterRestoreInvariant implements Invariant {
     }
   }
 
-  /** The cluster waits for a node only until that is marked down, and then uses the binding. */
+  /**
+   * Unless a node has the standby copy, the cluster waits for it only until it is marked down, and
+   * then uses the binding.
+   */
   private static boolean isUsedWithoutNode(Current data, ClusterState state) {
     String name = data.volume().name;
     return state
@@ -86,12 +91,21 @@ final class ClusterRestoreInvariant implements Invariant {
         && state
             .volumeByName(name)
             .filter(volume -> volume.node() != null && !data.host().node().equals(volume.node()))
-            .filter(volume -> volume.newer() == null)
+            .filter(volume -> volume.newer() == null && !hasStandbyOn(data.host(), volume))
             .filter(volume ->
                 volume.failover().isPresent()
                     || !VolumeUse.usersOn(state, Objects.requireNonNull(volume.node()), name)
                         .isEmpty())
             .isPresent();
+  }
+
+  private static boolean hasStandbyOn(SimHost host, Volume volume) {
+    return volume.standby() != null
+        && volume
+            .standby()
+            .withRetained(List.of())
+            .copies()
+            .anyMatch(copy -> copy.node().equals(host.node()));
   }
 
   private void checkBinding(Volume before, Volume after, Commit commit) {

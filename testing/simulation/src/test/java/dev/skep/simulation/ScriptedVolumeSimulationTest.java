@@ -14,6 +14,7 @@ import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeRestore;
 import dev.skep.api.model.VolumeRestore.Phase;
 import dev.skep.api.state.Backup;
+import dev.skep.api.state.ClusterState;
 import dev.skep.api.volume.Standbys;
 import java.time.Duration;
 import java.util.List;
@@ -35,6 +36,8 @@ class ScriptedVolumeSimulationTest
           Script::taskWaitsForTheNewerCopyAfterAClusterRestore,
           Script::taskWaitsForANodeThatIsDownAfterAClusterRestore,
           Script::taskWaitsForAnUnassignedWriterAfterAClusterRestore,
+          Script::taskWaitsForThePromotedCopyAfterAForcedCluster,
+          Script::taskWaitsForAStandbyThatIsDownAfterAForcedCluster,
           Script::saveThatOutlastsItsRunIsIgnored,
           Script::backupWaitsForASlowStop,
           Script::saveIsRepeatedAfterATaskThatHasBeenDeleted,
@@ -167,6 +170,59 @@ class ScriptedVolumeSimulationTest
           () -> containers().anyMatch(it -> it != writer && it.phase() == SimEngine.Phase.RUNNING));
     }
 
+    void taskWaitsForThePromotedCopyAfterAForcedCluster() {
+      SimHost promoted = forceClusterThatLacksAFailover();
+      SimVolume.Content latest = data().content;
+
+      awaitRepair(promoted, latest);
+    }
+
+    void taskWaitsForAStandbyThatIsDownAfterAForcedCluster() {
+      SimHost promoted = forceClusterThatLacksAFailover();
+      SimVolume.Content latest = data().content;
+      promoted.crash(false);
+
+      await("the cluster is forced", () -> hasOccurred("cluster forced"));
+      world.runFor(180_000);
+      assertThat(cluster.state().node(promoted.node()).orElseThrow().isDown()).isTrue();
+      assertThat(host().engine().hasWriter(VOLUME)).as("a task uses the outdated copy").isFalse();
+
+      world.boot(promoted);
+      awaitRepair(promoted, latest);
+    }
+
+    /**
+     * Fails over while the primary, a manager, is off. Then starts the outage after which a new
+     * cluster is forced on that manager, and returns the host with the promoted copy.
+     */
+    private SimHost forceClusterThatLacksAFailover() {
+      SimManager survivor = world.managerAt(host().name()).orElse(world.managers().getFirst());
+      SimHost primary = survivor.host();
+      world.submit(VolumeOperations.startMove(VOLUME, primary.name(), false));
+      await("the volume is on a manager", () -> primary.engine().hasWriter(VOLUME));
+      addStandby();
+      ClusterState last = cluster.state();
+      survivor.kill();
+      primary.crash(false);
+      await(
+          "the primary is down", () -> cluster.state().node(primary.node()).orElseThrow().isDown());
+      world.submit("fail over", (state, it) -> FailoverAdmission.start(state, it, VOLUME, null));
+      await("the failover ends", () -> host() != primary);
+      awaitWriter(VOLUME);
+      world.runFor(2_000);
+      SimClusterRestore.force(world, last, primary);
+      return host();
+    }
+
+    private void addStandby() {
+      StandbySpec standby =
+          StandbySpec.every(Duration.ofSeconds(5)).withMaxAge(Duration.ofHours(1));
+      world.submit(
+          new ServiceOperations(world, world.generator())
+              .update(VOLUME, it -> it.withStandby(standby)));
+      await("the standby has a round", () -> Standbys.of(binding()).latest() != null);
+    }
+
     /** Without a capture, the service stays stopped during a save, but only for a limited time. */
     void saveThatOutlastsItsRunIsIgnored() {
       awaitWriter(SAVED_VOLUME);
@@ -220,12 +276,7 @@ class ScriptedVolumeSimulationTest
 
     void failoverJustAfterASwitchoverPromotesTheFormerPrimary() {
       SimHost former = host();
-      StandbySpec standby =
-          StandbySpec.every(Duration.ofSeconds(5)).withMaxAge(Duration.ofHours(1));
-      world.submit(
-          new ServiceOperations(world, world.generator())
-              .update(VOLUME, it -> it.withStandby(standby)));
-      await("the standby has a round", () -> Standbys.of(binding()).latest() != null);
+      addStandby();
       world.submit("switch over", (state, it) -> SwitchoverAdmission.start(state, it, VOLUME));
       await("the switchover ends", () -> Standbys.of(binding()).inherited() != null);
       SimHost primary = host();

@@ -10,10 +10,15 @@ import dev.skep.api.model.Node;
 import dev.skep.api.state.Backup;
 import dev.skep.api.state.ClusterState;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
 
-/** Loses all managers, and restores the cluster from a backup on one of their hosts. */
+/**
+ * Stops all managers, and continues from an earlier state on one of their hosts, either with a
+ * restore or with a forced new cluster.
+ */
 final class SimClusterRestore {
   /** Time in milliseconds without managers, after which no earlier commit is still in flight. */
   private static final long OUTAGE_DURATION = 10_000;
@@ -33,10 +38,39 @@ final class SimClusterRestore {
 
   /** Stops the managers now, and restores the backup after an outage. */
   static void start(SimWorld world, Backup backup) {
+    loseManagers(world, lost -> restore(world, backup, lost));
+  }
+
+  /**
+   * Stops the managers now, and forces a new cluster after an outage.
+   *
+   * @param last the last state that the surviving manager has received
+   */
+  static void force(SimWorld world, ClusterState last, SimHost survivor) {
+    loseManagers(
+        world,
+        lost -> {
+          world.trace().log(survivor.name(), "forces a new cluster");
+          lost.forEach(world::removeManager);
+          Instant now = world.eventQueue().now().plusMillis(survivor.clockOffset());
+          Request request = new Request(world.newId(), now, "force-new-cluster");
+          world
+              .consensus()
+              .restore(
+                  survivor.node(),
+                  RestoreAdmission.forceNewCluster(last, request, survivor.node()));
+          survivor.stopAgent();
+          world.boot(survivor);
+          world.addManager(survivor);
+          promoteOthers(world, lost, survivor);
+        });
+  }
+
+  private static void loseManagers(SimWorld world, Consumer<List<SimManager>> recovery) {
     world.trace().log("! managers", "all are lost");
     List<SimManager> lost = List.copyOf(world.managers());
     lost.forEach(SimManager::stopPermanently);
-    world.eventQueue().schedule(OUTAGE_DURATION, () -> restore(world, backup, lost));
+    world.eventQueue().schedule(OUTAGE_DURATION, () -> recovery.accept(lost));
   }
 
   private static void restore(SimWorld world, Backup backup, List<SimManager> lost) {
@@ -65,6 +99,10 @@ final class SimClusterRestore {
       other.stopAgent();
       other.startAgent();
     }
+    promoteOthers(world, lost, host);
+  }
+
+  private static void promoteOthers(SimWorld world, List<SimManager> lost, SimHost host) {
     for (SimManager manager : lost) {
       if (manager.host() != host) {
         world

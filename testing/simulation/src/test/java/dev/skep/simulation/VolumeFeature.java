@@ -29,7 +29,7 @@ enum VolumeFeature {
   /** The services have standbys. Primaries fail, and volumes fail over with or without a user. */
   FAILOVERS(0.6),
 
-  /** All managers are lost once, and the cluster is restored from an earlier state. */
+  /** All managers are lost once, and the cluster is restored or forced from an earlier state. */
   CLUSTER_RESTORES(0.3);
 
   /** The share of the seeds that enable the feature. It is higher if its outcomes are rare. */

@@ -281,7 +281,11 @@ final class VolumeScenario implements Invariant {
 
   private void restoreCluster() {
     if (clusterBackup != null) {
-      SimClusterRestore.start(world, clusterBackup);
+      if (faults.withProbability(0.5)) {
+        SimClusterRestore.force(world, clusterBackup.state(), faults.pick(world.managers()).host());
+      } else {
+        SimClusterRestore.start(world, clusterBackup);
+      }
       clusterBackup = null;
     }
   }

@@ -65,6 +65,7 @@ class VolumeSimulationTest implements FeatureSimulation {
         "VolumePrimaryReturned",
         // Restores of the cluster state
         "cluster restored",
+        "cluster forced",
         "outdated binding detected");
   }
 }

@@ -117,7 +117,8 @@ public final class SwarmCommands extends CommandGroup {
               encryptNetworks,
               autolock);
       SwarmInitRequest.Response result =
-          nodeClient().post("/swarm/init", request, SwarmInitRequest.Response.class);
+          (force ? nodeClient().withLongTimeout() : nodeClient())
+              .post("/swarm/init", request, SwarmInitRequest.Response.class);
       println("Swarm initialized: current node (" + result.nodeId() + ") is now a manager.\n");
       println(joinInstructions(result.worker()));
       println(

@@ -208,6 +208,15 @@ public final class LifecycleException extends RuntimeException {
             timeout().dockerMessage());
   }
 
+  /** Returns the error for a forced new cluster whose manager has not become ready in time. */
+  public static LifecycleException forcedClusterTimeout() {
+    return withCommands(
+        Reason.TIMEOUT,
+        "The new cluster has been forced, but this manager has not loaded its state yet. It"
+            + " continues in the background, even after a restart. Use the \"%1$s info\" command to"
+            + " see its status.");
+  }
+
   /** Returns Docker Swarm's error for a join that timed out and continues in the background. */
   public static LifecycleException timeout() {
     return withCommands(

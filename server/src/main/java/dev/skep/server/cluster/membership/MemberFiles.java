@@ -7,6 +7,7 @@ import dev.skep.api.value.UnlockKey;
 import dev.skep.api.wire.codec.ApiCodec;
 import dev.skep.server.cluster.pki.ClusterKey;
 import dev.skep.server.cluster.pki.Credentials;
+import dev.skep.store.atomix.StoreRebuild;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -195,14 +196,14 @@ public final class MemberFiles {
    * never be reused.
    */
   public void deleteStore() throws IOException {
-    AtomicFile.deleteTree(store());
+    StoreRebuild.deleteStore(store());
   }
 
   /** Deletes the manager-only files after this node has been demoted to a worker. */
   public void deleteManagerFiles() throws IOException {
     keyFiles.deleteClusterKey();
     Files.deleteIfExists(member.resolve(BOOTSTRAP_FILE));
-    AtomicFile.deleteTree(store());
+    deleteStore();
   }
 
   public Optional<BootstrapRecord> bootstrapRecord() throws IOException {

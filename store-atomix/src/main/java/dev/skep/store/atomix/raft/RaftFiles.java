@@ -46,6 +46,9 @@ final class RaftFiles implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(RaftFiles.class);
   private static final String PREFIX = "store";
 
+  /** Marks a log that a forced new cluster may have cut short. It is deleted only with the log. */
+  private static final String LOST_HISTORY_MARKER = "lost-history";
+
   private final Path directory;
   private final Path forceNewClusterMarker;
   private final FileChannel lock;
@@ -270,7 +273,9 @@ final class RaftFiles implements AutoCloseable {
     }
     boolean damaged = recoveredState().isDamaged();
     long last = Math.max(logEnd.index(), snapshotIndex);
-    if (!damaged && stateFiles.list().stream().anyMatch(file -> file.index() > last)) {
+    if (!damaged
+        && !wasForced(directory)
+        && stateFiles.list().stream().anyMatch(file -> file.index() > last)) {
       throw new CorruptLogException(
           directory.toString(),
           "the Raft log ends before the state files; run --force-new-cluster on another manager");
@@ -283,6 +288,8 @@ final class RaftFiles implements AutoCloseable {
             "this manager was not a voter and may be missing committed changes");
       }
       checkRemainingData();
+      Files.write(directory.resolve(LOST_HISTORY_MARKER), new byte[0]);
+      AtomicFile.syncDirectory(directory);
       if (damaged) {
         acceptDataLoss(last);
       }
@@ -300,6 +307,10 @@ final class RaftFiles implements AutoCloseable {
       meta.storeVote(null);
       configuration.save(singleMember);
     }
+  }
+
+  static boolean wasForced(Path directory) {
+    return Files.exists(directory.resolve(LOST_HISTORY_MARKER));
   }
 
   private static boolean isVoter(Configuration configuration, String nodeId) {

@@ -21,6 +21,7 @@ import io.atomix.protocols.raft.protocol.JoinResponse;
 import io.atomix.protocols.raft.protocol.RaftResponse;
 import io.atomix.utils.concurrent.ThreadModel;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -234,6 +235,19 @@ public final class RaftNode implements AutoCloseable {
     try (RaftFiles files = RaftFiles.openForRecovery(settings)) {
       files.forceNewCluster(settings.nodeId());
     }
+  }
+
+  /**
+   * Returns whether {@link #forceNewCluster} has begun to change the member in a directory. Its log
+   * may then lack committed entries.
+   */
+  public static boolean wasForced(Path directory) {
+    return RaftFiles.wasForced(directory);
+  }
+
+  /** Makes this member's first election use a later term. Call it before {@link #start}. */
+  public void advanceTerm(long term) {
+    thread.execute(() -> raft.setTerm(term));
   }
 
   /**

@@ -21,6 +21,7 @@ import dev.skep.server.cluster.membership.NodeEnvironment;
 import dev.skep.server.cluster.membership.RestoreRequest;
 import dev.skep.server.cluster.membership.enrollment.ClusterBootstrap;
 import dev.skep.server.cluster.membership.enrollment.ManagerAddressCheck;
+import dev.skep.server.cluster.membership.manager.ForceNewCluster;
 import dev.skep.server.cluster.pki.ClusterCa;
 import dev.skep.server.cluster.pki.ClusterKey;
 import dev.skep.server.cluster.pki.Credentials;

@@ -32,6 +32,7 @@ import dev.skep.server.cluster.membership.RestoreRequest;
 import dev.skep.server.cluster.membership.enrollment.ClusterBootstrap;
 import dev.skep.server.cluster.membership.enrollment.ClusterJoiner;
 import dev.skep.server.cluster.membership.enrollment.JoinTokens;
+import dev.skep.server.cluster.membership.manager.ForceNewCluster;
 import dev.skep.server.cluster.membership.manager.RunningManager;
 import dev.skep.server.cluster.store.ClusterAccess;
 import dev.skep.server.cluster.tunnel.NodeTunnels;
@@ -64,7 +65,7 @@ public final class NodeDaemon implements NodeLifecycle, AutoCloseable {
   /** Maximum time that an unlock request waits for the manager to be up to date. */
   private static final Duration UNLOCK_TIMEOUT = Duration.ofSeconds(10);
 
-  /** Timeout for loading a restored state, which can be large. */
+  /** Timeout for loading a restored or forced state, which can be large. */
   private static final Duration RESTORE_TIMEOUT = Duration.ofMinutes(5);
 
   private static final Logger LOG = LoggerFactory.getLogger(NodeDaemon.class);
@@ -89,7 +90,8 @@ public final class NodeDaemon implements NodeLifecycle, AutoCloseable {
   }
 
   /**
-   * Resumes the membership or pending join recorded in the data directory. Blocks briefly.
+   * Resumes the membership or pending join recorded in the data directory. Blocks briefly, or until
+   * an interrupted {@code --force-new-cluster} is complete.
    *
    * @throws IOException if the data directory is corrupt; the message names the affected file
    */
@@ -211,16 +213,16 @@ public final class NodeDaemon implements NodeLifecycle, AutoCloseable {
     currentMember.close();
     member = null;
     try {
-      ForceNewCluster.prepare(files, node);
-    } catch (IOException | RuntimeException e) {
-      startMember();
-      throw e;
+      ForceNewCluster.begin(files, node);
+    } finally {
+      Member restarted = startMember();
+      currentMember.remainingRecovery().ifPresent(restarted::acceptExpiredCertificates);
     }
-    Member restarted = startMember();
-    currentMember.remainingRecovery().ifPresent(restarted::acceptExpiredCertificates);
-    Await.on(restarted.ready(), JOIN_TIMEOUT);
-    ForceNewCluster.demoteOtherManagers(
-        restarted.manager().orElseThrow(LifecycleException::notManager).access(), node);
+    try {
+      Await.on(currentMember().ready(), RESTORE_TIMEOUT);
+    } catch (LifecycleException e) {
+      throw e.reason() == Reason.TIMEOUT ? LifecycleException.forcedClusterTimeout() : e;
+    }
     return node;
   }
 

@@ -140,6 +140,7 @@ public final class ManagerRole implements AutoCloseable {
    */
   private void open(NodeIdentity identity) throws IOException {
     ClusterKey key = files.clusterKey();
+    ForceNewCluster.completeIfPending(environment, files, record, identity.node());
     EnvelopeCipher cipher = new EnvelopeCipher(key, environment.random());
     ExecutorService executor =
         Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("skep-manager-", 0).factory());

@@ -19,6 +19,7 @@ import dev.skep.server.cluster.membership.LifecycleException;
 import dev.skep.server.cluster.membership.LifecycleException.Reason;
 import dev.skep.server.cluster.membership.MemberFiles;
 import dev.skep.server.cluster.membership.NodeInfo.State;
+import dev.skep.server.cluster.membership.manager.ForceNewCluster;
 import dev.skep.server.cluster.pki.Pem;
 import dev.skep.server.cluster.store.AdmissionFunction;
 import dev.skep.server.cluster.store.ClusterAccess;
@@ -84,6 +85,21 @@ class AutolockIT {
     TestNode.await(node("a").daemon.leave(true));
     assertThat(node("a").info().state()).isEqualTo(State.INACTIVE);
     assertThat(files.resolve("a")).isEmptyDirectory();
+  }
+
+  @Test
+  void forcedClusterIsCompletedWhenTheManagerIsUnlocked() throws IOException {
+    UnlockKey key = initWithAutolock("a");
+    Id id = node("a").id();
+    node("a").close();
+    ForceNewCluster.begin(new MemberFiles(files.resolve("a")), id);
+
+    assertThat(restart("a").info().state()).isEqualTo(State.LOCKED);
+    unlock("a", key);
+    awaitManager("a");
+
+    assertThat(node("a").daemon.cluster().store().state().cluster().map(Cluster::recovery))
+        .isPresent();
   }
 
   private void assertGuessingIsLimited(String name, UnlockKey key) throws IOException {

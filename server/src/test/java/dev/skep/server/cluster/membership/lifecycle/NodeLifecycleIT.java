@@ -12,6 +12,7 @@ import dev.skep.api.model.Event;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Node.Role;
 import dev.skep.api.pki.NodeIdentity;
+import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Transaction;
 import dev.skep.api.store.StoreException;
@@ -26,6 +27,7 @@ import dev.skep.server.cluster.membership.MemberFiles;
 import dev.skep.server.cluster.membership.NodeInfo.State;
 import dev.skep.server.cluster.membership.enrollment.EnrollmentProtocol;
 import dev.skep.server.cluster.membership.enrollment.JoinTokens;
+import dev.skep.server.cluster.membership.manager.ForceNewCluster;
 import dev.skep.server.cluster.pki.ClusterTls;
 import dev.skep.server.cluster.pki.Credentials;
 import dev.skep.server.cluster.pki.EcKeys;
@@ -454,6 +456,7 @@ class NodeLifecycleIT {
     eventually()
         .until(() -> second.daemon.cluster().store().leadership().view().leader().isEmpty());
 
+    ClusterState before = second.daemon.cluster().store().state();
     InitRequest forced = InitRequest.defaults();
     Id survivor = TestNode.await(second.daemon.init(forced.withForceNewCluster(true)));
 
@@ -462,6 +465,40 @@ class NodeLifecycleIT {
     assertThat(managers(second)).isEqualTo(1);
     assertThat(TestNode.await(second.daemon.joinToken(Role.MANAGER))).isEqualTo(token);
     eventually().until(() -> stateOf(second, lost) != Node.State.READY);
+    ClusterState after = second.daemon.cluster().store().state();
+    assertThat(after.revision().value()).isGreaterThan(before.revision().value() + 1_000_000);
+    assertThat(after.term()).isGreaterThan(before.term());
+  }
+
+  @Test
+  void forcedClusterIsCompletedAfterACrashAndAcceptsNodes() throws IOException {
+    TestNode first = node("a");
+    Id id = first.init();
+    TestNode lost = node("b");
+    lost.join(first, Role.MANAGER);
+    TestNode worker = node("c");
+    worker.join(first, Role.WORKER);
+    Id demoted = lost.id();
+    lost.close();
+    first.close();
+
+    ForceNewCluster.begin(new MemberFiles(files.resolve("a")), id);
+    TestNode survivor = restart(first);
+
+    assertThat(nodeCountAfterLoading(survivor)).isEqualTo(3);
+    assertThat(managers(survivor)).isEqualTo(1);
+    eventually().until(() -> stateOf(survivor, id) == Node.State.READY);
+    eventually().until(() -> stateOf(survivor, worker.id()) == Node.State.READY);
+
+    TestNode returned = restart(lost);
+    eventually().until(() -> stateOf(survivor, demoted) == Node.State.READY);
+    eventually().until(() -> returned.info().role().equals(Optional.of(Role.WORKER)));
+
+    TestNode joined = node("d");
+    joined.join(survivor, Role.MANAGER);
+    assertThat(joined.daemon.cluster().store().state().events())
+        .filteredOn(event -> event.reason().equals("ClusterForced"))
+        .hasSize(1);
   }
 
   private TestNode node(String name) throws IOException {

@@ -3,6 +3,7 @@ package dev.skep.server.cluster.membership.lifecycle;
 import dev.skep.agent.usage.UsageMeter;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.wire.agent.SessionMessage;
 import dev.skep.api.wire.agent.SessionMessage.Assignments;
 import dev.skep.api.wire.agent.SessionMessage.Heartbeat;
@@ -221,7 +222,7 @@ final class TestNode implements AutoCloseable {
 
     @Override
     public Node.Description describe() {
-      return Node.Description.unknown(name);
+      return Node.Description.unknown(name).withVolumes(VolumeInventory.EMPTY);
     }
 
     @Override
