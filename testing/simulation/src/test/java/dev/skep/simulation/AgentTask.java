@@ -10,6 +10,7 @@ import java.util.Optional;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A simulated agent's state machine for one task. The task moves through accepted, preparing,
@@ -27,6 +28,7 @@ final class AgentTask {
   private final BiConsumer<Id, Status> report;
   private AssignedTask assigned;
   private TaskState state = TaskState.ASSIGNED;
+  private @Nullable Status reported;
   private boolean assignmentReceived;
   private boolean unassigned;
   private boolean creating;
@@ -62,6 +64,13 @@ final class AgentTask {
   /** Marks the task as no longer assigned to this node, so that its container is removed. */
   void unassign() {
     unassigned = true;
+  }
+
+  /** Reports the latest status again, because a recovered cluster state may lack it. */
+  void resendStatus() {
+    if (reported != null) {
+      report.accept(assigned.id(), reported);
+    }
   }
 
   boolean isTerminal() {
@@ -212,6 +221,7 @@ final class AgentTask {
   private void transitionTo(Status next) {
     if (!state.isTerminal() && next.state().isAfter(state)) {
       state = next.state();
+      reported = next;
       report.accept(assigned.id(), next);
     }
   }

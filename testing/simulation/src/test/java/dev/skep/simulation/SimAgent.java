@@ -373,6 +373,9 @@ final class SimAgent {
     for (AssignedTask assigned : change.put()) {
       AgentTask task = tasks.computeIfAbsent(assigned.id(), id -> task(assigned));
       task.assign(assigned);
+      if (change.complete()) {
+        task.resendStatus();
+      }
       // The manager can send a task again before it has learned that the task has terminated.
       if (!task.isTerminal()) {
         host.cacheTask(assigned);

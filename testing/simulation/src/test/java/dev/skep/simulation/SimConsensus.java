@@ -1,6 +1,7 @@
 package dev.skep.simulation;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.Task;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.ManagerClocks;
 import dev.skep.api.state.Mutation;
@@ -44,6 +45,7 @@ final class SimConsensus {
   private final Consumer<CommitResult> listener;
   private InMemoryStore history;
   private int restores;
+  private final Set<Id> lostAssignments = new HashSet<>();
   private final List<FaultyStore> members = new ArrayList<>();
 
   /**
@@ -70,9 +72,18 @@ final class SimConsensus {
   /** Begins another history from a restored state. All members must have been removed. */
   void restore(Id manager, ClusterState restored) {
     restores++;
+    state()
+        .tasks()
+        .filter(task -> task.node() != null && restored.task(task.id()).map(Task::node).isEmpty())
+        .forEach(task -> lostAssignments.add(task.id()));
     history = InMemoryStore.lightweight(manager, restored, this::time, Runnable::run);
     world.invariants().onClusterRestored(state());
     history.watch(state().revision(), listener);
+  }
+
+  /** Returns whether a task was assigned by a commit that the cluster has lost. */
+  boolean hasLostAssignment(Id task) {
+    return lostAssignments.contains(task);
   }
 
   /** Returns how often the cluster has been restored. */

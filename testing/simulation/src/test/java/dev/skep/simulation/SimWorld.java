@@ -353,7 +353,10 @@ final class SimWorld {
 
   /** Called when an agent stops a container. */
   void onContainerStop(AssignedTask task) {
-    runCheck(() -> AgentStopInvariant.checkStop(consensus.state(), task));
+    // A recovered cluster withdraws such a task, and may assign it again before it has stopped.
+    if (!consensus.hasLostAssignment(task.id())) {
+      runCheck(() -> AgentStopInvariant.checkStop(consensus.state(), task));
+    }
   }
 
   /**
