@@ -35,7 +35,7 @@ enum VolumeFeature {
    */
   FAULTY_HOSTS(0.4),
 
-  /** All managers are lost once, and the cluster is restored from an earlier state. */
+  /** All managers are lost once, and the cluster is restored or forced from an earlier state. */
   CLUSTER_RESTORES(0.3);
 
   /** The share of the seeds that enable the feature. It is higher if its outcomes are rare. */

@@ -69,6 +69,7 @@ class VolumeSimulationTest implements FeatureSimulation {
         "first remedy is a failover",
         // Restores of the cluster state
         "cluster restored",
+        "cluster forced",
         "outdated binding detected");
   }
 }
