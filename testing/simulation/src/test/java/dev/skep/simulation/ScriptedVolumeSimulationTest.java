@@ -202,6 +202,8 @@ class ScriptedVolumeSimulationTest
       await("the volume is on a manager", () -> primary.engine().hasWriter(VOLUME));
       addStandby();
       ClusterState last = cluster.state();
+      // The lost rounds put the failover's generation far beyond the revision of that state.
+      world.runFor(200_000);
       survivor.kill();
       primary.crash(false);
       await(
