@@ -187,7 +187,12 @@ final class UpdateImagePuller {
   }
 
   private void finish(Pull pull, String error) {
-    PullResult result = new PullResult(pull.template.id(), pull.template.service(), error, executor.findMissingPath(pull.template).orElse(""));
+    PullResult result =
+        new PullResult(
+            pull.template.id(),
+            pull.template.service(),
+            error,
+            executor.findMissingPath(pull.template).orElse(""));
     Duration delay;
     synchronized (this) {
       reportPending |= pull.isRequested() && !result.equals(pull.result);

@@ -199,7 +199,10 @@ final class VolumeReconciler implements AutoCloseable {
   /** Returns why a task's container must not start yet, or an empty string. Does not block. */
   String holdReason(Id task) {
     return volumesOf(task)
-        .filter(volume -> volume.held() || (volume.requirement() != AssignedVolume.Requirement.STAMPED && unconfirmed.contains(volume.name())))
+        .filter(volume ->
+            volume.held()
+                || (volume.requirement() != AssignedVolume.Requirement.STAMPED
+                    && unconfirmed.contains(volume.name())))
         .map(volume -> "waiting for a manager to record volume " + volume.name())
         .findFirst()
         .orElse("");

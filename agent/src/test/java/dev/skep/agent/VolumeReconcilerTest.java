@@ -212,7 +212,8 @@ class VolumeReconcilerTest {
   @Test
   void copyBelowTheCommittedPositionIsStampedAsOutdated() {
     createAndStamp();
-    AssignedVolume volume = new AssignedVolume("data", true, STAMP, Requirement.STAMPED, List.of(writer(2).id()), "");
+    AssignedVolume volume =
+        new AssignedVolume("data", true, STAMP, Requirement.STAMPED, List.of(writer(2).id()), "");
 
     node.agent.assignVolumes(List.of(volume.withPosition(1)));
     node.agent.assign(fullAssignment(writer(2)));
@@ -224,7 +225,8 @@ class VolumeReconcilerTest {
   @Test
   void heldTaskHasAContainerButDoesNotStart() {
     createAndStamp();
-    AssignedVolume volume = new AssignedVolume("data", true, STAMP, Requirement.STAMPED, List.of(writer(2).id()), "");
+    AssignedVolume volume =
+        new AssignedVolume("data", true, STAMP, Requirement.STAMPED, List.of(writer(2).id()), "");
 
     node.agent.assignVolumes(List.of(volume.withHeld(true)));
     node.agent.assign(fullAssignment(writer(2)));

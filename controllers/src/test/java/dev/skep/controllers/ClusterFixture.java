@@ -401,7 +401,10 @@ public final class ClusterFixture {
   /** Raises the feature level to the one that this build supports. */
   public void finalizeUpgrade() {
     int level = FeatureLevel.supported();
-    state().nodesById().forEach(it -> apply(new Mutation.DescribeNode(it.id(), it.description().withFeatureLevel(level))));
+    state()
+        .nodesById()
+        .forEach(it ->
+            apply(new Mutation.DescribeNode(it.id(), it.description().withFeatureLevel(level))));
     apply(new Mutation.RaiseFeatureLevel(level));
   }
 }

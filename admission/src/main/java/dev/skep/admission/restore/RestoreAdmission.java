@@ -241,7 +241,11 @@ public final class RestoreAdmission {
   private void ruleOutFailbacks() {
     apply((current, step) -> {
       TransactionBuilder tx = new TransactionBuilder(step, OPERATION);
-      current.volumes().filter(it -> it.former() != null).sorted(Comparator.comparing(Volume::id)).forEach(it -> tx.update(it, it.withFormer(null)));
+      current
+          .volumes()
+          .filter(it -> it.former() != null)
+          .sorted(Comparator.comparing(Volume::id))
+          .forEach(it -> tx.update(it, it.withFormer(null)));
       return tx.build();
     });
   }

@@ -192,7 +192,8 @@ public final class BackupAdmission {
   }
 
   /** Records the mark that a volume has received after its data was saved. */
-  public static AdmittedRequest recordPosition(ClusterState state, Request request, String name, VolumeMark mark) {
+  public static AdmittedRequest recordPosition(
+      ClusterState state, Request request, String name, VolumeMark mark) {
     TransactionBuilder tx = builder(request);
     state.volumeByName(name).ifPresent(volume -> tx.update(volume, mark.recordIn(volume)));
     return tx.build();

@@ -191,7 +191,10 @@ public final class FailoverAdmission {
       if (target != null && Failovers.isSwitching(volume)) {
         Instant capturedAt = volume.failover().orElseThrow().capturedAt();
         Volume bound =
-            Failovers.withoutStandbyCopy(volume).boundTo(target).withNetworks(volume.networks()).withFormer(Failbacks.formerPrimary(state, volume));
+            Failovers.withoutStandbyCopy(volume)
+                .boundTo(target)
+                .withNetworks(volume.networks())
+                .withFormer(Failbacks.formerPrimary(state, volume));
         tx.update(
             volume, DivergedCopies.record(state, volume, bound, capturedAt, request.receivedAt()));
         tx.event(
@@ -220,8 +223,13 @@ public final class FailoverAdmission {
     Node primary = state.node(node).orElseThrow();
     for (Volume volume : group) {
       if (current) {
-        tx.update(volume, Failbacks.failedBack(volume, primary, request.transaction(), request.receivedAt()));
-        tx.event(volume, "VolumeFailedBack", ReasonCode.VOLUME_FAILED_BACK.of(primary.meta().name(), volume.hostname()));
+        tx.update(
+            volume,
+            Failbacks.failedBack(volume, primary, request.transaction(), request.receivedAt()));
+        tx.event(
+            volume,
+            "VolumeFailedBack",
+            ReasonCode.VOLUME_FAILED_BACK.of(primary.meta().name(), volume.hostname()));
       } else {
         tx.update(volume, volume.withFormer(null));
       }

@@ -150,7 +150,8 @@ public final class MoveAdmission {
     requireStoppable(state, source, volume.name());
     VolumeMoves.findMissingData(state, List.of(volume), target)
         .ifPresent(cause -> {
-          throw Rejection.failedPrecondition("cannot move volume %s: %s".formatted(volume.name(), cause));
+          throw Rejection.failedPrecondition(
+              "cannot move volume %s: %s".formatted(volume.name(), cause));
         });
     requireVacant(
         state,
@@ -251,7 +252,9 @@ public final class MoveAdmission {
                   name,
                   source.meta().name(),
                   source.description().hasLocalVolume(name)
-                      ? VolumeRecovery.isRewound(state, volume) ? "has gone back in time" : "was deleted and created again"
+                      ? VolumeRecovery.isRewound(state, volume)
+                          ? "has gone back in time"
+                          : "was deleted and created again"
                       : "does not exist"),
           "To start its tasks, %s.".formatted(VolumeRecovery.options(state, name)));
     }

@@ -469,22 +469,33 @@ class FailoverAdmissionTest {
   @Test
   void moveIsRejectedIfAVolumeThatTheServiceOnlyReadsWouldStayBehind() {
     Mount keys = Mount.of(Mount.Type.VOLUME, "keys", "/keys", true);
-    cluster.and(Samples.create(SpecModifier.applyAll(Samples.spec("reader", 1), SpecModifier.volume("data"), SpecModifier.mount(keys))));
+    cluster.and(
+        Samples.create(
+            SpecModifier.applyAll(
+                Samples.spec("reader", 1), SpecModifier.volume("data"), SpecModifier.mount(keys))));
     hold("a", Map.of("data", data().stamp(), "keys", data().stamp()));
 
-    assertThat(rejection((state, request) -> MoveAdmission.start(state, request, "data", "c", false)))
+    assertThat(
+            rejection((state, request) -> MoveAdmission.start(state, request, "data", "c", false)))
         .contains("node c lacks volume keys");
   }
 
   @Test
   void changedCopyNeedsAnotherFailoverWithForce() {
     int level = FeatureLevel.supported();
-    cluster.state().nodesById().forEach(it -> apply(new Mutation.DescribeNode(it.id(), it.description().withFeatureLevel(level))));
+    cluster
+        .state()
+        .nodesById()
+        .forEach(it ->
+            apply(new Mutation.DescribeNode(it.id(), it.description().withFeatureLevel(level))));
     apply(new Mutation.RaiseFeatureLevel(level));
     reportTask(TaskState.SHUTDOWN);
     report("a", Node.State.DOWN);
     assertThat(harms(START)).isEmpty();
-    Reason failure = ReasonCode.VOLUME_FAILOVER_FAILED.of().causedBy(ReasonCode.VOLUME_ROUND_MISSING.of("b", CAPTURED));
+    Reason failure =
+        ReasonCode.VOLUME_FAILOVER_FAILED
+            .of()
+            .causedBy(ReasonCode.VOLUME_ROUND_MISSING.of("b", CAPTURED));
     apply(new Mutation.Put(data().withMoveFailure(failure)));
 
     assertThat(harms(START)).singleElement().asString().contains("was changed");

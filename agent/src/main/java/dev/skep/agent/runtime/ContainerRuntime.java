@@ -82,7 +82,10 @@ public interface ContainerRuntime extends AutoCloseable {
   /** Returns the part of the {@link #volumes} that describes one volume, without a listing. */
   VolumeInventory volume(String name) throws RuntimeFailure;
 
-  /** Returns the counter of a volume, or 0 if it has none. See {@link dev.skep.api.volume.VolumeMark}. */
+  /**
+   * Returns the counter of a volume, or 0 if it has none. See {@link
+   * dev.skep.api.volume.VolumeMark}.
+   */
   default long volumePosition(String name) throws RuntimeFailure {
     return 0;
   }

@@ -156,7 +156,8 @@ public sealed interface TransferMessage {
    *
    * @param changed whether its files may have been changed since
    */
-  record Promote(String volume, String copy, long token, Id round, boolean changed) implements TransferMessage {}
+  record Promote(String volume, String copy, long token, Id round, boolean changed)
+      implements TransferMessage {}
 
   /** Reports that a round of a standby copy is committed, so that no earlier one is needed. */
   record RoundCommitted(String volume, String copy, Id round) implements TransferMessage {}

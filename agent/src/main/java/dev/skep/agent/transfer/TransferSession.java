@@ -389,7 +389,11 @@ final class TransferSession implements CopyWriter {
   private Marked mark(Mark request) throws IOException, RuntimeFailure {
     Optional<StoredVolume> volume = server.volumes().find(request.volume());
     if (volume.isEmpty()
-        || server.volumes().stamp(request.volume()).filter(request.stamp()::isSameInstance).isEmpty()) {
+        || server
+            .volumes()
+            .stamp(request.volume())
+            .filter(request.stamp()::isSameInstance)
+            .isEmpty()) {
       return new Marked(0);
     }
     PositionFile file = new PositionFile(Path.of(volume.get().mountpoint()).resolveSibling(""));
@@ -402,7 +406,8 @@ final class TransferSession implements CopyWriter {
     try {
       Path data = acquire(request.volume(), request.copy());
       requireNotRestored(data.resolveSibling(""));
-      takeOver(data, request.copy(), this::requireNotCancelled).promote(request.round(), request.changed());
+      takeOver(data, request.copy(), this::requireNotCancelled)
+          .promote(request.round(), request.changed());
       return new Succeeded();
     } finally {
       server.writers().remove(request.volume(), this);

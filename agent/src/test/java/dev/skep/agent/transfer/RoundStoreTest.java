@@ -219,7 +219,8 @@ class RoundStoreTest implements RoundStore.Directories {
   @Test
   void changedRoundIsPromotedOnlyOnRequest() throws Exception {
     changed = true;
-    assertThatThrownBy(() -> store.promote(round(2).capture(), false)).hasMessageContaining("was changed");
+    assertThatThrownBy(() -> store.promote(round(2).capture(), false))
+        .hasMessageContaining("was changed");
 
     store.promote(round(2).capture(), true);
     assertThat(data.resolve("file")).hasContent("2");

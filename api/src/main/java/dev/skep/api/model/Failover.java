@@ -22,5 +22,10 @@ import java.time.Instant;
  */
 @Withers
 public record Failover(
-    Id capture, Instant capturedAt, boolean automatic, boolean forced, boolean fenced, @SinceLevel(2) boolean anyRound)
+    Id capture,
+    Instant capturedAt,
+    boolean automatic,
+    boolean forced,
+    boolean fenced,
+    @SinceLevel(2) boolean anyRound)
     implements FailoverBuilder.With {}

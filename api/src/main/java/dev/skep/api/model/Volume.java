@@ -171,7 +171,9 @@ public record Volume(
 
   /** Creates a volume that is not bound to a node. */
   public static Volume unbound(Metadata meta) {
-    return new Volume(meta, null, "", false, false, null, List.of(), null, null, 0, 0, false, null, null, List.of(), null, List.of(), 0, null);
+    return new Volume(
+        meta, null, "", false, false, null, List.of(), null, null, 0, 0, false, null, null,
+        List.of(), null, List.of(), 0, null);
   }
 
   /** Creates a volume that is bound to the given node. */
@@ -284,7 +286,12 @@ public record Volume(
     // The successor can have reported the first stamp before it took over.
     boolean reported = stamped || (found != null && found.isSameInstance(stamp()));
     Volume moved =
-        boundTo(successor).withGeneration(generation).withStamped(reported).withNewer(newer).withPosition(position).withFormer(former);
+        boundTo(successor)
+            .withGeneration(generation)
+            .withStamped(reported)
+            .withNewer(newer)
+            .withPosition(position)
+            .withFormer(former);
     return moved.withMissing(stamped ? !matches(found) : missing);
   }
 

@@ -90,7 +90,14 @@ public record VolumeInventory(
   public VolumeInventory without(Set<String> names) {
     return names.isEmpty()
         ? this
-        : new VolumeInventory(local.stream().filter(name -> !names.contains(name)).toList(), nonLocal, stamps, optionDigests, owners, incomplete, truncated);
+        : new VolumeInventory(
+            local.stream().filter(name -> !names.contains(name)).toList(),
+            nonLocal,
+            stamps,
+            optionDigests,
+            owners,
+            incomplete,
+            truncated);
   }
 
   private <T> Map<String, T> listed(Map<String, T> all) {

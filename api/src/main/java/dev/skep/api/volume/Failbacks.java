@@ -86,7 +86,8 @@ public final class Failbacks {
 
   /**
    * Returns a volume that is bound to its former primary again. The promoted copy becomes the
-   * standby, as after a switchover. It lacks the last writes, and so do its rounds, so none is kept.
+   * standby, as after a switchover. It lacks the last writes, and so do its rounds, so none is
+   * kept.
    *
    * @param unique an ID that no copy of the volume has been created with
    */

@@ -228,7 +228,8 @@ public final class Failovers {
       ClusterState state, Volume volume, Id attempt, boolean automatic, boolean forced) {
     Standby.Round round = latestRound(state, volume).orElseThrow();
     boolean anyRound = !automatic && hasDamagedCopy(state, List.of(volume));
-    Failover failover = new Failover(round.capture(), round.capturedAt(), automatic, forced, false, anyRound);
+    Failover failover =
+        new Failover(round.capture(), round.capturedAt(), automatic, forced, false, anyRound);
     return volume
         .withMove(
             new Volume.Move(round.copy().node(), attempt)

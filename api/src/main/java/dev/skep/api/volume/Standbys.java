@@ -257,11 +257,15 @@ public final class Standbys {
         .anyMatch(round -> isOn(state, round.copy(), node));
   }
 
-  /** Returns the recorded reason why the node of a group's latest round lacks an image or a path. */
+  /**
+   * Returns the recorded reason why the node of a group's latest round lacks an image or a path.
+   */
   public static Optional<Reason> findStartProblem(ClusterState state, List<Volume> group) {
     return state
         .waitReason(group.getFirst().id())
-        .filter(reason -> reason.is(ReasonCode.STANDBY_IMAGE_MISSING) || reason.is(ReasonCode.BIND_SOURCE_MISSING));
+        .filter(reason ->
+            reason.is(ReasonCode.STANDBY_IMAGE_MISSING)
+                || reason.is(ReasonCode.BIND_SOURCE_MISSING));
   }
 
   /** Returns whether a copy is on a node, or on its host under an earlier node ID. */
@@ -327,9 +331,14 @@ public final class Standbys {
         && before.standby() != null
         && after.standby() != null
         && !before.standby().equals(after.standby())
-        && before.withMeta(after.meta()).withStandby(after.standby()).withPosition(after.position()).equals(after)
+        && before
+            .withMeta(after.meta())
+            .withStandby(after.standby())
+            .withPosition(after.position())
+            .equals(after)
         // A failed round can be the first sign that the primary has gone back in time.
-        && (after.standby().problem() == null || after.standby().problem().equals(before.standby().problem()))
+        && (after.standby().problem() == null
+            || after.standby().problem().equals(before.standby().problem()))
         && Objects.equals(before.standby().target(), after.standby().target())
         && Objects.equals(before.standby().inherited(), after.standby().inherited())
         && before

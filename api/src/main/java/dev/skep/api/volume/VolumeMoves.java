@@ -98,18 +98,20 @@ public final class VolumeMoves {
   }
 
   /**
-   * Returns why the services that follow the given volumes would lack local data on another node.
-   * A volume that they only read is not bound, so it does not travel, and the engine would create
-   * an empty one.
+   * Returns why the services that follow the given volumes would lack local data on another node. A
+   * volume that they only read is not bound, so it does not travel, and the engine would create an
+   * empty one.
    */
-  public static Optional<Reason> findMissingData(ClusterState state, List<Volume> group, Node target) {
+  public static Optional<Reason> findMissingData(
+      ClusterState state, List<Volume> group, Node target) {
     return group.stream()
         .flatMap(volume ->
             state
                 .servicesMounting(volume.name())
                 .flatMap(service -> usesWith(state, service, volume.name())))
         .filter(use -> !use.writable() && use.scope() != VolumeUse.Scope.UNPINNED)
-        .filter(use -> !use.followsBinding() || state.volumeByName(use.name()).map(Volume::node).isEmpty())
+        .filter(use ->
+            !use.followsBinding() || state.volumeByName(use.name()).map(Volume::node).isEmpty())
         .map(VolumeUse::name)
         .filter(name -> group.stream().noneMatch(it -> it.name().equals(name)))
         .filter(target.description()::lacksLocalVolume)
@@ -118,7 +120,9 @@ public final class VolumeMoves {
         .map(name -> ReasonCode.NODE_LACKS_VOLUME.of(target.meta().name(), name));
   }
 
-  /** Returns all uses of the slot that follows a volume, or none if the service has no such slot. */
+  /**
+   * Returns all uses of the slot that follows a volume, or none if the service has no such slot.
+   */
   private static Stream<VolumeUse> usesWith(ClusterState state, Service service, String name) {
     ServiceSpec spec = state.spec(service.id()).orElseThrow();
     return VolumeUse.slotOf(service.id(), spec, name).stream()

@@ -334,7 +334,9 @@ public final class VolumeRecovery {
         .findFirst();
   }
 
-  /** Returns whether the bound node has an earlier state of a volume instead of its current data. */
+  /**
+   * Returns whether the bound node has an earlier state of a volume instead of its current data.
+   */
   public static boolean isRewound(ClusterState state, Volume volume) {
     return volume.missing()
         && Optional.ofNullable(volume.node())
@@ -362,7 +364,8 @@ public final class VolumeRecovery {
       return Optional.empty();
     }
     if (isRewound(state, volume)) {
-      return Optional.of(ReasonCode.VOLUME_REWOUND.of(name, volume.hostname()).causedBy(options(state, name)));
+      return Optional.of(
+          ReasonCode.VOLUME_REWOUND.of(name, volume.hostname()).causedBy(options(state, name)));
     }
     boolean recreated =
         Optional.ofNullable(volume.node())

@@ -86,7 +86,11 @@ public record Switchover(List<Volume> volumes, @Nullable Node target, @Nullable 
       ClusterState state, Node source, Standbys.Group group, Node target) {
     return findUnavailable(target)
         .or(() -> VolumeMoves.findMissingData(state, group.volumes(), target))
-        .or(() -> Standbys.findStartProblem(state, group.volumes()).filter(it -> it.is(ReasonCode.BIND_SOURCE_MISSING) && it.argument("node").equals(target.meta().name())))
+        .or(() ->
+            Standbys.findStartProblem(state, group.volumes())
+                .filter(it ->
+                    it.is(ReasonCode.BIND_SOURCE_MISSING)
+                        && it.argument("node").equals(target.meta().name())))
         .or(() ->
             group.volumes().stream()
                 .flatMap(volume -> findObstacle(state, source, volume, target).stream())

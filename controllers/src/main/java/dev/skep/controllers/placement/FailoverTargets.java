@@ -32,16 +32,21 @@ public final class FailoverTargets {
   }
 
   /** Like {@link #findObstacle(ClusterState, List)}, for the node of a failover in progress. */
-  public static Optional<Reason> findObstacle(ClusterState state, List<Volume> group, Node standby) {
+  public static Optional<Reason> findObstacle(
+      ClusterState state, List<Volume> group, Node standby) {
     List<Service> services =
         Failovers.services(state, group).stream()
-            .filter(service -> specOf(state, service).standby() != null || hasFollower(state, service, group))
+            .filter(service ->
+                specOf(state, service).standby() != null || hasFollower(state, service, group))
             .toList();
     List<ServiceSpec> arriving = new ArrayList<>(arriving(state, group, standby));
     for (Service service : services) {
-      Optional<Reason> cause = new PlacementCheck(state, service.id()).whyUnsuitable(standby, arriving);
+      Optional<Reason> cause =
+          new PlacementCheck(state, service.id()).whyUnsuitable(standby, arriving);
       if (cause.isPresent()) {
-        return cause.map(ReasonCode.VOLUME_TARGET_UNSUITABLE.of(service.meta().name(), standby.meta().name())::causedBy);
+        return cause.map(
+            ReasonCode.VOLUME_TARGET_UNSUITABLE.of(service.meta().name(), standby.meta().name())
+                ::causedBy);
       } else if (!specOf(state, service).isJob()) {
         arriving.add(specOf(state, service));
       }
@@ -58,14 +63,19 @@ public final class FailoverTargets {
             state
                 .servicesMounting(volume.name())
                 .flatMap(service -> state.tasksOfService(service.id()))
-                .filter(task -> task.shouldRun() && !task.state().isTerminal() && !node.id().equals(task.node()))
+                .filter(task ->
+                    task.shouldRun()
+                        && !task.state().isTerminal()
+                        && !node.id().equals(task.node()))
                 .filter(task -> VolumeUse.follows(state, task, volume.name())))
         .distinct()
         .flatMap(task -> state.spec(task.service()).stream())
         .toList();
   }
 
-  /** Failovers can start at the same time. If they do not all fit, the order of their IDs decides. */
+  /**
+   * Failovers can start at the same time. If they do not all fit, the order of their IDs decides.
+   */
   private static boolean arrivesBefore(Volume other, Volume own, Node node) {
     Volume.@Nullable Move move = other.move();
     if (move == null) {

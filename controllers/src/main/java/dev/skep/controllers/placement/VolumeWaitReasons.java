@@ -67,8 +67,9 @@ public final class VolumeWaitReasons {
     return volume
         .failover()
         .map(failover ->
-            ReasonCode.VOLUME_FAILING_OVER.of(
-                volume.name(), volume.hostname(), Failovers.seconds(failover.capturedAt())).causedBy(Stream.ofNullable(volume.moveFailure()).toList()))
+            ReasonCode.VOLUME_FAILING_OVER
+                .of(volume.name(), volume.hostname(), Failovers.seconds(failover.capturedAt()))
+                .causedBy(Stream.ofNullable(volume.moveFailure()).toList()))
         .orElseGet(() -> ReasonCode.VOLUME_MOVING.of(volume.name(), volume.hostname()));
   }
 

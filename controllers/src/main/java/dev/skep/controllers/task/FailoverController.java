@@ -92,7 +92,10 @@ public final class FailoverController implements Controller<Id, FailoverControll
     boolean relevant =
         switch (change) {
           case Change.Updated(Task before, Task after) ->
-              before.desired() != after.desired() || after.state().isTerminal() || (after.state().isAfter(TaskState.PREPARING) && !before.state().isAfter(TaskState.PREPARING));
+              before.desired() != after.desired()
+                  || after.state().isTerminal()
+                  || (after.state().isAfter(TaskState.PREPARING)
+                      && !before.state().isAfter(TaskState.PREPARING));
           case Change.WaitReasonChanged changed -> changed.kind() == Kind.VOLUME;
           default ->
               switch (change.resource()) {
@@ -132,7 +135,8 @@ public final class FailoverController implements Controller<Id, FailoverControll
 
   @Override
   public Plan plan(View view, Instant now) {
-    if (view.group().stream().anyMatch(it -> it.former() != null && Failbacks.isTakenOver(view.state(), it))) {
+    if (view.group().stream()
+        .anyMatch(it -> it.former() != null && Failbacks.isTakenOver(view.state(), it))) {
       return update(view, volume -> volume.withFormer(null));
     }
     Optional<Failover> failover = view.first().failover();
@@ -256,7 +260,8 @@ public final class FailoverController implements Controller<Id, FailoverControll
   /** The node can lose its room or an image during the fencing. An election changes neither. */
   private static Optional<Reason> findLateObstacle(View view, Node standby) {
     return standby.status().state() == Node.State.READY
-        ? FailoverTargets.findObstacle(view.state(), view.group(), standby).or(() -> Standbys.findStartProblem(view.state(), view.group()))
+        ? FailoverTargets.findObstacle(view.state(), view.group(), standby)
+            .or(() -> Standbys.findStartProblem(view.state(), view.group()))
         : Optional.empty();
   }
 

@@ -254,7 +254,9 @@ public final class DrainPlanner {
         .findFirst()
         .or(() ->
             VolumeMoves.findMissingData(state, group.volumes(), target.node)
-                .map(it -> "lacks the read-only volume %s (create it there with the same files)".formatted(it.argument("volume"))));
+                .map(it ->
+                    "lacks the read-only volume %s (create it there with the same files)"
+                        .formatted(it.argument("volume"))));
   }
 
   /** A volume that has already left the node determines where the others must go. */

@@ -56,7 +56,8 @@ public final class FailoverPlanner {
         return new FailoverStep.Abort(cause);
       }
       return progress.failures() > MAX_QUIET_FAILURES && volumes.getFirst().moveFailure() == null
-          ? new FailoverStep.RecordFailure(ReasonCode.VOLUME_FAILOVER_RETRYING.of(standby.meta().name()).causedBy(cause))
+          ? new FailoverStep.RecordFailure(
+              ReasonCode.VOLUME_FAILOVER_RETRYING.of(standby.meta().name()).causedBy(cause))
           : new FailoverStep.Retry();
     } else if (progress.observed().isEmpty()) {
       return new FailoverStep.Inspect();
@@ -92,7 +93,8 @@ public final class FailoverPlanner {
     return observed.getFirst().rounds().stream()
         // The time of an unchanged round advances only in the cluster state.
         .filter(round ->
-            failover.anyRound() || round.capture().equals(failover.capture())
+            failover.anyRound()
+                || round.capture().equals(failover.capture())
                 || !round.capturedAt().isBefore(failover.capturedAt()))
         .map(Round::capture)
         .filter(capture -> observed.stream().allMatch(it -> holds(it, capture)))
@@ -117,8 +119,9 @@ public final class FailoverPlanner {
       return volumes.stream().map(Volume::name).anyMatch(standby.description()::lacksLocalVolume)
           ? new FailoverStep.Retry()
           : new FailoverStep.Complete();
-    } else if (!failover.anyRound() && !incomplete.stream()
-        .allMatch(it -> holds(observationOf(it, progress), failover.capture()))) {
+    } else if (!failover.anyRound()
+        && !incomplete.stream()
+            .allMatch(it -> holds(observationOf(it, progress), failover.capture()))) {
       return roundMissing(standby, failover);
     }
     return progress.promoted()

@@ -44,7 +44,8 @@ public record FailoverProgress(
 
   /** Returns the progress after {@link FailoverStep.Inspect}. */
   public FailoverProgress afterInspection(List<Observation> copies) {
-    return new FailoverProgress(attempt, term, List.copyOf(copies), false, null, rejections, failures);
+    return new FailoverProgress(
+        attempt, term, List.copyOf(copies), false, null, rejections, failures);
   }
 
   /** Returns the progress after any other step has succeeded. */
@@ -60,6 +61,12 @@ public record FailoverProgress(
   /** Returns the progress after a step has failed. It may have had its effect. */
   public FailoverProgress afterFailure(StepFailure cause) {
     return new FailoverProgress(
-        attempt, term, List.of(), false, cause, rejections + (cause.unreachable() ? 0 : 1), failures + 1);
+        attempt,
+        term,
+        List.of(),
+        false,
+        cause,
+        rejections + (cause.unreachable() ? 0 : 1),
+        failures + 1);
   }
 }

@@ -330,7 +330,10 @@ public final class MovePlanner {
       }
       String path = nodes.pullResult(target, pull.id()).map(it -> it.missingPath()).orElse("");
       if (!path.isEmpty() && users().anyMatch(task -> task.service().equals(service))) {
-        return Optional.of(abort(ReasonCode.BIND_SOURCE_MISSING.of(hostname(target), pull.service().meta().name(), path)));
+        return Optional.of(
+            abort(
+                ReasonCode.BIND_SOURCE_MISSING.of(
+                    hostname(target), pull.service().meta().name(), path)));
       }
     }
     return Optional.empty();

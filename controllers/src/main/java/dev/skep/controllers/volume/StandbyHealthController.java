@@ -114,7 +114,9 @@ public final class StandbyHealthController implements Controller<Id, StandbyHeal
           result
               .map(PullResult::missingPath)
               .filter(path -> !path.isEmpty())
-              .map(path -> ReasonCode.BIND_SOURCE_MISSING.of(copy.get().hostname(), service.meta().name(), path));
+              .map(path ->
+                  ReasonCode.BIND_SOURCE_MISSING.of(
+                      copy.get().hostname(), service.meta().name(), path));
       if (missingPath.isPresent()) {
         return new StandbyHealth(state, group, missingPath);
       }

@@ -469,12 +469,21 @@ public final class StandbyPlanner {
                 .filter(round -> round.copy().equals(copy))
                 .map(Standby.Round::capture);
         return new StandbyStep.Send(
-            group.primary(), volume.name(), copy, captured.id(), captured.at(), keep, captured.marks().get(volume.name()));
+            group.primary(),
+            volume.name(),
+            copy,
+            captured.id(),
+            captured.at(),
+            keep,
+            captured.marks().get(volume.name()));
       }
     }
     return new StandbyStep.Update(
         snapshot.apply(volume -> withRound(volume, copyOf(attempt, volume), captured)).stream()
-            .map(it -> Optional.ofNullable(captured.marks().get(it.name())).map(mark -> mark.recordIn(it)).orElse(it))
+            .map(it ->
+                Optional.ofNullable(captured.marks().get(it.name()))
+                    .map(mark -> mark.recordIn(it))
+                    .orElse(it))
             .toList(),
         StandbyStep.Update.Outcome.COMPLETED);
   }

@@ -99,7 +99,8 @@ public final class StandbyProgress {
    * @param bytes the disk usage of each volume, by name
    * @param marks the mark that each volume has received after the capture, by name
    */
-  public record Captured(Id id, Instant at, Duration pause, Map<String, Long> bytes, Map<String, VolumeMark> marks) {}
+  public record Captured(
+      Id id, Instant at, Duration pause, Map<String, Long> bytes, Map<String, VolumeMark> marks) {}
 
   record Location(String volume, Standby.Copy copy) {}
 

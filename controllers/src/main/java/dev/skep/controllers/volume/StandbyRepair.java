@@ -272,10 +272,13 @@ final class StandbyRepair {
    * can accept the first, and the second is reopened.
    */
   private boolean exists(Volume volume, Standby.Copy copy) {
-    boolean mayBeComplete = volume.moveFailure() != null && volume.moveFailure().has(ReasonCode.VOLUME_MOVE_FAILED);
+    boolean mayBeComplete =
+        volume.moveFailure() != null && volume.moveFailure().has(ReasonCode.VOLUME_MOVE_FAILED);
     return state
         .node(copy.node())
-        .filter(node -> reports(node, volume, copy) || (mayBeComplete && node.description().hasLocalVolume(volume.name())))
+        .filter(node ->
+            reports(node, volume, copy)
+                || (mayBeComplete && node.description().hasLocalVolume(volume.name())))
         .isPresent();
   }
 

@@ -86,7 +86,8 @@ public sealed interface StandbyStep {
       Standby.Copy copy,
       Id capture,
       Instant capturedAt,
-      Optional<Id> keep, @Nullable VolumeMark mark)
+      Optional<Id> keep,
+      @Nullable VolumeMark mark)
       implements Call {}
 
   /**

@@ -135,11 +135,15 @@ public final class VolumeAssignments {
         .forEach(task ->
             VolumeUse.bindings(state, task).stream()
                 .filter(volume -> !node.id().equals(volume.node()))
-                .map(volume -> assigned.getOrDefault(volume.name(), unbound(volume.name(), false, null)))
+                .map(volume ->
+                    assigned.getOrDefault(volume.name(), unbound(volume.name(), false, null)))
                 .forEach(it ->
                     assigned.put(
                         it.name(),
-                        it.withHeld(true).withTasks(Stream.concat(it.tasks().stream(), Stream.of(task.id())).toList()))));
+                        it.withHeld(true)
+                            .withTasks(
+                                Stream.concat(it.tasks().stream(), Stream.of(task.id()))
+                                    .toList()))));
   }
 
   private static void keepCapture(

@@ -320,11 +320,14 @@ class FailoverControllerTest {
         .contains(Samples.id("b2"));
   }
 
-  /** The time of an unchanged round can advance for one volume while the other is not in its group. */
+  /**
+   * The time of an unchanged round can advance for one volume while the other is not in its group.
+   */
   @Test
   void fencesAGroupWhoseRoundHasDifferentTimes() {
     Standby standby = Standbys.of(db.volume("wal"));
-    Standby.Round earlier = Objects.requireNonNull(standby.latest()).withCapturedAt(fixture.now().minusSeconds(1));
+    Standby.Round earlier =
+        Objects.requireNonNull(standby.latest()).withCapturedAt(fixture.now().minusSeconds(1));
     fixture.put(db.volume("wal").withStandby(standby.withLatest(earlier)));
 
     db.setState("a", Node.State.DOWN);
@@ -347,7 +350,8 @@ class FailoverControllerTest {
   @Test
   void isRefusedWhileTheStandbyLacksAVolumeThatTheServiceOnlyReads() {
     db.cluster.hasVolumes("c", "keys");
-    fixture.updateService("db", SpecModifier.mount(Mount.of(Mount.Type.VOLUME, "keys", "/keys", true)));
+    fixture.updateService(
+        "db", SpecModifier.mount(Mount.of(Mount.Type.VOLUME, "keys", "/keys", true)));
 
     db.setState("a", Node.State.DOWN);
     assertThat(db.status()).startsWith(REFUSED + "node b lacks volume keys");
@@ -359,7 +363,7 @@ class FailoverControllerTest {
 
   @Test
   void isRefusedIfAnotherVolumeBringsATaskThatTakesTheRoom() {
-    fixture.updateService("db", SpecModifier.hostPort(5432));
+    fixture.updateService("db", SpecModifier.hostPort(5432), standby(AUTOMATIC));
     db.cluster.hasVolumes("c", "other");
     fixture.service("other", 1, SpecModifier.volume("other"), SpecModifier.hostPort(5432));
     db.cluster.settle();
@@ -367,6 +371,6 @@ class FailoverControllerTest {
 
     db.setState("a", Node.State.DOWN);
 
-    assertThat(db.status()).as(() -> fixture.events().toString()).startsWith(REFUSED + "service db cannot run on node b");
+    assertThat(db.status()).startsWith(REFUSED + "service db cannot run on node b");
   }
 }

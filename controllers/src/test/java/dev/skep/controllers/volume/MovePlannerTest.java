@@ -465,7 +465,9 @@ class MovePlannerTest {
 
   @Test
   void serviceIsNotStoppedIfTheTargetLacksTheSourceOfABindMount() {
-    fixture.apply(new Mutation.DescribeNode(Samples.id("b"), fixture.node("b").description().withPullsBeforeUpdates(true)));
+    fixture.apply(
+        new Mutation.DescribeNode(
+            Samples.id("b"), fixture.node("b").description().withPullsBeforeUpdates(true)));
     pass(1, 1);
     VolumeMoves.Pull pull = VolumeMoves.pulls(fixture.state(), Samples.id("b")).getFirst();
     PullResult result = new PullResult(pull.id(), pull.service().id(), "", "/srv/uploads");

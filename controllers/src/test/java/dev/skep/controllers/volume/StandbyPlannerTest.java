@@ -181,7 +181,8 @@ class StandbyPlannerTest {
                   Objects.requireNonNullElse(unchanged, capture.id()),
                   fixture.now(),
                   Duration.ZERO,
-                  Map.of(), marks));
+                  Map.of(),
+                  marks));
       case StandbyStep.Create create -> create(create.volume(), create.copy());
       case StandbyStep.Reuse reuse -> create(reuse.volume(), reuse.copy());
       case StandbyStep.Inherit inherit -> {
@@ -816,10 +817,14 @@ class StandbyPlannerTest {
     rounds.put(
         key("data", latest().copy()),
         List.of(
-            new StandbyProgress.Held(Samples.id("lost"), fixture.now(), new VolumeMark(generation, 9)),
-            new StandbyProgress.Held(latest().capture(), fixture.now(), new VolumeMark(generation - 1, 20))));
+            new StandbyProgress.Held(
+                Samples.id("lost"), fixture.now(), new VolumeMark(generation, 9)),
+            new StandbyProgress.Held(
+                latest().capture(), fixture.now(), new VolumeMark(generation - 1, 20))));
     List<Long> expected = new ArrayList<>();
-    fails = call -> call instanceof StandbyStep.Capture && expected.add(cluster.volume("data").position());
+    fails =
+        call ->
+            call instanceof StandbyStep.Capture && expected.add(cluster.volume("data").position());
 
     runAfter(EVERY);
 

@@ -82,8 +82,10 @@ final class FailoverInvariant implements Invariant {
           && task.desired() == TaskState.REMOVE) {
         forgotten.add(task.id());
       } else if (change instanceof Change.Updated(Volume before, Volume after)) {
-        if (after.node() != null && (before.node() == null || (before.former() != null && before.move() == null))) {
-          // The former primary is bound again in a failback, or if a user gives up the promoted copy.
+        if (after.node() != null
+            && (before.node() == null || (before.former() != null && before.move() == null))) {
+          // The former primary is bound again in a failback, or if a user gives up the promoted
+          // copy.
           diverged.removeIf(copy ->
               copy.host().node().equals(after.node())
                   && copy.original().name.equals(after.name())

@@ -23,8 +23,8 @@ import java.util.stream.Stream;
  * Checks that newer data wins. It compares the content of the copies, which no planner can see.
  *
  * <ul>
- *   <li>A task starts only with all writes of the committed round and of the latest snapshot, unless
- *       a failover, restore, or release has given them up since.
+ *   <li>A task starts only with all writes of the committed round and of the latest snapshot,
+ *       unless a failover, restore, or release has given them up since.
  *   <li>The first remedy for a lost volume does not pass over a copy that has more writes.
  *   <li>A former primary that returns is not given up for a copy that no container has mounted.
  * </ul>
@@ -116,7 +116,8 @@ final class NewestDataInvariant implements Invariant {
         && !damaged.contains(before.hostname())
         && world.consensus().restores() == 0) {
       copyOf(before)
-          .ifPresent(copy -> formers.put(after.name(), new Former(hostOf(before), copy, hostOf(after))));
+          .ifPresent(
+              copy -> formers.put(after.name(), new Former(hostOf(before), copy, hostOf(after))));
     }
   }
 
@@ -147,11 +148,13 @@ final class NewestDataInvariant implements Invariant {
         .filter(volume -> copyOf(volume).equals(Optional.of(opened)))
         .filter(_ -> world.consensus().restores() == 0)
         .stream()
-        .flatMap(volume -> Stream.concat(roundOf(volume).stream(), snapshotOf(state, volume).stream()))
+        .flatMap(
+            volume -> Stream.concat(roundOf(volume).stream(), snapshotOf(state, volume).stream()))
         .filter(copy -> !opened.content.includes(copy))
         .findAny()
         .ifPresent(_ -> {
-          throw new InvariantViolation("no task starts without the writes of a round or snapshot", opened.name);
+          throw new InvariantViolation(
+              "no task starts without the writes of a round or snapshot", opened.name);
         });
   }
 
@@ -185,8 +188,10 @@ final class NewestDataInvariant implements Invariant {
         .orElse(0);
   }
 
-  private static void requireNewest(Volume volume, Optional<Content> chosen, Optional<Content> other) {
-    if (chosen.isPresent() && other.filter(it -> it != chosen.get() && it.includes(chosen.get())).isPresent()) {
+  private static void requireNewest(
+      Volume volume, Optional<Content> chosen, Optional<Content> other) {
+    if (chosen.isPresent()
+        && other.filter(it -> it != chosen.get() && it.includes(chosen.get())).isPresent()) {
       throw new InvariantViolation("the first remedy loses the least", volume.name());
     }
   }

@@ -14,8 +14,8 @@ import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeRestore;
 import dev.skep.api.model.VolumeRestore.Phase;
 import dev.skep.api.state.Backup;
-import dev.skep.api.volume.LastBackup;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.volume.LastBackup;
 import dev.skep.api.volume.Standbys;
 import java.time.Duration;
 import java.time.Instant;
@@ -340,7 +340,8 @@ class ScriptedVolumeSimulationTest
       SimVolume original = data();
       world.hosts().forEach(host -> host.engine().lacksImages = host != primary);
       primary.crash(false);
-      await("the primary is down", () -> cluster.state().node(primary.node()).orElseThrow().isDown());
+      await(
+          "the primary is down", () -> cluster.state().node(primary.node()).orElseThrow().isDown());
       cluster.followFirstRemedy(VOLUME);
       await("the volume fails over", () -> host() != primary);
       SimVolume.Content latest = original.content;
@@ -359,7 +360,9 @@ class ScriptedVolumeSimulationTest
 
     private void addStandby(Duration every) {
       StandbySpec standby = StandbySpec.every(every).withMaxAge(Duration.ofHours(3));
-      world.submit(new ServiceOperations(world, world.generator()).update(VOLUME, it -> it.withStandby(standby)));
+      world.submit(
+          new ServiceOperations(world, world.generator())
+              .update(VOLUME, it -> it.withStandby(standby)));
       await("the standby has a round", () -> Standbys.of(binding()).latest() != null);
     }
 
@@ -369,7 +372,12 @@ class ScriptedVolumeSimulationTest
       world.runFor(1_000);
       SimVolume.Content written = data().content;
       Instant now = world.eventQueue().now();
-      await("a later round is committed", () -> Standbys.latest(List.of(binding())).filter(it -> it.capturedAt().isAfter(now)).isPresent());
+      await(
+          "a later round is committed",
+          () ->
+              Standbys.latest(List.of(binding()))
+                  .filter(it -> it.capturedAt().isAfter(now))
+                  .isPresent());
       return written;
     }
 

@@ -192,7 +192,10 @@ final class SimAgent {
 
   private boolean isRewound(AssignedVolume volume) {
     SimEngine engine = host.engine();
-    return engine.volume(volume.name()).filter(it -> volume.isRewound(engine.inventory(), it.position)).isPresent();
+    return engine
+        .volume(volume.name())
+        .filter(it -> volume.isRewound(engine.inventory(), it.position))
+        .isPresent();
   }
 
   private void scheduleWithJitter(Runnable action) {

@@ -235,7 +235,13 @@ final class SimBackupRun extends SimLeaderActivity {
               save.targets(),
               host,
               failed,
-              () -> record(save, target -> failed.contains(target) ? Result.failed(target, "restic failed") : Result.saved(Objects.requireNonNull(started.get(target)))));
+              () ->
+                  record(
+                      save,
+                      target ->
+                          failed.contains(target)
+                              ? Result.failed(target, "restic failed")
+                              : Result.saved(Objects.requireNonNull(started.get(target)))));
         }));
   }
 
@@ -254,7 +260,12 @@ final class SimBackupRun extends SimLeaderActivity {
           .filter(it -> VolumeMark.appliesTo(state(), it))
           .map(this::mark)
           .ifPresentOrElse(
-              mark -> submit("mark " + name, (state, request) -> BackupAdmission.recordPosition(state, request, name, mark), next),
+              mark ->
+                  submit(
+                      "mark " + name,
+                      (state, request) ->
+                          BackupAdmission.recordPosition(state, request, name, mark),
+                      next),
               next);
     } catch (EngineException _) {
       failed.add(name);

@@ -177,7 +177,9 @@ final class SimEngine {
    * string on success.
    */
   void create(AssignedTask task, Consumer<String> done) {
-    boolean fails = world.failureRandom().withProbability(world.faultSettings().startFailureRate) || lacksImages;
+    boolean fails =
+        world.failureRandom().withProbability(world.faultSettings().startFailureRate)
+            || lacksImages;
     if (world.failureRandom().withProbability(world.faultSettings().pullStallRate)) {
       stalledPulls.add(task.id());
       stallPull(task, done, world.eventQueue().millis() + world.faultSettings().pullStallTimeout);

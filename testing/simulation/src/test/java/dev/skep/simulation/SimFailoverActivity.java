@@ -88,7 +88,9 @@ final class SimFailoverActivity extends SimLeaderActivity {
       case FailoverStep.Done _, FailoverStep.Wait _ -> stepAfter(POLL_INTERVAL);
       case FailoverStep.Retry _ -> stepAfter(RETRY_DELAY);
       case FailoverStep.RecordFailure(Reason cause) ->
-          submit("record the failure of " + name, (state, request) -> FailoverAdmission.recordFailure(state, request, attempt, cause));
+          submit(
+              "record the failure of " + name,
+              (state, request) -> FailoverAdmission.recordFailure(state, request, attempt, cause));
       case FailoverStep.Inspect _ ->
           call(
               () -> {
@@ -168,8 +170,17 @@ final class SimFailoverActivity extends SimLeaderActivity {
               Id node = failback.node().id();
               boolean current =
                   failback.group().stream()
-                      .allMatch(it -> mark(node, it.name(), Failbacks.stampOf(it), Objects.requireNonNull(it.former()).position()).isPresent());
-              submit("fail back " + name, (state, request) -> FailoverAdmission.failBack(state, request, failback.group(), node, current));
+                      .allMatch(it ->
+                          mark(
+                                  node,
+                                  it.name(),
+                                  Failbacks.stampOf(it),
+                                  Objects.requireNonNull(it.former()).position())
+                              .isPresent());
+              submit(
+                  "fail back " + name,
+                  (state, request) ->
+                      FailoverAdmission.failBack(state, request, failback.group(), node, current));
             },
             _ -> stepAfter(RETRY_DELAY)));
     return due.isPresent();

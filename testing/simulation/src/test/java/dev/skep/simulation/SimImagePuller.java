@@ -52,7 +52,10 @@ final class SimImagePuller {
       boolean stalls = world.failureRandom().withProbability(world.faultSettings().pullStallRate);
       process.schedule(
           stalls ? STALL_TIMEOUT : world.latencyRandom().between(5, MAX_PULL_TIME),
-          () -> finish(template, stalls || lacksImages(template) ? "the registry is not responding" : ""));
+          () ->
+              finish(
+                  template,
+                  stalls || lacksImages(template) ? "the registry is not responding" : ""));
     }
   }
 

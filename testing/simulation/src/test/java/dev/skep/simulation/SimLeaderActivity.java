@@ -103,7 +103,10 @@ abstract class SimLeaderActivity {
   }
 
   /** Commits a request in this term, and then runs an action. */
-  final void submit(String description, BiFunction<ClusterState, Request, AdmittedRequest> admission, Runnable then) {
+  final void submit(
+      String description,
+      BiFunction<ClusterState, Request, AdmittedRequest> admission,
+      Runnable then) {
     Operation inTerm =
         Operation.of(
             description,
@@ -171,7 +174,8 @@ abstract class SimLeaderActivity {
 
   /** Marks the bound copy of a volume, or throws if its node does not have the current data. */
   final VolumeMark mark(Volume volume) {
-    return mark(Objects.requireNonNull(volume.node()), volume.name(), volume.stamp(), volume.position())
+    return mark(
+            Objects.requireNonNull(volume.node()), volume.name(), volume.stamp(), volume.position())
         .orElseThrow(() -> new EngineException("the volume is not the bound one", false));
   }
 

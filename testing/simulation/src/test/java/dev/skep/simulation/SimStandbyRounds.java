@@ -201,7 +201,8 @@ final class SimStandbyRounds extends SimLeaderActivity {
                               round.capture(),
                               round.original(),
                               round.content(),
-                              step.capturedAt(), step.mark())),
+                              step.capturedAt(),
+                              step.mark())),
                       receiver.rounds.stream().limit(1))
                   .toList();
           respond();

@@ -65,7 +65,12 @@ final class SimVolume {
   List<Round> rounds = List.of();
 
   /** A capture of the content of an original, and the time that a copy records for it. */
-  record Round(Id capture, SimVolume original, Content content, Instant capturedAt, @Nullable VolumeMark mark) {
+  record Round(
+      Id capture,
+      SimVolume original,
+      Content content,
+      Instant capturedAt,
+      @Nullable VolumeMark mark) {
     Round(Id capture, SimVolume original, Content content, Instant capturedAt) {
       this(capture, original, content, capturedAt, null);
     }

@@ -115,7 +115,11 @@ final class StandbyInvariant implements Invariant {
     for (Change change : commit.committed().changes()) {
       if (change instanceof Change.Updated(Volume before, Volume after)) {
         // The former primary of a failback has more writes than any round.
-        boolean failedBack = before.former() != null && before.move() == null && DivergedCopies.pending(commit.before(), before).anyMatch(it -> it.node().equals(after.node()));
+        boolean failedBack =
+            before.former() != null
+                && before.move() == null
+                && DivergedCopies.pending(commit.before(), before)
+                    .anyMatch(it -> it.node().equals(after.node()));
         if (!isRestoringOntoStandby(state, before) && !failedBack) {
           checkKept(before, Standbys.of(after));
         }

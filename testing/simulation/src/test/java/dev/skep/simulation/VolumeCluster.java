@@ -18,9 +18,9 @@ import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.SpecModifier;
 import dev.skep.api.value.Kind;
+import dev.skep.api.value.StoredVolume;
 import dev.skep.api.volume.Failovers;
 import dev.skep.api.volume.VolumeRecovery;
-import dev.skep.api.value.StoredVolume;
 import dev.skep.controllers.volume.RemovalPlanner;
 import java.time.Duration;
 import java.time.Instant;
@@ -203,7 +203,10 @@ final class VolumeCluster {
       @Nullable VolumeStamp stamp = volume.stamp;
       Consumer<Instant> image = volume.takeImage();
       steps.add(() -> {
-        if (stamp != null && stamp.bound() && stamp.equals(volume.stamp) && volume.exchanges.isEmpty()) {
+        if (stamp != null
+            && stamp.bound()
+            && stamp.equals(volume.stamp)
+            && volume.exchanges.isEmpty()) {
           world.trace().log("! " + host.name(), "volume " + volume.name + " goes back in time");
           image.accept(world.eventQueue().now());
           world.invariants().onVolumeRewound(host, volume);
@@ -223,13 +226,15 @@ final class VolumeCluster {
     Reason advice = VolumeRecovery.options(state, name);
     if (advice.is(ReasonCode.VOLUME_FAILOVER_AVAILABLE)) {
       newest.checkFailoverAdvice(state, volume);
-      world.submit("fail over " + name, (now, request) -> FailoverAdmission.start(now, request, name, null));
+      world.submit(
+          "fail over " + name, (now, request) -> FailoverAdmission.start(now, request, name, null));
     } else if (advice.is(ReasonCode.VOLUME_RESTORABLE)) {
       newest.checkRestoreAdvice(state, volume);
       state.nodesById().stream()
           .filter(Node::acceptsTasks)
           .findFirst()
-          .ifPresent(node -> world.submit(BackupOperations.restore(RESTORED_BACKUP, name, node.meta().name())));
+          .ifPresent(node ->
+              world.submit(BackupOperations.restore(RESTORED_BACKUP, name, node.meta().name())));
     }
   }
 

@@ -174,7 +174,8 @@ final class VolumeDataInvariant implements Invariant {
             .or(() -> find(Objects.requireNonNull(volume.node()), volume.name()));
     if (find(target, volume.name())
         .filter(copy ->
-            copy.incomplete || original.filter(it -> !copy.content.includes(it.content)).isPresent())
+            copy.incomplete
+                || original.filter(it -> !copy.content.includes(it.content)).isPresent())
         .isPresent()) {
       throw new InvariantViolation(
           "the copy that a move binds has every acknowledged write", volume.name());

@@ -245,7 +245,9 @@ final class VolumeScenario implements Invariant {
         SimEngine engine = world.hostOf(standby).orElseThrow().engine();
         world.trace().log("! " + standby, "can get no images");
         engine.lacksImages = true;
-        world.eventQueue().schedule(faults.between(30_000, 120_000), () -> engine.lacksImages = false);
+        world
+            .eventQueue()
+            .schedule(faults.between(30_000, 120_000), () -> engine.lacksImages = false);
         failPrimary(name);
       }
     }

@@ -376,7 +376,10 @@ final class BackupActivity implements LeaderTask.Activity {
 
   private void mark(String name, Id node) throws InterruptedException {
     ClusterState current = context.state();
-    Optional<Volume> volume = current.volumeByName(name).filter(it -> node.equals(it.node()) && VolumeMark.appliesTo(current, it));
+    Optional<Volume> volume =
+        current
+            .volumeByName(name)
+            .filter(it -> node.equals(it.node()) && VolumeMark.appliesTo(current, it));
     Optional<VolumeMark> mark = volume.isPresent() ? captures.mark(volume.get()) : Optional.empty();
     if (mark.isPresent()) {
       commit((state, request) -> BackupAdmission.recordPosition(state, request, name, mark.get()));

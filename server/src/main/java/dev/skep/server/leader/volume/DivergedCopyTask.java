@@ -27,8 +27,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Binds or renames the data on former primaries, as {@link DivergedCopyPlanner} decides. Each volume is a
- * key, so that a node that hangs delays no other volume.
+ * Binds or renames the data on former primaries, as {@link DivergedCopyPlanner} decides. Each
+ * volume is a key, so that a node that hangs delays no other volume.
  */
 public final class DivergedCopyTask implements LeaderTask<String> {
   /** Delay before a rename is repeated, so that no node is queried in a loop. */
@@ -96,7 +96,8 @@ public final class DivergedCopyTask implements LeaderTask<String> {
       Optional<Failback> failback = DivergedCopyPlanner.failback(context.state(), volume);
       if (failback.isPresent()) {
         failBack(failback.get());
-        context.await(state -> !DivergedCopyPlanner.failback(state, volume).equals(failback), RETRY_DELAY);
+        context.await(
+            state -> !DivergedCopyPlanner.failback(state, volume).equals(failback), RETRY_DELAY);
         return NextStep.NOW;
       } else if (own(DivergedCopyPlanner.renamable(context.state())).isEmpty()) {
         return NextStep.ON_CHANGE;
@@ -129,10 +130,16 @@ public final class DivergedCopyTask implements LeaderTask<String> {
       Id node = failback.node().id();
       try {
         boolean current = isCurrent(failback);
-        context.commit(FailoverAdmission.OPERATION, (state, request) -> FailoverAdmission.failBack(state, request, failback.group(), node, current));
+        context.commit(
+            FailoverAdmission.OPERATION,
+            (state, request) ->
+                FailoverAdmission.failBack(state, request, failback.group(), node, current));
       } catch (VolumeException e) {
         if (logged.add(volume)) {
-          LOG.warn("cannot check the former primary of volume {}; will retry: {}", volume, e.getMessage());
+          LOG.warn(
+              "cannot check the former primary of volume {}; will retry: {}",
+              volume,
+              e.getMessage());
         }
       }
     }
@@ -140,7 +147,9 @@ public final class DivergedCopyTask implements LeaderTask<String> {
     private boolean isCurrent(Failback failback) throws InterruptedException {
       for (Volume member : failback.group()) {
         long expected = Objects.requireNonNull(member.former()).position();
-        if (captures.mark(failback.node().id(), member.name(), Failbacks.stampOf(member), expected).isEmpty()) {
+        if (captures
+            .mark(failback.node().id(), member.name(), Failbacks.stampOf(member), expected)
+            .isEmpty()) {
           return false;
         }
       }

@@ -98,9 +98,14 @@ public final class FailoverTask implements LeaderTask<Id> {
         case FailoverStep.Done _ -> {}
         case FailoverStep.Wait _ ->
             context.await(state -> !FailoverPlanner.next(state, progress).equals(step));
-        case FailoverStep.Retry _ -> context.await(state -> !FailoverPlanner.next(state, progress).equals(step), RETRY_DELAY);
+        case FailoverStep.Retry _ ->
+            context.await(
+                state -> !FailoverPlanner.next(state, progress).equals(step), RETRY_DELAY);
         case FailoverStep.RecordFailure(Reason cause) ->
-            commit(step, (state, request) -> FailoverAdmission.recordFailure(state, request, attempt, cause));
+            commit(
+                step,
+                (state, request) ->
+                    FailoverAdmission.recordFailure(state, request, attempt, cause));
         case FailoverStep.Inspect _ -> {
           return progress.afterInspection(inspect(volumes));
         }

@@ -54,8 +54,15 @@ public record NodeCaptures(RsyncTransfer transfer) implements VolumeCaptures {
   @Override
   public Optional<VolumeMark> mark(Id node, String volume, VolumeStamp stamp, long expected)
       throws InterruptedException {
-    long position = transfer.call(node, new TransferMessage.Mark(volume, stamp, expected), TransferMessage.Marked.class).position();
-    return Optional.of(new VolumeMark(stamp.generation(), position)).filter(_ -> position > expected);
+    long position =
+        transfer
+            .call(
+                node,
+                new TransferMessage.Mark(volume, stamp, expected),
+                TransferMessage.Marked.class)
+            .position();
+    return Optional.of(new VolumeMark(stamp.generation(), position))
+        .filter(_ -> position > expected);
   }
 
   private <T extends TransferMessage> T call(Request request, boolean prepareOnly, Class<T> type)

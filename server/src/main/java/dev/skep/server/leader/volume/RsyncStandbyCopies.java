@@ -78,7 +78,8 @@ public record RsyncStandbyCopies(RsyncTransfer transfer) implements StandbyCopie
   private void promote(Target target, Id round, boolean changed) throws InterruptedException {
     transfer.call(
         target.node(),
-        new Promote(target.volume(), target.copy(), transfer.tokens().forPromotion(target), round, changed),
+        new Promote(
+            target.volume(), target.copy(), transfer.tokens().forPromotion(target), round, changed),
         Succeeded.class);
   }
 

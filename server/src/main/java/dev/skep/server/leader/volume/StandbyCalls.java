@@ -154,7 +154,8 @@ record StandbyCalls(
     result.volumes().forEach((name, files) -> bytes.put(name, files.bytes()));
     Map<String, VolumeMark> marks = new HashMap<>();
     for (String name : step.plan().stamps().keySet()) {
-      Optional<Volume> volume = state.volumeByName(name).filter(it -> VolumeMark.appliesTo(state, it));
+      Optional<Volume> volume =
+          state.volumeByName(name).filter(it -> VolumeMark.appliesTo(state, it));
       if (volume.isPresent()) {
         marks.put(name, captures.mark(volume.get()));
       }

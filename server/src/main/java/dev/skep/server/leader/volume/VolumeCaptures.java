@@ -67,8 +67,11 @@ public interface VolumeCaptures {
    * @throws VolumeException also if the node does not have the current data
    */
   default VolumeMark mark(Volume volume) throws InterruptedException {
-    return mark(Objects.requireNonNull(volume.node()), volume.name(), volume.stamp(), volume.position())
-        .orElseThrow(() -> new VolumeException(ReasonCode.VOLUME_NOT_BOUND_INSTANCE.of(volume.name(), volume.hostname())));
+    return mark(
+            Objects.requireNonNull(volume.node()), volume.name(), volume.stamp(), volume.position())
+        .orElseThrow(() ->
+            new VolumeException(
+                ReasonCode.VOLUME_NOT_BOUND_INSTANCE.of(volume.name(), volume.hostname())));
   }
 
   /**

@@ -86,7 +86,10 @@ final class WriteCases {
           writeCase("Volume.move", "its node is drained", mutation);
       case Mutation.Put(Volume volume) when volume.hasGivenUpSwitchover() ->
           writeCase("Volume.moveFailure", "its node is or was drained", mutation);
-      case Mutation.Put(Volume volume) when volume.move() != null || volume.moveFailure() != null || state.volumeByName(volume.name()).map(Volume::former).isPresent() ->
+      case Mutation.Put(Volume volume)
+          when volume.move() != null
+              || volume.moveFailure() != null
+              || state.volumeByName(volume.name()).map(Volume::former).isPresent() ->
           writeCase("Volume", "it fails over", mutation);
       case Mutation.Put(Volume volume) ->
           writeCase(
