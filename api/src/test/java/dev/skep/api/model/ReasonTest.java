@@ -100,9 +100,9 @@ class ReasonTest {
 
   @Test
   void codeOfNewerReleaseIsShownWithItsArguments() {
-    Reason reason = new Reason("DiskFull", Map.of("node", "node1"), List.of(NODE_DOWN));
+    Reason reason = new Reason("DiskMelted", Map.of("node", "node1"), List.of(NODE_DOWN));
 
-    assertThat(reason.message()).isEqualTo("DiskFull {node=node1}: " + NODE_DOWN.message());
+    assertThat(reason.message()).isEqualTo("DiskMelted {node=node1}: " + NODE_DOWN.message());
     assertThat(reason.remedies()).isEqualTo(NODE_DOWN.remedies());
   }
 

@@ -48,6 +48,7 @@ class StandbyFaultsIT {
         db:
           image: %s
           pull_policy: %s
+          stop_grace_period: 2s
           volumes: ["data:/data"]
           deploy: {placement: {constraints: ["node.role == worker"]}}
           x-skep:

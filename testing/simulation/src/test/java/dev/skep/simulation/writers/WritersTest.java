@@ -161,6 +161,8 @@ class WritersTest {
           "Volume.restore",
           "Volume.releasedNodes",
           "Volume.diverged",
+          "Volume.position",
+          "Volume.former",
           "Volume.standby",
           "ScheduledBackup.spec",
           "ScheduledBackup.results",
