@@ -280,6 +280,11 @@ public enum ReasonCode {
           + "[power off node {lostNode} and ]run '{remedy2}' to continue without its data",
       safe("skep backup snapshots {backup}", "list the snapshots in the repository"),
       destructive("skep volume release --force {volume}", "continue without the volume's data")),
+  VOLUME_EARLIER_FILES(
+      "The volume has gone back in time, and has no snapshot.",
+      "volume",
+      "run '{remedy1}' to continue with the earlier files",
+      destructive("skep volume release --force {volume}", "continue without the later writes")),
   VOLUME_WITHOUT_BACKUP(
       "No backup covers the unavailable volume.",
       "volume, force, lostNode",

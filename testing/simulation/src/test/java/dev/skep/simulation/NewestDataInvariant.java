@@ -81,7 +81,7 @@ final class NewestDataInvariant implements Invariant {
   public void check(Commit commit) {
     for (Change change : commit.committed().changes()) {
       switch (change) {
-        case Change.Updated(Volume before, Volume after) -> onUpdate(before, after);
+        case Change.Updated(Volume before, Volume after) -> onUpdate(commit, before, after);
         case Change.Deleted(Volume volume) -> giveUp(volume.name());
         case Change.Updated(ScheduledBackup _, ScheduledBackup after) ->
             after
@@ -93,7 +93,7 @@ final class NewestDataInvariant implements Invariant {
     }
   }
 
-  private void onUpdate(Volume before, Volume after) {
+  private void onUpdate(Commit commit, Volume before, Volume after) {
     if (after.missing() && copyOf(after).filter(it -> it.stamp != null).isPresent()) {
       observed.add("rewound primary detected");
     }
@@ -112,7 +112,9 @@ final class NewestDataInvariant implements Invariant {
     formers.values().removeIf(_ -> before.failover().isEmpty());
     if (before.failover().isPresent()
         && before.former() == null
-        && before.stamped()
+        && Standbys.members(commit.after(), after).stream()
+            .flatMap(it -> commit.before().volumeByName(it.name()).stream())
+            .allMatch(it -> it.failover().isPresent() && it.stamped() && !it.missing())
         && !damaged.contains(before.hostname())
         && world.consensus().restores() == 0) {
       copyOf(before)
@@ -146,7 +148,8 @@ final class NewestDataInvariant implements Invariant {
     state
         .volumeByName(opened.name)
         .filter(volume -> copyOf(volume).equals(Optional.of(opened)))
-        .filter(_ -> world.consensus().restores() == 0)
+        // A user can replace the copy of a move just before the commit that binds it.
+        .filter(_ -> world.consensus().restores() == 0 && !opened.recreated)
         .stream()
         .flatMap(
             volume -> Stream.concat(roundOf(volume).stream(), snapshotOf(state, volume).stream()))

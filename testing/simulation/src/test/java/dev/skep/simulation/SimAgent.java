@@ -406,6 +406,8 @@ final class SimAgent {
       task.advance();
       if (task.isCleanedUp()) {
         tasks.remove(id);
+      }
+      if (task.isCleanedUp() || task.isTerminal()) {
         // A pinned task may have waited for its container.
         List.copyOf(tasks.values()).stream()
             .filter(it -> it.assigned().pinned() && !it.isUnassigned())

@@ -2,6 +2,7 @@ package dev.skep.api.wire.codec;
 
 import dev.skep.api.value.Strings;
 import java.lang.reflect.Method;
+import java.lang.reflect.RecordComponent;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
@@ -31,13 +32,20 @@ final class UntrustedValues {
               .map(component ->
                   new Component(
                       type.getSimpleName() + "." + component.getName(),
-                      component.getAccessor(),
+                      accessorOf(component),
                       component.getAnnotatedType().isAnnotationPresent(Nullable.class)))
               .toList();
         }
       };
 
   private UntrustedValues() {}
+
+  /** The record of a message can be private. */
+  private static Method accessorOf(RecordComponent component) {
+    Method accessor = component.getAccessor();
+    accessor.setAccessible(true);
+    return accessor;
+  }
 
   /**
    * Checks a value and everything that it contains.

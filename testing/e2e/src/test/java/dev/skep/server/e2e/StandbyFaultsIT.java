@@ -32,8 +32,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.io.TempDir;
-import tools.jackson.databind.JsonNode;
-import tools.jackson.databind.json.JsonMapper;
 
 /**
  * Tests volumes with a standby on faulty disks, and on nodes that cannot run their service. One of
@@ -244,9 +242,8 @@ class StandbyFaultsIT {
     smallWorker.exec("sync", "--file-system", smallWorker.disk().toString()).orThrow();
     smallWorker.exec("mount", "-o", "remount,abort", smallWorker.disk().toString()).orThrow();
     try {
-      awaitText("down", () -> node(smallWorker).path("state").asString());
-      assertThat(node(smallWorker).path("health").path("message").asString())
-          .containsPattern("(?i)disk|file system");
+      awaitText("(Down)", () -> skep(manager, "status").stdout());
+      assertThat(skep(manager, "status").stdout()).contains("the disk for volumes rejects writes");
       awaitRows(worker, "disk", FIRST_ROWS);
       append(worker, "disk", 1);
     } finally {
@@ -335,10 +332,6 @@ class StandbyFaultsIT {
     Matcher remedy = Pattern.compile(name + ": Degraded.*?'(skep [^']+)'").matcher(status);
     assertThat(remedy.find()).as(status).isTrue();
     return remedy.group(1);
-  }
-
-  private static JsonNode node(Host host) {
-    return JsonMapper.shared().readTree(get("/nodes/" + host.name()));
   }
 
   private static String events() {
