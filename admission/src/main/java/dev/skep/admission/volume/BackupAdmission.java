@@ -20,7 +20,6 @@ import dev.skep.api.model.VolumeRestore;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.Kind;
 import dev.skep.api.volume.BackupTargets;
-import dev.skep.api.volume.VolumeMark;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -188,14 +187,6 @@ public final class BackupAdmission {
         .flatMap(name -> state.volumeByName(name).stream())
         .filter(volume -> volume.isHeldBy(run))
         .forEach(volume -> tx.update(volume, volume.withHold(null)));
-    return tx.build();
-  }
-
-  /** Records the mark that a volume has received after its data was saved. */
-  public static AdmittedRequest recordPosition(
-      ClusterState state, Request request, String name, VolumeMark mark) {
-    TransactionBuilder tx = builder(request);
-    state.volumeByName(name).ifPresent(volume -> tx.update(volume, mark.recordIn(volume)));
     return tx.build();
   }
 

@@ -160,9 +160,11 @@ public final class FailoverAdmission {
   /**
    * Records the round that all copies have as their data. Does nothing unless the primary is fenced
    * and still lost.
+   *
+   * @param capturedAt the time of that round if it is earlier than the announced one, or null
    */
   public static AdmittedRequest recordPromoted(
-      ClusterState state, Request request, Id attempt, Id capture) {
+      ClusterState state, Request request, Id attempt, Id capture, @Nullable Instant capturedAt) {
     TransactionBuilder tx = new TransactionBuilder(request, OPERATION);
     List<Volume> group = VolumeMoves.of(state, attempt);
     for (Volume volume : group) {
@@ -176,7 +178,11 @@ public final class FailoverAdmission {
             volume,
             volume.withMove(
                 move.withPhase(Volume.Move.Phase.SWITCHING)
-                    .withFailover(failover.withCapture(capture))));
+                    .withFailover(
+                        failover
+                            .withCapture(capture)
+                            .withCapturedAt(
+                                Objects.requireNonNullElse(capturedAt, failover.capturedAt())))));
       }
     }
     return tx.build();
@@ -223,9 +229,7 @@ public final class FailoverAdmission {
     Node primary = state.node(node).orElseThrow();
     for (Volume volume : group) {
       if (current) {
-        tx.update(
-            volume,
-            Failbacks.failedBack(volume, primary, request.transaction(), request.receivedAt()));
+        tx.update(volume, Failbacks.failedBack(volume, primary, request.transaction()));
         tx.event(
             volume,
             "VolumeFailedBack",

@@ -134,8 +134,8 @@ class FailoverAdmissionTest {
 
   private void recordPromoted() {
     Id attempt = move().attempt();
-    cluster.request(
-        (state, request) -> FailoverAdmission.recordPromoted(state, request, attempt, id("newer")));
+    cluster.request((state, request) ->
+        FailoverAdmission.recordPromoted(state, request, attempt, id("newer"), null));
   }
 
   private void complete() {

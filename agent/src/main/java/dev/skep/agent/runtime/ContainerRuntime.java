@@ -84,7 +84,7 @@ public interface ContainerRuntime extends AutoCloseable {
 
   /**
    * Returns the counter of a volume, or 0 if it has none. See {@link
-   * dev.skep.api.volume.VolumeMark}.
+   * dev.skep.api.model.VolumeMark}.
    */
   default long volumePosition(String name) throws RuntimeFailure {
     return 0;

@@ -10,7 +10,7 @@ import java.nio.file.Path;
 import java.util.OptionalLong;
 
 /**
- * The counter of a volume. See {@link dev.skep.api.volume.VolumeMark}.
+ * The counter of a volume. See {@link dev.skep.api.model.VolumeMark}.
  *
  * @param directory the parent of the volume's mount point
  */

@@ -1,10 +1,10 @@
 package dev.skep.agent.transfer;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.VolumeMark;
 import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.value.CapturePurpose;
 import dev.skep.api.value.Immutable;
-import dev.skep.api.volume.VolumeMark;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;

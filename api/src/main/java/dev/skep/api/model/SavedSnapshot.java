@@ -1,10 +1,12 @@
 package dev.skep.api.model;
 
 import dev.skep.api.Id;
+import dev.skep.api.SinceLevel;
 import dev.skep.api.Withers;
 import dev.skep.api.value.Immutable;
 import dev.skep.api.value.Strings;
 import java.time.Instant;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A snapshot that a run of a backup has saved.
@@ -17,6 +19,7 @@ import java.time.Instant;
  *     snapshot is lost with the volume's node
  * @param consistent whether the snapshot has the files as they were at one moment
  * @param captureError why restic had to read the volume in place, or empty if no capture failed
+ * @param mark the mark that the volume received after it was saved, or null
  */
 @Withers
 public record SavedSnapshot(
@@ -26,12 +29,25 @@ public record SavedSnapshot(
     Instant takenAt,
     boolean onVolumeDisk,
     boolean consistent,
-    String captureError)
+    String captureError,
+    @SinceLevel(2) @Nullable VolumeMark mark)
     implements SavedSnapshotBuilder.With {
   private static final int MAX_ERROR_LENGTH = 400;
 
   public SavedSnapshot {
     captureError = Strings.storedLine(Immutable.string(captureError), MAX_ERROR_LENGTH);
+  }
+
+  /** Creates a snapshot without a mark. */
+  public SavedSnapshot(
+      String target,
+      String id,
+      Id node,
+      Instant takenAt,
+      boolean onVolumeDisk,
+      boolean consistent,
+      String captureError) {
+    this(target, id, node, takenAt, onVolumeDisk, consistent, captureError, null);
   }
 
   /** Creates a consistent snapshot. */

@@ -46,8 +46,8 @@ import org.jspecify.annotations.Nullable;
  * @param standby the state of the standby copy, or null if no service asks for one
  * @param diverged the copies that failovers have left on former primaries and that have not been
  *     renamed yet, oldest first and at most {@link #MAX_RELEASED_NODES}
- * @param position the highest value that the counter of the bound instance is known to have had, or
- *     0. A node whose counter is lower has gone back in time, and reports the instance as outdated.
+ * @param position the highest {@linkplain VolumeMark counter} that the bound instance had at a
+ *     round, or 0. A node whose counter is lower has gone back in time.
  * @param former the primary before the latest failover, until a task is about to start on the
  *     promoted copy; otherwise null. No task that follows the binding starts while there is one.
  */
@@ -146,7 +146,7 @@ public record Volume(
    */
   public record Hold(Id operation, @Nullable Instant until) {}
 
-  /** The {@link #generation} and {@link #position} that a volume had when it failed over. */
+  /** The {@link #generation} and the lowest possible counter of a volume when it failed over. */
   public record FormerPrimary(long generation, long position) {}
 
   public Volume {

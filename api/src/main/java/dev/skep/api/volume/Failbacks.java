@@ -2,7 +2,10 @@ package dev.skep.api.volume;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
-import dev.skep.api.model.Task;
+import dev.skep.api.model.Service;
+import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.ServiceSpec.Mode;
+import dev.skep.api.model.Standby;
 import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.state.ClusterState;
@@ -34,7 +37,7 @@ public final class Failbacks {
     }
     return state.featureLevel() >= FeatureLevel.VOLUME_HISTORY
             && VolumeBinding.of(volume) == VolumeBinding.INTACT
-        ? new Volume.FormerPrimary(volume.generation(), volume.position())
+        ? new Volume.FormerPrimary(volume.generation(), VolumePositions.expected(state, volume))
         : null;
   }
 
@@ -44,26 +47,31 @@ public final class Failbacks {
         volume.id(), Objects.requireNonNull(volume.former()).generation(), "", true);
   }
 
-  /** Returns whether a task has a container that mounts the promoted copy. */
+  /**
+   * Returns whether the promoted copy is about to be written, or can be written without a task that
+   * waits. A user can also work on the files of services that are scaled to 0.
+   */
   public static boolean isTakenOver(ClusterState state, Volume volume) {
-    return users(state, volume).anyMatch(task -> task.state().isAfter(TaskState.PREPARING));
+    String name = volume.name();
+    List<Service> services = state.servicesMounting(name).toList();
+    return services.stream().allMatch(it -> specOf(state, it).mode().equals(new Mode.Replicated(0)))
+        || services.stream()
+            .flatMap(it ->
+                VolumeUse.of(it.id(), specOf(state, it), specOf(state, it).mode(), 1).stream())
+            .anyMatch(use -> use.name().equals(name) && use.writable() && !use.followsBinding())
+        || Stream.ofNullable(volume.node())
+            .flatMap(node -> VolumeUse.usersOn(state, node, name).stream())
+            .anyMatch(task -> task.state().isAfter(TaskState.PREPARING));
   }
 
-  /** A task that does not follow the binding starts without waiting. */
-  private static boolean mayBeWritten(ClusterState state, Volume volume) {
-    return isTakenOver(state, volume)
-        || users(state, volume).anyMatch(task -> !VolumeUse.follows(state, task, volume.name()));
-  }
-
-  private static Stream<Task> users(ClusterState state, Volume volume) {
-    return Stream.ofNullable(volume.node())
-        .flatMap(node -> VolumeUse.usersOn(state, node, volume.name()).stream());
+  private static ServiceSpec specOf(ClusterState state, Service service) {
+    return state.spec(service.id()).orElseThrow();
   }
 
   /** Returns the node that is ready and has the former primaries of all volumes of a group. */
   public static Optional<Node> findNode(ClusterState state, List<Volume> group) {
     return group.stream()
-            .anyMatch(it -> it.former() == null || it.newer() != null || mayBeWritten(state, it))
+            .anyMatch(it -> it.former() == null || it.newer() != null || isTakenOver(state, it))
         ? Optional.empty()
         : state.nodesById().stream()
             .filter(node -> node.status().state() == Node.State.READY)
@@ -86,16 +94,18 @@ public final class Failbacks {
 
   /**
    * Returns a volume that is bound to its former primary again. The promoted copy becomes the
-   * standby, as after a switchover. It lacks the last writes, and so do its rounds, so none is
-   * kept.
+   * standby, as after a switchover. It and its rounds have only the writes before the failover's
+   * round, so they get that time.
    *
    * @param unique an ID that no copy of the volume has been created with
    */
-  public static Volume failedBack(Volume volume, Node node, Id unique, Instant now) {
+  public static Volume failedBack(Volume volume, Node node, Id unique) {
+    Instant capturedAt = DivergedCopies.heldBy(volume, node).orElseThrow().capturedAt();
+    Standby standby = Standbys.reversed(volume, node.id(), unique, capturedAt);
+    Standby.@Nullable Round latest = standby.latest();
     return volume
         .boundTo(node)
         .withPosition(Objects.requireNonNull(volume.former()).position())
-        .withStandby(
-            Standbys.reversed(volume, node.id(), unique, now).withLatest(null).withInherited(null));
+        .withStandby(standby.withLatest(latest == null ? null : latest.withCapturedAt(capturedAt)));
   }
 }

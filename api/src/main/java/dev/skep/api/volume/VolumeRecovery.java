@@ -297,7 +297,11 @@ public final class VolumeRecovery {
   private static Reason withoutStandby(ClusterState state, String volume) {
     return lastBackup(state, volume)
         .map(last -> restore(state, last))
-        .or(() -> state.volumeByName(volume).filter(it -> isRewound(state, it)).map(_ -> ReasonCode.VOLUME_EARLIER_FILES.of(volume)))
+        .or(() ->
+            state
+                .volumeByName(volume)
+                .filter(it -> isRewound(state, it))
+                .map(_ -> ReasonCode.VOLUME_EARLIER_FILES.of(volume)))
         .or(() ->
             state
                 .backups()

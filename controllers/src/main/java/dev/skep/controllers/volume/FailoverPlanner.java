@@ -12,6 +12,7 @@ import dev.skep.api.volume.Failovers;
 import dev.skep.api.volume.VolumeMoves;
 import dev.skep.controllers.volume.FailoverProgress.Observation;
 import dev.skep.controllers.volume.FailoverProgress.Round;
+import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -81,7 +82,7 @@ public final class FailoverPlanner {
       return roundMissing(standby, failover);
     }
     return progress.promoted()
-        ? new FailoverStep.RecordPromoted(round.get())
+        ? new FailoverStep.RecordPromoted(round.get(), earlierTime(progress, failover, round.get()))
         : new FailoverStep.Promote(volumes, round.get());
   }
 
@@ -99,6 +100,16 @@ public final class FailoverPlanner {
         .map(Round::capture)
         .filter(capture -> observed.stream().allMatch(it -> holds(it, capture)))
         .findFirst();
+  }
+
+  private static @Nullable Instant earlierTime(
+      FailoverProgress progress, Failover failover, Id capture) {
+    return progress.observed().getFirst().rounds().stream()
+        .filter(round -> round.capture().equals(capture) && !capture.equals(failover.capture()))
+        .map(Round::capturedAt)
+        .filter(failover.capturedAt()::isAfter)
+        .findFirst()
+        .orElse(null);
   }
 
   private static boolean holds(Observation copy, Id capture) {

@@ -3,7 +3,9 @@ package dev.skep.controllers.volume;
 import dev.skep.api.Id;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.Volume;
+import java.time.Instant;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** The next step of a failover. */
 public sealed interface FailoverStep {
@@ -27,8 +29,10 @@ public sealed interface FailoverStep {
 
   /**
    * Commits the promoted round. A primary that returns afterward no longer cancels the failover.
+   *
+   * @param capturedAt the time of the round if it is older than the announced one, or null
    */
-  record RecordPromoted(Id capture) implements FailoverStep {}
+  record RecordPromoted(Id capture, @Nullable Instant capturedAt) implements FailoverStep {}
 
   /** Marks the copies with the given IDs as complete, so that their node reports them. */
   record MarkComplete(List<String> copies) implements FailoverStep {}

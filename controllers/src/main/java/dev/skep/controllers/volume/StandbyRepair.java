@@ -6,11 +6,12 @@ import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Standby;
 import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeInventory;
+import dev.skep.api.model.VolumeMark;
 import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.volume.Standbys;
 import dev.skep.api.volume.Switchovers;
-import dev.skep.api.volume.VolumeMark;
+import dev.skep.api.volume.VolumePositions;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -67,7 +68,7 @@ final class StandbyRepair {
         .flatMap(round -> Stream.ofNullable(round.mark()))
         .filter(mark -> mark.generation() == volume.generation())
         .max(Comparator.comparingLong(VolumeMark::position))
-        .filter(_ -> VolumeMark.appliesTo(state, volume))
+        .filter(_ -> VolumePositions.appliesTo(state, volume))
         .map(mark -> mark.recordIn(volume))
         .orElse(volume);
   }

@@ -17,6 +17,7 @@ import dev.skep.api.volume.BackupTargets;
 import dev.skep.api.volume.DivergedCopies;
 import dev.skep.api.volume.Standbys;
 import dev.skep.api.volume.Switchovers;
+import dev.skep.api.volume.VolumePositions;
 import dev.skep.api.volume.VolumeRecovery;
 import dev.skep.api.wire.agent.AssignedVolume;
 import dev.skep.api.wire.agent.AssignedVolume.Requirement;
@@ -206,7 +207,9 @@ public final class VolumeAssignments {
         waitFor(volume),
         List.of(),
         // The exchange of a restore resets the counter, which matters only if the restore fails.
-        volume.hold() != null && volume.hold().until() == null ? 0 : volume.position(),
+        volume.hold() != null && volume.hold().until() == null
+            ? 0
+            : VolumePositions.expected(state, volume),
         volume.former() != null);
   }
 

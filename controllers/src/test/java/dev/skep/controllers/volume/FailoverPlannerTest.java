@@ -69,7 +69,11 @@ class FailoverPlannerTest {
       return Optional.empty();
     }
     progress = progress.after(step);
-    assertThat(next()).isEqualTo(new FailoverStep.RecordPromoted(promote.capture()));
+    assertThat(next())
+        .isEqualTo(
+            new FailoverStep.RecordPromoted(
+                promote.capture(),
+                promote.capture().equals(OLDER.capture()) ? OLDER.capturedAt() : null));
     return Optional.of(promote.capture());
   }
 

@@ -91,6 +91,14 @@ final class NewestDataInvariant implements Invariant {
         default -> {}
       }
     }
+    // No service waits to start if all of them are scaled to 0.
+    ClusterState state = commit.after();
+    formers
+        .keySet()
+        .removeIf(name ->
+            state
+                .servicesMounting(name)
+                .allMatch(it -> VolumeCluster.replicas(state.spec(it.id()).orElseThrow()) == 0));
   }
 
   private void onUpdate(Commit commit, Volume before, Volume after) {

@@ -353,6 +353,7 @@ class ScriptedVolumeSimulationTest
       await("the former primary is bound or renamed", () -> binding().diverged().isEmpty());
       assertThat(host() == primary).as("the volume has failed back").isEqualTo(!rewound);
       if (!rewound) {
+        assertThat(Standbys.of(binding()).current()).as("the promoted copy").isPresent();
         awaitWriter(VOLUME);
         assertThat(data().content.includes(latest)).as("all writes are in use").isTrue();
       }

@@ -7,7 +7,7 @@ import dev.skep.api.model.SavedSnapshot;
 import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.ScheduledBackup.Result;
 import dev.skep.api.state.ClusterState;
-import dev.skep.api.volume.VolumeMark;
+import dev.skep.api.volume.VolumePositions;
 import dev.skep.controllers.backup.BackupObservation;
 import dev.skep.controllers.backup.BackupObservation.CaptureStatus;
 import dev.skep.controllers.backup.BackupObservation.VolumeStatus;
@@ -16,7 +16,6 @@ import dev.skep.controllers.backup.BackupStep;
 import dev.skep.controllers.backup.RetentionPolicy;
 import dev.skep.controllers.backup.WriterWatch;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -222,54 +221,31 @@ final class SimBackupRun extends SimLeaderActivity {
             step();
             return;
           }
-          Set<String> failed = new HashSet<>();
-          for (String target : save.targets()) {
-            SavedSnapshot snapshot = Objects.requireNonNull(started.get(target));
-            invariant.onSnapshotFinished(snapshot.id());
-            repository.add(planned, backup, snapshot);
-            if (!isReachable(host) || isUnlucky(0.1) || !host.engine().hasVolume(target)) {
-              failed.add(target);
-            }
-          }
-          markSaved(
-              save.targets(),
-              host,
-              failed,
-              () ->
-                  record(
-                      save,
-                      target ->
-                          failed.contains(target)
-                              ? Result.failed(target, "restic failed")
-                              : Result.saved(Objects.requireNonNull(started.get(target)))));
+          record(
+              save,
+              target -> {
+                SavedSnapshot snapshot = Objects.requireNonNull(started.get(target));
+                invariant.onSnapshotFinished(snapshot.id());
+                repository.add(planned, backup, snapshot);
+                return isReachable(host) && !isUnlucky(0.1) && host.engine().hasVolume(target)
+                    ? withMark(snapshot)
+                    : Result.failed(target, "restic failed");
+              });
         }));
   }
 
-  /** Marks the volumes one after another, and adds those that cannot be marked to the failed. */
-  private void markSaved(List<String> targets, SimHost host, Set<String> failed, Runnable then) {
-    if (targets.isEmpty()) {
-      then.run();
-      return;
-    }
-    String name = targets.getFirst();
-    Runnable next = () -> markSaved(targets.subList(1, targets.size()), host, failed, then);
+  private Result withMark(SavedSnapshot snapshot) {
     try {
-      state()
-          .volumeByName(name)
-          .filter(it -> !failed.contains(name) && host.node().equals(it.node()))
-          .filter(it -> VolumeMark.appliesTo(state(), it))
-          .map(this::mark)
-          .ifPresentOrElse(
-              mark ->
-                  submit(
-                      "mark " + name,
-                      (state, request) ->
-                          BackupAdmission.recordPosition(state, request, name, mark),
-                      next),
-              next);
-    } catch (EngineException _) {
-      failed.add(name);
-      next.run();
+      return Result.saved(
+          snapshot.withMark(
+              state()
+                  .volumeByName(snapshot.target())
+                  .filter(it ->
+                      snapshot.node().equals(it.node()) && VolumePositions.appliesTo(state(), it))
+                  .map(this::mark)
+                  .orElse(null)));
+    } catch (EngineException e) {
+      return Result.failed(snapshot.target(), String.valueOf(e.getMessage()));
     }
   }
 

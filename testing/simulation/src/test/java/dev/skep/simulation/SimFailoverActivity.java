@@ -16,6 +16,7 @@ import dev.skep.controllers.volume.FailoverStep;
 import dev.skep.controllers.volume.RetainedRoundPlanner;
 import dev.skep.controllers.volume.StepFailure;
 import dev.skep.simulation.SimVolume.Content;
+import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -102,11 +103,11 @@ final class SimFailoverActivity extends SimLeaderActivity {
           perform(volumes, volume -> promote(volume, capture, token), fail);
       case FailoverStep.MarkComplete(List<String> copies) ->
           perform(copies, copy -> connect(move.target()).engine().markComplete(copy), fail);
-      case FailoverStep.RecordPromoted(Id capture) ->
+      case FailoverStep.RecordPromoted(Id capture, Instant capturedAt) ->
           submit(
               "promote " + name,
               (state, request) ->
-                  FailoverAdmission.recordPromoted(state, request, attempt, capture));
+                  FailoverAdmission.recordPromoted(state, request, attempt, capture, capturedAt));
       case FailoverStep.Complete _ ->
           submit(
               "bind " + name,

@@ -6,10 +6,11 @@ import dev.skep.admission.decision.Request;
 import dev.skep.api.Id;
 import dev.skep.api.model.Standby;
 import dev.skep.api.model.Volume;
+import dev.skep.api.model.VolumeMark;
 import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.StoredVolume;
-import dev.skep.api.volume.VolumeMark;
+import dev.skep.api.volume.VolumePositions;
 import dev.skep.controllers.volume.StepFailure;
 import java.time.Instant;
 import java.util.List;
@@ -99,14 +100,6 @@ abstract class SimLeaderActivity {
   /** Commits a request in this term, and then performs the next step. */
   final void submit(
       String description, BiFunction<ClusterState, Request, AdmittedRequest> admission) {
-    submit(description, admission, this::step);
-  }
-
-  /** Commits a request in this term, and then runs an action. */
-  final void submit(
-      String description,
-      BiFunction<ClusterState, Request, AdmittedRequest> admission,
-      Runnable then) {
     Operation inTerm =
         Operation.of(
             description,
@@ -118,7 +111,7 @@ abstract class SimLeaderActivity {
               return admitted.withTransaction(admitted.transaction().withTerm(term));
             },
             _ -> {});
-    new Submission(world, actor, inTerm, _ -> schedule(POLL_INTERVAL, then)).admit();
+    new Submission(world, actor, inTerm, _ -> stepAfter(POLL_INTERVAL)).admit();
   }
 
   /** Makes engine calls after the duration of a step. */
@@ -175,7 +168,10 @@ abstract class SimLeaderActivity {
   /** Marks the bound copy of a volume, or throws if its node does not have the current data. */
   final VolumeMark mark(Volume volume) {
     return mark(
-            Objects.requireNonNull(volume.node()), volume.name(), volume.stamp(), volume.position())
+            Objects.requireNonNull(volume.node()),
+            volume.name(),
+            volume.stamp(),
+            VolumePositions.expected(state(), volume))
         .orElseThrow(() -> new EngineException("the volume is not the bound one", false));
   }
 

@@ -3,7 +3,8 @@ package dev.skep.simulation;
 import dev.skep.admission.volume.StandbyAdmission;
 import dev.skep.api.Id;
 import dev.skep.api.model.Standby;
-import dev.skep.api.volume.VolumeMark;
+import dev.skep.api.model.VolumeMark;
+import dev.skep.api.volume.VolumePositions;
 import dev.skep.controllers.volume.StandbyPlanner;
 import dev.skep.controllers.volume.StandbyProgress;
 import dev.skep.controllers.volume.StandbyStep;
@@ -168,7 +169,7 @@ final class SimStandbyRounds extends SimLeaderActivity {
     Map<String, VolumeMark> marks = new HashMap<>();
     originals.stream()
         .flatMap(it -> state().volumeByName(it.name).stream())
-        .filter(volume -> VolumeMark.appliesTo(state(), volume))
+        .filter(volume -> VolumePositions.appliesTo(state(), volume))
         .forEach(volume -> marks.put(volume.name(), mark(volume)));
     respond();
     progress.afterCapture(new StandbyProgress.Captured(id, start, Duration.ZERO, Map.of(), marks));

@@ -1,9 +1,9 @@
 package dev.skep.simulation;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.VolumeMark;
 import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.value.StoredVolume;
-import dev.skep.api.volume.VolumeMark;
 import java.time.Instant;
 import java.util.HashSet;
 import java.util.List;

@@ -7,7 +7,6 @@ import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeRestore;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
-import dev.skep.api.volume.DivergedCopies;
 import dev.skep.api.volume.Standbys;
 import dev.skep.api.volume.Switchovers;
 import java.time.Instant;
@@ -114,13 +113,7 @@ final class StandbyInvariant implements Invariant {
     ClusterState state = commit.committed().state();
     for (Change change : commit.committed().changes()) {
       if (change instanceof Change.Updated(Volume before, Volume after)) {
-        // The former primary of a failback has more writes than any round.
-        boolean failedBack =
-            before.former() != null
-                && before.move() == null
-                && DivergedCopies.pending(commit.before(), before)
-                    .anyMatch(it -> it.node().equals(after.node()));
-        if (!isRestoringOntoStandby(state, before) && !failedBack) {
+        if (!isRestoringOntoStandby(state, before)) {
           checkKept(before, Standbys.of(after));
         }
         checkInheritedKept(state, before, after);

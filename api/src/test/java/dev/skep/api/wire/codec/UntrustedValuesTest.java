@@ -73,4 +73,12 @@ class UntrustedValuesTest {
         .isThrownBy(() -> ApiCodec.decodeUntrusted(json, Node.Description.class))
         .withMessage(error);
   }
+
+  private record Hidden(String message) {}
+
+  @Test
+  void checksAPrivateRecord() {
+    assertThat(ApiCodec.decodeUntrusted("{\"message\":\"gone\"}", Hidden.class).message())
+        .isEqualTo("gone");
+  }
 }

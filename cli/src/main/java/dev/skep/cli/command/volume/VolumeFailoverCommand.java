@@ -12,6 +12,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -25,7 +26,7 @@ final class VolumeFailoverCommand extends ClientCommand {
   @Option(
       names = "--force",
       description =
-          "Fail over even if a task on the lost node cannot be fenced, or a snapshot is newer")
+          "Fail over even if a task cannot be fenced, a snapshot is newer, or the service may not start")
   private boolean force;
 
   @Option(
@@ -44,6 +45,12 @@ final class VolumeFailoverCommand extends ClientCommand {
   private String name = "";
 
   private String phase = "";
+
+  /** A script can add {@code --force} to a remedy that already has it. */
+  @Override
+  public CommandLine commandLine() {
+    return super.commandLine().setOverwrittenOptionsAllowed(true);
+  }
 
   @Override
   public Integer call() {
@@ -68,7 +75,13 @@ final class VolumeFailoverCommand extends ClientCommand {
     println("Promoted the standby copy on " + failover.node());
     String hint = "The failover has not changed the data on %s.".formatted(failover.primary());
     for (String volume : failover.volumes()) {
-      new ServiceStartCheck(this, waiter, volume, "promoted", hint).await();
+      VolumeView started = new ServiceStartCheck(this, waiter, volume, "promoted", hint).await();
+      if (!started.nodeId().equals(failover.nodeId())) {
+        println(
+            "%s has returned first, so the services continue there with all writes"
+                .formatted(started.node()));
+        return ok();
+      }
     }
     println(
         "If %s still has its data, it keeps that as a diverged copy. To list it, run: skep volume ls"

@@ -10,6 +10,7 @@ import dev.skep.cli.command.list.Listing;
 import dev.skep.cli.progress.WaitStatus;
 import dev.skep.cli.text.BackupFormatter;
 import dev.skep.cli.text.DockerFormat;
+import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -64,6 +65,12 @@ final class VolumeRestoreCommand extends ClientCommand {
   private String name = "";
 
   private String phase = "";
+
+  /** A script can add {@code --force} to a remedy that already has it. */
+  @Override
+  public CommandLine commandLine() {
+    return super.commandLine().setOverwrittenOptionsAllowed(true);
+  }
 
   @Override
   public Integer call() {

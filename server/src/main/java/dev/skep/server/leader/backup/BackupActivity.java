@@ -7,9 +7,10 @@ import dev.skep.api.model.SavedSnapshot;
 import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.ScheduledBackup.Result;
 import dev.skep.api.model.Volume;
+import dev.skep.api.model.VolumeMark;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
-import dev.skep.api.volume.VolumeMark;
+import dev.skep.api.volume.VolumePositions;
 import dev.skep.controllers.backup.BackupObservation;
 import dev.skep.controllers.backup.BackupObservation.VolumeStatus;
 import dev.skep.controllers.backup.BackupPlanner;
@@ -363,7 +364,6 @@ final class BackupActivity implements LeaderTask.Activity {
       // The volume may have been re-created before restic's container referred to it.
       requireBound(restic.node(), volume);
     }
-    mark(volume, step.node().id());
     return new SavedSnapshot(
         volume,
         saved.id(),
@@ -371,19 +371,17 @@ final class BackupActivity implements LeaderTask.Activity {
         time,
         saved.onVolumeDisk(),
         consistent,
-        step.captureError());
+        step.captureError(),
+        mark(volume, step.node().id()).orElse(null));
   }
 
-  private void mark(String name, Id node) throws InterruptedException {
+  private Optional<VolumeMark> mark(String name, Id node) throws InterruptedException {
     ClusterState current = context.state();
     Optional<Volume> volume =
         current
             .volumeByName(name)
-            .filter(it -> node.equals(it.node()) && VolumeMark.appliesTo(current, it));
-    Optional<VolumeMark> mark = volume.isPresent() ? captures.mark(volume.get()) : Optional.empty();
-    if (mark.isPresent()) {
-      commit((state, request) -> BackupAdmission.recordPosition(state, request, name, mark.get()));
-    }
+            .filter(it -> node.equals(it.node()) && VolumePositions.appliesTo(current, it));
+    return volume.isPresent() ? captures.mark(current, volume.get()) : Optional.empty();
   }
 
   private void prune(ResticClient restic, BackupStep.Prune step) throws InterruptedException {

@@ -4,10 +4,10 @@ import dev.skep.api.Id;
 import dev.skep.api.model.BackupHook;
 import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Volume;
+import dev.skep.api.model.VolumeMark;
 import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.CapturePurpose;
-import dev.skep.api.volume.VolumeMark;
 import dev.skep.controllers.backup.BackupObservation.CaptureStatus;
 import dev.skep.controllers.backup.BackupStep;
 import dev.skep.server.leader.volume.VolumeCaptures;
@@ -120,9 +120,9 @@ final class RunCaptures {
   }
 
   /** Marks a volume whose data has been saved. Returns empty if the node cannot do so. */
-  Optional<VolumeMark> mark(Volume volume) throws InterruptedException {
+  Optional<VolumeMark> mark(ClusterState state, Volume volume) throws InterruptedException {
     try {
-      return Optional.of(nodes.mark(volume));
+      return Optional.of(nodes.mark(state, volume));
     } catch (VolumeException e) {
       if (VolumeException.failureOf(e).reason().is(ReasonCode.VOLUME_NOT_BOUND_INSTANCE)) {
         throw e;

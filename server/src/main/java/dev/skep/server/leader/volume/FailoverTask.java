@@ -18,6 +18,7 @@ import dev.skep.server.leader.runtime.LeaderTask;
 import dev.skep.server.leader.runtime.NextStep;
 import dev.skep.server.leader.runtime.TermContext;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -118,11 +119,11 @@ public final class FailoverTask implements LeaderTask<Id> {
             }
           }
         }
-        case FailoverStep.RecordPromoted(Id capture) ->
+        case FailoverStep.RecordPromoted(Id capture, Instant capturedAt) ->
             commit(
                 step,
                 (state, request) ->
-                    FailoverAdmission.recordPromoted(state, request, attempt, capture));
+                    FailoverAdmission.recordPromoted(state, request, attempt, capture, capturedAt));
         case FailoverStep.MarkComplete(List<String> ids) -> {
           try (NodeVolumes node = connect(volumes)) {
             ids.forEach(id -> node.run(store -> store.markComplete(id)));

@@ -4,10 +4,11 @@ import dev.skep.admission.volume.VolumeLookup;
 import dev.skep.api.Id;
 import dev.skep.api.model.Standby;
 import dev.skep.api.model.Volume;
+import dev.skep.api.model.VolumeMark;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.CapturePurpose;
 import dev.skep.api.value.StoredVolume;
-import dev.skep.api.volume.VolumeMark;
+import dev.skep.api.volume.VolumePositions;
 import dev.skep.controllers.volume.StandbyProgress;
 import dev.skep.controllers.volume.StandbyStep;
 import java.time.Duration;
@@ -155,9 +156,9 @@ record StandbyCalls(
     Map<String, VolumeMark> marks = new HashMap<>();
     for (String name : step.plan().stamps().keySet()) {
       Optional<Volume> volume =
-          state.volumeByName(name).filter(it -> VolumeMark.appliesTo(state, it));
+          state.volumeByName(name).filter(it -> VolumePositions.appliesTo(state, it));
       if (volume.isPresent()) {
-        marks.put(name, captures.mark(volume.get()));
+        marks.put(name, captures.mark(state, volume.get()));
       }
     }
     var captured =

@@ -2,7 +2,7 @@ package dev.skep.server.leader.volume;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Standby;
-import dev.skep.api.volume.VolumeMark;
+import dev.skep.api.model.VolumeMark;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;

@@ -3,9 +3,11 @@ package dev.skep.server.leader.volume;
 import dev.skep.api.Id;
 import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Volume;
+import dev.skep.api.model.VolumeMark;
 import dev.skep.api.model.VolumeStamp;
+import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.CapturePurpose;
-import dev.skep.api.volume.VolumeMark;
+import dev.skep.api.volume.VolumePositions;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
@@ -66,9 +68,12 @@ public interface VolumeCaptures {
    *
    * @throws VolumeException also if the node does not have the current data
    */
-  default VolumeMark mark(Volume volume) throws InterruptedException {
+  default VolumeMark mark(ClusterState state, Volume volume) throws InterruptedException {
     return mark(
-            Objects.requireNonNull(volume.node()), volume.name(), volume.stamp(), volume.position())
+            Objects.requireNonNull(volume.node()),
+            volume.name(),
+            volume.stamp(),
+            VolumePositions.expected(state, volume))
         .orElseThrow(() ->
             new VolumeException(
                 ReasonCode.VOLUME_NOT_BOUND_INSTANCE.of(volume.name(), volume.hostname())));

@@ -1,9 +1,9 @@
 package dev.skep.server.leader.volume;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.VolumeMark;
 import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.value.CapturePurpose;
-import dev.skep.api.volume.VolumeMark;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.HashMap;

@@ -126,6 +126,23 @@ final class PeerRequestFilter {
     return !log.hasFailed();
   }
 
+  /**
+   * Returns whether this member is the only voter, and the peer is not in its configuration. Such a
+   * peer cannot lead this cluster. It is a former manager that a forced cluster has left behind.
+   */
+  boolean isFormerMember(String peer) {
+    return raft.getCluster().getMember().getType() == RaftMember.Type.ACTIVE
+        && raft.getCluster().getActiveMemberStates().isEmpty()
+        && !isMember(MemberId.from(peer));
+  }
+
+  private void checkLeader(String peer, MemberId claimed) {
+    checkRequest(peer, claimed);
+    if (isFormerMember(peer)) {
+      throw new IllegalStateException("manager " + peer + " is no longer a member of this cluster");
+    }
+  }
+
   private boolean isMember(MemberId id) {
     return raft.getCluster().getMember(id) != null;
   }
@@ -280,7 +297,7 @@ final class PeerRequestFilter {
   }
 
   CompletableFuture<AppendResponse> append(String peer, AppendRequest request) {
-    checkRequest(peer, request.leader());
+    checkLeader(peer, request.leader());
     boolean hasEntries = !request.entries().isEmpty();
     if (hasEntries) {
       @Nullable String diskError = disk.checkFreeSpace().orElse(null);
@@ -385,7 +402,7 @@ final class PeerRequestFilter {
   }
 
   CompletableFuture<InstallResponse> install(String peer, InstallRequest request) {
-    checkRequest(peer, request.leader());
+    checkLeader(peer, request.leader());
     @Nullable String diskError = disk.checkFreeSpace(request.data().length).orElse(null);
     if (diskError != null) {
       return errorResponse(InstallResponse.builder(), RaftError.Type.UNAVAILABLE, diskError);
@@ -403,7 +420,7 @@ final class PeerRequestFilter {
   }
 
   CompletableFuture<ConfigureResponse> configure(String peer, ConfigureRequest request) {
-    checkRequest(peer, request.leader());
+    checkLeader(peer, request.leader());
     return raft.getRaftRole().onConfigure(request);
   }
 

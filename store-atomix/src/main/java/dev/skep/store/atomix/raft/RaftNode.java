@@ -581,8 +581,12 @@ public final class RaftNode implements AutoCloseable {
 
   /** Handles the notification that this member has been removed. Runs on a network thread. */
   private CompletableFuture<byte[]> handleRemoved(String peer, byte[] body) {
-    LOG.info("manager {} reports that this manager was removed from the cluster", peer);
-    execute(listener::onRemoved);
+    thread.execute(() -> {
+      if (!requestFilter.isFormerMember(peer)) {
+        LOG.info("manager {} reports that this manager was removed from the cluster", peer);
+        execute(listener::onRemoved);
+      }
+    });
     return CompletableFuture.completedFuture(new byte[0]);
   }
 

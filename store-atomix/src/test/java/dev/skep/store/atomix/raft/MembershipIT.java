@@ -201,4 +201,28 @@ class MembershipIT {
           .hasMessageContaining("was not a voter");
     }
   }
+
+  @Test
+  void formerMembersThatRegainAQuorumCannotOverwriteAForcedCluster() throws Exception {
+    try (TestCluster cluster = new TestCluster(directory).bootstrap("a", "b", "c")) {
+      cluster.leader().propose("one");
+      cluster.awaitLines(List.of("one"));
+      List.of("a", "b", "c").forEach(cluster::stop);
+      RaftNode.forceNewCluster(cluster.settings("a"));
+      // Each restart gives the former members a later term.
+      for (int i = 0; i < 3; i++) {
+        cluster.start("b", new StartMode.Join(Set.of()));
+        cluster.start("c", new StartMode.Join(Set.of()));
+        cluster.leader().propose("lost " + i);
+        if (i < 2) {
+          List.of("b", "c").forEach(cluster::stop);
+        }
+      }
+
+      cluster.start("a", new StartMode.Join(Set.of()));
+      TestCluster.await(
+          "a to lead its own cluster", () -> cluster.member("a").node().leader().ready());
+      assertThat(cluster.member("a").propose("two")).isEqualTo("2");
+    }
+  }
 }

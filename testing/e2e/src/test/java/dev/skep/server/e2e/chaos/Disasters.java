@@ -126,6 +126,7 @@ final class Disasters {
   private boolean isWorker(Host host, String path) {
     return cluster
         .get(host, path)
+        .map(view -> view.path("node").isObject() ? view.path("node") : view)
         .filter(view -> view.path("role").asString("").equals("worker"))
         .isPresent();
   }

@@ -8,12 +8,13 @@ import java.util.regex.Pattern;
 
 /**
  * The first remedy of a problem does not give up data. The ledger always has a backup, and the
- * journal a standby.
+ * journal a standby. A failover or restore can need force, and {@link JournalCheck} checks what it
+ * leaves behind.
  */
 final class SafeRemedyCheck implements Check {
   private static final Pattern UNSAFE =
       Pattern.compile(
-          "skep volume (release|rm) .*(%s|%s)\\b.*|skep volume .*--force.*"
+          "skep volume (release|rm) .*(%s|%s)\\b.*|skep volume move .*--force.*"
               .formatted(Workload.VOLUME, Journal.VOLUME));
 
   @Override

@@ -1,8 +1,4 @@
-package dev.skep.api.volume;
-
-import dev.skep.api.model.Volume;
-import dev.skep.api.state.ClusterState;
-import dev.skep.api.state.FeatureLevel;
+package dev.skep.api.model;
 
 /**
  * The value of the counter that a node keeps next to the bound copy of a volume. The node
@@ -14,11 +10,6 @@ import dev.skep.api.state.FeatureLevel;
  * @param position the value of the counter
  */
 public record VolumeMark(long generation, long position) {
-
-  /** Returns whether the leader marks a volume when it copies it. */
-  public static boolean appliesTo(ClusterState state, Volume volume) {
-    return state.featureLevel() >= FeatureLevel.VOLUME_HISTORY && volume.stamped();
-  }
 
   /** Returns a volume that records this mark, unless it has a later one or another generation. */
   public Volume recordIn(Volume volume) {
