@@ -5262,7 +5262,7 @@ components:
     FailoverView:
       type: object
       description: A failover that can start, or that is in progress.
-      required: [volumes, primary, nodeId, node, capturedAt, downSince]
+      required: [volumes, primary, nodeId, node, capturedAt, downSince, warnings]
       properties:
         volumes:
           description: The names of the volumes that fail over together, sorted.
@@ -5285,6 +5285,10 @@ components:
           description: The time at which the primary went down, or null if it is up or was removed.
           type: [string, "null"]
           format: date-time
+        warnings:
+          description: The risks for which the start requires force.
+          type: array
+          items: { type: string }
     FailoverViewRequest:
       type: object
       description: A request to start a failover.

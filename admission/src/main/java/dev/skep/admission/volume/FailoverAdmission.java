@@ -17,6 +17,7 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.api.volume.DivergedCopies;
 import dev.skep.api.volume.Failbacks;
 import dev.skep.api.volume.Failovers;
+import dev.skep.api.volume.LastBackup;
 import dev.skep.api.volume.Standbys;
 import dev.skep.api.volume.VolumeAction;
 import dev.skep.api.volume.VolumeMoves;
@@ -138,7 +139,7 @@ public final class FailoverAdmission {
     Standbys.findStartProblem(state, group)
         .map(cause -> "%s. After a failover, the service may not start.".formatted(cause))
         .ifPresent(message -> tx.warn(new AdmissionWarning(message, true)));
-    if (Failovers.hasDamagedCopy(state, group)) {
+    if (Failovers.hasDamagedCopy(group)) {
       tx.warn(
           new AdmissionWarning(
               ("the standby copy of volume %s on node %s was changed or is older than announced."
@@ -202,7 +203,9 @@ public final class FailoverAdmission {
                 .withNetworks(volume.networks())
                 .withFormer(Failbacks.formerPrimary(state, volume));
         tx.update(
-            volume, DivergedCopies.record(state, volume, bound, capturedAt, request.receivedAt()));
+            volume,
+            DivergedCopies.record(
+                state, volume, bound, capturedAt, lastWrite(state, volume, request)));
         tx.event(
             volume,
             "VolumeFailedOver",
@@ -211,6 +214,22 @@ public final class FailoverAdmission {
       }
     }
     return tx.build();
+  }
+
+  /**
+   * Returns the time that names and orders the diverged copy of a failover. A primary that has gone
+   * back in time must not seem newer than the round and the snapshot, one of which has later
+   * writes.
+   */
+  private static Instant lastWrite(ClusterState state, Volume volume, Request request) {
+    if (!VolumeRecovery.isRewound(state, volume)) {
+      return request.receivedAt();
+    }
+    Instant round = volume.failover().orElseThrow().capturedAt();
+    return LastBackup.of(state, volume.name())
+        .map(last -> last.snapshot().takenAt())
+        .filter(round::isAfter)
+        .orElse(round);
   }
 
   /**

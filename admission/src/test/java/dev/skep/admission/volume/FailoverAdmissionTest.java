@@ -495,7 +495,7 @@ class FailoverAdmissionTest {
     Reason failure =
         ReasonCode.VOLUME_FAILOVER_FAILED
             .of()
-            .causedBy(ReasonCode.VOLUME_ROUND_MISSING.of("b", CAPTURED));
+            .causedBy(ReasonCode.VOLUME_COPY_CHANGED.of("b", CAPTURED));
     apply(new Mutation.Put(data().withMoveFailure(failure)));
 
     assertThat(harms(START)).singleElement().asString().contains("was changed");

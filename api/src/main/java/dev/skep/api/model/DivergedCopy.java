@@ -19,7 +19,8 @@ import java.util.regex.Pattern;
  * @param hostname its hostname
  * @param generation the {@link Volume#generation} in which it was bound
  * @param capturedAt the time of the promoted round. Only the diverged copy has the later writes.
- * @param failedOverAt the time at which the volume was bound to the standby
+ * @param failedOverAt the time at which the volume was bound to the standby, or that of a newer
+ *     copy if the primary had gone back in time
  */
 public record DivergedCopy(
     Id node, String hostname, long generation, Instant capturedAt, Instant failedOverAt) {

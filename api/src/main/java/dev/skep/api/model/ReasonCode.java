@@ -495,8 +495,12 @@ public enum ReasonCode {
       "A restore or a release has given a service's other volume data from another time than the standby copy.",
       "volume, other",
       "volume {volume} is used together with volume {other}, whose data has been replaced and no longer matches the standby copy"),
+  VOLUME_COPY_CHANGED(
+      "The standby copy exists, but a container has changed its files, or its disk has gone back in time.",
+      "node, time",
+      "the standby copy on node {node} has changed since {time}; another failover with --force uses its files as they are"),
   VOLUME_ROUND_MISSING(
-      "The standby's node has neither the recorded round nor a newer one of all volumes, for example because a container has changed the copy. Another failover with `--force` accepts the copy as it is.",
+      "The standby's node has neither the recorded round nor a newer one of all volumes.",
       "node, time",
       "node {node} no longer has the complete copy of {time}, or a newer one"),
   VOLUME_STANDBY_TOO_OLD(

@@ -12,7 +12,6 @@ import dev.skep.api.model.Standby;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.ClusterState;
-import dev.skep.api.state.FeatureLevel;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.api.value.TaskState;
 import java.time.Instant;
@@ -227,7 +226,7 @@ public final class Failovers {
   public static Volume started(
       ClusterState state, Volume volume, Id attempt, boolean automatic, boolean forced) {
     Standby.Round round = latestRound(state, volume).orElseThrow();
-    boolean anyRound = !automatic && hasDamagedCopy(state, List.of(volume));
+    boolean anyRound = !automatic && hasDamagedCopy(List.of(volume));
     Failover failover =
         new Failover(round.capture(), round.capturedAt(), automatic, forced, false, anyRound);
     return volume
@@ -250,11 +249,10 @@ public final class Failovers {
    * Returns whether the latest failover of a group has failed because its copy was changed or has
    * lost its round. A user can accept that copy with another, forced failover.
    */
-  public static boolean hasDamagedCopy(ClusterState state, List<Volume> group) {
-    return state.featureLevel() >= FeatureLevel.VOLUME_HISTORY
-        && group.stream()
-            .flatMap(volume -> Stream.ofNullable(volume.moveFailure()))
-            .anyMatch(failure -> failure.has(ReasonCode.VOLUME_ROUND_MISSING));
+  public static boolean hasDamagedCopy(List<Volume> group) {
+    return group.stream()
+        .flatMap(volume -> Stream.ofNullable(volume.moveFailure()))
+        .anyMatch(failure -> failure.has(ReasonCode.VOLUME_COPY_CHANGED));
   }
 
   /** Returns the detail of the event that reports the start of a group's failover. */

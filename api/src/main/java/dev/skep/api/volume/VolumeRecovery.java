@@ -223,7 +223,7 @@ public final class VolumeRecovery {
     boolean forced =
         unfenced
             || Failovers.findReplacedCompanion(state, group).isPresent()
-            || Failovers.hasDamagedCopy(state, group)
+            || Failovers.hasDamagedCopy(group)
             || Standbys.findStartProblem(state, group).isPresent()
             || group.stream().anyMatch(it -> findSnapshotAfterStandby(state, it).isPresent());
     return Optional.of(

@@ -7,6 +7,7 @@ import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.FeatureLevel;
 import dev.skep.api.value.StoredVolume;
 import dev.skep.api.volume.Failovers;
 import dev.skep.api.volume.VolumeMoves;
@@ -65,11 +66,15 @@ public final class FailoverPlanner {
     }
     return switching
         ? planSwitch(volumes, standby, progress, failover)
-        : planPromotion(volumes, standby, progress, failover);
+        : planPromotion(state, volumes, standby, progress, failover);
   }
 
   private static FailoverStep planPromotion(
-      List<Volume> volumes, Node standby, FailoverProgress progress, Failover failover) {
+      ClusterState state,
+      List<Volume> volumes,
+      Node standby,
+      FailoverProgress progress,
+      Failover failover) {
     // A complete volume may have been bound in a history that the cluster state has lost.
     boolean areStandbyCopies =
         volumes.stream()
@@ -78,7 +83,13 @@ public final class FailoverPlanner {
         selectRound(progress.observed(), failover)
             .or(() -> Optional.of(failover.capture()).filter(_ -> failover.anyRound()))
             .filter(_ -> areStandbyCopies);
-    if (round.isEmpty()) {
+    if (round.isEmpty()
+        && areStandbyCopies
+        && state.featureLevel() >= FeatureLevel.VOLUME_HISTORY) {
+      return new FailoverStep.Abort(
+          ReasonCode.VOLUME_COPY_CHANGED.of(
+              standby.meta().name(), Failovers.seconds(failover.capturedAt())));
+    } else if (round.isEmpty()) {
       return roundMissing(standby, failover);
     }
     return progress.promoted()

@@ -181,4 +181,12 @@ class FailoverPlannerTest {
     assertThat(promoted(List.of(RECORDED, OLDER), List.of(OLDER))).contains(OLDER.capture());
     assertThat(promoted(List.of(RECORDED), List.of())).contains(RECORDED.capture());
   }
+
+  @Test
+  void failureNamesAChangedCopy() {
+    db.fixture.finalizeUpgrade();
+    assertAborts(
+        after(copy("data", "incomplete ID"), copy("wal", "incomplete ID", RECORDED)),
+        ReasonCode.VOLUME_COPY_CHANGED);
+  }
 }

@@ -1,5 +1,7 @@
 package dev.skep.server.ops;
 
+import dev.skep.admission.decision.AdmissionWarning;
+import dev.skep.admission.decision.Request;
 import dev.skep.admission.volume.FailoverAdmission;
 import dev.skep.admission.volume.VolumeLookup;
 import dev.skep.api.Id;
@@ -81,6 +83,11 @@ public final class FailoverOperations {
         running
             .map(Failover::capturedAt)
             .orElseGet(() -> Failovers.round(state, group).capturedAt()),
-        Failovers.primary(state, group).map(node -> node.status().downSince()).orElse(null));
+        Failovers.primary(state, group).map(node -> node.status().downSince()).orElse(null),
+        FailoverAdmission.start(state, new Request(new Id(0, 0), state.time(), ""), name, null)
+            .warnings()
+            .stream()
+            .map(AdmissionWarning::message)
+            .toList());
   }
 }

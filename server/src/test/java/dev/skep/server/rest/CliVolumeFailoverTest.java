@@ -422,7 +422,7 @@ class CliVolumeFailoverTest {
     CliResult lost = cli.skep("volume", "failover", "--force", "data");
     assertThat(lost.code()).isNotZero();
     assertThat(lost.err())
-        .contains("no longer has the complete copy", "still bound to node node-2");
+        .contains("another failover with --force", "still bound to node node-2");
 
     manager.commit(new Mutation.Put(volume("wal").withStandby(Standby.NONE)));
     Polling.until(() -> !volume("wal").hasStandbyRounds());

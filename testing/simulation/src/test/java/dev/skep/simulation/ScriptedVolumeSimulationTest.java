@@ -17,9 +17,12 @@ import dev.skep.api.state.Backup;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.volume.LastBackup;
 import dev.skep.api.volume.Standbys;
+import dev.skep.api.volume.VolumeCopy;
+import dev.skep.api.volume.VolumeHistory;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
@@ -300,6 +303,7 @@ class ScriptedVolumeSimulationTest
       addStandby(Duration.ofSeconds(5));
       Runnable image = cluster.takeImage(primary);
       SimVolume.Content later = awaitRound();
+      Instant failedAt = world.eventQueue().now();
       primary.crash(false);
       image.run();
       world.boot(primary);
@@ -310,6 +314,13 @@ class ScriptedVolumeSimulationTest
       await("the volume fails over", () -> host() != primary);
       awaitWriter(VOLUME);
       assertThat(data().content.includes(later)).as("the later writes are in use").isTrue();
+      await("the earlier files are renamed", () -> binding().diverged().isEmpty());
+      assertThat(VolumeHistory.of(cluster.state(), VOLUME))
+          .filteredOn(copy -> copy.role() == VolumeCopy.Role.DIVERGED)
+          .singleElement()
+          .matches(
+              copy -> Objects.requireNonNull(copy.time()).isBefore(failedAt),
+              "is not dated by the failover");
     }
 
     void firstRemedyIsASnapshotThatIsNewerThanTheStandby() {

@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param node the hostname of that node
  * @param capturedAt the copy has every write that was acknowledged before this time
  * @param downSince the time at which the primary went down, or null if it is up or was removed
+ * @param warnings the risks for which the start requires force
  */
 public record FailoverView(
     List<String> volumes,
@@ -21,9 +22,11 @@ public record FailoverView(
     String nodeId,
     String node,
     Instant capturedAt,
-    @Nullable Instant downSince) {
+    @Nullable Instant downSince,
+    List<String> warnings) {
   public FailoverView {
     volumes = Immutable.list(volumes);
+    warnings = Immutable.list(warnings);
   }
 
   /**

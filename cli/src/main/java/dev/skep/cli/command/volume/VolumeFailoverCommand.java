@@ -57,6 +57,10 @@ final class VolumeFailoverCommand extends ClientCommand {
     String path = Listing.VOLUMES.path(name) + "/failover";
     FailoverView planned = daemon().get(path, FailoverView.class);
     describe(planned);
+    if (dryRun || force) {
+      // The advised command can have --force for one risk, which also confirms the others.
+      planned.warnings().forEach(warning -> invocation().printNotice("warning: " + warning));
+    }
     if (dryRun) {
       return ok();
     }

@@ -87,11 +87,12 @@ final class StatusWarnings {
                 .map(copy ->
                     new Warning(
                         "VolumeFailedOver",
-                        ("volume %s failed over at %s, and lacks the writes after %s; node %s keeps"
-                                + " them as volume %s once it is ready and has stopped its containers")
+                        ("volume %s failed over, and lacks the writes after %s; "
+                                + (volume.former() == null
+                                    ? "node %s keeps its data as volume %s once it is ready and has stopped its containers"
+                                    : "if node %s returns before a task starts, the volume continues there with all writes, and otherwise that node keeps them as volume %s"))
                             .formatted(
                                 volume.name(),
-                                Failovers.seconds(copy.failedOverAt()),
                                 Failovers.seconds(copy.capturedAt()),
                                 copy.hostname(),
                                 copy.nameFor(volume.name())))));
@@ -104,7 +105,7 @@ final class StatusWarnings {
         .map(copy ->
             new Warning(
                 "DivergedVolumeCopy",
-                ("volume %1$s on node %2$s has the writes that volume %3$s lost in a failover, release or restore;"
+                ("volume %1$s on node %2$s may have writes that volume %3$s lost in a failover, release or restore;"
                         + " recover them, and then delete it with 'skep volume rm --force --node %2$s %1$s'")
                     .formatted(copy.name(), copy.node().meta().name(), copy.volume())));
   }
