@@ -16,6 +16,7 @@ import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeRestore;
 import dev.skep.api.model.VolumeRestore.Phase;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.FeatureLevel;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.volume.BackupTargets;
 import dev.skep.api.volume.RestorePhases;
@@ -144,9 +145,13 @@ public final class VolumeRestoreAdmission {
         .filter(_ -> RestorePhases.canAdvance(state, restore))
         .ifPresent(backup -> {
           boolean downloaded = restore.phase() == Phase.DOWNLOADING;
+          long term = state.featureLevel() >= FeatureLevel.VOLUME_HISTORY ? state.term() : 0;
           tx.update(
               backup,
-              backup.replace(restore.withPhase(downloaded ? Phase.STOPPING : Phase.SWITCHING)));
+              backup.replace(
+                  downloaded
+                      ? restore.withPhase(Phase.STOPPING).withDownloadTerm(term)
+                      : restore.withPhase(Phase.SWITCHING)));
           if (downloaded) {
             Volume volume = VolumeLookup.storedOrNew(state, tx, restore.volume());
             VolumeLookup.store(state, tx, volume.withHold(new Volume.Hold(restore.id(), null)));

@@ -522,7 +522,7 @@ public enum ReasonCode {
   VOLUME_DIVERGED(
       "A former primary has returned, and its data has been renamed to `copy`. `time` is that of the promoted standby copy.",
       "copy, node, time",
-      "the data of node {node}, with the writes after {time}, is kept as volume {copy}"),
+      "the data of node {node}, with any writes after {time}, is kept as volume {copy}"),
   // ---- rounds of standby volumes
 
   STANDBY_SINGLE_NODE(

@@ -1,6 +1,7 @@
 package dev.skep.api.model;
 
 import dev.skep.api.Id;
+import dev.skep.api.SinceLevel;
 import dev.skep.api.Withers;
 import dev.skep.api.value.Immutable;
 import dev.skep.api.value.Strings;
@@ -26,6 +27,7 @@ import org.jspecify.annotations.Nullable;
  * @param failure why the restore failed, or null
  * @param abandonsNode whether the user has confirmed that the restore leaves a node that is not
  *     ready. Otherwise the restore fails if the volume's node goes down before its tasks stop.
+ * @param downloadTerm the term of the leader whose download was verified, or 0 if it is unknown
  */
 @Withers
 public record VolumeRestore(
@@ -38,7 +40,8 @@ public record VolumeRestore(
     Instant startedAt,
     String message,
     @Nullable Reason failure,
-    boolean abandonsNode)
+    boolean abandonsNode,
+    @SinceLevel(2) long downloadTerm)
     implements VolumeRestoreBuilder.With {
   private static final Pattern STAGING_NAME = Pattern.compile("(.+)-pre-restore-[0-9a-z]{8}");
 
@@ -56,7 +59,7 @@ public record VolumeRestore(
       Phase phase,
       Instant startedAt,
       String message) {
-    this(id, volume, source, snapshot, node, phase, startedAt, message, null, false);
+    this(id, volume, source, snapshot, node, phase, startedAt, message, null, false, 0);
   }
 
   /** The phases of a restore, in order. */
@@ -89,6 +92,11 @@ public record VolumeRestore(
   /** Returns the name of the staging volume, which has the previous data after the switch. */
   public String stagingVolume() {
     return volume + "-pre-restore-" + id.toString().substring(0, 8);
+  }
+
+  /** Returns the copy ID with which the leader of a term creates the {@link #stagingVolume}. */
+  public String stagingCopy(long term) {
+    return id + "-staging-" + term;
   }
 
   /** Returns the restored volume if the name is that of a {@link #stagingVolume}. */

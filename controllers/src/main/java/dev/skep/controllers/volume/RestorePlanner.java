@@ -118,7 +118,7 @@ public final class RestorePlanner {
   }
 
   private RestoreStep download() {
-    return new RestoreStep.Download(restore.id() + "-staging-" + progress.term());
+    return new RestoreStep.Download(restore.stagingCopy(progress.term()));
   }
 
   /** A backup can delay the switch for hours, in which the services may need the space. */
@@ -171,9 +171,14 @@ public final class RestorePlanner {
         : new RestoreStep.Wait();
   }
 
-  /** A staging volume that no restore has created does not have the download. */
-  private static boolean isStagingRecreated(Observation observed) {
-    return observed.staging().filter(staging -> staging.copy().isEmpty()).isPresent();
+  /** After a user has deleted the staging volume, a deposed leader can create it again too. */
+  private boolean isStagingRecreated(Observation observed) {
+    long term = restore.downloadTerm();
+    return observed
+        .staging()
+        .map(StoredVolume::copy)
+        .filter(copy -> term == 0 ? copy.isEmpty() : !copy.equals(restore.stagingCopy(term)))
+        .isPresent();
   }
 
   /** The exchange renames directories, which works only for volumes without driver options. */

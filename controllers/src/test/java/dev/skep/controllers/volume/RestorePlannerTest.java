@@ -230,4 +230,15 @@ class RestorePlannerTest {
 
     perform(next(), "Abort VolumeOperationNodeUnavailable");
   }
+
+  @Test
+  void stagingVolumeOfADeposedLeaderIsNotExchanged() {
+    VolumeRestore restore = enter(Phase.SWITCHING).withDownloadTerm(5);
+    fixture.put(
+        fixture.state().backup(Samples.id("nightly")).orElseThrow().withRestores(List.of(restore)));
+    progress = RestoreProgress.start(restore, fixture.state().term());
+
+    inspectAndPerform("complete", "incomplete ID-staging-4", "Abort VolumeCopyDeleted");
+    inspectAndPerform("complete", "incomplete ID-staging-5", "Exchange");
+  }
 }

@@ -421,8 +421,7 @@ class CliVolumeFailoverTest {
     manager.volumes(SELF).dropRounds("wal");
     CliResult lost = cli.skep("volume", "failover", "--force", "data");
     assertThat(lost.code()).isNotZero();
-    assertThat(lost.err())
-        .contains("another failover with --force", "still bound to node node-2");
+    assertThat(lost.err()).contains("another failover with --force", "still bound to node node-2");
 
     manager.commit(new Mutation.Put(volume("wal").withStandby(Standby.NONE)));
     Polling.until(() -> !volume("wal").hasStandbyRounds());

@@ -96,6 +96,9 @@ final class VolumeInvariant implements Invariant {
             pinnedMount(after, commit.planned().orElseThrow().baseState())
                 .filter(mount -> !mount.readOnly())
                 .ifPresent(mount -> onAssigned(after, mount));
+        // A user can delete the copy of a move just before the commit that binds it.
+        case Change.Deleted(Volume volume) when volume.missing() && !volume.stamped() ->
+            dataHosts.remove(volume.name(), volume.hostname());
         case Change.Updated(Node before, Node after) -> onInventory(before, after, commit);
         case Change.Updated(Task before, Task after) when after.state() == TaskState.ORPHANED -> {
           if (after.desired() == TaskState.REMOVE || !isPinnedToItsNode(before, commit.before())) {

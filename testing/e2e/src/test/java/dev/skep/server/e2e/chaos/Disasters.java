@@ -90,8 +90,10 @@ final class Disasters {
     expect("a failover from the read-only disk", () -> journal.hasLeft(primary));
     followFirstRemedy();
     sleep(step.duration());
+    // A container that has started meanwhile would keep its read-only mount. The engine stops
+    // first, because the node would otherwise be healthy for a moment between two outages.
+    primary.stopEngine();
     primary.exec("umount", "--lazy", volumes).orThrow();
-    // A container that has started meanwhile would keep its read-only mount.
     primary.restartEngine();
   }
 
