@@ -100,12 +100,16 @@ public final class Failbacks {
    * @param unique an ID that no copy of the volume has been created with
    */
   public static Volume failedBack(Volume volume, Node node, Id unique) {
+    Volume bound =
+        volume.boundTo(node).withPosition(Objects.requireNonNull(volume.former()).position());
+    if (!volume.stamped()) {
+      // A node turns only a stamped volume into a standby copy, so the rounds would keep failing.
+      return bound;
+    }
     Instant capturedAt = DivergedCopies.heldBy(volume, node).orElseThrow().capturedAt();
     Standby standby = Standbys.reversed(volume, node.id(), unique, capturedAt);
     Standby.@Nullable Round latest = standby.latest();
-    return volume
-        .boundTo(node)
-        .withPosition(Objects.requireNonNull(volume.former()).position())
-        .withStandby(standby.withLatest(latest == null ? null : latest.withCapturedAt(capturedAt)));
+    return bound.withStandby(
+        standby.withLatest(latest == null ? null : latest.withCapturedAt(capturedAt)));
   }
 }

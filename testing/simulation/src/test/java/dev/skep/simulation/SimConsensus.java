@@ -1,7 +1,6 @@
 package dev.skep.simulation;
 
 import dev.skep.api.Id;
-import dev.skep.api.model.Task;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.ManagerClocks;
 import dev.skep.api.state.Mutation;
@@ -74,14 +73,19 @@ final class SimConsensus {
     restores++;
     state()
         .tasks()
-        .filter(task -> task.node() != null && restored.task(task.id()).map(Task::node).isEmpty())
+        .filter(task -> task.node() != null)
+        .filter(task ->
+            restored
+                .task(task.id())
+                .filter(it -> it.node() != null && it.shouldRun() == task.shouldRun())
+                .isEmpty())
         .forEach(task -> lostAssignments.add(task.id()));
     history = InMemoryStore.lightweight(manager, restored, this::time, Runnable::run);
     world.invariants().onClusterRestored(state());
     history.watch(state().revision(), listener);
   }
 
-  /** Returns whether a task was assigned by a commit that the cluster has lost. */
+  /** Returns whether a task was assigned or stopped by a commit that the cluster has lost. */
   boolean hasLostAssignment(Id task) {
     return lostAssignments.contains(task);
   }

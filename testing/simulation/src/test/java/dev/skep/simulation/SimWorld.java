@@ -353,7 +353,7 @@ final class SimWorld {
 
   /** Called when an agent stops a container. */
   void onContainerStop(AssignedTask task) {
-    // A recovered cluster withdraws such a task, and may assign it again before it has stopped.
+    // The agent may still be following a lost commit, or the withdrawal of its assignment.
     if (!consensus.hasLostAssignment(task.id())) {
       runCheck(() -> AgentStopInvariant.checkStop(consensus.state(), task));
     }
