@@ -102,12 +102,12 @@ public final class Failbacks {
   public static Volume failedBack(Volume volume, Node node, Id unique) {
     Volume bound =
         volume.boundTo(node).withPosition(Objects.requireNonNull(volume.former()).position());
-    if (!volume.stamped()) {
-      // A node turns only a stamped volume into a standby copy, so the rounds would keep failing.
-      return bound;
-    }
     Instant capturedAt = DivergedCopies.heldBy(volume, node).orElseThrow().capturedAt();
-    Standby standby = Standbys.reversed(volume, node.id(), unique, capturedAt);
+    // A node turns only a stamped volume into a standby copy, so the rounds would keep failing.
+    Standby standby =
+        VolumeBinding.of(volume) == VolumeBinding.INTACT
+            ? Standbys.reversed(volume, node.id(), unique, capturedAt)
+            : Standbys.of(bound);
     Standby.@Nullable Round latest = standby.latest();
     return bound.withStandby(
         standby.withLatest(latest == null ? null : latest.withCapturedAt(capturedAt)));
