@@ -8,6 +8,8 @@ import dev.skep.admission.AdmissionFixture;
 import dev.skep.admission.AdmissionFixture.Operation;
 import dev.skep.admission.decision.AdmissionWarning;
 import dev.skep.admission.decision.Rejection;
+import dev.skep.admission.decision.Request;
+import dev.skep.admission.restore.RestoreAdmission;
 import dev.skep.api.Id;
 import dev.skep.api.model.ContainerSpec.Mount;
 import dev.skep.api.model.DivergedCopy;
@@ -23,6 +25,7 @@ import dev.skep.api.model.Task;
 import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.model.VolumeStamp;
+import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.FeatureLevel;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
@@ -31,6 +34,7 @@ import dev.skep.api.state.Transaction;
 import dev.skep.api.state.TransactionOutcome;
 import dev.skep.api.value.TaskState;
 import dev.skep.api.volume.DivergedCopies;
+import dev.skep.api.volume.Failbacks;
 import dev.skep.api.volume.Failovers;
 import dev.skep.api.volume.Standbys;
 import dev.skep.api.volume.VolumeRecovery;
@@ -492,6 +496,7 @@ class FailoverAdmissionTest {
     reportTask(TaskState.SHUTDOWN);
     report("a", Node.State.DOWN);
     assertThat(harms(START)).isEmpty();
+    assertThat(Failbacks.formerPrimary(cluster.state(), data())).isNotNull();
     Reason failure =
         ReasonCode.VOLUME_FAILOVER_FAILED
             .of()
@@ -501,5 +506,21 @@ class FailoverAdmissionTest {
     assertThat(harms(START)).singleElement().asString().contains("was changed");
     cluster.and(cluster.evaluate(START).transaction().mutations());
     assertThat(data().failover().orElseThrow().anyRound()).isTrue();
+    assertThat(Failbacks.formerPrimary(cluster.state(), data()))
+        .as("the copy to return to")
+        .isNull();
+  }
+
+  @Test
+  void forcedClusterRulesOutAFailback() {
+    apply(
+        new Mutation.Put(Samples.cluster()),
+        new Mutation.Put(data().withFormer(new Volume.FormerPrimary(1, 0))));
+    Request request = new Request(id("force"), cluster.state().time(), "");
+
+    ClusterState forced = RestoreAdmission.forceNewCluster(cluster.state(), request, id("a"));
+
+    assertThat(data().former()).isNotNull();
+    assertThat(forced.volumeByName("data").orElseThrow().former()).isNull();
   }
 }

@@ -13,7 +13,7 @@ import java.time.Instant;
  * @param capture the round to promote. A newer one replaces it if all volumes have that.
  * @param capturedAt the {@link Standby.Round#capturedAt} of the announced round. The times that a
  *     copy has recorded never replace it, because a rewind of the cluster's time does not correct
- *     them.
+ *     them. The exception is the earlier time of an older round that a user has accepted.
  * @param automatic whether skep started the failover without a command
  * @param forced whether a user has accepted that a task on the primary may still be running
  * @param fenced whether the tasks on the primary can no longer write, except those that the user

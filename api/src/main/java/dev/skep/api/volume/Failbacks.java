@@ -1,6 +1,7 @@
 package dev.skep.api.volume;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.Failover;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
@@ -29,10 +30,13 @@ public final class Failbacks {
 
   /**
    * Returns the copy to which a volume can return after its failover, or null if there is none. If
-   * the volume fails over again before a task has started, that is still the first primary.
+   * the volume fails over again before a task has started, that is still the first primary. A
+   * changed copy can have writes that no primary has, so its failover is never undone.
    */
   public static Volume.@Nullable FormerPrimary formerPrimary(ClusterState state, Volume volume) {
-    if (volume.former() != null) {
+    if (volume.failover().filter(Failover::anyRound).isPresent()) {
+      return null;
+    } else if (volume.former() != null) {
       return volume.former();
     }
     return state.featureLevel() >= FeatureLevel.VOLUME_HISTORY
