@@ -72,10 +72,26 @@ public final class Failbacks {
     return state.spec(service.id()).orElseThrow();
   }
 
+  /**
+   * Returns the volumes that return together with one, or an empty list if it cannot return. A
+   * volume that has been added to the services since prevents that, unless it has no data yet.
+   */
+  public static List<Volume> group(ClusterState state, Volume volume) {
+    if (volume.former() == null) {
+      return List.of();
+    }
+    List<Volume> group =
+        Standbys.members(state, volume).stream().filter(it -> !it.provisional()).toList();
+    return group.stream().allMatch(it -> canReturn(state, it)) ? group : List.of();
+  }
+
+  private static boolean canReturn(ClusterState state, Volume volume) {
+    return volume.former() != null && volume.newer() == null && !isTakenOver(state, volume);
+  }
+
   /** Returns the node that is ready and has the former primaries of all volumes of a group. */
   public static Optional<Node> findNode(ClusterState state, List<Volume> group) {
-    return group.stream()
-            .anyMatch(it -> it.former() == null || it.newer() != null || isTakenOver(state, it))
+    return group.isEmpty() || !group.stream().allMatch(it -> canReturn(state, it))
         ? Optional.empty()
         : state.nodesById().stream()
             .filter(node -> node.status().state() == Node.State.READY)

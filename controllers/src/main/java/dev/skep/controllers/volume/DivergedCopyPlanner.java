@@ -40,10 +40,7 @@ public final class DivergedCopyPlanner {
   }
 
   private static Optional<Failback> findFailback(ClusterState state, Volume volume) {
-    if (volume.former() == null) {
-      return Optional.empty();
-    }
-    List<Volume> group = Standbys.members(state, volume);
+    List<Volume> group = Failbacks.group(state, volume);
     return Failbacks.findNode(state, group).map(node -> new Failback(group, node));
   }
 

@@ -156,12 +156,15 @@ public final class StandbyPlacement {
         .filter(copy -> copy.node().equals(node));
   }
 
-  /** Returns whether a standby copy may replace the complete volume with that name on a node. */
+  /**
+   * Returns whether a standby copy may replace the complete volume with that name on a node.
+   * Without the stamp, a user may have created it, and the node would refuse.
+   */
   static boolean isReusable(Volume volume, Node node) {
     @Nullable VolumeStamp stamp = node.description().volumeStamp(volume.name());
     return Standbys.of(volume).previousNodes().contains(node.id())
         && !volume.releasedNodes().contains(node.id())
-        && (stamp == null || stamp.volume().equals(volume.id()));
+        && stamp != null && stamp.volume().equals(volume.id());
   }
 
   /** A host that has joined again under another ID is still the primary's. */

@@ -1,5 +1,6 @@
 package dev.skep.controllers.volume;
 
+import dev.skep.api.volume.Failbacks;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
@@ -129,5 +130,19 @@ class DivergedCopyPlannerTest {
 
     assertThat(name).hasSize(255);
     assertThat(DivergedCopy.volumeOf(name)).isPresent();
+  }
+
+  @Test
+  void volumeThatWasAddedAfterTheFailoverPreventsAFailbackOnlyIfItHasData() {
+    fixture.put(db.volume("data").withFormer(new Volume.FormerPrimary(stamp.generation(), 0)));
+    fixture.put(db.volume("wal").boundTo(fixture.node("b")).withProvisional(true));
+    fixture.node("a", Node.State.READY);
+
+    assertThat(DivergedCopyPlanner.failback(fixture.state(), "data").orElseThrow().group())
+        .containsExactly(db.volume("data"));
+
+    fixture.put(db.volume("wal").withProvisional(false));
+
+    assertThat(Failbacks.group(fixture.state(), db.volume("data"))).isEmpty();
   }
 }

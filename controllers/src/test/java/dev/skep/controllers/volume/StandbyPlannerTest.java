@@ -657,6 +657,19 @@ class StandbyPlannerTest {
   }
 
   @Test
+  void volumeThatAUserHasCreatedInPlaceOfThePreviousCopyIsNotReused() {
+    switchOverFromC();
+    cluster.hasVolumes("c", "data", "wal");
+    fails = call -> call instanceof StandbyStep.Inherit || call instanceof StandbyStep.Reuse;
+
+    for (int i = 0; i <= StandbyRepair.MAX_INHERIT_REFUSALS; i++) {
+      assertThat(runAfter(StandbyPlanner.CHECK_INTERVAL)).doesNotContain("Reuse");
+    }
+
+    assertThat(latest().copy().hostname()).isEqualTo("b");
+  }
+
+  @Test
   void formerPrimaryThatIsUnreachableForAMomentKeepsItsRound() {
     switchOverFromC();
     failure = new StepFailure("unreachable", true);

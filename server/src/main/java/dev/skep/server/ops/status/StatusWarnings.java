@@ -1,5 +1,6 @@
 package dev.skep.server.ops.status;
 
+import dev.skep.api.volume.Failbacks;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.StandbySpec;
@@ -88,7 +89,7 @@ final class StatusWarnings {
                     new Warning(
                         "VolumeFailedOver",
                         ("volume %s failed over, and lacks the writes after %s; "
-                                + (volume.former() == null
+                                + (Failbacks.group(state, volume).isEmpty()
                                     ? "node %s keeps its data as volume %s once it is ready and has stopped its containers"
                                     : "if node %s returns before a task starts, the volume continues there with all writes, and otherwise that node keeps them as volume %s"))
                             .formatted(
