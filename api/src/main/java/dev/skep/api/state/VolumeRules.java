@@ -202,7 +202,7 @@ record VolumeRules(StateDraft draft) {
   }
 
   /** Records whether the bound node has the bound instance. */
-  private static Volume withInstance(Volume volume, Node before, Node after) {
+  private Volume withInstance(Volume volume, Node before, Node after) {
     String name = volume.name();
     @Nullable VolumeStamp found = after.description().volumeStamp(name);
     if (found != null && found.isSameInstance(volume.stamp())) {
@@ -216,9 +216,23 @@ record VolumeRules(StateDraft draft) {
     }
     boolean deleted =
         after.description().lacksLocalVolume(name)
-            ? volume.stamped() || before.description().hasLocalVolume(name)
+            ? volume.stamped()
+                || before.description().hasLocalVolume(name)
+                || hasMovedOn(volume, after)
             : volume.stamped() && after.description().hasLocalVolume(name);
     return deleted ? volume.withProvisional(false).withMissing(true) : volume;
+  }
+
+  /**
+   * Returns whether the bound node receives copies of the volume. The data is then elsewhere, even
+   * if the cluster state was restored from a time before the node had listed it.
+   */
+  private boolean hasMovedOn(Volume volume, Node node) {
+    return draft.featureLevel() >= FeatureLevel.VOLUME_HISTORY
+        && !volume.provisional()
+        && Objects.requireNonNull(node.description().volumes())
+            .incomplete()
+            .containsKey(volume.name());
   }
 
   /** Returns whether a service mounts a volume, even if it is scaled to zero. */

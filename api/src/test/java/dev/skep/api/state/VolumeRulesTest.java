@@ -166,6 +166,24 @@ class VolumeRulesTest {
   }
 
   @Test
+  void volumeThatWasNeverListedIsMissingIfItsNodeHasAnIncompleteCopy() {
+    int level = FeatureLevel.VOLUME_HISTORY;
+    for (Node node : state.nodesById()) {
+      apply(new Mutation.DescribeNode(node.id(), node.description().withFeatureLevel(level)));
+    }
+    apply(new Mutation.RaiseFeatureLevel(level));
+    assign("db", "a");
+    report("db", TaskState.RUNNING);
+
+    VolumeInventory copy = VolumeInventory.EMPTY.withIncomplete(Map.of("data", "copy"));
+    apply(
+        new Mutation.DescribeNode(
+            id("a"), state.node(id("a")).orElseThrow().description().withVolumes(copy)));
+
+    assertThat(data().missing()).isTrue();
+  }
+
+  @Test
   void bindingOfADeletedVolumeIsDroppedIfNoServiceMountsIt() {
     apply(
         new Mutation.Put(Volume.bound(Metadata.of(id("old"), "old", Map.of()), Samples.node("a"))));

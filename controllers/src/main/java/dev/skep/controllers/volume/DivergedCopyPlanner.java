@@ -8,7 +8,6 @@ import dev.skep.api.state.VolumeUse;
 import dev.skep.api.volume.DivergedCopies;
 import dev.skep.api.volume.Failbacks;
 import dev.skep.api.volume.Failovers;
-import dev.skep.api.volume.Standbys;
 import dev.skep.api.volume.VolumeOperation;
 import java.util.Comparator;
 import java.util.List;

@@ -164,7 +164,8 @@ public final class StandbyPlacement {
     @Nullable VolumeStamp stamp = node.description().volumeStamp(volume.name());
     return Standbys.of(volume).previousNodes().contains(node.id())
         && !volume.releasedNodes().contains(node.id())
-        && stamp != null && stamp.volume().equals(volume.id());
+        && stamp != null
+        && stamp.volume().equals(volume.id());
   }
 
   /** A host that has joined again under another ID is still the primary's. */

@@ -1,6 +1,5 @@
 package dev.skep.controllers.volume;
 
-import dev.skep.api.volume.Failbacks;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
@@ -11,6 +10,7 @@ import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.state.Samples;
 import dev.skep.api.volume.DivergedCopies;
+import dev.skep.api.volume.Failbacks;
 import dev.skep.api.wire.agent.AssignedVolume;
 import dev.skep.controllers.ClusterFixture;
 import java.time.Duration;

@@ -1,6 +1,5 @@
 package dev.skep.server.ops.status;
 
-import dev.skep.api.volume.Failbacks;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.StandbySpec;
@@ -15,6 +14,7 @@ import dev.skep.api.value.Kind;
 import dev.skep.api.value.Quantities;
 import dev.skep.api.volume.BackupCoverage;
 import dev.skep.api.volume.DivergedCopies;
+import dev.skep.api.volume.Failbacks;
 import dev.skep.api.volume.Failovers;
 import dev.skep.api.volume.Standbys;
 import dev.skep.api.wire.rest.HealthView;
