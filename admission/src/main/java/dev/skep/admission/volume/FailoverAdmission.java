@@ -21,6 +21,8 @@ import dev.skep.api.volume.LastBackup;
 import dev.skep.api.volume.Standbys;
 import dev.skep.api.volume.VolumeAction;
 import dev.skep.api.volume.VolumeMoves;
+import dev.skep.api.volume.VolumeOperation;
+import dev.skep.api.volume.VolumeOperation.FailingOver;
 import dev.skep.api.volume.VolumeRecovery;
 import java.time.Instant;
 import java.util.List;
@@ -169,16 +171,17 @@ public final class FailoverAdmission {
     TransactionBuilder tx = new TransactionBuilder(request, OPERATION);
     List<Volume> group = VolumeMoves.of(state, attempt);
     for (Volume volume : group) {
-      Volume.Move move = Objects.requireNonNull(volume.move());
-      Failover failover = volume.failover().orElseThrow();
-      if (failover.fenced()
-          && !Failovers.isSwitching(volume)
+      FailingOver operation = FailingOver.of(volume).orElseThrow();
+      Failover failover = operation.failover();
+      if (operation.phase() == VolumeOperation.Phase.FAILOVER_PROMOTING
           && Failovers.isPrimaryLost(state, group)
           && Failovers.findNewerBinding(state, group).isEmpty()) {
         tx.update(
             volume,
             volume.withMove(
-                move.withPhase(Volume.Move.Phase.SWITCHING)
+                operation
+                    .move()
+                    .withPhase(Volume.Move.Phase.SWITCHING)
                     .withFailover(
                         failover
                             .withCapture(capture)
@@ -193,12 +196,12 @@ public final class FailoverAdmission {
   public static AdmittedRequest complete(ClusterState state, Request request, Id attempt) {
     TransactionBuilder tx = new TransactionBuilder(request, OPERATION);
     for (Volume volume : VolumeMoves.of(state, attempt)) {
-      @Nullable Node target =
-          state.node(Objects.requireNonNull(volume.move()).target()).orElse(null);
-      if (target != null && Failovers.isSwitching(volume)) {
-        Instant capturedAt = volume.failover().orElseThrow().capturedAt();
+      FailingOver operation = FailingOver.of(volume).orElseThrow();
+      @Nullable Node target = state.node(operation.move().target()).orElse(null);
+      if (target != null && operation.isSwitching()) {
+        Instant capturedAt = operation.failover().capturedAt();
         Volume bound =
-            Failovers.withoutStandbyCopy(volume)
+            Failovers.withoutStandbyCopy(volume, operation)
                 .boundTo(target)
                 .withNetworks(volume.networks())
                 .withFormer(Failbacks.formerPrimary(state, volume));
@@ -281,9 +284,10 @@ public final class FailoverAdmission {
   }
 
   /** Rejects the cancellation of a failover whose standby copy is the only available data. */
-  static void requireCancelable(ClusterState state, Volume.Move move) {
+  static void requireCancelable(ClusterState state, FailingOver operation) {
+    Volume.Move move = operation.move();
     List<Volume> group = VolumeMoves.of(state, move.attempt());
-    if (Failovers.isSwitching(group.getFirst()) && Failovers.isPrimaryLost(state, group)) {
+    if (operation.isSwitching() && Failovers.isPrimaryLost(state, group)) {
       throw Rejection.failedPrecondition(
           "volume %s is already switching to its standby copy".formatted(group.getFirst().name()),
           "Wait for node %1$s. If that node is lost too, run 'skep node rm %1$s'."

@@ -21,6 +21,7 @@ import dev.skep.api.volume.Standbys;
 import dev.skep.api.volume.Switchovers;
 import dev.skep.api.volume.VolumeAction;
 import dev.skep.api.volume.VolumeMoves;
+import dev.skep.api.volume.VolumeOperation.FailingOver;
 import dev.skep.api.volume.VolumeRecovery;
 import java.util.List;
 import java.util.Locale;
@@ -316,9 +317,10 @@ public final class MoveAdmission {
             .map(Volume::move)
             .orElseThrow(
                 () -> Rejection.failedPrecondition("volume " + name + " is not being moved"));
-    if (move.failover() != null) {
-      FailoverAdmission.requireCancelable(state, move);
-    }
+    state
+        .volumeByName(name)
+        .flatMap(FailingOver::of)
+        .ifPresent(it -> FailoverAdmission.requireCancelable(state, it));
     return abort(state, request, move.attempt(), ReasonCode.VOLUME_OPERATION_CANCELED.of());
   }
 

@@ -17,10 +17,8 @@ import dev.skep.api.volume.VolumeRecovery;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /** Finds the copies and the users of a volume in the cluster state. */
 public final class VolumeLookup {
@@ -81,27 +79,35 @@ public final class VolumeLookup {
 
   /** Rejects a request while an operation excludes its action, and names the way to end that. */
   static void requireNoConflict(ClusterState state, String name, VolumeAction action) {
-    @Nullable VolumeOperation conflict = action.findConflict(state, name).orElse(null);
-    if (conflict == null) {
-      return;
-    } else if (conflict.isRestore()) {
-      throw Rejection.failedPrecondition(
-          "volume " + name + " is being restored",
-          "Wait until the restore has ended, or run 'skep volume restore --cancel %s'."
-              .formatted(name));
-    }
-    Volume volume = state.volumeByName(name).orElseThrow();
-    if (conflict.isBackup()) {
-      throw Rejection.failedPrecondition(
-          "volume %s is %s".formatted(name, volume.activity()),
-          "Wait until that has finished. To follow it, run 'skep backup ls'.");
-    }
-    throw Rejection.failedPrecondition(
-        "volume %s is %s to node %s"
-            .formatted(
-                name,
-                volume.withHold(null).activity(),
-                hostname(state, Objects.requireNonNull(volume.move()).target())),
+    action
+        .findConflict(state, name)
+        .ifPresent(operation -> {
+          throw conflict(state, name, operation);
+        });
+  }
+
+  /** Returns the rejection of a request that an operation excludes. */
+  static RejectedException conflict(ClusterState state, String name, VolumeOperation operation) {
+    return switch (operation) {
+      case VolumeOperation.Restoring _ ->
+          Rejection.failedPrecondition(
+              "volume " + name + " is being restored",
+              "Wait until the restore has ended, or run 'skep volume restore --cancel %s'."
+                  .formatted(name));
+      case VolumeOperation.BackingUp _ ->
+          Rejection.failedPrecondition(
+              "volume %s is %s".formatted(name, state.volumeByName(name).orElseThrow().activity()),
+              "Wait until that has finished. To follow it, run 'skep backup ls'.");
+      case VolumeOperation.Moving(Volume.Move move) ->
+          moving(name, "being moved", hostname(state, move.target()));
+      case VolumeOperation.FailingOver(Volume.Move move, _) ->
+          moving(name, "failing over", hostname(state, move.target()));
+    };
+  }
+
+  private static RejectedException moving(String name, String activity, String target) {
+    return Rejection.failedPrecondition(
+        "volume %s is %s to node %s".formatted(name, activity, target),
         "Wait until the move has ended, or run 'skep volume move --cancel %s'.".formatted(name));
   }
 

@@ -37,6 +37,7 @@ import dev.skep.api.volume.DivergedCopies;
 import dev.skep.api.volume.Failbacks;
 import dev.skep.api.volume.Failovers;
 import dev.skep.api.volume.Standbys;
+import dev.skep.api.volume.VolumeOperation.FailingOver;
 import dev.skep.api.volume.VolumeRecovery;
 import dev.skep.api.wire.rest.VolumeRestoreRequest;
 import java.time.Duration;
@@ -378,7 +379,7 @@ class FailoverAdmissionTest {
 
     recordPromoted();
 
-    assertThat(Failovers.isSwitching(data())).isFalse();
+    assertThat(FailingOver.of(data()).orElseThrow().isSwitching()).isFalse();
   }
 
   @Test

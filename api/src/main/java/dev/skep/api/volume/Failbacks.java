@@ -40,7 +40,7 @@ public final class Failbacks {
       return volume.former();
     }
     return state.featureLevel() >= FeatureLevel.VOLUME_HISTORY
-            && VolumeBinding.of(volume) == VolumeBinding.INTACT
+            && VolumeBinding.of(volume) instanceof VolumeBinding.Intact
         ? new Volume.FormerPrimary(volume.generation(), VolumePositions.expected(state, volume))
         : null;
   }
@@ -109,7 +109,7 @@ public final class Failbacks {
     Instant capturedAt = DivergedCopies.heldBy(volume, node).orElseThrow().capturedAt();
     // A node turns only a stamped volume into a standby copy, so the rounds would keep failing.
     Standby standby =
-        VolumeBinding.of(volume) == VolumeBinding.INTACT
+        VolumeBinding.of(volume) instanceof VolumeBinding.Intact
             ? Standbys.reversed(volume, node.id(), unique, capturedAt)
             : Standbys.of(bound);
     Standby.@Nullable Round latest = standby.latest();

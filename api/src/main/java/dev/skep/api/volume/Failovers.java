@@ -14,6 +14,7 @@ import dev.skep.api.model.Volume;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.api.value.TaskState;
+import dev.skep.api.volume.VolumeOperation.FailingOver;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.Comparator;
@@ -263,30 +264,28 @@ public final class Failovers {
         seconds(round(state, group).capturedAt()));
   }
 
-  /** Returns whether the failover of a volume may have marked its copy as complete. */
-  public static boolean isSwitching(Volume volume) {
-    return volume.move() != null && volume.move().phase() == Volume.Move.Phase.SWITCHING;
-  }
-
   /**
    * Returns a volume whose failover has ended without a new binding. A copy that was about to be
    * marked as complete is no longer its standby copy, because a deposed leader can still mark it in
    * the middle of a later round.
    */
   public static Volume aborted(Volume volume, Reason failure) {
-    return (isSwitching(volume) ? withoutStandbyCopy(volume) : volume)
+    return FailingOver.of(volume)
+        .filter(FailingOver::isSwitching)
+        .map(it -> withoutStandbyCopy(volume, it))
+        .orElse(volume)
         .withMove(null)
         .withNetworks(List.of())
         .withMoveFailure(failure);
   }
 
   /** Returns a volume whose standby has neither a round nor the copy that its failover promotes. */
-  public static Volume withoutStandbyCopy(Volume volume) {
+  public static Volume withoutStandbyCopy(Volume volume, FailingOver operation) {
     @Nullable Standby standby = volume.standby();
     if (standby == null) {
       return volume;
     }
-    String promoted = Objects.requireNonNull(volume.move()).copy();
+    String promoted = operation.move().copy();
     return volume.withStandby(
         standby
             .withLatest(null)

@@ -10,6 +10,7 @@ import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.api.value.TaskState;
+import dev.skep.api.volume.VolumeOperation.Moving;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -45,9 +46,7 @@ public final class Switchovers {
    * failover.
    */
   public static boolean isInProgress(Volume volume) {
-    return volume.move() != null
-        && volume.failover().isEmpty()
-        && copyOn(volume, volume.move().target()).isPresent();
+    return Moving.of(volume).flatMap(it -> copyOn(volume, it.move().target())).isPresent();
   }
 
   /** Returns the committed round that a pass into the copy with the given ID must preserve. */

@@ -1,12 +1,12 @@
 package dev.skep.api.volume;
 
-import static dev.skep.api.volume.VolumeOperation.BACKUP_HOLDING;
-import static dev.skep.api.volume.VolumeOperation.BACKUP_PENDING;
-import static dev.skep.api.volume.VolumeOperation.FAILOVER_SWITCHING;
-import static dev.skep.api.volume.VolumeOperation.MOVE_COPYING;
-import static dev.skep.api.volume.VolumeOperation.MOVE_STOPPING;
-import static dev.skep.api.volume.VolumeOperation.RESTORE_DOWNLOADING;
-import static dev.skep.api.volume.VolumeOperation.RESTORE_SWITCHING;
+import static dev.skep.api.volume.VolumeOperation.Phase.BACKUP_HOLDING;
+import static dev.skep.api.volume.VolumeOperation.Phase.BACKUP_PENDING;
+import static dev.skep.api.volume.VolumeOperation.Phase.FAILOVER_SWITCHING;
+import static dev.skep.api.volume.VolumeOperation.Phase.MOVE_COPYING;
+import static dev.skep.api.volume.VolumeOperation.Phase.MOVE_STOPPING;
+import static dev.skep.api.volume.VolumeOperation.Phase.RESTORE_DOWNLOADING;
+import static dev.skep.api.volume.VolumeOperation.Phase.RESTORE_SWITCHING;
 
 import dev.skep.api.state.ClusterState;
 import java.util.EnumSet;
@@ -33,8 +33,8 @@ public enum VolumeAction {
   /** Changes the binding without an operation, by choosing, releasing, or deleting a copy. */
   CHANGE_BINDING;
 
-  /** Returns the operations that exclude this action. */
-  public Set<VolumeOperation> conflicts() {
+  /** Returns the phases that exclude this action. */
+  public Set<VolumeOperation.Phase> conflicts() {
     return switch (this) {
       case SEND_ROUND, START_MOVE, START_RESTORE -> EnumSet.range(MOVE_COPYING, RESTORE_SWITCHING);
       case STOP_FOR_MOVE -> EnumSet.of(BACKUP_PENDING, BACKUP_HOLDING);
@@ -46,7 +46,7 @@ public enum VolumeAction {
 
   /** Returns an operation that excludes this action on the volume with the given name. */
   public Optional<VolumeOperation> findConflict(ClusterState state, String volume) {
-    return conflicts().stream().filter(it -> it.isInProgress(state, volume)).findFirst();
+    return VolumeOperation.of(state, volume, conflicts()).stream().findFirst();
   }
 
   /** Returns whether an operation excludes this action on the volume with the given name. */

@@ -1,51 +1,58 @@
 package dev.skep.api.volume;
 
+import dev.skep.api.Id;
 import dev.skep.api.model.Volume;
-import java.util.Set;
+import dev.skep.api.model.VolumeStamp;
+import java.util.List;
 
 /**
- * The last known state of the copy to which a volume is bound. This is independent of whether the
- * node is up.
+ * The last known state of the copy to which a volume is bound. The bound node may be down, or may
+ * have left the cluster.
  */
-public enum VolumeBinding {
+public sealed interface VolumeBinding {
   /** No node is bound. */
-  UNBOUND,
+  record Unbound() implements VolumeBinding {}
+
   /** A task is assigned, but no container is known to have mounted the volume. */
-  PROVISIONAL,
+  record Provisional(Id node) implements VolumeBinding {}
+
   /** The node has the data, but has not reported its stamp yet. */
-  UNSTAMPED,
+  record Unstamped(Id node) implements VolumeBinding {}
+
   /** The node has reported the stamp. */
-  INTACT,
+  record Intact(Id node) implements VolumeBinding {}
+
   /** The bound copy was deleted, and may have been created again. */
-  MISSING,
-  /** A node has reported a generation that the cluster state has lost. */
-  OUTDATED;
+  record Missing(Id node) implements VolumeBinding {}
+
+  /** A node has reported the stamp of a generation that the cluster state has lost. */
+  record Outdated(Id node, VolumeStamp newer) implements VolumeBinding {}
 
   /** Returns the state of a volume's binding. */
-  public static VolumeBinding of(Volume volume) {
+  static VolumeBinding of(Volume volume) {
     if (volume.node() == null) {
-      return UNBOUND;
+      return new Unbound();
     } else if (volume.newer() != null) {
-      return OUTDATED;
+      return new Outdated(volume.node(), volume.newer());
     } else if (volume.missing()) {
-      return MISSING;
+      return new Missing(volume.node());
     } else if (volume.stamped()) {
-      return INTACT;
+      return new Intact(volume.node());
     }
-    return volume.provisional() ? PROVISIONAL : UNSTAMPED;
+    return volume.provisional() ? new Provisional(volume.node()) : new Unstamped(volume.node());
   }
 
   /**
    * Returns the other states that can follow within one {@linkplain Volume#generation generation}.
-   * Only a new generation ends {@link #OUTDATED}, because the newer copy stays newer.
+   * Only a new generation ends {@link Outdated}, because the newer copy stays newer.
    */
-  public Set<VolumeBinding> successors() {
+  default List<Class<? extends VolumeBinding>> successors() {
     return switch (this) {
-      case UNBOUND, OUTDATED -> Set.of();
-      case PROVISIONAL -> Set.of(UNSTAMPED, INTACT, MISSING, OUTDATED);
-      case UNSTAMPED -> Set.of(INTACT, MISSING, OUTDATED);
-      case INTACT -> Set.of(MISSING, OUTDATED);
-      case MISSING -> Set.of(INTACT, OUTDATED);
+      case Unbound _, Outdated _ -> List.of();
+      case Provisional _ -> List.of(Unstamped.class, Intact.class, Missing.class, Outdated.class);
+      case Unstamped _ -> List.of(Intact.class, Missing.class, Outdated.class);
+      case Intact _ -> List.of(Missing.class, Outdated.class);
+      case Missing _ -> List.of(Intact.class, Outdated.class);
     };
   }
 }

@@ -362,25 +362,20 @@ public final class VolumeRecovery {
   /** Returns why the bound node does not have the current data, or empty if it has. */
   public static Optional<Reason> findDataProblem(ClusterState state, Volume volume) {
     String name = volume.name();
-    if (volume.newer() != null) {
-      return Optional.of(
-          ReasonCode.VOLUME_OUTDATED.of(name, volume.hostname(), volume.newer().hostname()));
-    } else if (!volume.missing()) {
-      return Optional.empty();
-    }
-    if (isRewound(state, volume)) {
-      return Optional.of(
-          ReasonCode.VOLUME_REWOUND.of(name, volume.hostname()).causedBy(options(state, name)));
-    }
-    boolean recreated =
-        Optional.ofNullable(volume.node())
-            .flatMap(state::node)
-            .filter(node -> node.description().hasLocalVolume(name))
-            .isPresent();
-    return Optional.of(
-        (recreated ? ReasonCode.VOLUME_RECREATED : ReasonCode.VOLUME_MISSING)
-            .of(name, volume.hostname())
-            .causedBy(options(state, name)));
+    return switch (VolumeBinding.of(volume)) {
+      case VolumeBinding.Outdated(_, VolumeStamp newer) ->
+          Optional.of(ReasonCode.VOLUME_OUTDATED.of(name, volume.hostname(), newer.hostname()));
+      case VolumeBinding.Missing(Id node) -> {
+        boolean recreated =
+            state.node(node).filter(it -> it.description().hasLocalVolume(name)).isPresent();
+        ReasonCode code =
+            isRewound(state, volume)
+                ? ReasonCode.VOLUME_REWOUND
+                : recreated ? ReasonCode.VOLUME_RECREATED : ReasonCode.VOLUME_MISSING;
+        yield Optional.of(code.of(name, volume.hostname()).causedBy(options(state, name)));
+      }
+      default -> Optional.empty();
+    };
   }
 
   /**

@@ -2,9 +2,12 @@ package dev.skep.api.volume;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.skep.api.Id;
+import dev.skep.api.model.VolumeStamp;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Locale;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -13,6 +16,17 @@ import org.junit.jupiter.api.Test;
 /** Checks the page about the model. Run it with {@code -Dskep.docs.write=true} to regenerate it. */
 class VolumeModelPageTest {
   private static final Path PAGE = Path.of("../docs/internals/volume-model.md");
+
+  private static final Id NODE = new Id(0, 1);
+
+  private static final List<VolumeBinding> BINDINGS =
+      List.of(
+          new VolumeBinding.Unbound(),
+          new VolumeBinding.Provisional(NODE),
+          new VolumeBinding.Unstamped(NODE),
+          new VolumeBinding.Intact(NODE),
+          new VolumeBinding.Missing(NODE),
+          new VolumeBinding.Outdated(NODE, new VolumeStamp(NODE, 1, "", true)));
 
   private static final String TEMPLATE =
       """
@@ -35,8 +49,8 @@ class VolumeModelPageTest {
 
       ## Operations
 
-      `VolumeOperation` lists the phases of each operation, which can end in any phase. A volume has at most one move, failover,
-      or restore. A switchover is a move.
+      A `VolumeOperation` is a backup, move, failover, or restore, with its data and phase. It can end in any phase. A volume has
+      at most one move, failover, or restore. A switchover is a move.
 
       ```mermaid
       stateDiagram-v2
@@ -62,16 +76,20 @@ class VolumeModelPageTest {
 
   @Test
   void pageShowsTheTransitionsAndConflicts() throws IOException {
+    assertThat(BINDINGS).hasExactlyElementsOfTypes(VolumeBinding.class.getPermittedSubclasses());
     String page =
         TEMPLATE.formatted(
             lines(
-                Stream.of(VolumeBinding.values())
+                BINDINGS.stream()
                     .flatMap(from ->
-                        from.successors().stream().sorted().map(to -> edge(name(from), to)))),
+                        from.successors().stream()
+                            .map(to -> edge(name(from.getClass()), name(to))))),
             lines(
-                Stream.of(VolumeOperation.values())
+                Stream.of(VolumeOperation.Phase.values())
                     .map(to ->
-                        edge(to.predecessor().map(VolumeModelPageTest::name).orElse("[*]"), to))),
+                        edge(
+                            to.predecessor().map(VolumeModelPageTest::name).orElse("[*]"),
+                            name(to)))),
             lines(Stream.of(VolumeAction.values()).map(VolumeModelPageTest::row)));
     if (Boolean.getBoolean("skep.docs.write")) {
       Files.writeString(PAGE, page);
@@ -82,8 +100,8 @@ class VolumeModelPageTest {
         .isEqualTo(page);
   }
 
-  private static String edge(String from, Enum<?> to) {
-    return "  %s --> %s".formatted(from, name(to));
+  private static String edge(String from, String to) {
+    return "  %s --> %s".formatted(from, to);
   }
 
   private static String row(VolumeAction action) {
@@ -94,6 +112,10 @@ class VolumeModelPageTest {
 
   private static String name(Enum<?> value) {
     return value.name().toLowerCase(Locale.ROOT);
+  }
+
+  private static String name(Class<?> type) {
+    return type.getSimpleName().toLowerCase(Locale.ROOT);
   }
 
   private static String lines(Stream<String> lines) {

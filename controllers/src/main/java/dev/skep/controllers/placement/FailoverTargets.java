@@ -11,9 +11,9 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.api.volume.Failovers;
 import dev.skep.api.volume.VolumeMoves;
+import dev.skep.api.volume.VolumeOperation.FailingOver;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -81,11 +81,14 @@ public final class FailoverTargets {
     if (move == null) {
       return node.id().equals(other.node());
     }
-    return move.target().equals(node.id())
-        && (own.failover().isEmpty()
-            || other.failover().isEmpty()
-            || Failovers.isSwitching(other)
-            || move.attempt().compareTo(Objects.requireNonNull(own.move()).attempt()) < 0);
+    boolean comesLater =
+        FailingOver.of(own)
+            .flatMap(first ->
+                FailingOver.of(other)
+                    .filter(it ->
+                        !it.isSwitching() && move.attempt().compareTo(first.move().attempt()) >= 0))
+            .isPresent();
+    return move.target().equals(node.id()) && !comesLater;
   }
 
   private static ServiceSpec specOf(ClusterState state, Service service) {

@@ -6,6 +6,7 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.TaskState;
+import dev.skep.api.volume.VolumeBinding;
 import dev.skep.api.volume.VolumeRecovery;
 import java.util.Comparator;
 import java.util.Objects;
@@ -44,15 +45,14 @@ public record VolumeStatus(Volume volume, boolean displaced) {
 
   /** Returns a phrase that explains why the task is displaced and can follow the task's name. */
   public String describeDisplacement() {
-    String condition;
-    if (volume.blocksTasks()) {
-      condition = volume.activity();
-    } else if (volume.isMissingOrOutdated()) {
-      condition =
-          (volume.newer() == null ? "missing" : "outdated") + " on node " + volume.hostname();
-    } else {
-      condition = "on node " + volume.hostname();
-    }
+    String condition =
+        volume.blocksTasks()
+            ? volume.activity()
+            : switch (VolumeBinding.of(volume)) {
+              case VolumeBinding.Missing _ -> "missing on node " + volume.hostname();
+              case VolumeBinding.Outdated _ -> "outdated on node " + volume.hostname();
+              default -> "on node " + volume.hostname();
+            };
     return "uses volume " + volume.name() + ", which is " + condition;
   }
 }

@@ -21,6 +21,7 @@ import dev.skep.api.volume.Failovers;
 import dev.skep.api.volume.Standbys;
 import dev.skep.api.volume.VolumeAction;
 import dev.skep.api.volume.VolumeMoves;
+import dev.skep.api.volume.VolumeOperation.FailingOver;
 import dev.skep.api.volume.VolumeRecovery;
 import dev.skep.controllers.Controller;
 import dev.skep.controllers.Observations;
@@ -115,9 +116,9 @@ public final class FailoverController implements Controller<Id, FailoverControll
         .map(Volume.class::cast)
         .filter(volume -> volume.node() != null && needsAttention(state, volume))
         .map(volume ->
-            volume.move() != null && volume.failover().isPresent()
-                ? VolumeMoves.of(state, volume.move().attempt())
-                : Standbys.members(state, volume))
+            attemptOf(volume)
+                .map(attempt -> VolumeMoves.of(state, attempt))
+                .orElseGet(() -> Standbys.members(state, volume)))
         // A volume that was added to a service during its failover is not part of that.
         .filter(group -> group.stream().map(FailoverController::attemptOf).distinct().count() == 1)
         .filter(group ->
@@ -130,7 +131,7 @@ public final class FailoverController implements Controller<Id, FailoverControll
   }
 
   private static Optional<Id> attemptOf(Volume volume) {
-    return volume.failover().map(_ -> Objects.requireNonNull(volume.move()).attempt());
+    return FailingOver.of(volume).map(it -> it.move().attempt());
   }
 
   @Override
@@ -234,7 +235,7 @@ public final class FailoverController implements Controller<Id, FailoverControll
     ClusterState state = view.state();
     Id target = Objects.requireNonNull(view.first().move()).target();
     @Nullable Node standby = state.node(target).orElse(null);
-    boolean switching = Failovers.isSwitching(view.first());
+    boolean switching = FailingOver.of(view.first()).orElseThrow().isSwitching();
     if (!view.isPrimaryLost() && (!switching || standby == null || standby.isDown())) {
       return Optional.of(ReasonCode.VOLUME_PRIMARY_RETURNED.of(view.first().hostname()));
     } else if (standby == null) {
@@ -293,7 +294,10 @@ public final class FailoverController implements Controller<Id, FailoverControll
             view,
             volume ->
                 volume.withMove(
-                    Objects.requireNonNull(volume.move()).withFailover(failover.withFenced(true))));
+                    FailingOver.of(volume)
+                        .orElseThrow()
+                        .move()
+                        .withFailover(failover.withFenced(true))));
   }
 
   /** Changes the volumes, and records an event for each one that changes. */

@@ -11,11 +11,11 @@ import dev.skep.api.state.FeatureLevel;
 import dev.skep.api.value.StoredVolume;
 import dev.skep.api.volume.Failovers;
 import dev.skep.api.volume.VolumeMoves;
+import dev.skep.api.volume.VolumeOperation.FailingOver;
 import dev.skep.controllers.volume.FailoverProgress.Observation;
 import dev.skep.controllers.volume.FailoverProgress.Round;
 import java.time.Instant;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -44,9 +44,10 @@ public final class FailoverPlanner {
     if (volumes.isEmpty() || state.term() != progress.term()) {
       return new FailoverStep.Done();
     }
-    Failover failover = volumes.getFirst().failover().orElseThrow();
-    boolean switching = Failovers.isSwitching(volumes.getFirst());
-    @Nullable Node standby = state.node(moveOf(volumes.getFirst()).target()).orElse(null);
+    FailingOver operation = FailingOver.of(volumes.getFirst()).orElseThrow();
+    Failover failover = operation.failover();
+    boolean switching = operation.isSwitching();
+    @Nullable Node standby = state.node(operation.move().target()).orElse(null);
     if (!failover.fenced()
         || standby == null
         || standby.status().state() != Node.State.READY
@@ -172,6 +173,6 @@ public final class FailoverPlanner {
   }
 
   private static Volume.Move moveOf(Volume volume) {
-    return Objects.requireNonNull(volume.move());
+    return FailingOver.of(volume).orElseThrow().move();
   }
 }

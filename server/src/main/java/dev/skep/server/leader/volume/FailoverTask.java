@@ -9,6 +9,7 @@ import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.store.StoreException;
 import dev.skep.api.volume.VolumeMoves;
+import dev.skep.api.volume.VolumeOperation.FailingOver;
 import dev.skep.controllers.volume.FailoverPlanner;
 import dev.skep.controllers.volume.FailoverProgress;
 import dev.skep.controllers.volume.FailoverStep;
@@ -21,10 +22,8 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -52,9 +51,8 @@ public final class FailoverTask implements LeaderTask<Id> {
   public Set<Id> keys(ClusterState state) {
     return state
         .volumes()
-        .flatMap(volume -> Stream.ofNullable(volume.move()))
-        .filter(move -> move.failover() != null)
-        .map(Volume.Move::attempt)
+        .flatMap(volume -> FailingOver.of(volume).stream())
+        .map(it -> it.move().attempt())
         .collect(Collectors.toSet());
   }
 
@@ -171,7 +169,7 @@ public final class FailoverTask implements LeaderTask<Id> {
     }
 
     private StandbyCopies.Target target(Volume volume) {
-      Volume.Move move = Objects.requireNonNull(volume.move());
+      Volume.Move move = FailingOver.of(volume).orElseThrow().move();
       return new StandbyCopies.Target(move.target(), volume.name(), move.copy(), context.term());
     }
   }

@@ -5,6 +5,8 @@ import dev.skep.api.model.Standby;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.volume.Standbys;
+import dev.skep.api.volume.VolumeOperation.FailingOver;
+import dev.skep.api.volume.VolumeOperation.Moving;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -60,10 +62,7 @@ public interface FencingTokens {
     return forVolume(
         term,
         name,
-        volume ->
-            volume.move() != null
-                && volume.move().failover() == null
-                && volume.move().target().equals(node));
+        volume -> Moving.of(volume).filter(it -> it.move().target().equals(node)).isPresent());
   }
 
   /** Returns the token for the promotion of a failover's copy, or of a retained round. */
@@ -73,9 +72,7 @@ public interface FencingTokens {
         target.volume(),
         volume ->
             Stream.concat(
-                    Stream.ofNullable(volume.move())
-                        .filter(move -> move.failover() != null)
-                        .map(Volume.Move::copy),
+                    FailingOver.of(volume).map(it -> it.move().copy()).stream(),
                     Standbys.of(volume).retained().stream()
                         .map(Standby.Round::copy)
                         .map(Standby.Copy::id))

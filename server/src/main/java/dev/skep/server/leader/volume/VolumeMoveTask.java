@@ -4,6 +4,7 @@ import dev.skep.api.model.Volume;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.volume.VolumeMoves;
+import dev.skep.api.volume.VolumeOperation.Moving;
 import dev.skep.api.wire.rest.VolumeView;
 import dev.skep.controllers.Observations;
 import dev.skep.server.leader.runtime.LeaderTask;
@@ -13,7 +14,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * Performs the volume moves that are in progress. The key of a move is the name of its first
@@ -77,9 +77,8 @@ public final class VolumeMoveTask implements LeaderTask<String> {
   public Set<String> keys(ClusterState state) {
     return state
         .volumes()
-        .flatMap(volume -> Stream.ofNullable(volume.move()))
-        .filter(move -> move.failover() == null)
-        .map(move -> VolumeMoves.of(state, move.attempt()).getFirst().name())
+        .flatMap(volume -> Moving.of(volume).stream())
+        .map(it -> VolumeMoves.of(state, it.move().attempt()).getFirst().name())
         .collect(Collectors.toSet());
   }
 
