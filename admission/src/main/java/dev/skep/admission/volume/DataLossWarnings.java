@@ -134,22 +134,6 @@ public final class DataLossWarnings {
         writers(state, volume));
   }
 
-  /** Returns the warning for a failover that leaves the later writes of a snapshot behind. */
-  static Optional<AdmissionWarning> ofFailover(ClusterState state, Volume volume) {
-    return VolumeRecovery.findSnapshotAfterStandby(state, volume)
-        .flatMap(last ->
-            harm(
-                "snapshot %s of volume %s is from %s, and is newer than the standby copy."
-                    .formatted(
-                        last.snapshot().id(),
-                        volume.name(),
-                        Failovers.seconds(last.snapshot().takenAt())),
-                VolumeRecovery.prefersSnapshot(state, volume.name())
-                    ? "To continue with it, run '%s'.".formatted(last.restoreCommand(state))
-                    : "The service may not start with it, because its data is not from one moment.",
-                "After a failover, its later writes are lost to the services."));
-  }
-
   /**
    * Returns the warning for deleting a node's copy of a volume. There is none if the copy is older
    * than an available primary, as it is after a move. If no service pins the volume, there is one

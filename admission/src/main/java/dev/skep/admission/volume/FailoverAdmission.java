@@ -12,19 +12,38 @@ import dev.skep.api.model.Failover;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
+import dev.skep.api.model.Standby;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.volume.DivergedCopies;
 import dev.skep.api.volume.Failbacks;
+import dev.skep.api.volume.FailoverAssessment;
+import dev.skep.api.volume.FailoverAssessment.ChangedCopy;
+import dev.skep.api.volume.FailoverAssessment.Conflict;
+import dev.skep.api.volume.FailoverAssessment.Finding;
+import dev.skep.api.volume.FailoverAssessment.NewerBinding;
+import dev.skep.api.volume.FailoverAssessment.NewerSnapshot;
+import dev.skep.api.volume.FailoverAssessment.NoCopy;
+import dev.skep.api.volume.FailoverAssessment.Obstacle;
+import dev.skep.api.volume.FailoverAssessment.PrimaryAvailable;
+import dev.skep.api.volume.FailoverAssessment.PrimaryRejoined;
+import dev.skep.api.volume.FailoverAssessment.ReplacedCompanion;
+import dev.skep.api.volume.FailoverAssessment.Risk;
+import dev.skep.api.volume.FailoverAssessment.StandbyNotReady;
+import dev.skep.api.volume.FailoverAssessment.StandbyUnsuitable;
+import dev.skep.api.volume.FailoverAssessment.StartProblem;
+import dev.skep.api.volume.FailoverAssessment.TooOld;
+import dev.skep.api.volume.FailoverAssessment.UnfencedWriter;
 import dev.skep.api.volume.Failovers;
 import dev.skep.api.volume.LastBackup;
 import dev.skep.api.volume.Standbys;
-import dev.skep.api.volume.VolumeAction;
 import dev.skep.api.volume.VolumeMoves;
 import dev.skep.api.volume.VolumeOperation;
 import dev.skep.api.volume.VolumeOperation.FailingOver;
 import dev.skep.api.volume.VolumeRecovery;
+import dev.skep.controllers.health.StandbyHealth;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -41,120 +60,160 @@ public final class FailoverAdmission {
   private FailoverAdmission() {}
 
   /**
-   * Returns the volumes that fail over with the named one, or that are already failing over.
+   * A failover that can start, or that is in progress.
    *
-   * @throws dev.skep.admission.decision.RejectedException if they cannot fail over
+   * @param group the volumes that fail over together
+   * @param target the ID of the standby's node
+   * @param capturedAt the time of the round
+   * @param risks what a user must accept with force; none if the failover is in progress
+   * @param warnings the message for each risk
    */
-  public static List<Volume> select(ClusterState state, String name) {
+  public record Preview(
+      List<Volume> group, Id target, Instant capturedAt, List<Risk> risks, List<String> warnings) {}
+
+  /**
+   * Returns the failover of the named volume that {@link #start} would begin or find.
+   *
+   * @throws RejectedException if its {@link FailoverAssessment} finds an obstacle
+   */
+  public static Preview preview(ClusterState state, String name) {
     @Nullable Volume volume = state.volumeByName(name).orElse(null);
     if (volume == null || volume.node() == null) {
       throw VolumeLookup.holders(state, name).isEmpty()
           ? VolumeLookup.notFound(name)
           : Rejection.failedPrecondition(
               "volume %s is not bound to a node, so it has no standby copy".formatted(name));
-    } else if (volume.move() != null && volume.failover().isPresent()) {
-      return VolumeMoves.of(state, volume.move().attempt());
+    }
+    @Nullable FailingOver running = FailingOver.of(volume).orElse(null);
+    if (running != null) {
+      List<Volume> group = VolumeMoves.of(state, running.move().attempt());
+      return new Preview(
+          group,
+          running.move().target(),
+          group.getFirst().failover().orElseThrow().capturedAt(),
+          List.of(),
+          List.of());
     }
     List<Volume> group = Standbys.members(state, volume);
-    Optional<Reason> newer = Failovers.findNewerBinding(state, group);
-    if (newer.isPresent()) {
-      throw refusal(name, newer.get(), "Run 'skep status' for the next step.");
+    List<Risk> risks = new ArrayList<>();
+    for (Finding finding : StandbyHealth.assessFailover(state, group).findings()) {
+      switch (finding) {
+        case Obstacle obstacle -> throw rejection(state, volume, obstacle);
+        case Risk risk -> risks.add(risk);
+        case TooOld _ -> {}
+      }
     }
-    requirePrimaryLost(state, volume, group);
-    Optional<Reason> missing = Failovers.findMissingCopy(state, group);
-    if (missing.isPresent()) {
-      throw refusal(
-          name,
-          missing.get(),
-          "If the data on node %s is lost, %s."
-              .formatted(volume.hostname(), VolumeRecovery.options(state, name)));
-    }
-    group.forEach(
-        it -> VolumeLookup.requireNoConflict(state, it.name(), VolumeAction.START_FAILOVER));
-    Node standby = Failovers.standby(state, group);
-    if (standby.status().state() != Node.State.READY) {
-      throw Rejection.failedPrecondition(
-          "the standby copy of volume %s is on node %s, which is not ready"
-              .formatted(name, standby.meta().name()),
-          "Wait for that node or for node %s. To check them, run 'skep node ls'."
-              .formatted(volume.hostname()));
-    }
-    return group;
+    Standby.Round round = Failovers.round(state, group);
+    return new Preview(
+        group,
+        round.copy().node(),
+        round.capturedAt(),
+        List.copyOf(risks),
+        risks.stream().map(risk -> describe(state, name, round.capturedAt(), risk)).toList());
   }
 
-  private static void requirePrimaryLost(ClusterState state, Volume volume, List<Volume> group) {
-    if (Failovers.isPrimaryLost(state, group)) {
-      return;
-    }
-    VolumeLookup.requireConnected(Failovers.primary(state, group).orElseThrow(), volume.name());
-    throw Rejection.failedPrecondition(
-        "volume %s is available on node %s, so a failover would lose its latest writes"
-            .formatted(volume.name(), volume.hostname()),
-        "To change the node without a loss, run 'skep volume %s'."
-            .formatted(
-                volume.standby() == null
-                    ? "move " + volume.name() + " NODE"
-                    : "switchover " + volume.name()));
+  private static RejectedException rejection(ClusterState state, Volume volume, Obstacle obstacle) {
+    String name = volume.name();
+    return switch (obstacle) {
+      case NewerBinding(Reason cause) ->
+          refusal(name, cause, "Run 'skep status' for the next step.");
+      case PrimaryAvailable(Node primary) -> {
+        VolumeLookup.requireConnected(primary, name);
+        yield Rejection.failedPrecondition(
+            "volume %s is available on node %s, so a failover would lose its latest writes"
+                .formatted(name, volume.hostname()),
+            "To change the node without a loss, run 'skep volume %s'."
+                .formatted(
+                    volume.standby() == null ? "move " + name + " NODE" : "switchover " + name));
+      }
+      case PrimaryRejoined(Reason cause) ->
+          refusal(name, cause, "Wait until the volume's tasks continue on that node.");
+      case NoCopy(Reason cause) ->
+          refusal(
+              name,
+              cause,
+              "If the data on node %s is lost, %s."
+                  .formatted(volume.hostname(), VolumeRecovery.options(state, name)));
+      case Conflict(String member, VolumeOperation operation) ->
+          VolumeLookup.conflict(state, member, operation);
+      case StandbyNotReady(Node standby) ->
+          Rejection.failedPrecondition(
+              "the standby copy of volume %s is on node %s, which is not ready"
+                  .formatted(name, standby.meta().name()),
+              "Wait for that node or for node %s. To check them, run 'skep node ls'."
+                  .formatted(volume.hostname()));
+      case StandbyUnsuitable(Node standby, Reason cause) ->
+          refusal(
+              name,
+              cause,
+              standby.availability() == Node.Availability.ACTIVE
+                  ? "Change the service or the node first."
+                  : "Run 'skep node update --availability active %s' first."
+                      .formatted(standby.meta().name()));
+    };
   }
 
-  /** Returns the rejection of a failover for a reason. */
-  public static RejectedException refusal(String name, Reason cause, String hint) {
+  private static RejectedException refusal(String name, Reason cause, String hint) {
     return Rejection.failedPrecondition(
         "volume %s cannot fail over: %s".formatted(name, cause), hint);
   }
 
+  private static String describe(ClusterState state, String name, Instant capturedAt, Risk risk) {
+    return switch (risk) {
+      case UnfencedWriter(Reason cause) ->
+          ("%s, so skep cannot fence it. If the node can return, wait for it. After a failover,"
+                  + " the writes since %s are lost to the services. If the node is only"
+                  + " disconnected, its task keeps accepting writes until it reconnects, and"
+                  + " those are lost too. Power off that host first.")
+              .formatted(cause, Failovers.seconds(capturedAt));
+      case ReplacedCompanion(Reason cause) ->
+          "%s. A database may not start with both.".formatted(cause);
+      case StartProblem(Reason cause) ->
+          "%s. After a failover, the service may not start.".formatted(cause);
+      case ChangedCopy(Node standby) ->
+          ("the standby copy of volume %s on node %s was changed or is older than announced."
+                  + " A failover continues with its files as they are, and a database may not start with them.")
+              .formatted(name, standby.meta().name());
+      case NewerSnapshot(String volume, LastBackup last) ->
+          ("snapshot %s of volume %s is from %s, and is newer than the standby copy. %s"
+                  + " After a failover, its later writes are lost to the services.")
+              .formatted(
+                  last.snapshot().id(),
+                  volume,
+                  Failovers.seconds(last.snapshot().takenAt()),
+                  VolumeRecovery.prefersSnapshot(state, volume)
+                      ? "To continue with it, run '%s'.".formatted(last.restoreCommand(state))
+                      : "The service may not start with it, because its data is not from one moment.");
+    };
+  }
+
   /**
    * Starts the failover of a volume's group, unless it has already started. The request requires
-   * force if a task on the primary cannot be fenced, if a snapshot is newer than the copy, or if a
-   * service may not start with it.
+   * force for each {@link Risk}.
    *
    * @param notBefore the time of the copy that the user has accepted, or null to accept any
-   * @throws dev.skep.admission.decision.RejectedException if the volumes cannot fail over
+   * @throws RejectedException if the volumes cannot fail over
    */
   public static AdmittedRequest start(
       ClusterState state, Request request, String name, @Nullable Instant notBefore) {
     TransactionBuilder tx = new TransactionBuilder(request, OPERATION);
-    List<Volume> group = select(state, name);
+    Preview preview = preview(state, name);
+    List<Volume> group = preview.group();
     if (group.getFirst().failover().isPresent()) {
       return tx.build();
     }
-    Instant capturedAt = Failovers.round(state, group).capturedAt();
-    if (notBefore != null && capturedAt.isBefore(notBefore)) {
+    if (notBefore != null && preview.capturedAt().isBefore(notBefore)) {
       throw Rejection.failedPrecondition(
           "the standby copy of volume %s is from %s, which is earlier than %s"
-              .formatted(name, Failovers.seconds(capturedAt), Failovers.seconds(notBefore)),
+              .formatted(
+                  name, Failovers.seconds(preview.capturedAt()), Failovers.seconds(notBefore)),
           "To use that copy, repeat the command.");
     }
-    Optional<Reason> unfenced = Failovers.findUnfencedWriter(state, group);
-    unfenced.ifPresent(cause ->
-        tx.warn(
-            new AdmissionWarning(
-                ("%s, so skep cannot fence it. If the node can return, wait for it. After a failover,"
-                        + " the writes since %s are lost to the services. If the node is only"
-                        + " disconnected, its task keeps accepting writes until it reconnects, and"
-                        + " those are lost too. Power off that host first.")
-                    .formatted(cause, Failovers.seconds(capturedAt)),
-                true)));
-    Failovers.findReplacedCompanion(state, group)
-        .map(cause -> "%s. A database may not start with both.".formatted(cause))
-        .ifPresent(message -> tx.warn(new AdmissionWarning(message, true)));
-    Standbys.findStartProblem(state, group)
-        .map(cause -> "%s. After a failover, the service may not start.".formatted(cause))
-        .ifPresent(message -> tx.warn(new AdmissionWarning(message, true)));
-    if (Failovers.hasDamagedCopy(group)) {
-      tx.warn(
-          new AdmissionWarning(
-              ("the standby copy of volume %s on node %s was changed or is older than announced."
-                      + " A failover continues with its files as they are, and a database may not start with them.")
-                  .formatted(name, Failovers.standby(state, group).meta().name()),
-              true));
-    }
-    group.forEach(it -> DataLossWarnings.ofFailover(state, it).ifPresent(tx::warn));
+    preview.warnings().forEach(message -> tx.warn(new AdmissionWarning(message, true)));
     Failovers.primary(state, group).ifPresent(tx::requireUnchanged);
     for (Volume volume : group) {
       tx.update(
-          volume,
-          Failovers.started(state, volume, request.transaction(), false, unfenced.isPresent()));
+          volume, Failovers.started(state, volume, request.transaction(), false, preview.risks()));
       tx.event(volume, "VolumeFailoverStarted", Failovers.describeStart(state, group));
     }
     return tx.build();
@@ -174,8 +233,7 @@ public final class FailoverAdmission {
       FailingOver operation = FailingOver.of(volume).orElseThrow();
       Failover failover = operation.failover();
       if (operation.phase() == VolumeOperation.Phase.FAILOVER_PROMOTING
-          && Failovers.isPrimaryLost(state, group)
-          && Failovers.findNewerBinding(state, group).isEmpty()) {
+          && StandbyHealth.assessFailover(state, group).allowsPromotion()) {
         tx.update(
             volume,
             volume.withMove(

@@ -256,6 +256,31 @@ class FailoverAdmissionTest {
   }
 
   @Test
+  void isRejectedIfTheStandbyIsDrainedEvenIfNoTaskNeedsIt() {
+    report("a", Node.State.DOWN);
+    apply(
+        new Mutation.Put(
+            cluster.state().node(id("b")).orElseThrow().withAvailability(Node.Availability.DRAIN)));
+    assertThat(rejection(START)).contains("db cannot run on node b", "--availability active b");
+
+    apply(new Mutation.SetDesiredState(id("db.1"), TaskState.SHUTDOWN, null));
+    assertThat(rejection(START)).contains("--availability active b");
+  }
+
+  @Test
+  void isRejectedIfTheHostOfThePrimaryHasJoinedAgain() {
+    report("a", Node.State.DOWN);
+    Node old = cluster.state().node(id("a")).orElseThrow();
+    apply(
+        new Mutation.Put(
+            Samples.node("a")
+                .withMeta(old.meta().withId(id("a2")).withVersion(0))
+                .withDescription(old.description())));
+
+    assertThat(rejection(START)).contains("node a has returned with all of the data");
+  }
+
+  @Test
   void needsForceUnlessTheTaskIsKnownToHaveStopped() {
     report("a", Node.State.DOWN);
     assertThat(harms(START))
@@ -326,7 +351,7 @@ class FailoverAdmissionTest {
             List.of(Transaction.Precondition.unchanged(data())),
             List.of(
                 new Mutation.Put(
-                    Failovers.started(cluster.state(), data(), id("attempt"), true, false))),
+                    Failovers.started(cluster.state(), data(), id("attempt"), true, List.of()))),
             Transaction.ANY_TERM);
     cluster.request(restoreOn("c"));
     assertThat(cluster.commit(manual)).isInstanceOf(TransactionOutcome.Conflicted.class);

@@ -6,7 +6,6 @@ import dev.skep.api.model.Node;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Service;
-import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Standby;
 import dev.skep.api.model.Task;
@@ -23,13 +22,12 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The rules that manual and automatic failovers share. A <em>group</em> is a non-empty list of
- * bound volumes that fail over together, as {@link Standbys#members} or {@link VolumeMoves#of}
- * return it.
+ * Finds the parts of a failover, and returns the volumes as its steps store them. {@link
+ * FailoverAssessment} decides whether it may happen. A <em>group</em> is a non-empty list of bound
+ * volumes that fail over together, as {@link Standbys#members} or {@link VolumeMoves#of} return it.
  */
 public final class Failovers {
   private Failovers() {}
@@ -68,52 +66,6 @@ public final class Failovers {
         .orElse(copy);
   }
 
-  /**
-   * Returns why a group has no complete copy, or empty if one node has a round of all volumes. A
-   * group from which a restore has taken a volume is incomplete, unless it has no snapshot itself.
-   */
-  public static Optional<Reason> findMissingCopy(ClusterState state, List<Volume> group) {
-    Optional<Volume> without =
-        group.stream().filter(volume -> latestRound(state, volume).isEmpty()).findFirst();
-    if (without.isPresent()) {
-      String name = without.get().name();
-      Standby.@Nullable Round inherited = Standbys.of(without.get()).inherited();
-      return Optional.of(
-          inherited == null
-              ? ReasonCode.VOLUME_WITHOUT_STANDBY_COPY.of(name)
-              : ReasonCode.VOLUME_AWAITS_FORMER_PRIMARY
-                  .of(name, inherited.copy().hostname(), seconds(inherited.capturedAt()))
-                  .causedBy(
-                      Stream.ofNullable(Standbys.of(without.get()).problem())
-                          .filter(it -> !it.is(ReasonCode.STANDBY_PRIMARY_DOWN))
-                          .toList()));
-    }
-    Standby.Round first = round(state, group);
-    return group.stream()
-        .filter(volume -> {
-          Standby.Round round = latestRound(state, volume).orElseThrow();
-          return !round.capture().equals(first.capture())
-              || !round.copy().node().equals(first.copy().node());
-        })
-        .findFirst()
-        .map(volume ->
-            ReasonCode.VOLUME_STANDBY_COPIES_DIFFER.of(group.getFirst().name(), volume.name()))
-        .or(() ->
-            findReplacedCompanion(state, group)
-                .filter(_ ->
-                    group.stream()
-                        .allMatch(it -> LastBackup.offNode(state, it.name()).isPresent())));
-  }
-
-  /** Returns the reason if a volume that the services use with a group is bound to another node. */
-  public static Optional<Reason> findReplacedCompanion(ClusterState state, List<Volume> group) {
-    Volume first = group.getFirst();
-    return VolumeMoves.usedWith(state, first.name(), _ -> true).stream()
-        .filter(other -> other.node() != null && !other.node().equals(first.node()))
-        .findFirst()
-        .map(other -> ReasonCode.VOLUME_COMPANION_REPLACED.of(first.name(), other.name()));
-  }
-
   /** Returns the round of a group that has a complete copy. */
   public static Standby.Round round(ClusterState state, List<Volume> group) {
     return latestRound(state, group.getFirst()).orElseThrow();
@@ -124,22 +76,6 @@ public final class Failovers {
     return state.node(round(state, group).copy().node()).orElseThrow();
   }
 
-  /**
-   * Returns why the bindings of a group may be older than those that a restore of the cluster state
-   * has lost, or empty if they are current.
-   */
-  public static Optional<Reason> findNewerBinding(ClusterState state, List<Volume> group) {
-    for (Volume volume : group) {
-      if (volume.newer() != null) {
-        return Optional.of(
-            ReasonCode.VOLUME_BINDING_SUPERSEDED.of(volume.name(), volume.newer().hostname()));
-      }
-    }
-    return VolumeRecovery.findAwaitedNode(
-            state, group.stream().map(Volume::name).toList(), group.getFirst().node())
-        .map(node -> ReasonCode.VOLUME_BINDING_UNCONFIRMED.of(node.meta().name()));
-  }
-
   /** Returns the services that mount a volume of a group, sorted by name. */
   public static List<Service> services(ClusterState state, List<Volume> group) {
     return group.stream()
@@ -147,6 +83,16 @@ public final class Failovers {
         .distinct()
         .sorted(Comparator.comparing(service -> service.meta().name()))
         .toList();
+  }
+
+  /**
+   * Returns whether a service has a desired task that follows the binding of one of the volumes.
+   */
+  public static boolean hasFollower(ClusterState state, Service service, List<Volume> group) {
+    return state
+        .tasksOfService(service.id())
+        .filter(Task::shouldRun)
+        .anyMatch(task -> group.stream().anyMatch(it -> VolumeUse.follows(state, task, it.name())));
   }
 
   /**
@@ -169,37 +115,6 @@ public final class Failovers {
   }
 
   /**
-   * Returns why a task may keep writing on an unreachable primary, or empty if all writers have
-   * stopped or need a lease. A primary that is up stops its tasks and reports that.
-   */
-  public static Optional<Reason> findUnfencedWriter(ClusterState state, List<Volume> group) {
-    Optional<Node> primary = primary(state, group);
-    if (primary.filter(node -> !node.isDown()).isPresent()) {
-      return Optional.empty();
-    }
-    Stream<ServiceRevision> revisions =
-        writers(state, group).stream()
-            .flatMap(task -> state.serviceRevision(task.revision()).stream());
-    if (primary.isEmpty()) {
-      // Only the tasks of singletons outlive their node, so any revision may have had a task there.
-      revisions =
-          Stream.concat(
-              revisions,
-              state
-                  .activeServices()
-                  .flatMap(service -> state.revisionsOf(service.id()))
-                  .filter(revision -> mayWrite(revision, group)));
-    }
-    return revisions
-        .map(ServiceRevision::spec)
-        .filter(spec -> spec.task().isolation().lease() == null)
-        .map(ServiceSpec::name)
-        .min(Comparator.naturalOrder())
-        .map(service ->
-            ReasonCode.VOLUME_WRITER_NOT_FENCED.of(service, group.getFirst().hostname()));
-  }
-
-  /**
    * Returns a warning if the tasks of a service would prevent the automatic failover of a volume. A
    * job has none, because it does so only during a run.
    */
@@ -214,20 +129,22 @@ public final class Failovers {
         : Optional.empty();
   }
 
-  private static boolean mayWrite(ServiceRevision revision, List<Volume> group) {
-    return group.stream()
-        .flatMap(volume -> VolumeUse.mountsOf(revision.service(), revision.spec(), volume.name()))
-        .anyMatch(mount -> !mount.readOnly());
-  }
-
   /**
    * Returns a volume whose failover has started, which stops its tasks. Its group must have a
    * complete copy.
+   *
+   * @param accepted the risks that a user has accepted
    */
   public static Volume started(
-      ClusterState state, Volume volume, Id attempt, boolean automatic, boolean forced) {
+      ClusterState state,
+      Volume volume,
+      Id attempt,
+      boolean automatic,
+      List<FailoverAssessment.Risk> accepted) {
     Standby.Round round = latestRound(state, volume).orElseThrow();
-    boolean anyRound = !automatic && hasDamagedCopy(List.of(volume));
+    boolean forced =
+        accepted.stream().anyMatch(FailoverAssessment.UnfencedWriter.class::isInstance);
+    boolean anyRound = accepted.stream().anyMatch(FailoverAssessment.ChangedCopy.class::isInstance);
     Failover failover =
         new Failover(round.capture(), round.capturedAt(), automatic, forced, false, anyRound);
     return volume
@@ -244,16 +161,6 @@ public final class Failovers {
                 .distinct()
                 .sorted()
                 .toList());
-  }
-
-  /**
-   * Returns whether the latest failover of a group has failed because its copy was changed or has
-   * lost its round. A user can accept that copy with another, forced failover.
-   */
-  public static boolean hasDamagedCopy(List<Volume> group) {
-    return group.stream()
-        .flatMap(volume -> Stream.ofNullable(volume.moveFailure()))
-        .anyMatch(failure -> failure.has(ReasonCode.VOLUME_COPY_CHANGED));
   }
 
   /** Returns the detail of the event that reports the start of a group's failover. */

@@ -202,9 +202,11 @@ public final class VolumeRecovery {
       return Optional.empty();
     }
     List<Volume> group = Standbys.members(state, volume);
-    if (!Failovers.isPrimaryLost(state, group)) {
+    List<FailoverAssessment.Finding> findings =
+        FailoverAssessment.withoutPlacement(state, group).findings();
+    if (findings.stream().anyMatch(FailoverAssessment.PrimaryAvailable.class::isInstance)) {
       return Optional.empty();
-    } else if (Failovers.findMissingCopy(state, group).isPresent()) {
+    } else if (findings.stream().anyMatch(FailoverAssessment.NoCopy.class::isInstance)) {
       return group.stream()
           .flatMap(member -> Stream.ofNullable(Standbys.of(member).inherited()))
           .findFirst()
@@ -219,13 +221,9 @@ public final class VolumeRecovery {
     }
     Node standby = Failovers.standby(state, group);
     Instant time = Failovers.seconds(Failovers.round(state, group).capturedAt());
-    boolean unfenced = Failovers.findUnfencedWriter(state, group).isPresent();
-    boolean forced =
-        unfenced
-            || Failovers.findReplacedCompanion(state, group).isPresent()
-            || Failovers.hasDamagedCopy(group)
-            || Standbys.findStartProblem(state, group).isPresent()
-            || group.stream().anyMatch(it -> findSnapshotAfterStandby(state, it).isPresent());
+    boolean unfenced =
+        findings.stream().anyMatch(FailoverAssessment.UnfencedWriter.class::isInstance);
+    boolean forced = findings.stream().anyMatch(FailoverAssessment.Risk.class::isInstance);
     return Optional.of(
         standby.isDown()
             ? ReasonCode.VOLUME_STANDBY_NODE_DOWN.of(standby.meta().name(), time)

@@ -8,6 +8,7 @@
  *   <li>{@link dev.skep.api.volume.VolumeAction}: the operations that exclude an action.
  *   <li>{@link dev.skep.api.volume.VolumeHistory}: all copies, newest first.
  *   <li>{@link dev.skep.api.volume.HistoryPosition}: which of two copies has the later writes.
+ *   <li>{@link dev.skep.api.volume.FailoverAssessment}: whether volumes may fail over.
  * </ul>
  */
 @NullMarked

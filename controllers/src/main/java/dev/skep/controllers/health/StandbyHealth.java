@@ -7,6 +7,7 @@ import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Standby;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.volume.FailoverAssessment;
 import dev.skep.api.volume.Standbys;
 import dev.skep.api.volume.VolumeAction;
 import dev.skep.api.volume.VolumeMoves;
@@ -49,6 +50,11 @@ public record StandbyHealth(
             .filter(node -> !node.isDown() && constraints.stream().allMatch(it -> it.matches(node)))
             .count()
         > 1;
+  }
+
+  /** Returns whether volumes may fail over, for callers that cannot depend on the scheduler. */
+  public static FailoverAssessment assessFailover(ClusterState state, List<Volume> group) {
+    return FailoverTargets.assess(state, group);
   }
 
   /** Returns the condition at the given time. */

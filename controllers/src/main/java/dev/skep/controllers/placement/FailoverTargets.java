@@ -5,10 +5,10 @@ import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
-import dev.skep.api.model.Task;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.VolumeUse;
+import dev.skep.api.volume.FailoverAssessment;
 import dev.skep.api.volume.Failovers;
 import dev.skep.api.volume.VolumeMoves;
 import dev.skep.api.volume.VolumeOperation.FailingOver;
@@ -21,6 +21,15 @@ import org.jspecify.annotations.Nullable;
 public final class FailoverTargets {
   private FailoverTargets() {}
 
+  /** Returns the assessment of a group's failover, which includes the scheduler's rules. */
+  public static FailoverAssessment assess(ClusterState state, List<Volume> group) {
+    return new FailoverAssessment(
+        state,
+        group,
+        group.stream().allMatch(it -> VolumeCopies.successor(state, it).isPresent()),
+        standby -> findObstacle(state, group, standby));
+  }
+
   /**
    * Returns why a service could not run on the standby's node after a failover, or empty if all
    * can. A service that has no desired task counts only if it asks for the standby.
@@ -31,13 +40,13 @@ public final class FailoverTargets {
     return findObstacle(state, group, Failovers.standby(state, group));
   }
 
-  /** Like {@link #findObstacle(ClusterState, List)}, for the node of a failover in progress. */
-  public static Optional<Reason> findObstacle(
+  private static Optional<Reason> findObstacle(
       ClusterState state, List<Volume> group, Node standby) {
     List<Service> services =
         Failovers.services(state, group).stream()
             .filter(service ->
-                specOf(state, service).standby() != null || hasFollower(state, service, group))
+                specOf(state, service).standby() != null
+                    || Failovers.hasFollower(state, service, group))
             .toList();
     List<ServiceSpec> arriving = new ArrayList<>(arriving(state, group, standby));
     for (Service service : services) {
@@ -93,15 +102,5 @@ public final class FailoverTargets {
 
   private static ServiceSpec specOf(ClusterState state, Service service) {
     return state.spec(service.id()).orElseThrow();
-  }
-
-  /**
-   * Returns whether a service has a desired task that follows the binding of one of the volumes.
-   */
-  public static boolean hasFollower(ClusterState state, Service service, List<Volume> group) {
-    return state
-        .tasksOfService(service.id())
-        .filter(Task::shouldRun)
-        .anyMatch(task -> group.stream().anyMatch(it -> VolumeUse.follows(state, task, it.name())));
   }
 }

@@ -12,6 +12,7 @@ import dev.skep.api.value.StoredVolume;
 import dev.skep.api.volume.Failovers;
 import dev.skep.api.volume.VolumeMoves;
 import dev.skep.api.volume.VolumeOperation.FailingOver;
+import dev.skep.controllers.placement.FailoverTargets;
 import dev.skep.controllers.volume.FailoverProgress.Observation;
 import dev.skep.controllers.volume.FailoverProgress.Round;
 import java.time.Instant;
@@ -51,7 +52,7 @@ public final class FailoverPlanner {
     if (!failover.fenced()
         || standby == null
         || standby.status().state() != Node.State.READY
-        || (!switching && !Failovers.isPrimaryLost(state, volumes))) {
+        || (!switching && !FailoverTargets.assess(state, volumes).allowsPromotion())) {
       return new FailoverStep.Wait();
     } else if (progress.failure() != null) {
       Reason cause = progress.failure().reason();

@@ -19,12 +19,14 @@ import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
 import dev.skep.api.state.SpecModifier;
 import dev.skep.api.value.StoredVolume;
-import dev.skep.api.volume.Failovers;
+import dev.skep.api.volume.FailoverAssessment;
+import dev.skep.api.volume.FailoverAssessment.NoCopy;
 import dev.skep.api.volume.IncompleteCopies;
 import dev.skep.api.volume.Standbys;
 import dev.skep.api.volume.VolumeMoves;
 import dev.skep.api.volume.VolumeRecovery;
 import dev.skep.controllers.ClusterFixture;
+import dev.skep.controllers.placement.FailoverTargets;
 import dev.skep.controllers.task.VolumeCluster;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -581,18 +583,26 @@ class StandbyPlannerTest {
     fixture.put(cluster.volume("wal").withStandby(null).withNode(Samples.id("b")));
     List<Volume> rest = List.of(cluster.volume("data"));
 
-    assertThat(Failovers.findReplacedCompanion(fixture.state(), rest).orElseThrow().message())
+    assertThat(
+            findings(FailoverAssessment.ReplacedCompanion.class, rest).getFirst().cause().message())
         .contains("together with volume wal");
-    assertThat(Failovers.findMissingCopy(fixture.state(), rest)).isEmpty();
+    assertThat(findings(NoCopy.class, rest)).isEmpty();
 
     fixture.put(
         Samples.backup("nightly", "data")
             .addLastSnapshot(
                 new SavedSnapshot("data", "0123abcd", Samples.id("a"), fixture.now(), false)));
 
-    assertThat(Failovers.findMissingCopy(fixture.state(), rest)).isPresent();
+    assertThat(findings(NoCopy.class, rest)).isNotEmpty();
     assertThat(VolumeRecovery.options(fixture.state(), "data").message())
         .startsWith("power off node a and run 'skep volume restore --force data'");
+  }
+
+  private <T> List<T> findings(Class<T> type, List<Volume> volumes) {
+    return FailoverTargets.assess(fixture.state(), volumes).findings().stream()
+        .filter(type::isInstance)
+        .map(type::cast)
+        .toList();
   }
 
   /** Leaves the volumes as a switchover from node c does. */
@@ -633,14 +643,13 @@ class StandbyPlannerTest {
     }
     assertThat(VolumeRecovery.options(fixture.state(), "data").message())
         .startsWith("fail over as soon as");
-    assertThat(
-            Failovers.findMissingCopy(fixture.state(), group().volumes()).orElseThrow().message())
+    assertThat(findings(NoCopy.class, group().volumes()).getFirst().cause().message())
         .contains("until node c is ready", "broken");
 
     fails = _ -> false;
     runAfter(StandbyPlanner.CHECK_INTERVAL);
 
-    assertThat(Failovers.findMissingCopy(fixture.state(), group().volumes())).isEmpty();
+    assertThat(findings(NoCopy.class, group().volumes())).isEmpty();
   }
 
   @Test

@@ -1,22 +1,15 @@
 package dev.skep.server.ops;
 
-import dev.skep.admission.decision.AdmissionWarning;
-import dev.skep.admission.decision.Request;
 import dev.skep.admission.volume.FailoverAdmission;
 import dev.skep.admission.volume.VolumeLookup;
-import dev.skep.api.Id;
-import dev.skep.api.model.Failover;
-import dev.skep.api.model.Node;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.store.Store;
 import dev.skep.api.volume.Failovers;
 import dev.skep.api.wire.rest.FailoverView;
-import dev.skep.controllers.placement.FailoverTargets;
 import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
@@ -39,8 +32,7 @@ public final class FailoverOperations {
    * Starts a failover, which the leader performs in the background.
    *
    * @param notBefore the earliest time of a copy to accept, or null to accept any
-   * @param force whether to start although a task on the primary cannot be fenced, or a snapshot is
-   *     newer
+   * @param force whether to accept the risks that the preview names
    */
   public CompletionStage<FailoverView> start(
       String name, @Nullable Instant notBefore, boolean force) {
@@ -55,39 +47,15 @@ public final class FailoverOperations {
   }
 
   private static FailoverView view(ClusterState state, String name) {
-    List<Volume> group = FailoverAdmission.select(state, name);
-    Volume first = group.getFirst();
-    Optional<Failover> running = first.failover();
-    if (running.isEmpty()) {
-      FailoverTargets.findObstacle(state, group)
-          .ifPresent(cause -> {
-            Node standby = Failovers.standby(state, group);
-            throw FailoverAdmission.refusal(
-                name,
-                cause,
-                standby.availability() == Node.Availability.ACTIVE
-                    ? "Change the service or the node first."
-                    : "Run 'skep node update --availability active %s' first."
-                        .formatted(standby.meta().name()));
-          });
-    }
-    Id target =
-        running.isPresent()
-            ? Objects.requireNonNull(first.move()).target()
-            : Failovers.standby(state, group).id();
+    FailoverAdmission.Preview preview = FailoverAdmission.preview(state, name);
+    List<Volume> group = preview.group();
     return new FailoverView(
         group.stream().map(Volume::name).toList(),
-        first.hostname(),
-        target.toString(),
-        VolumeLookup.hostname(state, target),
-        running
-            .map(Failover::capturedAt)
-            .orElseGet(() -> Failovers.round(state, group).capturedAt()),
+        group.getFirst().hostname(),
+        preview.target().toString(),
+        VolumeLookup.hostname(state, preview.target()),
+        preview.capturedAt(),
         Failovers.primary(state, group).map(node -> node.status().downSince()).orElse(null),
-        FailoverAdmission.start(state, new Request(new Id(0, 0), state.time(), ""), name, null)
-            .warnings()
-            .stream()
-            .map(AdmissionWarning::message)
-            .toList());
+        preview.warnings());
   }
 }
