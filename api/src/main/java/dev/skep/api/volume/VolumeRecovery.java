@@ -202,9 +202,11 @@ public final class VolumeRecovery {
       return Optional.empty();
     }
     List<Volume> group = Standbys.members(state, volume);
-    if (!Failovers.isPrimaryLost(state, group)) {
+    List<FailoverAssessment.Finding> findings =
+        FailoverAssessment.withoutPlacement(state, group).findings();
+    if (findings.stream().anyMatch(FailoverAssessment.PrimaryAvailable.class::isInstance)) {
       return Optional.empty();
-    } else if (Failovers.findMissingCopy(state, group).isPresent()) {
+    } else if (findings.stream().anyMatch(FailoverAssessment.NoCopy.class::isInstance)) {
       return group.stream()
           .flatMap(member -> Stream.ofNullable(Standbys.of(member).inherited()))
           .findFirst()
@@ -219,13 +221,9 @@ public final class VolumeRecovery {
     }
     Node standby = Failovers.standby(state, group);
     Instant time = Failovers.seconds(Failovers.round(state, group).capturedAt());
-    boolean unfenced = Failovers.findUnfencedWriter(state, group).isPresent();
-    boolean forced =
-        unfenced
-            || Failovers.findReplacedCompanion(state, group).isPresent()
-            || Failovers.hasDamagedCopy(group)
-            || Standbys.findStartProblem(state, group).isPresent()
-            || group.stream().anyMatch(it -> findSnapshotAfterStandby(state, it).isPresent());
+    boolean unfenced =
+        findings.stream().anyMatch(FailoverAssessment.UnfencedWriter.class::isInstance);
+    boolean forced = findings.stream().anyMatch(FailoverAssessment.Risk.class::isInstance);
     return Optional.of(
         standby.isDown()
             ? ReasonCode.VOLUME_STANDBY_NODE_DOWN.of(standby.meta().name(), time)
@@ -362,25 +360,20 @@ public final class VolumeRecovery {
   /** Returns why the bound node does not have the current data, or empty if it has. */
   public static Optional<Reason> findDataProblem(ClusterState state, Volume volume) {
     String name = volume.name();
-    if (volume.newer() != null) {
-      return Optional.of(
-          ReasonCode.VOLUME_OUTDATED.of(name, volume.hostname(), volume.newer().hostname()));
-    } else if (!volume.missing()) {
-      return Optional.empty();
-    }
-    if (isRewound(state, volume)) {
-      return Optional.of(
-          ReasonCode.VOLUME_REWOUND.of(name, volume.hostname()).causedBy(options(state, name)));
-    }
-    boolean recreated =
-        Optional.ofNullable(volume.node())
-            .flatMap(state::node)
-            .filter(node -> node.description().hasLocalVolume(name))
-            .isPresent();
-    return Optional.of(
-        (recreated ? ReasonCode.VOLUME_RECREATED : ReasonCode.VOLUME_MISSING)
-            .of(name, volume.hostname())
-            .causedBy(options(state, name)));
+    return switch (VolumeBinding.of(volume)) {
+      case VolumeBinding.Outdated(_, VolumeStamp newer) ->
+          Optional.of(ReasonCode.VOLUME_OUTDATED.of(name, volume.hostname(), newer.hostname()));
+      case VolumeBinding.Missing(Id node) -> {
+        boolean recreated =
+            state.node(node).filter(it -> it.description().hasLocalVolume(name)).isPresent();
+        ReasonCode code =
+            isRewound(state, volume)
+                ? ReasonCode.VOLUME_REWOUND
+                : recreated ? ReasonCode.VOLUME_RECREATED : ReasonCode.VOLUME_MISSING;
+        yield Optional.of(code.of(name, volume.hostname()).causedBy(options(state, name)));
+      }
+      default -> Optional.empty();
+    };
   }
 
   /**
