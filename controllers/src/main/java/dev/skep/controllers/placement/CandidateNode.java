@@ -1,8 +1,10 @@
 package dev.skep.controllers.placement;
 
 import dev.skep.api.model.Node;
+import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.state.Capacity;
 import dev.skep.api.state.index.NodeReservations;
+import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -25,6 +27,10 @@ final class CandidateNode implements Comparable<CandidateNode> {
   private final int index;
 
   private NodeReservations reservations;
+
+  /** The specs of the node's {@link ExpectedTasks}. */
+  private final List<ServiceSpec> expected = new ArrayList<>();
+
   private int activeTasks;
   private int tasksOfService;
   private int failures;
@@ -167,6 +173,36 @@ final class CandidateNode implements Comparable<CandidateNode> {
   static List<CandidateNode> avoidingDiskPressure(List<CandidateNode> nodes) {
     List<CandidateNode> others = nodes.stream().filter(it -> !it.node.hasDiskPressure()).toList();
     return others.isEmpty() ? nodes : others;
+  }
+
+  /** Records one of the {@link ExpectedTasks}. */
+  void expect(ServiceSpec spec) {
+    expected.add(spec);
+  }
+
+  /** Returns whether one more task takes no resource or host port that an expected task needs. */
+  boolean leavesRoom(TaskRequirements requirements) {
+    if (expected.isEmpty() || !requirements.consumesCapacity()) {
+      return true;
+    }
+    NodeReservations all = reservations;
+    for (ServiceSpec spec : expected) {
+      all = all.plus(spec);
+    }
+    return Capacity.hasResources(node, all, requirements.spec())
+        && Capacity.findHostPortConflict(all, requirements.spec()).isEmpty();
+  }
+
+  /**
+   * Returns the nodes to try first so that expected tasks keep their room, or none if no node needs
+   * that. A node on which the service keeps failing is no alternative.
+   */
+  static List<CandidateNode> leavingRoom(List<CandidateNode> nodes, TaskRequirements requirements) {
+    return requirements.consumesCapacity() && nodes.stream().anyMatch(it -> !it.expected.isEmpty())
+        ? nodes.stream()
+            .filter(it -> it.leavesRoom(requirements) && it.countedFailures() == 0)
+            .toList()
+        : List.of();
   }
 
   /** Like {@link #firstFailedFilter}, but ignores the node's state and availability. */

@@ -24,6 +24,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -115,6 +116,10 @@ public record Placement(
             new CandidateNode(node, candidates.size(), state.reservations(node.id()));
         candidates.put(node.id(), candidate);
       }
+      ExpectedTasks.forEach(
+          state,
+          (node, spec) ->
+              Optional.ofNullable(candidates.get(node)).ifPresent(it -> it.expect(spec)));
       for (Id service : services) {
         if (assignments.size() >= limit) {
           return new Placement(assignments, unschedulable, false);
@@ -229,14 +234,32 @@ public record Placement(
       }
     }
 
-    /** Assigns tasks to the given nodes while they have capacity. Returns the remaining tasks. */
+    /**
+     * Assigns tasks to the given nodes while they have capacity, and uses the room of {@link
+     * ExpectedTasks} last. Returns the remaining tasks.
+     */
     private List<Task> spread(
         List<Task> tasks, List<CandidateNode> nodes, TaskRequirements requirements) {
+      List<CandidateNode> first = CandidateNode.leavingRoom(nodes, requirements);
+      if (first.isEmpty()) {
+        return spread(tasks, nodes, requirements, _ -> true);
+      }
+      List<Task> rest = spread(tasks, first, requirements, node -> node.leavesRoom(requirements));
+      return spread(rest, feasibleNodes(requirements, nodes), requirements, _ -> true);
+    }
+
+    /** A node takes no further task once it fails the given condition. */
+    private List<Task> spread(
+        List<Task> tasks,
+        List<CandidateNode> nodes,
+        TaskRequirements requirements,
+        Predicate<CandidateNode> takesMore) {
       SpreadTree tree = SpreadTree.of(nodes, requirements.spec().task().placement().spread());
       int placed = 0;
       while (placed < tasks.size() && assignments.size() < limit) {
         @Nullable CandidateNode chosen =
-            tree.selectNode(node -> assignAndCheckCapacity(node, requirements));
+            tree.selectNode(
+                node -> assignAndCheckCapacity(node, requirements) && takesMore.test(node));
         if (chosen == null) {
           break;
         }
@@ -343,10 +366,11 @@ public record Placement(
                   node -> any.sharedConstraints().stream().allMatch(c -> c.matches(node.node())))
               .toList();
       List<String> spread = requirements.spec().task().placement().spread();
+      List<CandidateNode> suitable =
+          CandidateNode.avoidingDiskPressure(shared.isEmpty() ? feasible : shared);
+      List<CandidateNode> first = CandidateNode.leavingRoom(suitable, requirements);
       @Nullable CandidateNode chosen =
-          SpreadTree.of(
-                  CandidateNode.avoidingDiskPressure(shared.isEmpty() ? feasible : shared), spread)
-              .selectNode(_ -> false);
+          SpreadTree.of(first.isEmpty() ? suitable : first, spread).selectNode(_ -> false);
       if (chosen == null
           || (chosen.node().hasDiskPressure() && expectsOtherNode(task, requirements))) {
         Reason reason = UnschedulableReason.of(candidates.values(), requirements);
