@@ -27,6 +27,7 @@ import dev.skep.server.leader.volume.DivergedCopyTask;
 import dev.skep.server.leader.volume.FailoverTask;
 import dev.skep.server.leader.volume.NodeVolumes;
 import dev.skep.server.leader.volume.RetainedRoundTask;
+import dev.skep.server.leader.volume.RoundCommitTask;
 import dev.skep.server.leader.volume.StandbyCopies;
 import dev.skep.server.leader.volume.StandbyTask;
 import dev.skep.server.leader.volume.VolumeCaptures;
@@ -94,6 +95,7 @@ public record StandardLeaderTasks(
                 notifications,
                 new StandbyTask(volumes, transfer, captures, standbyCopies, clock),
                 new RetainedRoundTask(volumes, standbyCopies),
+                new RoundCommitTask(standbyCopies),
                 new VolumeCleanupTask(volumes),
                 moves),
             metrics);

@@ -15,6 +15,7 @@ import dev.skep.server.leader.runtime.LeaderTaskRunner;
 import dev.skep.server.leader.volume.FakeStandbyCopies;
 import dev.skep.server.leader.volume.FakeVolumeStore;
 import dev.skep.server.leader.volume.RetainedRoundTask;
+import dev.skep.server.leader.volume.RoundCommitTask;
 import dev.skep.server.rest.CliFixture.CliResult;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -70,7 +71,9 @@ class CliStandbyRoundsTest {
 
   private LeaderTaskRunner startRunner() {
     return manager.run(
-        manager.standbyTask(), new RetainedRoundTask(manager::volumes, manager.standbyCopies()));
+        manager.standbyTask(),
+        new RetainedRoundTask(manager::volumes, manager.standbyCopies()),
+        new RoundCommitTask(manager.standbyCopies()));
   }
 
   private CliResult apply(int code, String extension) throws IOException {

@@ -93,17 +93,14 @@ public final class StandbyTask implements LeaderTask<String> {
 
     private final TermContext context;
     private final StandbyProgress progress;
-    private final RoundCommitReporter commits;
 
     Rounds(TermContext context, StandbyProgress progress) {
       this.context = context;
       this.progress = progress;
-      this.commits = new RoundCommitReporter(calls.copies(), progress.volume(), context.term());
     }
 
     @Override
     public NextStep step() throws InterruptedException {
-      commits.update(context.state());
       StandbyStep step = plan();
       if (!needsSlot(step)) {
         return perform(step);
