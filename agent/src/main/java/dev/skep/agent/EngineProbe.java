@@ -3,6 +3,7 @@ package dev.skep.agent;
 import dev.skep.agent.runtime.ContainerRuntime;
 import dev.skep.agent.runtime.RuntimeFailure;
 import java.time.Duration;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -25,12 +26,30 @@ public final class EngineProbe {
   /** Interval between checks of the disk, each of which takes a few system calls. */
   public static final Duration DISK_INTERVAL = Duration.ofSeconds(2);
 
+  /**
+   * Time after which a check of the disk that has not returned is a failure. It exceeds the two
+   * minutes after which Linux reports a hung task, and the freeze of a file system for a snapshot.
+   */
+  private static final Duration DISK_TIMEOUT = Duration.ofMinutes(3);
+
+  private static final String DISK_HANGS =
+      ("the disk for volumes has not responded for %d minutes; check 'dmesg' on the node and repair"
+              + " the disk, or fail over or restore its volumes")
+          .formatted(DISK_TIMEOUT.toMinutes());
+
   private static final Logger LOG = LoggerFactory.getLogger(EngineProbe.class);
 
   private final ContainerRuntime runtime;
   private final Runnable onChanged;
   private volatile String error = "";
   private volatile String diskFailure = "";
+
+  /**
+   * How long the current check of the disk has run, or null between checks. It is the sum of the
+   * delays between pings, because a clock would also count the time for which the host or the
+   * daemon was suspended. Guarded by this object's monitor.
+   */
+  private @Nullable Duration diskCheckAge;
 
   /**
    * Creates a probe, which assumes that the engine responds until the first {@link #check}.
@@ -42,8 +61,15 @@ public final class EngineProbe {
     this.onChanged = onChanged;
   }
 
-  /** Pings the engine. This method blocks for at most a few seconds. */
+  /**
+   * Pings the engine, and detects a check of the disk that hangs. Call this method after each
+   * {@link #nextCheckDelay}. It blocks for at most a few seconds.
+   */
   public void check() {
+    if (ageDiskCheck()) {
+      LOG.error("{}", DISK_HANGS);
+      onChanged.run();
+    }
     String before = error;
     try {
       runtime.ping();
@@ -57,13 +83,38 @@ public final class EngineProbe {
     }
   }
 
+  /** Returns whether the current check of the disk has just timed out. */
+  private synchronized boolean ageDiskCheck() {
+    if (diskCheckAge == null || diskHangs()) {
+      return false;
+    }
+    diskCheckAge = diskCheckAge.plus(nextCheckDelay());
+    return diskHangs();
+  }
+
+  private synchronized boolean diskHangs() {
+    return diskCheckAge != null && diskCheckAge.compareTo(DISK_TIMEOUT) >= 0;
+  }
+
+  /** Returns whether the previous check of the disk had timed out. */
+  private synchronized boolean resetDiskCheck(@Nullable Duration age) {
+    boolean hung = diskHangs();
+    diskCheckAge = age;
+    return hung;
+  }
+
   /** Checks the disk. This method blocks while the disk hangs, so it needs its own thread. */
   public void checkDisk() {
     String before = diskFailure;
+    resetDiskCheck(Duration.ZERO);
     try {
       diskFailure = runtime.checkDisk();
     } catch (RuntimeFailure _) {
       // The ping reports an engine that is unavailable, and the disk keeps its last result.
+    } finally {
+      if (resetDiskCheck(null)) {
+        before = DISK_HANGS;
+      }
     }
     if (!diskFailure.equals(before)) {
       if (diskFailure.isEmpty()) {
@@ -85,7 +136,7 @@ public final class EngineProbe {
    * precedence, because it can also stop the engine.
    */
   public String error() {
-    String disk = diskFailure;
+    String disk = diskHangs() ? DISK_HANGS : diskFailure;
     return disk.isEmpty() ? error : disk;
   }
 }

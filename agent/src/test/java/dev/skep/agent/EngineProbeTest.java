@@ -2,6 +2,7 @@ package dev.skep.agent;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
@@ -48,5 +49,43 @@ class EngineProbeTest {
     probe.checkDisk();
     assertThat(probe.error()).isEmpty();
     assertThat(changes).hasValue(2);
+  }
+
+  @Test
+  void diskThatHangsHasFailedUntilItsCheckReturns() {
+    FaultyRuntime runtime = new FaultyRuntime(_ -> FaultyRuntime.Behavior.DEFAULT);
+    AtomicInteger changes = new AtomicInteger();
+    EngineProbe probe = new EngineProbe(runtime, changes::incrementAndGet);
+    runtime.duringDiskCheck =
+        () -> {
+          pingFor(probe, Duration.ofMinutes(4));
+          assertThat(probe.error()).contains("has not responded for 3 minutes", "fail over");
+          assertThat(changes).hasValue(1);
+        };
+
+    probe.checkDisk();
+
+    assertThat(probe.error()).isEmpty();
+    assertThat(changes).hasValue(2);
+  }
+
+  @Test
+  void slowChecksOfTheDiskDoNotAddUp() {
+    FaultyRuntime runtime = new FaultyRuntime(_ -> FaultyRuntime.Behavior.DEFAULT);
+    AtomicInteger changes = new AtomicInteger();
+    EngineProbe probe = new EngineProbe(runtime, changes::incrementAndGet);
+    runtime.duringDiskCheck = () -> pingFor(probe, Duration.ofSeconds(170));
+
+    probe.checkDisk();
+    pingFor(probe, Duration.ofMinutes(4));
+    probe.checkDisk();
+
+    assertThat(changes).hasValue(0);
+  }
+
+  private static void pingFor(EngineProbe probe, Duration time) {
+    for (long i = time.dividedBy(probe.nextCheckDelay()); i > 0; i--) {
+      probe.check();
+    }
   }
 }

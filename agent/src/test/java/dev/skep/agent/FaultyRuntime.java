@@ -75,6 +75,8 @@ final class FaultyRuntime implements ContainerRuntime {
   private volatile boolean droppingEvents;
 
   volatile String diskFailure = "";
+  volatile Runnable duringDiskCheck = () -> {};
+  final Set<String> missingPaths = ConcurrentHashMap.newKeySet();
 
   /**
    * The simulated behavior of a task's container.
@@ -215,8 +217,14 @@ final class FaultyRuntime implements ContainerRuntime {
   }
 
   @Override
+  public boolean lacksPath(String path) {
+    return missingPaths.contains(path);
+  }
+
+  @Override
   public String checkDisk() throws RuntimeFailure {
     available();
+    duringDiskCheck.run();
     return diskFailure;
   }
 
