@@ -8,6 +8,7 @@ import dev.skep.agent.fencing.LeaseManager;
 import dev.skep.agent.runtime.RegistryCredentials;
 import dev.skep.api.Bytes;
 import dev.skep.api.Id;
+import dev.skep.api.model.ContainerSpec.Mount;
 import dev.skep.api.model.EngineOptions.PullPolicy;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.Stack;
@@ -283,5 +284,26 @@ class UpdateImagePullerTest {
     node.advance(Duration.ofSeconds(2));
 
     assertThat(reportedErrors()).containsExactly("");
+  }
+
+  @Test
+  void missingSourceOfABindMountIsReportedUntilItExists() {
+    List<Mount> mounts =
+        List.of(
+            Mount.of(Mount.Type.VOLUME, "data", "/data", false),
+            Mount.of(Mount.Type.BIND, "/srv/{{.Task.Slot}}", "/slot", true),
+            Mount.of(Mount.Type.BIND, "/srv/keys", "/keys", true));
+    mounts.forEach(mount -> node.runtime.missingPaths.add(mount.source()));
+
+    request(Tasks.task(9, container -> container.mounts(mounts)));
+    assertThat(node.agent.pollPullReport().orElseThrow().results())
+        .extracting(PullResult::missingPath)
+        .containsExactly("/srv/keys");
+
+    node.runtime.missingPaths.remove("/srv/keys");
+    node.advance(Duration.ofMinutes(1));
+    assertThat(node.agent.pollPullReport().orElseThrow().results())
+        .extracting(PullResult::missingPath)
+        .containsExactly("");
   }
 }

@@ -7,6 +7,7 @@ import dev.skep.api.model.Event;
 import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.ReasonCode;
+import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Standby;
 import dev.skep.api.model.StandbySpec;
@@ -20,6 +21,7 @@ import dev.skep.api.state.SpecModifier;
 import dev.skep.api.state.Transaction;
 import dev.skep.api.value.Kind;
 import dev.skep.api.volume.Standbys;
+import dev.skep.api.wire.agent.SessionMessage.PullResult;
 import dev.skep.api.wire.rest.HealthView;
 import dev.skep.controllers.Observations;
 import dev.skep.controllers.Plan;
@@ -30,6 +32,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -254,5 +257,28 @@ class StandbyHealthControllerTest {
     advance(151);
 
     assertThat(events()).containsExactly("StandbyDegraded");
+  }
+
+  @Test
+  void missingSourceOfABindMountDegradesTheStandbyUntilItsNodeReportsIt() {
+    FailoverCluster db = new FailoverCluster(FailoverCluster.standby(StandbySpec.Failover.MANUAL));
+    Service service = db.fixture.service("db");
+    Id pull = Standbys.pullId(service);
+    Id key = db.volume("data").id();
+    Supplier<HealthView> health =
+        () -> {
+          ClusterState current = db.fixture.reconcile(controller, key).state();
+          return new StandbyHealth(current, Standbys.groups(current).getFirst())
+              .at(db.fixture.now());
+        };
+
+    db.fixture.observePull("b", new PullResult(pull, service.id(), "", "/srv/keys"));
+    assertThat(health.get().reason()).isEqualTo("StandbyUnavailable");
+
+    db.fixture.newLeader();
+    assertThat(health.get().message()).contains("node b lacks /srv/keys, which service db mounts");
+
+    db.fixture.observePull("b", new PullResult(pull, service.id(), ""));
+    assertThat(health.get().reason()).isEqualTo("StandbyCurrent");
   }
 }
