@@ -5,6 +5,7 @@ import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.UpdatePolicy.Order;
 import dev.skep.api.state.VolumeUse;
+import dev.skep.api.volume.HostPaths;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -51,10 +52,13 @@ final class VolumeWarnings {
                   + " node is healthy; with fewer than three managers, the loss of one is enough")
               .formatted(spec.name()));
     }
+    HostPaths.findObstacle(spec)
+        .map(cause ->
+            "a volume with a standby cannot switch over or fail over while " + cause.message())
+        .ifPresent(warnings::add);
     for (ContainerSpec.Mount mount : spec.task().container().mounts()) {
       boolean persistent =
-          mount.type() == ContainerSpec.Mount.Type.BIND
-              || (mount.type() == ContainerSpec.Mount.Type.VOLUME && !mount.source().isEmpty());
+          mount.type() == ContainerSpec.Mount.Type.VOLUME && !mount.source().isEmpty();
       if (persistent && !mount.readOnly() && VolumeUse.nameOf(mount, service, spec, 1).isEmpty()) {
         warnings.add(
             "the standby of service %s does not include %s, which is not a local named volume"

@@ -17,6 +17,7 @@ import dev.skep.api.model.ContainerSpec.Mount;
 import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.StandbySpec;
 import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.state.Mutation;
@@ -288,5 +289,19 @@ class VolumeWarningsTest {
         .filter(AdmissionWarning::requiresForce)
         .map(AdmissionWarning::message)
         .toList();
+  }
+
+  @Test
+  void standbyWarnsAboutAHostPathWithDataButNotAboutASocket() {
+    assertThat(
+            apply(
+                1,
+                volume("data"),
+                SpecModifier.mount(Mount.of(Mount.Type.BIND, "/srv/uploads", "/uploads", false)),
+                SpecModifier.mount(Mount.of(Mount.Type.BIND, "/run/a.sock", "/a.sock", false)),
+                spec -> spec.withStandby(StandbySpec.every(Duration.ofMinutes(1)))))
+        .anyMatch(
+            it -> it.contains("cannot switch over or fail over") && it.contains("/srv/uploads"))
+        .noneMatch(it -> it.contains("a.sock"));
   }
 }

@@ -485,6 +485,19 @@ class FailoverAdmissionTest {
   }
 
   @Test
+  void moveIsRejectedIfTheServiceWritesToAHostPath() {
+    Mount uploads = Mount.of(Mount.Type.BIND, "/srv/uploads", "/uploads", false);
+    cluster.and(
+        Samples.create(
+            SpecModifier.applyAll(
+                Samples.spec("app", 1), SpecModifier.volume("data"), SpecModifier.mount(uploads))));
+
+    assertThat(
+            rejection((state, request) -> MoveAdmission.start(state, request, "data", "c", false)))
+        .contains("service app writes to the host path /srv/uploads");
+  }
+
+  @Test
   void changedCopyNeedsAnotherFailoverWithForce() {
     int level = FeatureLevel.supported();
     cluster

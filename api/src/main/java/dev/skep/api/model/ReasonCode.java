@@ -351,6 +351,10 @@ public enum ReasonCode {
       "The service reads a local volume that no service writes to, so skep does not copy it.",
       "node, volume",
       "node {node} lacks volume {volume}, which the service reads; skep does not copy a read-only volume, so create it on that node with the same files"),
+  HOST_PATH_NOT_COPIED(
+      "The service has a writable bind mount, whose files would stay behind on its node.",
+      "service, path, label",
+      "service {service} writes to the host path {path}, which skep does not copy; use a named volume or add ':ro', or, if the service can continue with another node's files, set its label '{label}' under 'deploy.labels' or with 'skep service update --label-add'"),
   BIND_SOURCE_MISSING(
       "The target of a move or the node of a standby lacks the source of a service's bind mount. The node repeats the check every minute.",
       "node, service, path",

@@ -97,12 +97,28 @@ public final class VolumeMoves {
     return List.copyOf(group.values());
   }
 
-  /**
-   * Returns why the services that follow the given volumes would lack local data on another node. A
-   * volume that they only read is not bound, so it does not travel, and the engine would create an
-   * empty one.
-   */
+  /** Returns why the services that follow the given volumes would lack local data on a node. */
   public static Optional<Reason> findMissingData(
+      ClusterState state, List<Volume> group, Node target) {
+    return findHostData(state, group).or(() -> findMissingVolume(state, group, target));
+  }
+
+  /** Returns the reason if a service that follows the given volumes has data in a host path. */
+  public static Optional<Reason> findHostData(ClusterState state, List<Volume> group) {
+    return group.stream()
+        .flatMap(volume ->
+            state
+                .servicesMounting(volume.name())
+                .filter(service -> usesWith(state, service, volume.name()).findAny().isPresent()))
+        .flatMap(service -> state.spec(service.id()).flatMap(HostPaths::findObstacle).stream())
+        .min(Comparator.comparing(reason -> reason.argument("service")));
+  }
+
+  /**
+   * A volume that the services only read is not bound, so it does not travel, and the engine would
+   * create an empty one.
+   */
+  private static Optional<Reason> findMissingVolume(
       ClusterState state, List<Volume> group, Node target) {
     return group.stream()
         .flatMap(volume ->

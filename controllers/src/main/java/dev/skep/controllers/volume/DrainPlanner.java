@@ -2,6 +2,7 @@ package dev.skep.controllers.volume;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.Volume;
@@ -215,7 +216,8 @@ public final class DrainPlanner {
         .map(spec ->
             ("the constraints of %s (%s) match no other node; label another node to match them, or"
                     + " change them")
-                .formatted(spec.name(), String.join(", ", spec.task().placement().constraints())));
+                .formatted(spec.name(), String.join(", ", spec.task().placement().constraints())))
+        .or(() -> VolumeMoves.findHostData(state, group.volumes()).map(it -> it.message()));
   }
 
   private boolean isConfined(ServiceSpec spec) {
@@ -254,6 +256,7 @@ public final class DrainPlanner {
         .findFirst()
         .or(() ->
             VolumeMoves.findMissingData(state, group.volumes(), target.node)
+                .filter(it -> it.is(ReasonCode.NODE_LACKS_VOLUME))
                 .map(it ->
                     "lacks the read-only volume %s (create it there with the same files)"
                         .formatted(it.argument("volume"))));

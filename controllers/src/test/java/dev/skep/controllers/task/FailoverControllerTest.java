@@ -373,4 +373,20 @@ class FailoverControllerTest {
 
     assertThat(db.status()).startsWith(REFUSED + "service db cannot run on node b");
   }
+
+  @Test
+  void isRefusedWhileTheServiceWritesToAHostPathThatIsNotUnpinned() {
+    fixture.updateService(
+        "db", SpecModifier.mount(Mount.of(Mount.Type.BIND, "/srv/uploads", "/uploads", false)));
+
+    db.setState("a", Node.State.DOWN);
+    assertThat(db.status()).startsWith(REFUSED + "service db writes to the host path /srv/uploads");
+
+    fixture.updateService(
+        "db",
+        SpecModifier.labels(Map.of("dev.skep.unpinned-mounts", "/uploads2")),
+        standby(AUTOMATIC));
+    db.cluster.settle();
+    assertThat(db.status()).isEqualTo("fencing");
+  }
 }

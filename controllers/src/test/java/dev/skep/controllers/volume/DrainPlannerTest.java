@@ -9,6 +9,7 @@ import static dev.skep.api.state.SpecModifier.reservation;
 import static dev.skep.api.state.SpecModifier.volume;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.skep.api.model.ContainerSpec.Mount;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.ServiceSpec.Mode;
 import dev.skep.api.model.TaskSpec;
@@ -232,5 +233,32 @@ class DrainPlannerTest {
         cluster.volume("queue").withMove(new Volume.Move(Samples.id("c"), Samples.id("m"))));
 
     assertThat(moves()).containsExactly("[queue] [mq] c", "[data] [db] b");
+  }
+
+  @Test
+  void hostPathThatAServiceWritesToIsAnObstacle() {
+    cluster.hasVolumes("a", "data");
+    fixture.service(
+        "db",
+        1,
+        volume("data"),
+        SpecModifier.mount(Mount.of(Mount.Type.BIND, "/srv/uploads", "/uploads", false)));
+
+    assertThat(obstacle())
+        .contains("service db writes to the host path /srv/uploads", "dev.skep.unpinned-mounts");
+  }
+
+  @Test
+  void hostPathOfAJobIsNoObstacle() {
+    cluster.hasVolumes("a", "data");
+    fixture.service("db", 1, volume("data"));
+    fixture.service(
+        "dump",
+        1,
+        volume("data"),
+        SpecModifier.mount(Mount.of(Mount.Type.BIND, "/srv/dumps", "/dumps", false)),
+        SpecModifier.mode(new Mode.ReplicatedJob(1, 1)));
+
+    assertThat(moves()).hasSize(1);
   }
 }

@@ -3,6 +3,7 @@ package dev.skep.controllers.volume;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.ContainerSpec.Mount;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Node.Availability;
 import dev.skep.api.model.Reason;
@@ -33,6 +34,8 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** The service {@code db} has the volume {@code data} on node a, and its standby copy on node c. */
 class SwitchoverTest {
@@ -417,5 +420,34 @@ class SwitchoverTest {
     fixture.node("b", Node.State.DOWN);
 
     assertThat(explainPlacement()).contains("node b is down").doesNotContain("volume rm");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          # source             | read-only | unpinned       | possible
+          /srv/uploads         | false     | ''             | false
+          /srv/uploads         | false     | /logs          | false
+          /srv/uploads         | false     | /logs, /files1 | true
+          /srv/uploads         | true      | ''             | true
+          /etc/localtime       | false     | ''             | true
+          /var/run/docker.sock | false     | ''             | true
+          /dev/dri             | false     | ''             | true
+          """)
+  void hostPathWithDataPreventsASwitchover(
+      String source, boolean readOnly, String unpinned, boolean possible) {
+    fixture.updateService(
+        "db",
+        SpecModifier.mount(Mount.of(Mount.Type.BIND, source, "/files", readOnly)),
+        SpecModifier.labels(Map.of("dev.skep.unpinned-mounts", unpinned)),
+        it -> it.withStandby(StandbySpec.every(Duration.ofMinutes(1))));
+    cluster.settle();
+
+    set("a", Availability.DRAIN);
+
+    assertThat(data().move() != null).isEqualTo(possible);
+    assertThat(data().moveFailure() == null).isEqualTo(possible);
   }
 }

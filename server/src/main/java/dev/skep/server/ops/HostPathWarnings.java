@@ -8,19 +8,14 @@ import dev.skep.api.model.ServiceSpec.Mode;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.api.value.Kind;
+import dev.skep.api.volume.HostPaths;
 import dev.skep.api.wire.json.Position;
 import dev.skep.manifests.ReadResult;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.regex.Pattern;
 
 /** Warns about services that write to a host path and can run on any of several nodes. */
 final class HostPathWarnings {
-  /** Matches the paths that give access to the node itself instead of storing a service's data. */
-  private static final Pattern SYSTEM_PATH =
-      Pattern.compile(
-          "/|/(dev|proc|sys|run|var/run|lib/modules)(/.*)?|/etc/(localtime|timezone)|.*\\.sock");
-
   private HostPathWarnings() {}
 
   /** Returns the manifests with a warning for each such mount. */
@@ -53,9 +48,7 @@ final class HostPathWarnings {
     List<Mount> mounts = spec.task().container().mounts();
     for (int i = 0; i < mounts.size(); i++) {
       Mount mount = mounts.get(i);
-      if (mount.type() == Mount.Type.BIND
-          && !mount.readOnly()
-          && !SYSTEM_PATH.matcher(mount.source()).matches()) {
+      if (HostPaths.holdsData(spec, mount)) {
         Position at = manifests.positionOf(spec.name(), List.of("volumes", String.valueOf(i)));
         String message =
             ("service %s can write to the host path %s and can run on any node. Unless the path is"

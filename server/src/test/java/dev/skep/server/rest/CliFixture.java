@@ -94,7 +94,7 @@ final class CliFixture implements AutoCloseable {
     return router;
   }
 
-  private Path socket() {
+  Path socket() {
     return directory.resolve("skep.sock");
   }
 

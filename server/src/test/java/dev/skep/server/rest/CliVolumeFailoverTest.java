@@ -10,24 +10,30 @@ import dev.skep.api.model.Event;
 import dev.skep.api.model.Standby;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.Volume;
+import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.value.TaskState;
 import dev.skep.api.volume.DivergedCopies;
 import dev.skep.api.volume.Failovers;
 import dev.skep.api.volume.Standbys;
+import dev.skep.server.InProcessCli;
 import dev.skep.server.leader.runtime.LeaderTaskRunner;
 import dev.skep.server.leader.volume.DivergedCopyTask;
 import dev.skep.server.leader.volume.FailoverTask;
+import dev.skep.server.leader.volume.FakeStandbyCopies;
 import dev.skep.server.leader.volume.FakeVolumeStore;
 import dev.skep.server.leader.volume.StandbyCopies;
 import dev.skep.server.rest.CliFixture.CliResult;
+import dev.skep.testbed.process.ExecResult;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -217,6 +223,65 @@ class CliVolumeFailoverTest {
     assertThat(rejected("volume rm " + diverged)).contains("lost", "--force");
     run("volume rm --force --node node-2 " + diverged);
     assertThat(manager.volumes(OTHER).inspect(diverged)).isEmpty();
+  }
+
+  @Test
+  void commandReportsThatThePrimaryHasReturnedBeforeTheServiceStarted(@TempDir Path home)
+      throws Exception {
+    deploy(MANUAL);
+    manager.reportVolumes(
+        OTHER,
+        VolumeInventory.of(VOLUMES, List.of())
+            .withStamps(Map.of("data", volume("data").stamp(), "wal", volume("wal").stamp())));
+    Polling.until(() -> state().volumes().allMatch(Volume::stamped));
+    failPrimary();
+    manager
+        .standbyCopies()
+        .setBefore(call -> {
+          if (call.operation() == FakeStandbyCopies.Operation.PROMOTE) {
+            run("service update -d --constraint-add node.hostname==node-2 shop_db");
+          }
+        });
+    // The command has seen the promotion when it sleeps for the second time after it.
+    AtomicInteger polls = new AtomicInteger();
+    InProcessCli waiting =
+        new InProcessCli(
+            home,
+            Map.of("SKEP_SOCKET", cli.socket().toString()),
+            manager.clock(),
+            delay -> {
+              if (SELF.equals(volume("data").node()) && polls.incrementAndGet() == 2) {
+                restartPrimary();
+              }
+              manager.sleep(delay);
+            });
+
+    ExecResult result = waiting.run("volume", "failover", "--force", "data");
+
+    assertThat(result.exitCode()).as(result.stderr()).isZero();
+    assertThat(result.stdout())
+        .containsSubsequence(
+            "Promoted the standby copy on node-1",
+            "node-2 has returned first, so the services continue there with all writes")
+        .doesNotContain("diverged");
+    awaitRunningOn(OTHER);
+    assertThat(manager.volumes(OTHER).get("data")).isEqualTo(LATEST);
+  }
+
+  @Test
+  void writableBindMountCanBeUnpinnedWhileThePrimaryIsDown() throws Exception {
+    deploy(MANUAL);
+    run("service update --mount-add type=bind,src=/srv/logs,dst=/logs shop_db");
+    String label = "dev.skep.unpinned-mounts=/logs";
+    assertThat(rejected("volume switchover data")).contains("/srv/logs", label);
+    assertThat(awaitStatus("cannot fail over now")).contains("/srv/logs", label);
+    failPrimary();
+    assertThat(rejected("volume failover --force data")).contains("/srv/logs", label);
+
+    run("service update -d --label-add " + label + " shop_db");
+    run("volume failover --force data");
+
+    assertPromoted();
   }
 
   @Test

@@ -33,7 +33,8 @@ final class BankWithStandby implements AutoCloseable {
 
   private static final String DATABASE_KEYS =
       """
-      {deploy: {placement: {constraints: ["node.hostname != node-1"]}},
+      {deploy: {labels: {dev.skep.unpinned-mounts: /shared},
+                placement: {constraints: ["node.hostname != node-1"]}},
         x-skep: {singleton: true, standby: {every: %ds, failover: automatic, max_age: 10m}}}
       """
           .formatted(INTERVAL.toSeconds());

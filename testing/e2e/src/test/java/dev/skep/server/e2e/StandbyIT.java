@@ -33,7 +33,9 @@ class StandbyIT {
           environment: {NODE: "{{.Node.Hostname}}"}
           stop_grace_period: 2s
           volumes: ["data:/data", "%s:/shared"]
-          deploy: {placement: {constraints: ["node.hostname != node-1"]}}
+          deploy:
+            labels: {dev.skep.unpinned-mounts: /shared}
+            placement: {constraints: ["node.hostname != node-1"]}
           x-skep:
             singleton: true
             singleton_lease: 10s
