@@ -195,7 +195,7 @@ final class CandidateNode implements Comparable<CandidateNode> {
 
   /**
    * Returns the nodes to try first so that expected tasks keep their room, or none if no node needs
-   * that. A node on which the service keeps failing is no alternative.
+   * that. A node on which the service keeps failing is excluded.
    */
   static List<CandidateNode> leavingRoom(List<CandidateNode> nodes, TaskRequirements requirements) {
     return requirements.consumesCapacity() && nodes.stream().anyMatch(it -> !it.expected.isEmpty())

@@ -15,7 +15,7 @@ import java.util.Set;
 import java.util.function.BiConsumer;
 
 /**
- * Predicts the tasks that volumes with a standby are about to bring to other nodes. Those tasks
+ * Predicts the tasks that volumes with a standby are about to bring to other nodes. These tasks
  * have no choice of node, so the scheduler gives their room to others only as a last resort.
  */
 final class ExpectedTasks {

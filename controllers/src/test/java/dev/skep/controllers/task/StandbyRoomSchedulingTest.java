@@ -29,7 +29,7 @@ class StandbyRoomSchedulingTest {
     return SpecModifier.reservation(new TaskSpec.Amount(0, bytes, 0, Map.of()));
   }
 
-  /** Starts one replica on each node. Node b has no room for a second one beside the database. */
+  /** Starts one replica on each node. Node b has no room for a second one and the database. */
   private void startReplicas() {
     fixture.service("web", 3, memoryPercent(25));
     // Node b ranks better than a node with more tasks and reservations.
