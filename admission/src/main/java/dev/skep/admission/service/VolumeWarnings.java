@@ -54,7 +54,8 @@ final class VolumeWarnings {
     }
     HostPaths.findObstacle(spec)
         .map(cause ->
-            "a volume with a standby cannot switch over or fail over while " + cause.message())
+            "a failover uses the other node's files, and a switchover is refused, because "
+                + cause.message())
         .ifPresent(warnings::add);
     for (ContainerSpec.Mount mount : spec.task().container().mounts()) {
       boolean persistent =

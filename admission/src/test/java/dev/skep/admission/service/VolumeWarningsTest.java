@@ -300,8 +300,7 @@ class VolumeWarningsTest {
                 SpecModifier.mount(Mount.of(Mount.Type.BIND, "/srv/uploads", "/uploads", false)),
                 SpecModifier.mount(Mount.of(Mount.Type.BIND, "/run/a.sock", "/a.sock", false)),
                 spec -> spec.withStandby(StandbySpec.every(Duration.ofMinutes(1)))))
-        .anyMatch(
-            it -> it.contains("cannot switch over or fail over") && it.contains("/srv/uploads"))
+        .anyMatch(it -> it.contains("a switchover is refused") && it.contains("/srv/uploads"))
         .noneMatch(it -> it.contains("a.sock"));
   }
 }

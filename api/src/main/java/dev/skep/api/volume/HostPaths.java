@@ -34,8 +34,9 @@ public final class HostPaths {
   }
 
   /**
-   * Returns why a service must not follow its volumes to another node, or empty if it has no data
-   * in a host path. A job has none, because its output must not keep a database from failing over.
+   * Returns why the volumes of a service must not move or switch over, or empty if it has no data
+   * in a host path. The output of a job does not count. A failover is possible if the path exists
+   * on the standby's node, because the primary's files are unavailable in any case.
    */
   public static Optional<Reason> findObstacle(ServiceSpec spec) {
     List<Mount> mounts =

@@ -115,10 +115,10 @@ public final class VolumeMoves {
   }
 
   /**
-   * A volume that the services only read is not bound, so it does not travel, and the engine would
-   * create an empty one.
+   * Returns the reason if a node lacks a volume that the services only read. Such a volume is not
+   * bound, so it does not travel, and the engine would create an empty one.
    */
-  private static Optional<Reason> findMissingVolume(
+  public static Optional<Reason> findMissingVolume(
       ClusterState state, List<Volume> group, Node target) {
     return group.stream()
         .flatMap(volume ->

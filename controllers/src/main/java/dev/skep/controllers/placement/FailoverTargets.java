@@ -60,7 +60,7 @@ public final class FailoverTargets {
         arriving.add(specOf(state, service));
       }
     }
-    return VolumeMoves.findMissingData(state, group, standby);
+    return VolumeMoves.findMissingVolume(state, group, standby);
   }
 
   /** Returns the spec of each task that other volumes are about to bring to a node. */

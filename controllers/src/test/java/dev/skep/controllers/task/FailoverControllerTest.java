@@ -375,18 +375,14 @@ class FailoverControllerTest {
   }
 
   @Test
-  void isRefusedWhileTheServiceWritesToAHostPathThatIsNotUnpinned() {
-    fixture.updateService(
-        "db", SpecModifier.mount(Mount.of(Mount.Type.BIND, "/srv/uploads", "/uploads", false)));
-
-    db.setState("a", Node.State.DOWN);
-    assertThat(db.status()).startsWith(REFUSED + "service db writes to the host path /srv/uploads");
-
+  void startsAlthoughTheServiceWritesToAHostPath() {
     fixture.updateService(
         "db",
-        SpecModifier.labels(Map.of("dev.skep.unpinned-mounts", "/uploads2")),
+        SpecModifier.mount(Mount.of(Mount.Type.BIND, "/srv/logs", "/logs", false)),
         standby(AUTOMATIC));
-    db.cluster.settle();
+
+    db.setState("a", Node.State.DOWN);
+
     assertThat(db.status()).isEqualTo("fencing");
   }
 }

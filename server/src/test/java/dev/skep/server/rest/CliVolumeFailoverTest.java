@@ -269,16 +269,13 @@ class CliVolumeFailoverTest {
   }
 
   @Test
-  void writableBindMountCanBeUnpinnedWhileThePrimaryIsDown() throws Exception {
+  void writableBindMountPreventsASwitchoverButNoFailover() throws Exception {
     deploy(MANUAL);
     run("service update --mount-add type=bind,src=/srv/logs,dst=/logs shop_db");
     String label = "dev.skep.unpinned-mounts=/logs";
     assertThat(rejected("volume switchover data")).contains("/srv/logs", label);
-    assertThat(awaitStatus("cannot fail over now")).contains("/srv/logs", label);
     failPrimary();
-    assertThat(rejected("volume failover --force data")).contains("/srv/logs", label);
 
-    run("service update -d --label-add " + label + " shop_db");
     run("volume failover --force data");
 
     assertPromoted();

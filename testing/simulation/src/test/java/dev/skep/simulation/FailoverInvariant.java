@@ -130,6 +130,11 @@ final class FailoverInvariant implements Invariant {
         .volume(volume.name())
         // In a restored cluster state, the primary can be a node that has received a standby copy.
         .filter(original -> !original.recreated && !original.incomplete)
+        // The engine creates an empty volume for a container if the stamped one was deleted.
+        .filter(original ->
+            original.stamp != null
+                || original.content != SimVolume.Content.EMPTY
+                || !volume.stamped())
         .ifPresent(original ->
             diverged.add(new Diverged(primary, original, original.content, !failover.forced())));
   }
