@@ -13,6 +13,7 @@ import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.Volume;
+import dev.skep.api.model.VolumeMark;
 import dev.skep.api.model.VolumeRestore;
 import dev.skep.api.model.VolumeRestore.Phase;
 import dev.skep.api.state.ClusterState;
@@ -164,6 +165,14 @@ public final class VolumeRestoreAdmission {
                     volume -> tx.update(volume, volume.withoutStandbyCopyOn(restore.node())));
           }
         });
+    return tx.build();
+  }
+
+  /** Records the mark that a volume has received before its switch. */
+  public static AdmittedRequest recordMark(
+      ClusterState state, Request request, String name, VolumeMark mark) {
+    TransactionBuilder tx = BackupAdmission.builder(request);
+    state.volumeByName(name).ifPresent(volume -> tx.update(volume, mark.recordIn(volume)));
     return tx.build();
   }
 

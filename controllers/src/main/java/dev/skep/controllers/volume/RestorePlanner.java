@@ -4,10 +4,12 @@ import dev.skep.api.model.Node;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.ScheduledBackup;
+import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeRestore;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.StoredVolume;
 import dev.skep.api.volume.RestorePhases;
+import dev.skep.api.volume.VolumePositions;
 import dev.skep.controllers.volume.RestoreProgress.Observation;
 import dev.skep.controllers.volume.RestoreProgress.Stage;
 import java.util.Optional;
@@ -140,7 +142,20 @@ public final class RestorePlanner {
     }
     return observed.staging().isEmpty() || isStagingRecreated(observed)
         ? abortAfterDeletion()
-        : new RestoreStep.Advance(restore);
+        : findUnmarked()
+            .<RestoreStep>map(RestoreStep.Mark::new)
+            .orElseGet(() -> new RestoreStep.Advance(restore));
+  }
+
+  /**
+   * The exchange resets the counter of the bound copy. That reveals a restore that fails afterward,
+   * but only if the volume has a position.
+   */
+  private Optional<Volume> findUnmarked() {
+    return state
+        .volumeByName(restore.volume())
+        .filter(it -> restore.node().equals(it.node()) && !it.isMissingOrOutdated())
+        .filter(it -> it.position() == 0 && VolumePositions.appliesTo(state, it));
   }
 
   private RestoreStep switchData(Observation observed) {

@@ -1,6 +1,7 @@
 package dev.skep.controllers.volume;
 
 import dev.skep.api.model.Reason;
+import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeRestore;
 import dev.skep.api.value.StoredVolume;
 
@@ -14,6 +15,9 @@ public sealed interface RestoreStep {
 
   /** Waits for a fixed time after a failure. */
   record Retry() implements RestoreStep {}
+
+  /** Gives the bound copy its first {@link dev.skep.api.model.VolumeMark}, and commits that. */
+  record Mark(Volume volume) implements RestoreStep {}
 
   /** Enters the next phase. */
   record Advance(VolumeRestore restore) implements RestoreStep {}

@@ -158,8 +158,6 @@ final class NewestDataInvariant implements Invariant {
         .filter(volume -> copyOf(volume).equals(Optional.of(opened)))
         // A user can replace the copy of a move just before the commit that binds it.
         .filter(_ -> world.consensus().restores() == 0 && !opened.recreated)
-        // Before the first mark, nothing reveals a restore that has failed after its exchange.
-        .filter(volume -> volume.position() > 0 || opened.exchanges.isEmpty())
         .stream()
         .flatMap(
             volume -> Stream.concat(roundOf(volume).stream(), snapshotOf(state, volume).stream()))

@@ -3,6 +3,8 @@ package dev.skep.simulation;
 import dev.skep.admission.volume.VolumeRestoreAdmission;
 import dev.skep.api.Id;
 import dev.skep.api.model.ScheduledBackup;
+import dev.skep.api.model.Volume;
+import dev.skep.api.model.VolumeMark;
 import dev.skep.api.model.VolumeRestore;
 import dev.skep.controllers.volume.RestorePlanner;
 import dev.skep.controllers.volume.RestoreProgress;
@@ -51,6 +53,18 @@ final class SimVolumeRestore extends SimLeaderActivity {
       }
       case RestoreStep.Wait _ -> schedule(POLL_INTERVAL, () -> succeed(step));
       case RestoreStep.Retry _ -> schedule(RETRY_DELAY, () -> succeed(step));
+      case RestoreStep.Mark(Volume volume) ->
+          call(
+              () -> {
+                VolumeMark mark = mark(volume);
+                respond();
+                progress = progress.after(step);
+                submit(
+                    "mark " + name,
+                    (state, request) ->
+                        VolumeRestoreAdmission.recordMark(state, request, name, mark));
+              },
+              this::fail);
       case RestoreStep.Advance advance -> {
         progress = progress.after(step);
         submit(

@@ -67,7 +67,7 @@ public final class BackupTask implements LeaderTask<Id> {
     }
     return owner
         .flatMap(backup -> backup.restore(operation))
-        .<Activity>map(restore -> new RestoreActivity(context, connector, restore))
+        .<Activity>map(restore -> new RestoreActivity(context, connector, captures, restore))
         .orElseGet(() ->
             new BackupActivity(
                 context,

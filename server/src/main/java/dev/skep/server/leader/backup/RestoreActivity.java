@@ -4,6 +4,8 @@ import dev.skep.admission.volume.BackupAdmission;
 import dev.skep.admission.volume.VolumeRestoreAdmission;
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.ScheduledBackup;
+import dev.skep.api.model.Volume;
+import dev.skep.api.model.VolumeMark;
 import dev.skep.api.model.VolumeRestore;
 import dev.skep.api.value.StoredVolume;
 import dev.skep.controllers.volume.RestorePlanner;
@@ -14,6 +16,7 @@ import dev.skep.server.leader.runtime.LeaderTask;
 import dev.skep.server.leader.runtime.NextStep;
 import dev.skep.server.leader.runtime.TermContext;
 import dev.skep.server.leader.volume.NodeVolumes;
+import dev.skep.server.leader.volume.VolumeCaptures;
 import dev.skep.server.leader.volume.VolumeException;
 import java.time.Duration;
 import java.util.Map;
@@ -30,15 +33,21 @@ final class RestoreActivity implements LeaderTask.Activity {
 
   private final TermContext context;
   private final NodeVolumes.Connector connector;
+  private final VolumeCaptures captures;
 
   /** The restore at the start of the activity. Its phase is outdated. */
   private final VolumeRestore restore;
 
   private RestoreProgress progress;
 
-  RestoreActivity(TermContext context, NodeVolumes.Connector connector, VolumeRestore restore) {
+  RestoreActivity(
+      TermContext context,
+      NodeVolumes.Connector connector,
+      VolumeCaptures captures,
+      VolumeRestore restore) {
     this.context = context;
     this.connector = connector;
+    this.captures = captures;
     this.restore = restore;
     this.progress = RestoreProgress.start(restore, context.term());
   }
@@ -71,6 +80,11 @@ final class RestoreActivity implements LeaderTask.Activity {
         case RestoreStep.Wait _ ->
             context.await(state -> !RestorePlanner.next(state, progress).equals(step), DELAY);
         case RestoreStep.Retry _ -> context.sleep(DELAY);
+        case RestoreStep.Mark(Volume volume) -> {
+          VolumeMark mark = captures.mark(context.state(), volume);
+          commit((state, request) ->
+              VolumeRestoreAdmission.recordMark(state, request, volume.name(), mark));
+        }
         case RestoreStep.Advance(VolumeRestore current) ->
             commit((state, request) -> VolumeRestoreAdmission.advance(state, request, current));
         case RestoreStep.Complete(VolumeRestore current, boolean replaced) ->
