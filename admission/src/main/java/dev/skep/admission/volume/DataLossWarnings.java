@@ -62,7 +62,10 @@ public final class DataLossWarnings {
         ? Optional.empty()
         : harm(
             "volume %s %s on node %s."
-                .formatted(name, isOutdated ? "is outdated" : "was deleted", volume.hostname()),
+                .formatted(
+                    name,
+                    isOutdated ? "is outdated" : VolumeRecovery.describeLoss(state, volume),
+                    volume.hostname()),
             recovery(state, name, "To get its data back"),
             loss);
   }
@@ -119,7 +122,7 @@ public final class DataLossWarnings {
       return standby.isEmpty()
           ? Optional.empty()
           : harm(
-              "a restore of volume %s discards its standby copy. To keep it, %s."
+              "a restore of volume %s does not use its standby copy. To use it, %s."
                   .formatted(name, standby),
               loss);
     }

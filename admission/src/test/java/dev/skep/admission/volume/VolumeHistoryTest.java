@@ -21,7 +21,9 @@ import dev.skep.api.state.Samples;
 import dev.skep.api.state.SpecModifier;
 import dev.skep.api.value.TaskState;
 import dev.skep.api.volume.AbandonedVolumes;
+import dev.skep.api.volume.BackupTargets;
 import dev.skep.api.volume.HistoryPosition;
+import dev.skep.api.volume.Standbys;
 import dev.skep.api.volume.VolumeCopy;
 import dev.skep.api.volume.VolumeHistory;
 import dev.skep.api.volume.VolumeRecovery;
@@ -164,6 +166,43 @@ class VolumeHistoryTest {
         .containsExactly(new HistoryPosition.Abandoned());
     assertThat(requiresForce((state, request) -> VolumeAdmission.release(state, request, "data")))
         .isTrue();
+  }
+
+  @Test
+  void hostThatWentBackToItsStandbyCopyIsNotReportedAsADeletion() {
+    saveSnapshot(1);
+    reportTask(TaskState.SHUTDOWN);
+    String copy = Standbys.newCopy(data(), id("a"), "a", id("standby")).id();
+    apply(
+        new Mutation.DescribeNode(
+            id("a"),
+            Samples.node("a")
+                .description()
+                .withVolumes(VolumeInventory.EMPTY.withIncomplete(Map.of("data", copy)))));
+
+    assertThat(
+            List.of(
+                VolumeRecovery.findDataProblem(cluster.state(), data()).orElseThrow().message(),
+                BackupTargets.findProblem(cluster.state(), "data").orElseThrow(),
+                warning((state, request) -> VolumeAdmission.release(state, request, "data"))))
+        .allSatisfy(it -> assertThat(it).contains("gone back in time").doesNotContain("deleted"));
+  }
+
+  @Test
+  void restoreNamesTheNewerStandbyCopyWithoutClaimingToDiscardIt() {
+    saveSnapshot(1);
+    commitRound(2);
+    hold("a", null);
+    VolumeRestoreRequest restore = new VolumeRestoreRequest("nightly", "1a2b", "data", "a");
+
+    assertThat(
+            warning(
+                (state, request) -> VolumeRestoreAdmission.start(state, request, "data", restore)))
+        .contains("does not use its standby copy", "skep volume failover");
+  }
+
+  private String warning(Operation operation) {
+    return cluster.evaluate(operation).warnings().getFirst().message();
   }
 
   @Test

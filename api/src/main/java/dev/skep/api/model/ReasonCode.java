@@ -159,7 +159,7 @@ public enum ReasonCode {
       "waiting for volume {volume}, which was deleted on node {node}; the volume that has this name there now does not have its data[; {causes}]"),
   VOLUME_REWOUND(
       Category.VOLUME_UNAVAILABLE,
-      "The task's volume has gone back in time, for example because its host was restored from a disk image. A standby copy or snapshot has later writes. After a release, the task uses the earlier files.",
+      "The task's volume has gone back in time, for example because its host was restored from a disk image. Another copy or a snapshot may have later writes.",
       "volume, node",
       "waiting for volume {volume}, which has gone back in time on node {node} and lacks later writes[; {causes}]"),
   VOLUME_OUTDATED(

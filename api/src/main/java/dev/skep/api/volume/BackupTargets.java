@@ -169,7 +169,13 @@ public final class BackupTargets {
     }
     Optional<Volume> bound = state.volumeByName(target).filter(volume -> volume.node() != null);
     if (bound.filter(Volume::missing).isPresent()) {
-      return Optional.of(describeMissing(node));
+      return Optional.of(describeLoss(VolumeRecovery.describeLoss(state, bound.get()), node));
+    } else if (bound.map(Volume::former).isPresent()) {
+      // After a failback, the snapshot would be the latest one, but lack the primary's last writes.
+      return Optional.of(
+          ("no task has started on node %s since the failover, which can therefore be undone; start"
+                  + " the volume's services, or scale them to 0 to keep this copy")
+              .formatted(node.meta().name()));
     }
     boolean outdated =
         bound
@@ -186,7 +192,11 @@ public final class BackupTargets {
    * keeps this message after the volume is restored, so it must not advise a restore.
    */
   public static String describeMissing(Node node) {
-    return "the volume was deleted on node " + node.meta().name() + "; see 'skep status'";
+    return describeLoss("was deleted", node);
+  }
+
+  private static String describeLoss(String loss, Node node) {
+    return "the volume %s on node %s; see 'skep status'".formatted(loss, node.meta().name());
   }
 
   /** Returns an error if a secret of the repository does not exist. */

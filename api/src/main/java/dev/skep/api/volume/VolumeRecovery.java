@@ -350,6 +350,22 @@ public final class VolumeRecovery {
             .isPresent();
   }
 
+  /** Returns what has happened to a missing volume, as a phrase such as {@code was deleted}. */
+  public static String describeLoss(ClusterState state, Volume volume) {
+    return hasGoneBackInTime(state, volume) ? "has gone back in time" : "was deleted";
+  }
+
+  /** A disk from before a move or failover has the incomplete copy that was bound afterward. */
+  private static boolean hasGoneBackInTime(ClusterState state, Volume volume) {
+    return isRewound(state, volume)
+        || Optional.ofNullable(volume.node())
+            .flatMap(state::node)
+            .map(node -> node.description().volumes())
+            .map(inventory -> inventory.incomplete().get(volume.name()))
+            .filter(copy -> copy.endsWith(IncompleteCopies.idSuffix(volume)))
+            .isPresent();
+  }
+
   /** After a move or failover has been canceled, only the inventory may show its target. */
   private static boolean receivesCopy(ClusterState state, String volume, Node node) {
     @Nullable VolumeInventory inventory = node.description().volumes();
@@ -368,7 +384,7 @@ public final class VolumeRecovery {
     } else if (!volume.missing()) {
       return Optional.empty();
     }
-    if (isRewound(state, volume)) {
+    if (hasGoneBackInTime(state, volume)) {
       return Optional.of(
           ReasonCode.VOLUME_REWOUND.of(name, volume.hostname()).causedBy(options(state, name)));
     }

@@ -8,6 +8,7 @@ import dev.skep.api.model.VolumeRestore;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.volume.BackupTargets;
 import dev.skep.api.volume.LastBackup;
+import dev.skep.api.volume.VolumeRecovery;
 import dev.skep.api.wire.rest.HealthView;
 import java.time.Instant;
 import java.util.Objects;
@@ -76,9 +77,12 @@ final class BackupHealth {
                 .map(last ->
                     HealthView.degraded(
                         "VolumeUnavailable",
-                        "volume %s was deleted on node %s; to restore it, run '%s'"
+                        "volume %s %s on node %s; to restore it, run '%s'"
                             .formatted(
-                                volume.name(), volume.hostname(), last.restoreCommand(state)),
+                                volume.name(),
+                                VolumeRecovery.describeLoss(state, volume),
+                                volume.hostname(),
+                                last.restoreCommand(state)),
                         volume.meta().updatedAt())))
         .findFirst();
   }
@@ -99,7 +103,9 @@ final class BackupHealth {
     return HealthView.degraded(
         "VolumeUnavailable",
         lost.filter(Volume::missing)
-            .map(it -> "volume %s was deleted on node %s".formatted(target, it.hostname()))
+            .map(it ->
+                "volume %s %s on node %s"
+                    .formatted(target, VolumeRecovery.describeLoss(state, it), it.hostname()))
             .orElse(target + ": " + problem),
         downSince(
             BackupTargets.locate(state, target).stream(),

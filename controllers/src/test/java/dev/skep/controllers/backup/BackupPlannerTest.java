@@ -333,6 +333,14 @@ class BackupPlannerTest {
   }
 
   @Test
+  void promotedCopyIsNotSavedWhileItsFailoverCanBeUndone() {
+    backups.deploy();
+    backups.startRun();
+    fixture.put(cluster.volume("data").withFormer(new Volume.FormerPrimary(1, 0)));
+    assertFails("no task has started on node a since the failover");
+  }
+
+  @Test
   void volumeThatTheEngineLacksIsNotSaved() {
     backups.startRun();
     assertThat(
