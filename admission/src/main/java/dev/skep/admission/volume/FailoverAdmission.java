@@ -14,6 +14,7 @@ import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.FeatureLevel;
 import dev.skep.api.volume.DivergedCopies;
 import dev.skep.api.volume.Failbacks;
 import dev.skep.api.volume.Failovers;
@@ -201,7 +202,9 @@ public final class FailoverAdmission {
             Failovers.withoutStandbyCopy(volume)
                 .boundTo(target)
                 .withNetworks(volume.networks())
-                .withFormer(Failbacks.formerPrimary(state, volume));
+                .withFormer(Failbacks.formerPrimary(state, volume))
+                .withPromotedRound(
+                    state.featureLevel() >= FeatureLevel.VOLUME_HISTORY ? capturedAt : null);
         tx.update(
             volume,
             DivergedCopies.record(
@@ -235,20 +238,27 @@ public final class FailoverAdmission {
   /**
    * Binds a group to its former primaries, unless a task has taken over the promoted copies since.
    *
-   * @param group the volumes, as they were when the caller checked their former primaries
-   * @param current whether those have all writes. Otherwise the group only forgets them.
+   * @param group the volumes, as they were when the caller began its checks. Rounds can have
+   *     completed since.
    */
   public static AdmittedRequest failBack(
-      ClusterState state, Request request, List<Volume> group, Id node, boolean current) {
+      ClusterState state, Request request, List<Volume> group, Id node, Failbacks.Finding finding) {
     TransactionBuilder tx = new TransactionBuilder(request, OPERATION);
-    if (!Failbacks.isDue(state, group, node)
-        || !group.stream().allMatch(it -> state.volumeByName(it.name()).equals(Optional.of(it)))) {
+    List<Volume> volumes =
+        group.stream()
+            .flatMap(it ->
+                state.volumeByName(it.name()).filter(v -> v.stamp().equals(it.stamp())).stream())
+            .toList();
+    if (volumes.size() != group.size() || !Failbacks.isDue(state, volumes, node)) {
       return tx.build();
     }
     Node primary = state.node(node).orElseThrow();
-    for (Volume volume : group) {
-      if (current) {
-        tx.update(volume, Failbacks.failedBack(volume, primary, request.transaction()));
+    boolean unchanged =
+        finding == Failbacks.Finding.COPIES_UNCHANGED && Failbacks.canCheckCopies(state, volumes);
+    for (Volume volume : volumes) {
+      if (finding != Failbacks.Finding.PRIMARY_REWOUND) {
+        tx.update(
+            volume, Failbacks.failedBack(state, volume, primary, request.transaction(), unchanged));
         tx.event(
             volume,
             "VolumeFailedBack",

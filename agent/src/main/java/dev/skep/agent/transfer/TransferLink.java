@@ -64,7 +64,8 @@ public final class TransferLink implements AutoCloseable {
           TransferMessage.ComparePages.class,
           TransferMessage.Mark.class,
           TransferMessage.Marked.class,
-          TransferMessage.RoundCommitted.class);
+          TransferMessage.RoundCommitted.class,
+          TransferMessage.CheckUnchanged.class);
 
   private final SocketChannel channel;
   private final DataInputStream input;

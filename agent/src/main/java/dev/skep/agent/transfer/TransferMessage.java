@@ -178,6 +178,12 @@ public sealed interface TransferMessage {
    */
   record SetAside(String volume, String copy, String newName) implements TransferMessage {}
 
+  /**
+   * Fails unless a volume has a stamp, has not been modified since it received that stamp, and has
+   * no running writer.
+   */
+  record CheckUnchanged(String volume, VolumeStamp stamp) implements TransferMessage {}
+
   /** The response to a request that has succeeded and has no result. */
   record Succeeded() implements TransferMessage {}
 

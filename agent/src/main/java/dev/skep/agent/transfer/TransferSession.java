@@ -6,6 +6,7 @@ import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.agent.transfer.TransferMessage.Accepted;
 import dev.skep.agent.transfer.TransferMessage.Capture;
 import dev.skep.agent.transfer.TransferMessage.CheckCapture;
+import dev.skep.agent.transfer.TransferMessage.CheckUnchanged;
 import dev.skep.agent.transfer.TransferMessage.Copied;
 import dev.skep.agent.transfer.TransferMessage.CreateFromPrevious;
 import dev.skep.agent.transfer.TransferMessage.Failure;
@@ -127,6 +128,7 @@ final class TransferSession implements CopyWriter {
             yield capturer.run(this::abort);
           }
         }
+        case CheckUnchanged request -> checkUnchanged(request);
         case Mark request -> mark(request);
         case CheckCapture request -> VolumeCapturer.check(server, request);
         default -> throw new ProtocolException("received an unexpected request");
@@ -355,7 +357,7 @@ final class TransferSession implements CopyWriter {
         round == null
             ? null
             : data -> {
-              requireUnchangedSinceStamp(request.volume(), data);
+              requireUnchangedSinceStamp(request.volume(), data, "switchover");
               Libc.syncFileSystem(data.toString());
               return roundsOf(data, request.copy(), this::requireNotCancelled).describe(round);
             };
@@ -365,8 +367,27 @@ final class TransferSession implements CopyWriter {
     return new Succeeded();
   }
 
-  /** The node stamps a volume as outdated after its tasks have stopped for good. */
-  private void requireUnchangedSinceStamp(String volume, Path data)
+  private Succeeded checkUnchanged(CheckUnchanged request)
+      throws IOException, RuntimeFailure, InterruptedException {
+    String name = request.volume();
+    StoredVolume volume = original(name);
+    if (server.volumes().stamp(name).filter(request.stamp()::isSameInstance).isEmpty()) {
+      throw new IOException("its volume %s is not the promoted copy".formatted(name));
+    }
+    requireUnchangedSinceStamp(name, Path.of(volume.mountpoint()), "failover");
+    List<VolumeWriter> writers = server.volumes().writers(List.of(volume));
+    if (!writers.isEmpty()) {
+      throw new IOException(
+          "container %s can write to its volume %s".formatted(writers.getFirst().name(), name));
+    }
+    return new Succeeded();
+  }
+
+  /**
+   * The node stamps a volume as outdated after its tasks have stopped for good, and a promoted copy
+   * before a task starts on it.
+   */
+  private void requireUnchangedSinceStamp(String volume, Path data, String operation)
       throws IOException, InterruptedException {
     Instant stamped =
         Files.getLastModifiedTime(data.resolveSibling(VolumeLocator.STAMP_FILE)).toInstant();
@@ -379,7 +400,7 @@ final class TransferSession implements CopyWriter {
           ListedFile file = ListedFile.parse(line);
           if (new BigDecimal(file.changed()).compareTo(limit) > 0) {
             throw new IOException(
-                "its volume %s was modified after the switchover".formatted(volume));
+                "its volume %s was modified after the %s".formatted(volume, operation));
           }
         }
       });

@@ -228,6 +228,23 @@ class VolumeHandoverIT {
     }
   }
 
+  @Test
+  void promotedCopyIsUnchangedUntilItIsModified(@TempDir Path run) throws Exception {
+    Path data = create("2 bound");
+    stamp(data, "2 bound");
+    TransferMessage request =
+        new TransferMessage.CheckUnchanged("data", store.stamp("data").orElseThrow());
+    try (TransferServer _ = listen(run)) {
+      assertThat(call(run, request)).isEqualTo(new TransferMessage.Succeeded());
+
+      Shell.run(data, "until [ file -nt ../skep-stamp ]; do echo later > file; done");
+
+      assertThat(call(run, request))
+          .isEqualTo(
+              new TransferMessage.Failure("its volume data was modified after the failover"));
+    }
+  }
+
   private static TransferMessage call(Path directory, TransferMessage request) throws IOException {
     try (TransferLink link =
         TransferLink.connect(UnixDomainSocketAddress.of(directory.resolve("run/sock")))) {

@@ -50,6 +50,8 @@ import org.jspecify.annotations.Nullable;
  *     round, or 0. A node whose counter is lower has gone back in time.
  * @param former the primary before the latest failover, until a task is about to start on the
  *     promoted copy; otherwise null. No task that follows the binding starts while there is one.
+ * @param promotedRound the time of the standby round with which this generation began, or null if
+ *     no failover began it
  */
 @Withers
 public record Volume(
@@ -71,7 +73,8 @@ public record Volume(
     @Nullable Standby standby,
     List<DivergedCopy> diverged,
     @SinceLevel(2) long position,
-    @SinceLevel(2) @Nullable FormerPrimary former)
+    @SinceLevel(2) @Nullable FormerPrimary former,
+    @SinceLevel(2) @Nullable Instant promotedRound)
     implements Resource, VolumeBuilder.With {
   /** The volume label that opts a mount out of pinning if its value is {@code false}. */
   public static final String PIN_LABEL = "dev.skep.pin";
@@ -173,7 +176,7 @@ public record Volume(
   public static Volume unbound(Metadata meta) {
     return new Volume(
         meta, null, "", false, false, null, List.of(), null, null, 0, 0, false, null, null,
-        List.of(), null, List.of(), 0, null);
+        List.of(), null, List.of(), 0, null, null);
   }
 
   /** Creates a volume that is bound to the given node. */

@@ -196,6 +196,7 @@ record VolumeRules(StateDraft draft) {
             .withLineage(found.generation())
             .withPosition(0)
             .withFormer(null)
+            .withPromotedRound(null)
             .withNewer(null)
             .withRetiredStandby()
         : volume.withNewer(found);

@@ -28,6 +28,16 @@ import org.jspecify.annotations.Nullable;
 public final class Failbacks {
   private Failbacks() {}
 
+  /** What the leader has found on the nodes of a group before its failback. */
+  public enum Finding {
+    /** A former primary has gone back in time, which rules out the failback. */
+    PRIMARY_REWOUND,
+    /** The promoted copies have only writes of the former primaries. */
+    COPIES_UNCHANGED,
+    /** Something other than a task has written to a promoted copy, or that cannot be ruled out. */
+    COPIES_DIVERGED
+  }
+
   /**
    * Returns the copy to which a volume can return after its failover, or null if there is none. If
    * the volume fails over again before a task has started, that is still the first primary. A
@@ -97,23 +107,37 @@ public final class Failbacks {
   }
 
   /**
-   * Returns a volume that is bound to its former primary again. The promoted copy becomes the
-   * standby, as after a switchover. It and its rounds have only the writes before the failover's
-   * round, so they get that time.
+   * Returns a volume that is bound to its former primary again. The promoted copy and its rounds
+   * have only the primary's writes before the failover's round, so they get that time. If that copy
+   * is unchanged, it becomes the standby, as after a switchover. Otherwise, it and its latest round
+   * are kept as diverged copies.
    *
    * @param unique an ID that no copy of the volume has been created with
    */
-  public static Volume failedBack(Volume volume, Node node, Id unique) {
+  public static Volume failedBack(
+      ClusterState state, Volume volume, Node node, Id unique, boolean unchanged) {
     Volume bound =
         volume.boundTo(node).withPosition(Objects.requireNonNull(volume.former()).position());
     Instant capturedAt = DivergedCopies.heldBy(volume, node).orElseThrow().capturedAt();
-    // A node turns only a stamped volume into a standby copy, so the rounds would keep failing.
     Standby standby =
-        VolumeBinding.of(volume) == VolumeBinding.INTACT
-            ? Standbys.reversed(volume, node.id(), unique, capturedAt)
-            : Standbys.of(bound);
+        unchanged ? Standbys.reversed(volume, node.id(), unique, capturedAt) : Standbys.of(bound);
     Standby.@Nullable Round latest = standby.latest();
-    return bound.withStandby(
-        standby.withLatest(latest == null ? null : latest.withCapturedAt(capturedAt)));
+    Volume dated =
+        bound.withStandby(
+            standby.withLatest(latest == null ? null : latest.withCapturedAt(capturedAt)));
+    return unchanged
+        ? dated
+        : DivergedCopies.record(state, volume, dated.withRetiredStandby(), capturedAt, capturedAt);
+  }
+
+  /**
+   * Returns whether a node can report that the promoted copies of a group are unchanged. It
+   * compares their files with their stamps.
+   */
+  public static boolean canCheckCopies(ClusterState state, List<Volume> group) {
+    return group.stream().allMatch(it -> VolumeBinding.of(it) == VolumeBinding.INTACT)
+        && Failovers.primary(state, group)
+            .filter(node -> node.status().state() == Node.State.READY)
+            .isPresent();
   }
 }

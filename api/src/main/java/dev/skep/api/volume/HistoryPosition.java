@@ -48,8 +48,16 @@ public sealed interface HistoryPosition {
     return new At(round.capturedAt());
   }
 
-  /** Returns the position of a snapshot. One from before the volume existed has other data. */
+  /**
+   * Returns the position of a snapshot. One from before the volume existed has other data, and one
+   * that the former primary saved after the promoted round has writes that the failover gave up.
+   */
   static HistoryPosition of(Volume volume, SavedSnapshot snapshot) {
+    if (volume.promotedRound() != null
+        && snapshot.takenAt().isAfter(volume.promotedRound())
+        && !snapshot.node().equals(volume.node())) {
+      return new Abandoned();
+    }
     return volume.restore() == null && volume.meta().createdAt().isAfter(snapshot.takenAt())
         ? new Unknown()
         : new At(snapshot.takenAt());

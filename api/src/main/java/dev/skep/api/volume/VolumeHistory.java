@@ -72,6 +72,16 @@ public final class VolumeHistory {
         .toList();
   }
 
+  /** Returns the latest snapshot of a volume that has writes that its failover has given up. */
+  public static Optional<LastBackup> findAbandonedSnapshot(ClusterState state, Volume volume) {
+    return volume.promotedRound() == null
+        ? Optional.empty()
+        : LastBackup.all(state, volume.name())
+            .filter(last ->
+                HistoryPosition.of(volume, last.snapshot()) instanceof HistoryPosition.Abandoned)
+            .findFirst();
+  }
+
   /** Returns what a node last reported under the name of a volume. */
   public static VolumeCopy.Local on(ClusterState state, String name, Node node) {
     return on(state, name, node.id(), Presence.of(node, name));

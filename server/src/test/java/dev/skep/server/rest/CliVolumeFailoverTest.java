@@ -7,11 +7,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.api.Id;
 import dev.skep.api.model.Event;
+import dev.skep.api.model.SavedSnapshot;
+import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.Standby;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
+import dev.skep.api.state.Samples;
 import dev.skep.api.value.TaskState;
 import dev.skep.api.volume.DivergedCopies;
 import dev.skep.api.volume.Failovers;
@@ -271,6 +274,29 @@ class CliVolumeFailoverTest {
     run("apply --force -f stack.yml");
     awaitRunningOn(OTHER);
     return suffix;
+  }
+
+  @Test
+  void statusNamesTheSnapshotThatAForcedFailoverHasLeftBehind() throws Exception {
+    deploy(MANUAL);
+    SavedSnapshot snapshot =
+        new SavedSnapshot("data", "1a2b3c4d", OTHER, state().time().plusSeconds(1), false);
+    ScheduledBackup backup = Samples.backup("nightly", "data").addLastSnapshot(snapshot);
+    manager.commit(new Mutation.Put(backup));
+    failPrimary();
+    String remedy =
+        "'skep volume restore --backup nightly --snapshot 1a2b3c4d --from data data-recovered'";
+    assertThat(cli.skep("status").out()).doesNotContain(remedy);
+
+    run("volume failover --force data");
+
+    assertPromoted();
+    assertThat(cli.skep("status").out()).contains(remedy);
+    restartPrimary();
+    Polling.until(() -> volume("data").diverged().isEmpty());
+    assertThat(cli.skep("status").out()).contains(remedy);
+    manager.commit(new Mutation.Put(backup.addLastSnapshot(snapshot.withNode(SELF))));
+    assertThat(cli.skep("status").out()).doesNotContain(remedy);
   }
 
   @Test

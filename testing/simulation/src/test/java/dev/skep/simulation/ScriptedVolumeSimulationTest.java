@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.admission.volume.FailoverAdmission;
 import dev.skep.admission.volume.SwitchoverAdmission;
+import dev.skep.admission.volume.VolumeRestoreAdmission;
 import dev.skep.api.Id;
 import dev.skep.api.model.JobHistory;
 import dev.skep.api.model.Node;
@@ -50,7 +51,10 @@ class ScriptedVolumeSimulationTest
           Script::primaryThatGoesBackInTimeFailsOver,
           Script::firstRemedyIsASnapshotThatIsNewerThanTheStandby,
           script -> script.serviceThatCannotStartReturnsToThePrimary(false),
-          script -> script.serviceThatCannotStartReturnsToThePrimary(true));
+          script -> script.serviceThatCannotStartReturnsToThePrimary(true),
+          script -> script.failbackKeepsAWriteToThePromotedCopy(false),
+          script -> script.failbackKeepsAWriteToThePromotedCopy(true),
+          Script::restoreThatFailsAfterItsExchangeIsDetected);
 
   @Test
   void everyScriptPasses() {
@@ -349,12 +353,7 @@ class ScriptedVolumeSimulationTest
       Runnable image = cluster.takeImage(primary);
       awaitRound();
       SimVolume original = data();
-      world.hosts().forEach(host -> host.engine().lacksImages = host != primary);
-      primary.crash(false);
-      await(
-          "the primary is down", () -> cluster.state().node(primary.node()).orElseThrow().isDown());
-      cluster.followFirstRemedy(VOLUME);
-      await("the volume fails over", () -> host() != primary);
+      failOverWithoutImage(primary);
       SimVolume.Content latest = original.content;
       if (rewound) {
         image.run();
@@ -368,6 +367,66 @@ class ScriptedVolumeSimulationTest
         awaitWriter(VOLUME);
         assertThat(data().content.includes(latest)).as("all writes are in use").isTrue();
       }
+    }
+
+    /** A node that is down cannot report whether its copy was changed. */
+    void failbackKeepsAWriteToThePromotedCopy(boolean down) {
+      SimHost primary = move();
+      addStandby();
+      failOverWithoutImage(primary);
+      Instant failedOverAt = world.eventQueue().now();
+      await("the promoted copy is stamped", () -> binding().stamped());
+      SimHost promoted = host();
+      data().write(world.eventQueue().now());
+      SimVolume.Content written = data().content;
+      if (down) {
+        crash(promoted);
+      }
+
+      world.boot(primary);
+
+      await("the volume fails back", () -> host() == primary);
+      if (down) {
+        world.boot(promoted);
+      }
+      awaitRound();
+      await("the promoted copy is renamed", () -> binding().diverged().isEmpty());
+      assertThat(promoted.engine().volumes())
+          .as("the copies on the promoted node")
+          .anyMatch(copy -> !copy.incomplete && copy.content == written);
+      assertThat(VolumeHistory.of(cluster.state(), VOLUME))
+          .filteredOn(copy -> copy.role() == VolumeCopy.Role.DIVERGED)
+          .isNotEmpty()
+          .allMatch(
+              copy -> Objects.requireNonNull(copy.time()).isBefore(failedOverAt),
+              "is dated by the promoted round");
+    }
+
+    /** The volume has had neither a round nor a snapshot since its move. */
+    void restoreThatFailsAfterItsExchangeIsDetected() {
+      SimHost host = move();
+      restore(host);
+      await("the data is exchanged", () -> !data().exchanges.isEmpty());
+      crash(host);
+      world.submit("cancel", (state, it) -> VolumeRestoreAdmission.cancel(state, it, VOLUME));
+      awaitRestore(Phase.FAILED);
+
+      world.boot(host);
+
+      await("the volume is outdated", () -> hasOccurred("rewound primary detected"));
+      assertThat(host.engine().hasWriter(VOLUME)).as("a task uses the snapshot").isFalse();
+    }
+
+    private void failOverWithoutImage(SimHost primary) {
+      world.hosts().forEach(host -> host.engine().lacksImages = host != primary);
+      crash(primary);
+      cluster.followFirstRemedy(VOLUME);
+      await("the volume fails over", () -> host() != primary);
+    }
+
+    private void crash(SimHost host) {
+      host.crash(false);
+      await("the node is down", () -> cluster.state().node(host.node()).orElseThrow().isDown());
     }
 
     private void addStandby(Duration every) {

@@ -178,13 +178,34 @@ final class SimFailoverActivity extends SimLeaderActivity {
                                   Failbacks.stampOf(it),
                                   Objects.requireNonNull(it.former()).position())
                               .isPresent());
+              Failbacks.Finding finding =
+                  current ? checkCopies(failback.group()) : Failbacks.Finding.PRIMARY_REWOUND;
               submit(
                   "fail back " + name,
                   (state, request) ->
-                      FailoverAdmission.failBack(state, request, failback.group(), node, current));
+                      FailoverAdmission.failBack(state, request, failback.group(), node, finding));
             },
             _ -> stepAfter(RETRY_DELAY)));
     return due.isPresent();
+  }
+
+  private Failbacks.Finding checkCopies(List<Volume> group) {
+    try {
+      return Failbacks.canCheckCopies(state(), group) && group.stream().allMatch(this::isUnchanged)
+          ? Failbacks.Finding.COPIES_UNCHANGED
+          : Failbacks.Finding.COPIES_DIVERGED;
+    } catch (EngineException _) {
+      return Failbacks.Finding.COPIES_DIVERGED;
+    }
+  }
+
+  private boolean isUnchanged(Volume promoted) {
+    return connect(Objects.requireNonNull(promoted.node()))
+        .engine()
+        .volume(promoted.name())
+        .filter(copy -> promoted.matches(copy.stamp))
+        .filter(copy -> copy.rounds.stream().anyMatch(round -> round.content() == copy.content))
+        .isPresent();
   }
 
   private boolean renameDivergedCopy() {

@@ -10,6 +10,7 @@ import dev.skep.api.model.Volume;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.volume.Failbacks;
+import dev.skep.api.volume.Failbacks.Finding;
 import dev.skep.controllers.volume.DivergedCopyPlanner;
 import dev.skep.controllers.volume.DivergedCopyPlanner.Entry;
 import dev.skep.controllers.volume.DivergedCopyPlanner.Failback;
@@ -129,11 +130,12 @@ public final class DivergedCopyTask implements LeaderTask<String> {
     private void failBack(Failback failback) throws InterruptedException {
       Id node = failback.node().id();
       try {
-        boolean current = isCurrent(failback);
+        Finding finding =
+            isCurrent(failback) ? checkCopies(failback.group()) : Finding.PRIMARY_REWOUND;
         context.commit(
             FailoverAdmission.OPERATION,
             (state, request) ->
-                FailoverAdmission.failBack(state, request, failback.group(), node, current));
+                FailoverAdmission.failBack(state, request, failback.group(), node, finding));
       } catch (VolumeException e) {
         if (logged.add(volume)) {
           LOG.warn(
@@ -141,6 +143,23 @@ public final class DivergedCopyTask implements LeaderTask<String> {
               volume,
               e.getMessage());
         }
+      }
+    }
+
+    /** A failback does not wait for a node that cannot answer, because its copies are kept. */
+    private Finding checkCopies(List<Volume> group) throws InterruptedException {
+      if (!Failbacks.canCheckCopies(context.state(), group)) {
+        return Finding.COPIES_DIVERGED;
+      }
+      try {
+        for (Volume member : group) {
+          copies.requireUnchanged(
+              Objects.requireNonNull(member.node()), member.name(), member.stamp());
+        }
+        return Finding.COPIES_UNCHANGED;
+      } catch (VolumeException e) {
+        LOG.info("the failback of volume {} keeps the promoted copy: {}", volume, e.getMessage());
+        return Finding.COPIES_DIVERGED;
       }
     }
 

@@ -1,5 +1,6 @@
 package dev.skep.server.leader.volume;
 
+import dev.skep.agent.transfer.TransferMessage.CheckUnchanged;
 import dev.skep.agent.transfer.TransferMessage.CreateFromPrevious;
 import dev.skep.agent.transfer.TransferMessage.HeldRound;
 import dev.skep.agent.transfer.TransferMessage.ListRounds;
@@ -12,6 +13,7 @@ import dev.skep.agent.transfer.TransferMessage.Send;
 import dev.skep.agent.transfer.TransferMessage.SetAside;
 import dev.skep.agent.transfer.TransferMessage.Succeeded;
 import dev.skep.api.Id;
+import dev.skep.api.model.VolumeStamp;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -81,6 +83,12 @@ public record RsyncStandbyCopies(RsyncTransfer transfer) implements StandbyCopie
         new Promote(
             target.volume(), target.copy(), transfer.tokens().forPromotion(target), round, changed),
         Succeeded.class);
+  }
+
+  @Override
+  public void requireUnchanged(Id node, String volume, VolumeStamp stamp)
+      throws InterruptedException {
+    transfer.call(node, new CheckUnchanged(volume, stamp), Succeeded.class);
   }
 
   @Override

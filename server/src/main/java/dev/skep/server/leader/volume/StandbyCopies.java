@@ -3,6 +3,7 @@ package dev.skep.server.leader.volume;
 import dev.skep.api.Id;
 import dev.skep.api.model.Standby;
 import dev.skep.api.model.VolumeMark;
+import dev.skep.api.model.VolumeStamp;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -50,6 +51,12 @@ public interface StandbyCopies {
 
   /** Promotes a round even if its files have been changed since it was received. */
   void promoteChanged(Target target, Id round) throws InterruptedException;
+
+  /**
+   * Fails if a promoted copy lacks the stamp, has been modified since it received that stamp, or is
+   * mounted by a running container that can write to it.
+   */
+  void requireUnchanged(Id node, String volume, VolumeStamp stamp) throws InterruptedException;
 
   /**
    * Creates the copy in place of a complete volume with the same name, whose files it inherits so

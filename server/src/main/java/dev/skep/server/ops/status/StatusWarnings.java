@@ -16,6 +16,7 @@ import dev.skep.api.volume.BackupCoverage;
 import dev.skep.api.volume.DivergedCopies;
 import dev.skep.api.volume.Failovers;
 import dev.skep.api.volume.Standbys;
+import dev.skep.api.volume.VolumeHistory;
 import dev.skep.api.wire.rest.HealthView;
 import dev.skep.api.wire.rest.StatusView;
 import dev.skep.api.wire.rest.StatusView.Warning;
@@ -38,6 +39,7 @@ final class StatusWarnings {
     return Stream.of(
             stateSize(state),
             failovers(state),
+            abandonedSnapshots(state),
             unmountedVolumes(state),
             backups(state),
             dnsCertificates(state),
@@ -87,15 +89,35 @@ final class StatusWarnings {
                 .map(copy ->
                     new Warning(
                         "VolumeFailedOver",
-                        ("volume %s failed over, and lacks the writes after %s; "
+                        ("volume %s failed over, and lacks the writes after %s on node %s; "
                                 + (volume.former() == null
-                                    ? "node %s keeps its data as volume %s once it is ready and has stopped its containers"
-                                    : "if node %s returns before a task starts, the volume continues there with all writes, and otherwise that node keeps them as volume %s"))
+                                    ? "that node keeps its data as volume %s once it is ready and has stopped its containers"
+                                    : "if that node returns before a task starts, the volume continues there with all writes, and otherwise the node keeps them as volume %s"))
                             .formatted(
                                 volume.name(),
                                 Failovers.seconds(copy.capturedAt()),
                                 copy.hostname(),
                                 copy.nameFor(volume.name())))));
+  }
+
+  /**
+   * Reports a snapshot that is newer than a promoted round, until its backup saves the next one.
+   */
+  private static Stream<Warning> abandonedSnapshots(ClusterState state) {
+    return state
+        .volumes()
+        .flatMap(volume -> VolumeHistory.findAbandonedSnapshot(state, volume).stream())
+        .sorted(Comparator.comparing(last -> last.snapshot().target()))
+        .map(last ->
+            new Warning(
+                "DivergedSnapshot",
+                ("snapshot %1$s of %2$s may have writes that volume %3$s lost in a failover to an older copy;"
+                        + " to recover them, run 'skep volume restore --backup %4$s --snapshot %1$s --from %3$s %3$s-recovered'")
+                    .formatted(
+                        last.snapshot().id(),
+                        Failovers.seconds(last.snapshot().takenAt()),
+                        last.snapshot().target(),
+                        last.backup().meta().name())));
   }
 
   /** Does not advise deleting a copy while the primary is lost, because it may be the only one. */

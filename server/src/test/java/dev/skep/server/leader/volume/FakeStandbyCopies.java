@@ -2,6 +2,7 @@ package dev.skep.server.leader.volume;
 
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.api.Id;
+import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.value.CapturePurpose;
 import dev.skep.api.value.StoredVolume;
 import java.time.Duration;
@@ -116,6 +117,13 @@ public final class FakeStandbyCopies implements StandbyCopies {
   @Override
   public void promoteChanged(Target target, Id round) throws InterruptedException {
     run(Operation.PROMOTE, target, _ -> {});
+  }
+
+  @Override
+  public void requireUnchanged(Id node, String volume, VolumeStamp stamp) {
+    if (!stores.apply(node).hasFilesOfRound(volume)) {
+      throw new VolumeException("volume " + volume + " was modified", false);
+    }
   }
 
   /** A volume without a stamp is rejected, as it is on a real node. */

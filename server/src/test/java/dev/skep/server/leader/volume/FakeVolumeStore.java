@@ -13,6 +13,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -263,6 +264,12 @@ public final class FakeVolumeStore implements VolumeStore {
     return isIncomplete(name)
         ? rounds.getOrDefault(name, List.of()).stream().map(HeldRound::round).toList()
         : List.of();
+  }
+
+  /** Returns whether a volume has the files of a round, which it may have had promoted. */
+  boolean hasFilesOfRound(String name) {
+    return rounds.getOrDefault(name, List.of()).stream()
+        .anyMatch(held -> Arrays.equals(held.archive(), archives.get(name)));
   }
 
   /** Makes a copy hold a round in addition to its newest one. */
