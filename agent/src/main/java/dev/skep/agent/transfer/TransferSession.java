@@ -374,12 +374,12 @@ final class TransferSession implements CopyWriter {
     if (server.volumes().stamp(name).filter(request.stamp()::isSameInstance).isEmpty()) {
       throw new IOException("its volume %s is not the promoted copy".formatted(name));
     }
-    requireUnchangedSinceStamp(name, Path.of(volume.mountpoint()), "failover");
     List<VolumeWriter> writers = server.volumes().writers(List.of(volume));
     if (!writers.isEmpty()) {
       throw new IOException(
           "container %s can write to its volume %s".formatted(writers.getFirst().name(), name));
     }
+    requireUnchangedSinceStamp(name, Path.of(volume.mountpoint()), "failover");
     return new Succeeded();
   }
 

@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 public final class Failbacks {
   private Failbacks() {}
 
-  /** What the leader has found on the nodes of a group before its failback. */
+  /** The result of the leader's checks on the nodes of a group before its failback. */
   public enum Finding {
     /** A former primary has gone back in time, which rules out the failback. */
     PRIMARY_REWOUND,
