@@ -257,6 +257,10 @@ public enum ReasonCode {
       "The automatic failover was refused or has failed.",
       "",
       "which skep has not promoted because {causes}"),
+  VOLUME_OTHER_COPIES(
+      "Other nodes may have writes that the first remedy gives up. `skep describe volume` lists their copies.",
+      "nodes, count",
+      "but first check {count|node|nodes} {nodes} for a copy with later writes"),
   VOLUME_LAST_RESORT(
       "The way to continue if the newest copy cannot be used.",
       "",
@@ -277,18 +281,18 @@ public enum ReasonCode {
       "A backup covers the unavailable volume, but this cluster has recorded no snapshot that is still available.",
       "volume, backup, lostNode",
       "run '{remedy1}' to look for a snapshot to restore, and if there is none, "
-          + "[power off node {lostNode} and ]run '{remedy2}' to continue without its data",
+          + "[power off node {lostNode} and ]run '{remedy2}' to continue without its data[, {causes}]",
       safe("skep backup snapshots {backup}", "list the snapshots in the repository"),
       destructive("skep volume release --force {volume}", "continue without the volume's data")),
   VOLUME_EARLIER_FILES(
       "The volume has gone back in time, and has no snapshot.",
       "volume",
-      "run '{remedy1}' to continue with the earlier files",
+      "run '{remedy1}' to continue with the earlier files[, {causes}]",
       destructive("skep volume release --force {volume}", "continue without the later writes")),
   VOLUME_WITHOUT_BACKUP(
       "No backup covers the unavailable volume.",
       "volume, force, lostNode",
-      "[power off node {lostNode} and ]run '{remedy1}' to continue without its data, which no backup covers",
+      "[power off node {lostNode} and ]run '{remedy1}' to continue without its data, which no backup covers[, {causes}]",
       destructive(
           "skep volume release [--force{force||} ]{volume}", "continue without the volume's data")),
 

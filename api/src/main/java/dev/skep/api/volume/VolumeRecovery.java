@@ -39,8 +39,9 @@ public final class VolumeRecovery {
   public static Reason options(ClusterState state, String volume) {
     Optional<Reason> failover = failover(state, volume);
     Reason fallback = withoutStandby(state, volume);
+    List<VolumeCopy> history = VolumeHistory.of(state, volume);
     Reason first =
-        VolumeHistory.of(state, volume).stream()
+        history.stream()
             .flatMap(copy ->
                 (switch (copy) {
                       case VolumeCopy.Snapshot(LastBackup last, _) ->
@@ -57,9 +58,50 @@ public final class VolumeRecovery {
             .findFirst()
             .or(() -> failover)
             .orElse(fallback);
+    Reason advice = withOtherCopies(state, volume, history, first);
     return first.equals(fallback)
-        ? failover.map(it -> followedBy(first, it)).orElse(first)
-        : followedBy(first, fallback);
+        ? failover.map(it -> followedBy(advice, it)).orElse(advice)
+        : followedBy(advice, fallback);
+  }
+
+  /**
+   * Adds the nodes that may have more writes than the advice keeps. Their copies have no time or
+   * cannot be used now, or they have not reported since the cluster was restored or forced.
+   */
+  private static Reason withOtherCopies(
+      ClusterState state, String name, List<VolumeCopy> history, Reason advice) {
+    @Nullable Id bound = state.volumeByName(name).map(Volume::node).orElse(null);
+    if (bound == null || advice.is(ReasonCode.VOLUME_NEWER_COPY_AVAILABLE)) {
+      return advice;
+    }
+    Stream<String> known =
+        history.stream()
+            .flatMap(
+                copy -> copy instanceof VolumeCopy.Local local ? Stream.of(local) : Stream.empty())
+            .filter(copy -> !copy.node().equals(bound) || !copy.name().equals(name))
+            .filter(copy -> copy.hasData() && mayHaveLaterWrites(copy, advice))
+            .map(VolumeCopy.Local::hostname);
+    Stream<String> awaited =
+        state.nodesById().stream()
+            .filter(node -> node.status().reconnectBy() != null && !node.id().equals(bound))
+            .map(node -> node.meta().name());
+    List<String> nodes = Stream.concat(known, awaited).distinct().sorted().toList();
+    return nodes.isEmpty()
+        ? advice
+        : withCause(
+            advice, ReasonCode.VOLUME_OTHER_COPIES.of(String.join(", ", nodes), nodes.size()));
+  }
+
+  private static boolean mayHaveLaterWrites(VolumeCopy.Local copy, Reason advice) {
+    String time = advice.argument("time");
+    if (time.isEmpty()) {
+      return !copy.name().equals(advice.argument("copy"));
+    } else if (copy.time() != null) {
+      return Failovers.seconds(copy.time()).isAfter(Instant.parse(time));
+    }
+    // Unlike a snapshot, a standby copy has the data of the current binding.
+    return advice.is(ReasonCode.VOLUME_RESTORABLE)
+        || (copy.role() != VolumeCopy.Role.PREVIOUS && copy.role() != VolumeCopy.Role.RELEASED);
   }
 
   /** Returns the advice to use a newer copy, or a diverged copy that has its own name. */
@@ -157,11 +199,11 @@ public final class VolumeRecovery {
   }
 
   private static Reason followedBy(Reason first, Reason lastResort) {
-    return first.causedBy(
-        Stream.concat(
-                first.causes().stream(),
-                Stream.of(ReasonCode.VOLUME_LAST_RESORT.of().causedBy(lastResort)))
-            .toList());
+    return withCause(first, ReasonCode.VOLUME_LAST_RESORT.of().causedBy(lastResort));
+  }
+
+  private static Reason withCause(Reason reason, Reason cause) {
+    return reason.causedBy(Stream.concat(reason.causes().stream(), Stream.of(cause)).toList());
   }
 
   /**
