@@ -1,27 +1,50 @@
 package dev.skep.simulation;
 
+import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.TaskState;
-import dev.skep.api.wire.agent.AssignedTask;
+import java.util.HashSet;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * Checks that an agent stops only tasks that should no longer run. In particular, a manager with
  * stale state must not be able to stop a task.
  */
-final class AgentStopInvariant {
-  private AgentStopInvariant() {}
+final class AgentStopInvariant implements Invariant {
+  /**
+   * The tasks that a lost commit has assigned or stopped. An agent follows that commit, or the
+   * withdrawal of its assignment, until the recovered cluster assigns the task again.
+   */
+  private final Set<Id> lostAssignments = new HashSet<>();
 
-  static void checkStop(ClusterState state, AssignedTask assigned) {
+  @Override
+  public void onClusterRestored(ClusterState lost, ClusterState restored) {
+    lost.tasks()
+        .filter(task -> task.node() != null)
+        .filter(task ->
+            restored
+                .task(task.id())
+                .filter(it -> it.node() != null && it.shouldRun() == task.shouldRun())
+                .isEmpty())
+        .forEach(task -> lostAssignments.add(task.id()));
+  }
+
+  /** Called when an agent accepts the instruction to run a task. */
+  void onAssigned(Id task) {
+    lostAssignments.remove(task);
+  }
+
+  /** Checks a task that the agent of a node stops for another reason than its isolation policy. */
+  void checkStop(ClusterState state, Id id, Id node) {
     Optional<Task> desired =
         state
-            .task(assigned.id())
+            .task(id)
             .filter(task -> task.desired() == TaskState.RUNNING && !task.state().isTerminal())
-            .filter(task -> assigned.node().equals(task.node()))
-            .filter(task -> assigned.spec().isolation().stopAfter() == null)
-            .filter(task -> isNodeUp(state, assigned));
+            .filter(task -> node.equals(task.node()) && !lostAssignments.contains(id))
+            .filter(_ -> isNodeUp(state, node));
     if (desired.isPresent()) {
       throw new InvariantViolation(
           "agents do not stop tasks that should be running",
@@ -29,10 +52,7 @@ final class AgentStopInvariant {
     }
   }
 
-  private static boolean isNodeUp(ClusterState state, AssignedTask assigned) {
-    return state
-        .node(assigned.node())
-        .filter(node -> node.status().state() != Node.State.DOWN)
-        .isPresent();
+  private static boolean isNodeUp(ClusterState state, Id id) {
+    return state.node(id).filter(node -> node.status().state() != Node.State.DOWN).isPresent();
   }
 }

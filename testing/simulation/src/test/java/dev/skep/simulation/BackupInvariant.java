@@ -259,7 +259,7 @@ final class BackupInvariant implements Invariant {
       Volume.@Nullable Hold hold = volume.hold();
       if (hold != null
           && (BackupAdmission.ownerOf(state, hold.operation()).isEmpty()
-              || (hold.until() != null && hold.until().isBefore(state.time())))) {
+              || (hold.until() != null && hold.until().isBefore(world.consensus().time())))) {
         long overdue = now - obsoleteSince.computeIfAbsent(hold, _ -> now);
         require(
             Math.min(overdue, stableMillis) < RELEASE_TIMEOUT, "every hold ends in time", volume);

@@ -98,6 +98,26 @@ class InvariantExemptionTest {
   }
 
   @Test
+  void agentMayStopATaskWithALostAssignmentOnlyUntilItIsAssignedAgain() {
+    create(Samples.spec("web", 2));
+    Task kept = Samples.task("web", 1);
+    Task lost = Samples.task("web", 2);
+    apply(new Mutation.Put(kept), new Mutation.AssignTask(kept.id(), NODE, ""));
+    ClusterState restored = apply(new Mutation.Put(lost)).after();
+    apply(new Mutation.AssignTask(lost.id(), NODE, ""));
+    AgentStopInvariant invariant = new AgentStopInvariant();
+    invariant.onClusterRestored(state, restored);
+
+    invariant.checkStop(state, lost.id(), NODE);
+    assertThatThrownBy(() -> invariant.checkStop(state, kept.id(), NODE))
+        .hasMessageContaining("agents do not stop tasks that should be running");
+
+    invariant.onAssigned(lost.id());
+    assertThatThrownBy(() -> invariant.checkStop(state, lost.id(), NODE))
+        .hasMessageContaining("agents do not stop tasks that should be running");
+  }
+
+  @Test
   void networkCountsAsFullIfItsLastAddressGoesToATaskThatTheSameCommitRemoves() {
     Network ingress =
         new Network(

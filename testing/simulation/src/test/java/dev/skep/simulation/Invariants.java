@@ -27,6 +27,7 @@ final class Invariants {
   private final Set<Id> seen = new HashSet<>();
   private final OperationInvariant operations = new OperationInvariant();
   private final RollingUpdateInvariant rollingUpdates = new RollingUpdateInvariant();
+  private final AgentStopInvariant agentStops = new AgentStopInvariant();
   private final List<Invariant> invariants = new ArrayList<>();
   private ClusterState before = ClusterState.EMPTY;
   private boolean containerCheckNeeded;
@@ -42,6 +43,7 @@ final class Invariants {
             new RetainedAddressInvariant(),
             new SingletonInvariant(eventQueue),
             rollingUpdates,
+            agentStops,
             new UpdateAvailabilityInvariant(),
             new ImagePullInvariant(),
             new RollbackInvariant(),
@@ -75,6 +77,10 @@ final class Invariants {
 
   RollingUpdateInvariant rollingUpdates() {
     return rollingUpdates;
+  }
+
+  AgentStopInvariant agentStops() {
+    return agentStops;
   }
 
   OperationInvariant operations() {

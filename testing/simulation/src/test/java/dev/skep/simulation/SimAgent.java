@@ -384,6 +384,9 @@ final class SimAgent {
     for (AssignedTask assigned : change.put()) {
       AgentTask task = tasks.computeIfAbsent(assigned.id(), id -> task(assigned));
       task.assign(assigned);
+      if (task.needsContainer() && !task.isTerminal()) {
+        world.invariants().agentStops().onAssigned(assigned.id());
+      }
       if (change.complete()) {
         task.resendStatus();
       }

@@ -44,7 +44,6 @@ final class SimConsensus {
   private final Consumer<CommitResult> listener;
   private InMemoryStore history;
   private int restores;
-  private final Set<Id> lostAssignments = new HashSet<>();
   private final List<FaultyStore> members = new ArrayList<>();
 
   /**
@@ -71,23 +70,9 @@ final class SimConsensus {
   /** Begins another history from a restored state. All members must have been removed. */
   void restore(Id manager, ClusterState restored) {
     restores++;
-    state()
-        .tasks()
-        .filter(task -> task.node() != null)
-        .filter(task ->
-            restored
-                .task(task.id())
-                .filter(it -> it.node() != null && it.shouldRun() == task.shouldRun())
-                .isEmpty())
-        .forEach(task -> lostAssignments.add(task.id()));
     history = InMemoryStore.lightweight(manager, restored, this::time, Runnable::run);
     world.invariants().onClusterRestored(state());
     history.watch(state().revision(), listener);
-  }
-
-  /** Returns whether a task was assigned or stopped by a commit that the cluster has lost. */
-  boolean hasLostAssignment(Id task) {
-    return lostAssignments.contains(task);
   }
 
   /** Returns how often the cluster has been restored. */

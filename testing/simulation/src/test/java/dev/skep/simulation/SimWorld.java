@@ -353,9 +353,8 @@ final class SimWorld {
 
   /** Called when an agent stops a container. */
   void onContainerStop(AssignedTask task) {
-    // The agent may still be following a lost commit, or the withdrawal of its assignment.
-    if (!consensus.hasLostAssignment(task.id())) {
-      runCheck(() -> AgentStopInvariant.checkStop(consensus.state(), task));
+    if (task.spec().isolation().stopAfter() == null) {
+      runCheck(() -> invariants.agentStops().checkStop(consensus.state(), task.id(), task.node()));
     }
   }
 

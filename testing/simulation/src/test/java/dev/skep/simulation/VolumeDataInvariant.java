@@ -10,6 +10,7 @@ import dev.skep.api.value.StoredVolume;
 import dev.skep.simulation.SimVolume.Content;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -31,6 +32,9 @@ final class VolumeDataInvariant implements Invariant {
 
   /** The original of each volume in a move, even if a user has deleted it since. */
   private final Map<Moved, SimVolume> originals = new HashMap<>();
+
+  /** The volumes that have gone back in time, and can lack writes that a move has copied. */
+  private final Set<SimVolume> rewound = new HashSet<>();
 
   private record Moved(Id attempt, String volume) {
     Moved(Volume volume) {
@@ -56,6 +60,11 @@ final class VolumeDataInvariant implements Invariant {
   @Override
   public void onVolumeDeleted(SimHost host, SimVolume volume) {
     deletedByUsers.add(new Deletion(volume, world.eventQueue().millis()));
+  }
+
+  @Override
+  public void onVolumeRewound(SimHost host, SimVolume volume) {
+    rewound.add(volume);
   }
 
   /**
@@ -173,13 +182,17 @@ final class VolumeDataInvariant implements Invariant {
         Optional.ofNullable(originals.remove(new Moved(volume)))
             .or(() -> find(Objects.requireNonNull(volume.node()), volume.name()));
     if (find(target, volume.name())
-        .filter(copy ->
-            copy.incomplete
-                || original.filter(it -> !copy.content.includes(it.content)).isPresent())
+        .filter(copy -> copy.incomplete || original.filter(it -> !isCopyOf(it, copy)).isPresent())
         .isPresent()) {
       throw new InvariantViolation(
           "the copy that a move binds has every acknowledged write", volume.name());
     }
+  }
+
+  private boolean isCopyOf(SimVolume original, SimVolume copy) {
+    return rewound.contains(original)
+        ? copy.content.includes(original.content)
+        : copy.content == original.content;
   }
 
   private void checkRestored(VolumeRestore restore) {

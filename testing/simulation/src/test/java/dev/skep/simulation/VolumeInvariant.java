@@ -15,10 +15,12 @@ import dev.skep.api.value.TaskState;
 import dev.skep.simulation.SimEngine.Container;
 import dev.skep.simulation.SimEngine.Phase;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -39,6 +41,9 @@ final class VolumeInvariant implements Invariant {
 
   /** The node that has reported the deletion of each bound volume, by volume name. */
   private final Map<String, Id> deletedVolumes = new HashMap<>();
+
+  /** The hosts on which a user has deleted a volume since a task last ran with it, by its name. */
+  private final Map<String, Set<String>> deletedOn = new HashMap<>();
 
   /** Returns a task's first mount with the slot number expanded. */
   static Optional<Mount> mountOf(List<Mount> mounts, int slot) {
@@ -97,7 +102,10 @@ final class VolumeInvariant implements Invariant {
                 .filter(mount -> !mount.readOnly())
                 .ifPresent(mount -> onAssigned(after, mount));
         // A user can delete the copy of a move just before the commit that binds it.
-        case Change.Deleted(Volume volume) when volume.missing() && !volume.stamped() ->
+        case Change.Deleted(Volume volume)
+            when volume.missing()
+                && !volume.stamped()
+                && deletedOn.getOrDefault(volume.name(), Set.of()).contains(volume.hostname()) ->
             dataHosts.remove(volume.name(), volume.hostname());
         case Change.Updated(Node before, Node after) -> onInventory(before, after, commit);
         case Change.Updated(Task before, Task after) when after.state() == TaskState.ORPHANED -> {
@@ -163,6 +171,12 @@ final class VolumeInvariant implements Invariant {
   @Override
   public void onVolumeDeleted(SimHost host, SimVolume volume) {
     dataHosts.remove(volume.name, host.name());
+    deletedOn.computeIfAbsent(volume.name, _ -> new HashSet<>()).add(host.name());
+  }
+
+  @Override
+  public void onVolumeOpened(SimVolume volume) {
+    deletedOn.remove(volume.name);
   }
 
   private static boolean isByOperator(Volume before, Volume after, Commit commit) {

@@ -509,6 +509,16 @@ class ChecksTest {
   }
 
   @Test
+  void firstRemedyMayForceOnlyAFailoverOrRestore() {
+    sampleStatus(0, 4, new Problem("db", "run 'skep volume restore --force shop_data'"));
+    sampleStatus(6, 10, new Problem("db", "run 'skep volume failover --force shop_data'"));
+    assertThat(violations()).isEmpty();
+
+    sampleStatus(12, 16, new Problem("db", "run 'skep volume rm --force --node node-1 other'"));
+    assertViolation("SafeRemedyCheck");
+  }
+
+  @Test
   void brokenVersionMustNotSucceed() {
     events.add(new Deployment(at(1), "skep git sync", true, false));
     events.add(new Deployment(at(2), "skep apply", false, true));

@@ -14,7 +14,7 @@ import java.util.regex.Pattern;
 final class SafeRemedyCheck implements Check {
   private static final Pattern UNSAFE =
       Pattern.compile(
-          "skep volume (release|rm) .*(%s|%s)\\b.*|skep volume move .*--force.*"
+          "skep volume (release|rm) .*(%s|%s)\\b.*|skep volume (?!failover |restore ).*--force.*"
               .formatted(Workload.VOLUME, Journal.VOLUME));
 
   @Override
