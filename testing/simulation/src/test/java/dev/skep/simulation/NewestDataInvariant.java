@@ -25,7 +25,6 @@ import java.util.stream.Stream;
  * <ul>
  *   <li>A task starts only with all writes of the committed round and of the latest snapshot,
  *       unless a failover, restore, or release has given them up since.
- *   <li>The first remedy for a lost volume does not pass over a copy that has more writes.
  *   <li>A former primary that returns is not given up for a copy that no container has mounted.
  * </ul>
  */
@@ -169,44 +168,6 @@ final class NewestDataInvariant implements Invariant {
           throw new InvariantViolation(
               "no task starts without the writes of a round or snapshot", opened.name);
         });
-  }
-
-  /**
-   * Checks the advice to fail over. A snapshot is an alternative only if it is consistent, and no
-   * other volume is needed with it.
-   */
-  void checkFailoverAdvice(ClusterState state, Volume volume) {
-    observed.add("first remedy is a failover");
-    if (volume.name().equals("files") && compareTimes(state, volume) > 0) {
-      requireNewest(volume, roundOf(volume), snapshotOf(state, volume));
-    }
-  }
-
-  /** Checks the advice to restore the latest snapshot. */
-  void checkRestoreAdvice(ClusterState state, Volume volume) {
-    observed.add("first remedy is a restore");
-    if (volume.name().equals("files") && compareTimes(state, volume) < 0) {
-      requireNewest(volume, snapshotOf(state, volume), roundOf(volume));
-    }
-  }
-
-  /** The clocks are skewed, so skep is not blamed for times that contradict the content. */
-  private static int compareTimes(ClusterState state, Volume volume) {
-    return LastBackup.of(state, volume.name())
-        .map(LastBackup::snapshot)
-        .filter(it -> it.consistent() && it.takenAt().isAfter(volume.meta().createdAt()))
-        .flatMap(snapshot ->
-            Optional.ofNullable(Standbys.of(volume).latest())
-                .map(round -> snapshot.takenAt().compareTo(round.capturedAt())))
-        .orElse(0);
-  }
-
-  private static void requireNewest(
-      Volume volume, Optional<Content> chosen, Optional<Content> other) {
-    if (chosen.isPresent()
-        && other.filter(it -> it != chosen.get() && it.includes(chosen.get())).isPresent()) {
-      throw new InvariantViolation("the first remedy loses the least", volume.name());
-    }
   }
 
   private Optional<Content> roundOf(Volume volume) {

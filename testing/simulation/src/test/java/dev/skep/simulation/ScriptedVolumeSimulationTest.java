@@ -50,7 +50,9 @@ class ScriptedVolumeSimulationTest
           Script::primaryThatGoesBackInTimeFailsOver,
           Script::firstRemedyIsASnapshotThatIsNewerThanTheStandby,
           script -> script.serviceThatCannotStartReturnsToThePrimary(false),
-          script -> script.serviceThatCannotStartReturnsToThePrimary(true));
+          script -> script.serviceThatCannotStartReturnsToThePrimary(true),
+          Script::firstRemedyNamesTheSourceOfAMoveThatIsNewerThanTheSnapshot,
+          Script::retentionKeepsTheSnapshotsFromBeforeARestore);
 
   @Test
   void everyScriptPasses() {
@@ -328,10 +330,7 @@ class ScriptedVolumeSimulationTest
       addStandby(Duration.ofHours(1));
       Runnable image = cluster.takeImage(primary);
       world.runFor(5_000);
-      cluster.apply(BackupOperations.backup("files", "s3:files", VOLUME));
-      await("the backup exists", () -> cluster.state().backups().count() == 2);
-      world.submit(BackupOperations.run("files"));
-      await("a snapshot exists", () -> LastBackup.of(cluster.state(), VOLUME).isPresent());
+      saveSnapshot();
       primary.crash(false);
       image.run();
       world.boot(primary);
@@ -339,7 +338,46 @@ class ScriptedVolumeSimulationTest
       await("the primary is outdated", () -> hasOccurred("rewound primary detected"));
       cluster.followFirstRemedy(VOLUME);
 
-      assertThat(cluster.observed()).contains("first remedy is a restore");
+      assertThat(cluster.observed()).contains("first remedy is VolumeRestorable");
+    }
+
+    void firstRemedyNamesTheSourceOfAMoveThatIsNewerThanTheSnapshot() {
+      saveSnapshot();
+      awaitWriter(VOLUME);
+      SimHost primary = move();
+
+      primary.crash(false);
+
+      await("a restore is advised", () -> hasOccurred("first remedy is VolumeRestorable"));
+    }
+
+    private void saveSnapshot() {
+      cluster.apply(BackupOperations.backup("files", "s3:files", VOLUME));
+      await("the backup exists", () -> cluster.state().backups().count() == 2);
+      world.submit(BackupOperations.run("files"));
+      await("a snapshot exists", () -> LastBackup.of(cluster.state(), VOLUME).isPresent());
+    }
+
+    /** The backup keeps two snapshots of each instance. */
+    void retentionKeepsTheSnapshotsFromBeforeARestore() {
+      runBackup(1);
+      runBackup(2);
+      String node = cluster.hostOf(SAVED_VOLUME).orElseThrow().name();
+      world.submit(BackupOperations.restore(VolumeCluster.RESTORED_BACKUP, SAVED_VOLUME, node));
+      awaitRestore(Phase.SUCCEEDED);
+
+      runBackup(3);
+      runBackup(4);
+      assertThat(cluster.observed()).doesNotContain("snapshot pruned");
+
+      runBackup(5);
+      assertThat(cluster.observed()).contains("snapshot pruned");
+    }
+
+    private void runBackup(int number) {
+      awaitWriter(SAVED_VOLUME);
+      world.submit(BackupOperations.run(VolumeCluster.RESTORED_BACKUP));
+      awaitRun(number, JobHistory.State.SUCCEEDED);
     }
 
     /** A primary that has also gone back in time has less than the promoted copy. */

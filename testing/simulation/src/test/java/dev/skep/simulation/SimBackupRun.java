@@ -15,6 +15,7 @@ import dev.skep.controllers.backup.BackupPlanner;
 import dev.skep.controllers.backup.BackupStep;
 import dev.skep.controllers.backup.RetentionPolicy;
 import dev.skep.controllers.backup.WriterWatch;
+import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -40,7 +41,9 @@ final class SimBackupRun extends SimLeaderActivity {
   private int retries;
 
   /** The files of the captures, by the name of their volume. */
-  private final Map<String, SimVolume.Content> captured = new HashMap<>();
+  private final Map<String, Read> captured = new HashMap<>();
+
+  private record Read(SimVolume.Content files, Instant time) {}
 
   SimBackupRun(
       SimWorld world,
@@ -159,7 +162,7 @@ final class SimBackupRun extends SimLeaderActivity {
           } else if (take) {
             captures.put(volume, CaptureStatus.Taken.of(planned, volume, node.id()));
             invariant.onCaptured(captureOf(volume), host, volume, planned);
-            captured.put(volume, host.engine().volume(volume).orElseThrow().content);
+            captured.put(volume, read(host, volume).orElseThrow());
           } else {
             captures.put(volume, new CaptureStatus.Prepared());
           }
@@ -171,6 +174,10 @@ final class SimBackupRun extends SimLeaderActivity {
     });
   }
 
+  private Optional<Read> read(SimHost host, String volume) {
+    return host.engine().volume(volume).map(it -> new Read(it.content, now()));
+  }
+
   private String captureOf(String volume) {
     return operation + " " + term + " " + volume;
   }
@@ -180,20 +187,21 @@ final class SimBackupRun extends SimLeaderActivity {
     SimHost host = world.hostOf(save.node().id()).orElseThrow();
     Map<String, SavedSnapshot> started = new HashMap<>();
     for (String target : save.targets()) {
+      Optional<Read> source =
+          Optional.ofNullable(captured.get(target))
+              .filter(_ -> save.source() == BackupStep.Source.CAPTURE)
+              .or(() -> read(host, target));
       SavedSnapshot snapshot =
           new SavedSnapshot(
               target,
               world.newId().toString(),
               host.node(),
-              state().time(),
+              source.map(Read::time).orElse(now()),
               false,
               save.source() != BackupStep.Source.LIVE,
               save.captureError());
       started.put(target, snapshot);
-      Optional.ofNullable(captured.get(target))
-          .filter(_ -> save.source() == BackupStep.Source.CAPTURE)
-          .or(() -> host.engine().volume(target).map(it -> it.content))
-          .ifPresent(files -> world.invariants().onSnapshotRead(snapshot, files));
+      source.ifPresent(it -> world.invariants().onSnapshotRead(snapshot, it.files()));
       if (save.source() == BackupStep.Source.CAPTURE) {
         invariant.onCaptureRead(snapshot.id(), captureOf(target));
       } else {

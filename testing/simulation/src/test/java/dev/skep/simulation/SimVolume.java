@@ -145,6 +145,14 @@ final class SimVolume {
     boolean includes(Content other) {
       return this == other || (previous != null && previous.includes(other));
     }
+
+    /** Returns the latest version that both this and another one include, or {@link #EMPTY}. */
+    Content commonVersion(Content other) {
+      if (other.includes(this)) {
+        return this;
+      }
+      return previous == null ? EMPTY : previous.commonVersion(other);
+    }
   }
 
   /** Creates an empty volume, which is incomplete if it has a copy ID. */

@@ -19,8 +19,6 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.SpecModifier;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.StoredVolume;
-import dev.skep.api.volume.Failovers;
-import dev.skep.api.volume.VolumeRecovery;
 import dev.skep.controllers.volume.RemovalPlanner;
 import java.time.Duration;
 import java.time.Instant;
@@ -61,6 +59,7 @@ final class VolumeCluster {
   private final VolumeInstanceInvariant instances = new VolumeInstanceInvariant();
   private final ClusterRestoreInvariant clusterRestores;
   private final NewestDataInvariant newest;
+  private final FirstRemedyInvariant remedies;
   private final List<ServiceSpec> services = new ArrayList<>();
   private final List<ScheduledBackup> backups = new ArrayList<>();
 
@@ -76,6 +75,8 @@ final class VolumeCluster {
     world.invariants().add(clusterRestores);
     newest = new NewestDataInvariant(world);
     world.invariants().add(newest);
+    remedies = new FirstRemedyInvariant(world);
+    world.invariants().add(remedies);
     defineServices();
     backups.add(backup(RESTORED_BACKUP, "s3:remote", "db"));
     if (has(VolumeFeature.BACKUPS)) {
@@ -157,6 +158,7 @@ final class VolumeCluster {
     all.addAll(standbyTasks.observed());
     all.addAll(clusterRestores.observed());
     all.addAll(newest.observed());
+    all.addAll(remedies.observed());
     return all;
   }
 
@@ -219,17 +221,11 @@ final class VolumeCluster {
   /** Runs the first command that skep advises for a volume, if it continues from another copy. */
   void followFirstRemedy(String name) {
     ClusterState state = state();
-    @Nullable Volume volume = state.volumeByName(name).filter(it -> it.node() != null).orElse(null);
-    if (volume == null || !Failovers.isPrimaryLost(state, List.of(volume))) {
-      return;
-    }
-    Reason advice = VolumeRecovery.options(state, name);
-    if (advice.is(ReasonCode.VOLUME_FAILOVER_AVAILABLE)) {
-      newest.checkFailoverAdvice(state, volume);
+    Optional<Reason> advice = remedies.checkAdvice(state, name);
+    if (advice.filter(it -> it.is(ReasonCode.VOLUME_FAILOVER_AVAILABLE)).isPresent()) {
       world.submit(
           "fail over " + name, (now, request) -> FailoverAdmission.start(now, request, name, null));
-    } else if (advice.is(ReasonCode.VOLUME_RESTORABLE)) {
-      newest.checkRestoreAdvice(state, volume);
+    } else if (advice.filter(it -> it.is(ReasonCode.VOLUME_RESTORABLE)).isPresent()) {
       state.nodesById().stream()
           .filter(Node::acceptsTasks)
           .findFirst()

@@ -66,7 +66,8 @@ class VolumeSimulationTest implements FeatureSimulation {
         // Faulty hosts
         "rewound primary detected",
         "failed back",
-        "first remedy is a failover",
+        "first remedy is VolumeFailoverAvailable",
+        "first remedy is VolumeRestorable",
         // Restores of the cluster state
         "cluster restored",
         "cluster forced",
