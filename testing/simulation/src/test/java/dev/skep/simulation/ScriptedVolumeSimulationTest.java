@@ -52,7 +52,8 @@ class ScriptedVolumeSimulationTest
           script -> script.serviceThatCannotStartReturnsToThePrimary(false),
           script -> script.serviceThatCannotStartReturnsToThePrimary(true),
           Script::firstRemedyNamesTheSourceOfAMoveThatIsNewerThanTheSnapshot,
-          Script::retentionKeepsTheSnapshotsFromBeforeARestore);
+          Script::retentionKeepsTheSnapshotsFromBeforeARestore,
+          Script::removedStandbyKeepsTheOnlyCopy);
 
   @Test
   void everyScriptPasses() {
@@ -106,9 +107,7 @@ class ScriptedVolumeSimulationTest
 
     void taskStartsAfterDeletedVolumeIsRestored() {
       SimHost host = host();
-      world.submit(ServiceOperations.scale(VOLUME, 0));
-      await("the volume is deleted", () -> cluster.delete(VOLUME, host, false));
-      await("the deletion is reported", () -> binding().missing());
+      deletePrimary();
       world.submit(ServiceOperations.scale(VOLUME, 1));
 
       restore(host);
@@ -117,6 +116,25 @@ class ScriptedVolumeSimulationTest
       SimVolume.Content restored = data().content;
       awaitWriter(VOLUME);
       assertThat(data().content.includes(restored)).as("the snapshot is in use").isTrue();
+    }
+
+    void removedStandbyKeepsTheOnlyCopy() {
+      addStandby();
+      deletePrimary();
+
+      world.submit(
+          new ServiceOperations(world, world.generator())
+              .update(VOLUME, it -> it.withStandby(null)));
+      world.runFor(30_000);
+
+      assertThat(binding().hasStandbyRounds()).as("the round is kept").isTrue();
+    }
+
+    private void deletePrimary() {
+      SimHost host = host();
+      world.submit(ServiceOperations.scale(VOLUME, 0));
+      await("the volume is deleted", () -> cluster.delete(VOLUME, host, false));
+      await("the deletion is reported", () -> binding().missing());
     }
 
     void taskWaitsForTheNewerCopyAfterAClusterRestore() {
