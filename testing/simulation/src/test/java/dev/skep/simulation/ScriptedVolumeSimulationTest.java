@@ -54,7 +54,10 @@ class ScriptedVolumeSimulationTest
           script -> script.serviceThatCannotStartReturnsToThePrimary(true),
           script -> script.failbackKeepsAWriteToThePromotedCopy(false),
           script -> script.failbackKeepsAWriteToThePromotedCopy(true),
-          Script::restoreThatFailsAfterItsExchangeIsDetected);
+          Script::restoreThatFailsAfterItsExchangeIsDetected,
+          Script::firstRemedyNamesTheSourceOfAMoveThatIsNewerThanTheSnapshot,
+          Script::retentionKeepsTheSnapshotsFromBeforeARestore,
+          Script::removedStandbyKeepsTheOnlyCopy);
 
   @Test
   void everyScriptPasses() {
@@ -108,9 +111,7 @@ class ScriptedVolumeSimulationTest
 
     void taskStartsAfterDeletedVolumeIsRestored() {
       SimHost host = host();
-      world.submit(ServiceOperations.scale(VOLUME, 0));
-      await("the volume is deleted", () -> cluster.delete(VOLUME, host, false));
-      await("the deletion is reported", () -> binding().missing());
+      deletePrimary();
       world.submit(ServiceOperations.scale(VOLUME, 1));
 
       restore(host);
@@ -119,6 +120,25 @@ class ScriptedVolumeSimulationTest
       SimVolume.Content restored = data().content;
       awaitWriter(VOLUME);
       assertThat(data().content.includes(restored)).as("the snapshot is in use").isTrue();
+    }
+
+    void removedStandbyKeepsTheOnlyCopy() {
+      addStandby();
+      deletePrimary();
+
+      world.submit(
+          new ServiceOperations(world, world.generator())
+              .update(VOLUME, it -> it.withStandby(null)));
+      world.runFor(30_000);
+
+      assertThat(binding().hasStandbyRounds()).as("the round is kept").isTrue();
+    }
+
+    private void deletePrimary() {
+      SimHost host = host();
+      world.submit(ServiceOperations.scale(VOLUME, 0));
+      await("the volume is deleted", () -> cluster.delete(VOLUME, host, false));
+      await("the deletion is reported", () -> binding().missing());
     }
 
     void taskWaitsForTheNewerCopyAfterAClusterRestore() {
@@ -332,10 +352,7 @@ class ScriptedVolumeSimulationTest
       addStandby(Duration.ofHours(1));
       Runnable image = cluster.takeImage(primary);
       world.runFor(5_000);
-      cluster.apply(BackupOperations.backup("files", "s3:files", VOLUME));
-      await("the backup exists", () -> cluster.state().backups().count() == 2);
-      world.submit(BackupOperations.run("files"));
-      await("a snapshot exists", () -> LastBackup.of(cluster.state(), VOLUME).isPresent());
+      saveSnapshot();
       primary.crash(false);
       image.run();
       world.boot(primary);
@@ -343,7 +360,46 @@ class ScriptedVolumeSimulationTest
       await("the primary is outdated", () -> hasOccurred("rewound primary detected"));
       cluster.followFirstRemedy(VOLUME);
 
-      assertThat(cluster.observed()).contains("first remedy is a restore");
+      assertThat(cluster.observed()).contains("first remedy is VolumeRestorable");
+    }
+
+    void firstRemedyNamesTheSourceOfAMoveThatIsNewerThanTheSnapshot() {
+      saveSnapshot();
+      awaitWriter(VOLUME);
+      SimHost primary = move();
+
+      primary.crash(false);
+
+      await("a restore is advised", () -> hasOccurred("first remedy is VolumeRestorable"));
+    }
+
+    private void saveSnapshot() {
+      cluster.apply(BackupOperations.backup("files", "s3:files", VOLUME));
+      await("the backup exists", () -> cluster.state().backups().count() == 2);
+      world.submit(BackupOperations.run("files"));
+      await("a snapshot exists", () -> LastBackup.of(cluster.state(), VOLUME).isPresent());
+    }
+
+    /** The backup keeps two snapshots of each instance. */
+    void retentionKeepsTheSnapshotsFromBeforeARestore() {
+      runBackup(1);
+      runBackup(2);
+      String node = cluster.hostOf(SAVED_VOLUME).orElseThrow().name();
+      world.submit(BackupOperations.restore(VolumeCluster.RESTORED_BACKUP, SAVED_VOLUME, node));
+      awaitRestore(Phase.SUCCEEDED);
+
+      runBackup(3);
+      runBackup(4);
+      assertThat(cluster.observed()).doesNotContain("snapshot pruned");
+
+      runBackup(5);
+      assertThat(cluster.observed()).contains("snapshot pruned");
+    }
+
+    private void runBackup(int number) {
+      awaitWriter(SAVED_VOLUME);
+      world.submit(BackupOperations.run(VolumeCluster.RESTORED_BACKUP));
+      awaitRun(number, JobHistory.State.SUCCEEDED);
     }
 
     /** A primary that has also gone back in time has less than the promoted copy. */
