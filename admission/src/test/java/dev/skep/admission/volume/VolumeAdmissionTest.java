@@ -292,6 +292,19 @@ class VolumeAdmissionTest {
   }
 
   @Test
+  void releaseOfADeletedVolumeNeedsForceWhileANodeHasNotReportedSinceARestore() {
+    run("db", 1, "a");
+    stop("db", "a");
+    hold("a");
+    assertThat(cluster.evaluate(RELEASE).warnings()).noneMatch(AdmissionWarning::requiresForce);
+
+    Node.Status awaited = new Node.Status(Node.State.DOWN, "", "").withReconnectBy(Instant.EPOCH);
+    apply(new Mutation.ReportNode(id("b"), awaited));
+
+    assertThat(cluster.evaluate(RELEASE).warnings()).anyMatch(AdmissionWarning::requiresForce);
+  }
+
+  @Test
   void releaseGivesUpAnUnboundCopyOnADownNode() {
     report("a", Node.State.DOWN);
 

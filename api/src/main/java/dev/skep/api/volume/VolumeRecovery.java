@@ -325,10 +325,11 @@ public final class VolumeRecovery {
 
   /**
    * Returns whether a release gives up anything. That is false only if the bound node is up and has
-   * lost the volume, no other copy has data, and no backup covers it.
+   * lost the volume, all nodes have reported that no other copy has data, and no backup covers it.
    */
   public static boolean releaseLosesData(ClusterState state, String name) {
     return !lostNode(state, name).isEmpty()
+        || state.nodes().anyMatch(node -> node.status().reconnectBy() != null)
         || state.backups().anyMatch(backup -> backup.spec().covers(name))
         || VolumeHistory.of(state, name).stream()
             .anyMatch(copy -> copy.role() != VolumeCopy.Role.PRIMARY && copy.hasData());

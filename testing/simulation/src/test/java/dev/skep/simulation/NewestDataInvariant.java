@@ -41,6 +41,9 @@ final class NewestDataInvariant implements Invariant {
   /** The hosts whose disks have gone back in time or have lost a volume. */
   private final Set<String> damaged = new TreeSet<>();
 
+  /** The IDs of the restores that may have exchanged a volume's data without binding the result. */
+  private final Set<String> unfinished = new TreeSet<>();
+
   private record Saved(String volume, Content files) {}
 
   private record Former(SimHost host, SimVolume copy, SimHost successor) {}
@@ -86,7 +89,10 @@ final class NewestDataInvariant implements Invariant {
             after
                 .activeRestores()
                 .filter(restore -> restore.phase() == VolumeRestore.Phase.SWITCHING)
-                .forEach(restore -> giveUp(restore.volume()));
+                .forEach(restore -> {
+                  giveUp(restore.volume());
+                  unfinished.add(restore.id().toString());
+                });
         default -> {}
       }
     }
@@ -107,6 +113,7 @@ final class NewestDataInvariant implements Invariant {
     if (before.generation() == after.generation()) {
       return;
     }
+    unfinished.remove(String.valueOf(after.restore()));
     Former former = formers.remove(after.name());
     if (former != null && former.host().node().equals(after.node())) {
       observed.add("failed back");
@@ -142,6 +149,13 @@ final class NewestDataInvariant implements Invariant {
         .removeIf(former ->
             former.successor().engine().containers().stream()
                 .anyMatch(it -> it.volumes().contains(former.copy().name)));
+    // The exchange of a failed restore has replaced the writes to which a group could return.
+    List<SimHost> exchanged =
+        formers.values().stream()
+            .filter(former -> former.copy().exchanges.stream().anyMatch(unfinished::contains))
+            .map(Former::host)
+            .toList();
+    formers.values().removeIf(former -> exchanged.contains(former.host()));
     formers.forEach((name, former) -> {
       if (!former.host().engine().volumes().contains(former.copy())) {
         throw new InvariantViolation("writes are given up only for a service that can start", name);
