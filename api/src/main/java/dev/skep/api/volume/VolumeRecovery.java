@@ -39,9 +39,8 @@ public final class VolumeRecovery {
   public static Reason options(ClusterState state, String volume) {
     Optional<Reason> failover = failover(state, volume);
     Reason fallback = withoutStandby(state, volume);
-    List<VolumeCopy> history = VolumeHistory.of(state, volume);
     Reason first =
-        history.stream()
+        VolumeHistory.of(state, volume).stream()
             .flatMap(copy ->
                 (switch (copy) {
                       case VolumeCopy.Snapshot(LastBackup last, _) ->
@@ -58,7 +57,7 @@ public final class VolumeRecovery {
             .findFirst()
             .or(() -> failover)
             .orElse(fallback);
-    Reason advice = withOtherCopies(state, volume, history, first);
+    Reason advice = withOtherCopies(state, volume, first);
     return first.equals(fallback)
         ? failover.map(it -> followedBy(advice, it)).orElse(advice)
         : followedBy(advice, fallback);
@@ -68,18 +67,25 @@ public final class VolumeRecovery {
    * Adds the nodes that may have more writes than the advice keeps. Their copies have no time or
    * cannot be used now, or they have not reported since the cluster was restored or forced.
    */
-  private static Reason withOtherCopies(
-      ClusterState state, String name, List<VolumeCopy> history, Reason advice) {
-    @Nullable Id bound = state.volumeByName(name).map(Volume::node).orElse(null);
-    if (bound == null || advice.is(ReasonCode.VOLUME_NEWER_COPY_AVAILABLE)) {
+  private static Reason withOtherCopies(ClusterState state, String name, Reason advice) {
+    @Nullable Volume volume = state.volumeByName(name).orElse(null);
+    @Nullable Id bound = volume == null ? null : volume.node();
+    if (volume == null || bound == null) {
       return advice;
     }
+    List<Volume> replaced =
+        advice.is(ReasonCode.VOLUME_FAILOVER_AVAILABLE)
+            ? Standbys.members(state, volume)
+            : List.of(volume);
     Stream<String> known =
-        history.stream()
-            .flatMap(
-                copy -> copy instanceof VolumeCopy.Local local ? Stream.of(local) : Stream.empty())
-            .filter(copy -> !copy.node().equals(bound) || !copy.name().equals(name))
-            .filter(copy -> copy.hasData() && mayHaveLaterWrites(copy, advice))
+        replaced.stream()
+            .flatMap(member ->
+                VolumeHistory.of(state, member.name()).stream()
+                    .flatMap(copy ->
+                        copy instanceof VolumeCopy.Local local ? Stream.of(local) : Stream.empty())
+                    .filter(
+                        copy -> !copy.node().equals(bound) || !copy.name().equals(member.name()))
+                    .filter(copy -> copy.hasData() && mayHaveLaterWrites(member, copy, advice)))
             .map(VolumeCopy.Local::hostname);
     Stream<String> awaited =
         state.nodesById().stream()
@@ -92,16 +98,23 @@ public final class VolumeRecovery {
             advice, ReasonCode.VOLUME_OTHER_COPIES.of(String.join(", ", nodes), nodes.size()));
   }
 
-  private static boolean mayHaveLaterWrites(VolumeCopy.Local copy, Reason advice) {
+  private static boolean mayHaveLaterWrites(Volume volume, VolumeCopy.Local copy, Reason advice) {
     String time = advice.argument("time");
+    boolean onAdvisedNode = copy.hostname().equals(advice.argument("node"));
     if (time.isEmpty()) {
-      return !copy.name().equals(advice.argument("copy"));
+      String advised =
+          advice.is(ReasonCode.VOLUME_NEWER_COPY_AVAILABLE)
+              ? volume.name()
+              : advice.argument("copy");
+      return !onAdvisedNode || !copy.name().equals(advised);
     } else if (copy.time() != null) {
       return Failovers.seconds(copy.time()).isAfter(Instant.parse(time));
     }
-    // Unlike a snapshot, a standby copy has the data of the current binding.
-    return advice.is(ReasonCode.VOLUME_RESTORABLE)
-        || (copy.role() != VolumeCopy.Role.PREVIOUS && copy.role() != VolumeCopy.Role.RELEASED);
+    // A round outlasts a move. It is from the current binding only once it has marked the volume.
+    boolean predatesBinding = advice.is(ReasonCode.VOLUME_RESTORABLE) || volume.position() == 0;
+    return copy.role() == VolumeCopy.Role.PREVIOUS
+        ? predatesBinding
+        : advice.is(ReasonCode.VOLUME_RESTORABLE) || copy.role() != VolumeCopy.Role.RELEASED;
   }
 
   /** Returns the advice to use a newer copy, or a diverged copy that has its own name. */

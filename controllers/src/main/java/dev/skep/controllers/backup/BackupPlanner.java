@@ -418,7 +418,7 @@ public final class BackupPlanner {
         .filter(Volume::blocksTasks)
         .map(volume -> "volume " + volume.name() + " is " + volume.activity())
         .findFirst()
-        .or(() -> findUnconfirmedCopy(node, group).filter(_ -> stops))
+        .or(() -> findUnconfirmedCopy(node, group))
         .or(() -> findUnstoppableWriter(node, group).filter(_ -> stops))
         .or(() ->
             conflictingTasks(node, group)
@@ -428,11 +428,9 @@ public final class BackupPlanner {
                 .findFirst());
   }
 
-  /** A hold would bind an unbound volume to its only known copy, which may be outdated. */
+  /** The snapshot of an outdated copy would be the latest one, although it lacks later writes. */
   private Optional<String> findUnconfirmedCopy(Node node, List<String> group) {
     return VolumeRecovery.findAwaitedNode(state, group, node.id())
-        .filter(
-            _ -> group.stream().anyMatch(it -> state.volumeByName(it).map(Volume::node).isEmpty()))
         .map(awaited -> ReasonCode.VOLUME_BINDING_UNCONFIRMED.of(awaited.meta().name()).message());
   }
 

@@ -156,6 +156,18 @@ class BackupPlannerTest {
   }
 
   @Test
+  void boundVolumeIsNotSavedWhileANodeIsAwaitedAfterAClusterRestore() {
+    backups.deploy(SpecModifier.volume("data"));
+    fixture.put(Samples.node("b"));
+    fixture.apply(
+        new Mutation.ReportNode(
+            Samples.id("b"), Node.Status.unknown().withReconnectBy(Instant.MAX)));
+    backups.startRun();
+
+    assertFails("node b has not reconnected");
+  }
+
+  @Test
   void volumesThatTasksLinkAreCapturedInOnePause() {
     cluster.hasVolumes("a", "data", "wal", "index");
     fixture.service("search", 1, mounts("wal", "index"));

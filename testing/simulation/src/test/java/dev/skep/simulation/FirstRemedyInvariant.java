@@ -182,7 +182,10 @@ final class FirstRemedyInvariant implements Invariant {
     Stream.of(
             otherVolumes(state, volume),
             roundOf(volume).stream(),
-            snapshotsOf(state, volume.name()).map(this::copyOf))
+            snapshotsOf(state, volume.name())
+                // The lost history has already given up the writes of an outdated copy.
+                .filter(it -> volume.newer() == null || !it.node().equals(volume.node()))
+                .map(this::copyOf))
         .flatMap(copies -> copies)
         .filter(copy -> hasMoreWrites(volume, copy, chosen))
         .filter(copy -> !Pattern.compile("\\b" + copy.name() + "\\b").matcher(text).find())

@@ -236,10 +236,10 @@ abstract class SimLeaderActivity {
     return state().revision().value();
   }
 
-  /** Lets a request write to a copy, unless a later one has overtaken it. */
+  /** Lets a request write to a copy, unless a later one or a restore has overtaken it. */
   static SimVolume takeOver(Optional<SimVolume> copy, long token) {
     SimVolume found =
-        copy.filter(it -> it.incomplete && it.token <= token)
+        copy.filter(it -> it.incomplete && it.token <= token && it.exchanges.isEmpty())
             .orElseThrow(() -> new EngineException("the copy has changed", false));
     found.token = token;
     return found;
