@@ -10,6 +10,7 @@ import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
+import dev.skep.api.model.Volume;
 import dev.skep.api.state.Snapshot.WaitReasonEntry;
 import dev.skep.api.state.index.Indexes;
 import dev.skep.api.state.index.NetworkAllocations;
@@ -296,7 +297,10 @@ final class StateDraft {
     Stream<Object> allEvents = Stream.concat(events.toJavaStream(), history.entries());
     TimeRewind rewind = TimeRewind.of(time, proposedAt, Stream.concat(all.stream(), allEvents));
     for (Resource resource : all) {
-      Resource corrected = rewind.apply(resource);
+      Resource corrected =
+          resource instanceof Volume volume && featureLevel >= FeatureLevel.VOLUME_HISTORY
+              ? rewind.applyExceptToNames(volume)
+              : rewind.apply(resource);
       if (!corrected.equals(resource)) {
         replace(resource, corrected);
       }

@@ -1,5 +1,6 @@
 package dev.skep.api.state;
 
+import dev.skep.api.model.DivergedCopy;
 import dev.skep.api.model.Standby;
 import dev.skep.api.model.Volume;
 import java.lang.reflect.Constructor;
@@ -84,6 +85,28 @@ record TimeRewind(Instant cutoff, Duration amount) {
     return object instanceof Volume volume && volume.standby() != null
         ? (T) ((Volume) corrected).withStandby(shift(volume.standby()))
         : corrected;
+  }
+
+  /**
+   * Like {@link #apply}, but keeps the times after which diverged copies and retained rounds are
+   * named. A node may already have renamed its copy.
+   */
+  Volume applyExceptToNames(Volume volume) {
+    Volume corrected =
+        apply(volume)
+            .withDiverged(
+                volume.diverged().stream()
+                    .map(it ->
+                        new DivergedCopy(
+                            it.node(),
+                            it.hostname(),
+                            it.generation(),
+                            apply(it.capturedAt()),
+                            it.failedOverAt()))
+                    .toList());
+    return volume.standby() == null || corrected.standby() == null
+        ? corrected
+        : corrected.withStandby(corrected.standby().withRetained(volume.standby().retained()));
   }
 
   /**

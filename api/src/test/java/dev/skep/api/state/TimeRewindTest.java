@@ -2,6 +2,7 @@ package dev.skep.api.state;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.skep.api.model.DivergedCopy;
 import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Standby;
 import dev.skep.api.model.Volume;
@@ -25,5 +26,23 @@ class TimeRewindTest {
 
     assertThat(Standbys.of(corrected).latest())
         .isEqualTo(round.withCapturedAt(time.minusSeconds(3600)));
+  }
+
+  @Test
+  void copiesThatAreBeingRenamedKeepTheirNames() {
+    Instant time = Instant.parse("2026-01-01T12:00:00Z");
+    Standby.Copy copy = new Standby.Copy(Samples.id("b"), "b", "copy");
+    Standby.Round round = new Standby.Round(copy, Samples.id("round"), time, Duration.ZERO, 0);
+    Volume volume =
+        Volume.unbound(Metadata.of(Samples.id("data"), "data", Map.of()))
+            .withStandby(Standby.NONE.withLatest(round).retired())
+            .leaving(new DivergedCopy(Samples.id("a"), "a", 1, time, time));
+
+    Volume corrected =
+        new TimeRewind(Instant.EPOCH, Duration.ofHours(1)).applyExceptToNames(volume);
+
+    assertThat(corrected.diverged().getFirst().nameFor("data")).endsWith("T120000Z");
+    assertThat(corrected.diverged().getFirst().capturedAt()).isEqualTo(time.minusSeconds(3600));
+    assertThat(Standbys.of(corrected).retained()).containsExactly(round);
   }
 }
