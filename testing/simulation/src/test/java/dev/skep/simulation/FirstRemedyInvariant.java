@@ -159,8 +159,15 @@ final class FirstRemedyInvariant implements Invariant {
     }
     List<Volume> group = Standbys.members(state, volume);
     for (Volume member : group) {
-      roundOf(member)
-          .ifPresent(round -> requireNamed(state, member, round.files(), advice + " " + warnings));
+      // A failover promotes the newest common round, even if the cluster state has lost it.
+      heldRounds(member)
+          .filter(round ->
+              group.stream()
+                  .allMatch(other ->
+                      heldRounds(other).anyMatch(it -> it.capture().equals(round.capture()))))
+          .findFirst()
+          .ifPresent(
+              round -> requireNamed(state, member, round.content(), advice + " " + warnings));
     }
     // Naming the snapshots is not enough if they could replace the whole group.
     if (group.stream().allMatch(it -> hasSnapshotAfterRound(state, it))) {
@@ -221,6 +228,14 @@ final class FirstRemedyInvariant implements Invariant {
         .filter(node ->
             node.description().hasLocalVolume(volume.name) || node.status().reconnectBy() != null)
         .isPresent();
+  }
+
+  /** Returns the rounds in the standby copy of a volume, newest first. */
+  private Stream<SimVolume.Round> heldRounds(Volume volume) {
+    return roundOf(volume).stream()
+        .flatMap(round -> host(round.name()))
+        .flatMap(host -> host.engine().volume(volume.name()).stream())
+        .flatMap(copy -> copy.rounds.stream());
   }
 
   private Optional<Copy> roundOf(Volume volume) {
