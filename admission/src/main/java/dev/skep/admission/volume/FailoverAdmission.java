@@ -22,6 +22,7 @@ import dev.skep.api.volume.FailoverAssessment;
 import dev.skep.api.volume.FailoverAssessment.ChangedCopy;
 import dev.skep.api.volume.FailoverAssessment.Conflict;
 import dev.skep.api.volume.FailoverAssessment.Finding;
+import dev.skep.api.volume.FailoverAssessment.HostPath;
 import dev.skep.api.volume.FailoverAssessment.NewerBinding;
 import dev.skep.api.volume.FailoverAssessment.NewerSnapshot;
 import dev.skep.api.volume.FailoverAssessment.NoCopy;
@@ -170,9 +171,13 @@ public final class FailoverAdmission {
           "%s. A database may not start with both.".formatted(cause);
       case StartProblem(Reason cause) ->
           "%s. After a failover, the service may not start.".formatted(cause);
+      case HostPath(Reason cause) ->
+          "service %s writes to the host path %s, which skep does not copy. After a failover, it continues with the files on the standby's node."
+              .formatted(cause.argument("service"), cause.argument("path"));
       case ChangedCopy(Node standby) ->
           ("the standby copy of volume %s on node %s was changed or is older than announced."
-                  + " A failover continues with its files as they are, and a database may not start with them.")
+                  + " A failover continues with its files as they are, and a database may not start with them."
+                  + " It is not undone if the primary returns.")
               .formatted(name, standby.meta().name());
       case NewerSnapshot(String volume, LastBackup last) ->
           ("snapshot %s of volume %s is from %s, and is newer than the standby copy. %s"

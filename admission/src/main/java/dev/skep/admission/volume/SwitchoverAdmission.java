@@ -40,8 +40,10 @@ public final class SwitchoverAdmission {
     if (switchover.obstacle() != null) {
       throw Rejection.failedPrecondition(
           ReasonCode.SWITCHOVER_UNAVAILABLE.of(name).causedBy(switchover.obstacle()).message(),
-          "Fix that and repeat the command, or choose another node with 'skep volume move %s NODE'."
-              .formatted(name));
+          switchover.obstacle().has(ReasonCode.HOST_PATH_NOT_COPIED)
+              ? "Then repeat the command."
+              : "Fix that and repeat the command, or choose another node with 'skep volume move %s NODE'."
+                  .formatted(name));
     }
     String target = Objects.requireNonNull(switchover.target()).id().toString();
     return MoveAdmission.start(state, request, name, target, false);

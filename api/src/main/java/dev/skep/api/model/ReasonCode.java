@@ -260,7 +260,7 @@ public enum ReasonCode {
   VOLUME_OTHER_COPIES(
       "Other nodes may have writes that the first remedy gives up. `skep describe volume` lists their copies.",
       "nodes, count",
-      "but first check {count|node|nodes} {nodes} for a copy with later writes"),
+      "but first check {count|node|nodes} {nodes}, which may have a copy with more data than that"),
   VOLUME_LAST_RESORT(
       "The way to continue if the newest copy cannot be used.",
       "",
@@ -556,7 +556,7 @@ public enum ReasonCode {
   STANDBY_AWAITS_RENAME(
       "A diverged copy still has the name that the standby copy needs.",
       "volume",
-      "keeps the diverged copy of {volume}, and can be the standby once it is ready and has renamed that copy"),
+      "keeps the diverged copy of {volume}, and can be the standby once it is ready and has renamed that copy; if 'docker ps -a --filter volume={volume}' on that node lists a container of your own, remove it"),
   STANDBY_NODE_FULL(
       "The node does not have enough free space for the standby copy.",
       "node, needed, available",

@@ -73,6 +73,9 @@ public final class FailoverAssessment {
   /** The standby's node lacks an image or the source of a bind mount. */
   public record StartProblem(Reason cause) implements Risk {}
 
+  /** A service would continue with the files that the standby's node has in a host path. */
+  public record HostPath(Reason cause) implements Risk {}
+
   /** The latest failover has failed because the copy was changed or has lost its round. */
   public record ChangedCopy(Node standby) implements Risk {}
 
@@ -166,6 +169,7 @@ public final class FailoverAssessment {
         .or(() -> findUnavailability(standby))
         .ifPresent(cause -> findings.add(new StandbyUnsuitable(standby, cause)));
     Standbys.findStartProblem(state, group).map(StartProblem::new).ifPresent(findings::add);
+    VolumeMoves.findHostData(state, group).map(HostPath::new).ifPresent(findings::add);
     if (hasFailure(ReasonCode.VOLUME_COPY_CHANGED)) {
       findings.add(new ChangedCopy(standby));
     }
@@ -220,6 +224,8 @@ public final class FailoverAssessment {
       case StartProblem(Reason cause) -> Optional.of(cause);
       // The user has accepted a loss of up to max_age, and the snapshot remains.
       case NewerSnapshot _ -> Optional.empty();
+      // The deployment has warned about it, and the path exists on the node.
+      case HostPath _ -> Optional.empty();
       // Such a node is also unsuitable, and that finding has the cause.
       case StandbyNotReady _ -> Optional.empty();
       // These end the decision earlier.

@@ -161,6 +161,7 @@ public final class VolumeRecovery {
           bound.filter(it -> Standbys.isPrimaryIntact(state, it)).isPresent()
                   && failover(state, name).isEmpty()
               ? Optional.of("skep volume switchover " + name)
+                  .filter(_ -> VolumeMoves.findHostData(state, bound.stream().toList()).isEmpty())
               : failover(state, name)
                   .filter(it -> it.is(ReasonCode.VOLUME_FAILOVER_AVAILABLE))
                   .flatMap(VolumeRecovery::commandOf);

@@ -7,9 +7,11 @@ import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.volume.Failovers;
+import dev.skep.api.volume.VolumeMoves;
 import dev.skep.api.volume.VolumeRecovery;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -39,10 +41,12 @@ public final class VolumeWaitReasons {
     if (node.isDown() || node.isShuttingDown()) {
       return nodeDown(state, volume, node);
     }
+    Optional<Reason> hostData =
+        VolumeMoves.findHostData(state, state.volumeByName(volume).stream().toList());
     // A move needs both nodes, and is rejected if the target already has a copy.
     String target =
         state.nodesById().stream()
-            .filter(_ -> node.status().state() == Node.State.READY)
+            .filter(_ -> node.status().state() == Node.State.READY && hostData.isEmpty())
             .filter(other -> !other.id().equals(node.id()) && other.acceptsTasks())
             .filter(other -> !other.description().hasLocalVolume(volume) && canRun.test(other))
             .map(other -> other.meta().name())

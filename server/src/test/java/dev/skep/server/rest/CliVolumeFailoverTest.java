@@ -272,12 +272,16 @@ class CliVolumeFailoverTest {
   }
 
   @Test
-  void writableBindMountPreventsASwitchoverButNoFailover() throws Exception {
+  void writableBindMountPreventsASwitchoverAndIsARiskOfAFailover() throws Exception {
     deploy(MANUAL);
     run("service update --mount-add type=bind,src=/srv/logs,dst=/logs shop_db");
     String label = "dev.skep.unpinned-mounts=/logs";
-    assertThat(rejected("volume switchover data")).contains("/srv/logs", label);
+    assertThat(rejected("volume switchover data"))
+        .contains("/srv/logs", label)
+        .doesNotContain("volume move");
+    assertThat(run("describe volume data")).doesNotContain("skep volume switchover");
     failPrimary();
+    assertThat(rejected("volume failover data")).contains("/srv/logs", "--force");
 
     run("volume failover --force data");
 
