@@ -220,6 +220,17 @@ class VolumeHistoryTest {
         .matches(copy -> copy.role() == VolumeCopy.Role.DIVERGED && copy.time() == null);
   }
 
+  @Test
+  void standbyCopyPrecedesADivergedCopyThatAWrongClockHasDatedLater() {
+    commitRound(1);
+    hold("c", null, "data-diverged-29990101T000000Z");
+    report("a", Node.State.DOWN);
+
+    assertThat(VolumeRecovery.options(cluster.state(), "data").message())
+        .contains("skep volume failover")
+        .doesNotContain("data-diverged");
+  }
+
   /** The numbers are the minutes of the round and the snapshot, or 0 if there is none. */
   @ParameterizedTest
   @CsvSource({"0, 0", "1, 0", "0, 1", "1, 2", "2, 1"})

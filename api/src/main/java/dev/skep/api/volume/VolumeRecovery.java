@@ -51,7 +51,11 @@ public final class VolumeRecovery {
                       case VolumeCopy.Local local ->
                           local.position() instanceof HistoryPosition.At
                               ? failover
-                              : adviceFor(state, volume, local);
+                              : adviceFor(state, volume, local)
+                                  // A round is from after the failovers, whatever the clocks said.
+                                  .filter(_ ->
+                                      failover.isEmpty()
+                                          || local.role() != VolumeCopy.Role.DIVERGED);
                     })
                     .stream())
             .findFirst()

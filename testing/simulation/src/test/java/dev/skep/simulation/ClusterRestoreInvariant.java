@@ -1,6 +1,7 @@
 package dev.skep.simulation;
 
 import dev.skep.api.model.ScheduledBackup;
+import dev.skep.api.model.Service;
 import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeRestore;
 import dev.skep.api.state.Change;
@@ -72,7 +73,7 @@ final class ClusterRestoreInvariant implements Invariant {
       switch (change) {
         case Change.Updated(Volume before, Volume after) -> checkBinding(before, after, commit);
         case Change.Created(Volume volume) when commit.planned().isEmpty() ->
-            current.remove(volume.name());
+            giveUpWithCompanions(commit.after(), volume.name());
         case Change.Updated(ScheduledBackup _, ScheduledBackup after) ->
             after
                 .activeRestores()
@@ -125,7 +126,9 @@ final class ClusterRestoreInvariant implements Invariant {
         (before.node() != null && after.node() == null) || isReleasedOn(data.host(), before, after);
     boolean chosenByUser =
         before.node() == null && after.node() != null && commit.planned().isEmpty();
-    if (released || chosenByUser) {
+    if (chosenByUser) {
+      giveUpWithCompanions(commit.after(), after.name());
+    } else if (released) {
       current.remove(after.name());
     } else if (before.failover().isPresent() && before.generation() != after.generation()) {
       current.remove(after.name());
@@ -133,6 +136,17 @@ final class ClusterRestoreInvariant implements Invariant {
         throw new InvariantViolation("an outdated binding does not fail over", before.toString());
       }
     }
+  }
+
+  /** A user who chooses the copy of one volume also chooses the node of its service's others. */
+  private void giveUpWithCompanions(ClusterState state, String name) {
+    List<Service> services = state.servicesMounting(name).toList();
+    current.remove(name);
+    current
+        .keySet()
+        .removeIf(other ->
+            state.volumeByName(other).map(Volume::node).isEmpty()
+                && state.servicesMounting(other).anyMatch(services::contains));
   }
 
   private static boolean isReleasedOn(SimHost host, Volume before, Volume after) {
