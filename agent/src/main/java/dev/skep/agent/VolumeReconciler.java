@@ -279,11 +279,15 @@ final class VolumeReconciler implements AutoCloseable {
     String name = volume.name();
     @Nullable VolumeStamp stamp = volume.stamp();
     synchronized (protectionLock) {
-      if (stamp != null
-          && volume.requirement() != AssignedVolume.Requirement.STAMPED
-          && volume.needsStamp(inspect(name))) {
-        runtime.stampVolume(name, stamp);
-        written.add(volume);
+      if (stamp != null && volume.requirement() != AssignedVolume.Requirement.STAMPED) {
+        VolumeInventory found = inspect(name);
+        if (volume.needsStamp(found)) {
+          runtime.stampVolume(name, stamp);
+          written.add(volume);
+        } else if (volume.awaitsConfirmation(found)) {
+          // The stamp is from before the agent has started.
+          written.add(volume);
+        }
       }
     }
     checkPosition(volume);

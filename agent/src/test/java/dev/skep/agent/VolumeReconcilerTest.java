@@ -23,6 +23,8 @@ import java.util.Map;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class VolumeReconcilerTest {
   private final SimulatedNode node = new SimulatedNode();
@@ -236,9 +238,14 @@ class VolumeReconcilerTest {
     assertThat(node.state(writer(2))).isEqualTo("running");
   }
 
-  @Test
-  void volumeThatIsRecreatedBeforeTheConfirmationIsReportedAsDeleted() throws RuntimeFailure {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void volumeThatIsRecreatedBeforeTheConfirmationIsReportedAsDeleted(boolean stampedBeforeARestart)
+      throws RuntimeFailure {
     node.runtime.create(writer(3), Map.of());
+    if (stampedBeforeARestart) {
+      node.runtime.stampVolume("data", STAMP);
+    }
     bind(Requirement.EXISTS, STAMP, writer(1));
     assertThat(stamps()).containsExactly(entry("data", STAMP));
 

@@ -556,7 +556,7 @@ public enum ReasonCode {
   STANDBY_AWAITS_RENAME(
       "A diverged copy still has the name that the standby copy needs.",
       "volume",
-      "keeps the diverged copy of {volume}, and can be the standby once it is ready and has renamed that copy; if 'docker ps -a --filter volume={volume}' on that node lists a container of your own, remove it"),
+      "keeps the diverged copy of {volume}, and can be the standby once it is ready and has renamed that copy; if 'docker ps -a --filter volume={volume}' on that node lists a standalone container, remove it"),
   STANDBY_NODE_FULL(
       "The node does not have enough free space for the standby copy.",
       "node, needed, available",

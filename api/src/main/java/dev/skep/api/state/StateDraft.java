@@ -10,7 +10,6 @@ import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
-import dev.skep.api.model.Volume;
 import dev.skep.api.state.Snapshot.WaitReasonEntry;
 import dev.skep.api.state.index.Indexes;
 import dev.skep.api.state.index.NetworkAllocations;
@@ -298,8 +297,8 @@ final class StateDraft {
     TimeRewind rewind = TimeRewind.of(time, proposedAt, Stream.concat(all.stream(), allEvents));
     for (Resource resource : all) {
       Resource corrected =
-          resource instanceof Volume volume && featureLevel >= FeatureLevel.VOLUME_HISTORY
-              ? rewind.applyExceptToNames(volume)
+          featureLevel >= FeatureLevel.VOLUME_HISTORY
+              ? rewind.applyWithCopies(resource)
               : rewind.apply(resource);
       if (!corrected.equals(resource)) {
         replace(resource, corrected);

@@ -1,6 +1,9 @@
 package dev.skep.api.state;
 
+import dev.skep.api.Id;
 import dev.skep.api.model.DivergedCopy;
+import dev.skep.api.model.Resource;
+import dev.skep.api.model.SavedSnapshot;
 import dev.skep.api.model.Standby;
 import dev.skep.api.model.Volume;
 import java.lang.reflect.Constructor;
@@ -14,7 +17,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.TreeSet;
+import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -88,25 +93,25 @@ record TimeRewind(Instant cutoff, Duration amount) {
   }
 
   /**
-   * Like {@link #apply}, but keeps the times after which diverged copies and retained rounds are
-   * named. A node may already have renamed its copy.
+   * Like {@link #apply}, with the rules for copies of volumes from feature level 2. Snapshots are
+   * shifted like rounds, which keeps their order. Diverged copies and retained rounds keep the
+   * times after which they are named, because a node may already have renamed them.
    */
-  Volume applyExceptToNames(Volume volume) {
-    Volume corrected =
-        apply(volume)
-            .withDiverged(
-                volume.diverged().stream()
-                    .map(it ->
-                        new DivergedCopy(
-                            it.node(),
-                            it.hostname(),
-                            it.generation(),
-                            apply(it.capturedAt()),
-                            it.failedOverAt()))
-                    .toList());
-    return volume.standby() == null || corrected.standby() == null
-        ? corrected
-        : corrected.withStandby(corrected.standby().withRetained(volume.standby().retained()));
+  Resource applyWithCopies(Resource resource) {
+    return (Resource) Objects.requireNonNull(replace(resource, this::correct));
+  }
+
+  /** Returns the correction of a part of a resource, or empty if only its parts need one. */
+  Optional<Object> correct(Object value) {
+    return Optional.ofNullable(
+        switch (value) {
+          case Instant time -> apply(time);
+          case SavedSnapshot snapshot -> map(snapshot, time -> time.minus(amount));
+          case Standby standby -> shift(standby).withRetained(standby.retained());
+          case DivergedCopy(Id node, String host, long generation, Instant round, Instant named) ->
+              new DivergedCopy(node, host, generation, apply(round), named);
+          default -> null;
+        });
   }
 
   /**
@@ -114,36 +119,47 @@ record TimeRewind(Instant cutoff, Duration amount) {
    * too late would promise writes that the copy does not have.
    */
   private Standby shift(Standby standby) {
-    return (Standby) mapRecord(standby, time -> time.minus(amount));
+    return (Standby) Objects.requireNonNull(map(standby, time -> time.minus(amount)));
   }
 
   /** Maps all timestamps in a value. Returns the same instance if none of them changes. */
   private static @Nullable Object map(@Nullable Object value, UnaryOperator<Instant> mapper) {
+    return replace(
+        value,
+        it -> it instanceof Instant time ? Optional.of(mapper.apply(time)) : Optional.empty());
+  }
+
+  /** Replaces the outermost parts of a value for which a function has a result. */
+  private static @Nullable Object replace(
+      @Nullable Object value, Function<Object, Optional<Object>> mapper) {
+    Optional<Object> replaced = Optional.ofNullable(value).flatMap(mapper);
+    if (replaced.isPresent()) {
+      return replaced.get();
+    }
     return switch (value) {
-      case Instant time -> mapper.apply(time);
       case Record record -> mapRecord(record, mapper);
       case List<?> list -> {
         List<@Nullable Object> mapped = new ArrayList<>();
-        list.forEach(element -> mapped.add(map(element, mapper)));
+        list.forEach(element -> mapped.add(replace(element, mapper)));
         yield mapped.equals(list) ? list : mapped;
       }
       case Map<?, ?> entries -> {
         Map<Object, @Nullable Object> mapped = new LinkedHashMap<>();
-        entries.forEach((key, element) -> mapped.put(key, map(element, mapper)));
+        entries.forEach((key, element) -> mapped.put(key, replace(element, mapper)));
         yield mapped.equals(entries) ? entries : mapped;
       }
       case null, default -> value;
     };
   }
 
-  private static Object mapRecord(Record record, UnaryOperator<Instant> mapper) {
+  private static Object mapRecord(Record record, Function<Object, Optional<Object>> mapper) {
     RecordComponent[] components = COMPONENTS.get(record.getClass());
     @Nullable Object[] values = new Object[components.length];
     boolean changed = false;
     try {
       for (int i = 0; i < components.length; i++) {
         @Nullable Object value = components[i].getAccessor().invoke(record);
-        values[i] = map(value, mapper);
+        values[i] = replace(value, mapper);
         changed |= !Objects.equals(values[i], value);
       }
       if (!changed) {

@@ -85,7 +85,7 @@ public final class FailoverAssessment {
   /** The loss could exceed {@code max_age}, which limits only automatic failovers. */
   public record TooOld(Reason cause) implements Finding {}
 
-  /** What skep does for a group without a command. */
+  /** The action that skep takes for a group without a command. */
   public sealed interface Decision {
     /** The primary has the data, so any earlier refusal or failure no longer applies. */
     record NotNeeded() implements Decision {}

@@ -111,6 +111,9 @@ public final class VolumeRecovery {
               ? volume.name()
               : advice.argument("copy");
       return !onAdvisedNode || !copy.name().equals(advised);
+    } else if (copy.role() == VolumeCopy.Role.PREVIOUS && copy.time() != null) {
+      // A failed switchover can have completed a standby copy with writes after its round.
+      return !onAdvisedNode;
     } else if (copy.time() != null) {
       return Failovers.seconds(copy.time()).isAfter(Instant.parse(time));
     }

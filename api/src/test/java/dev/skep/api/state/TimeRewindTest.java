@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.model.DivergedCopy;
 import dev.skep.api.model.Metadata;
+import dev.skep.api.model.SavedSnapshot;
 import dev.skep.api.model.Standby;
 import dev.skep.api.model.Volume;
 import dev.skep.api.volume.Standbys;
@@ -39,10 +40,20 @@ class TimeRewindTest {
             .leaving(new DivergedCopy(Samples.id("a"), "a", 1, time, time));
 
     Volume corrected =
-        new TimeRewind(Instant.EPOCH, Duration.ofHours(1)).applyExceptToNames(volume);
+        (Volume) new TimeRewind(Instant.EPOCH, Duration.ofHours(1)).applyWithCopies(volume);
 
     assertThat(corrected.diverged().getFirst().nameFor("data")).endsWith("T120000Z");
     assertThat(corrected.diverged().getFirst().capturedAt()).isEqualTo(time.minusSeconds(3600));
     assertThat(Standbys.of(corrected).retained()).containsExactly(round);
+  }
+
+  @Test
+  void snapshotIsShiftedLikeARound() {
+    Instant time = Instant.parse("2026-01-01T12:00:00Z");
+    SavedSnapshot snapshot =
+        new SavedSnapshot("data", "1a2b", Samples.id("a"), time, false, true, "", null);
+
+    assertThat(new TimeRewind(time.plusSeconds(1), Duration.ofHours(1)).correct(snapshot))
+        .contains(snapshot.withTakenAt(time.minusSeconds(3600)));
   }
 }

@@ -302,6 +302,8 @@ final class SimEngine {
               volume.stampedBy = node;
               written.add(instructions);
               updateInventory();
+            } else if (instructions.awaitsConfirmation(inventory())) {
+              written.add(instructions);
             }
             if (instructions.isRewound(inventory(), volume.position)) {
               volume.stamp = Objects.requireNonNull(instructions.stamp()).asOutdated();

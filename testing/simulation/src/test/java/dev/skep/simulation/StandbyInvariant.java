@@ -216,7 +216,14 @@ final class StandbyInvariant implements Invariant {
             .flatMap(group -> group.volumes().stream())
             .filter(it -> Standbys.of(it).target() != null)
             .toList();
-    if (isNew && members.size() > 1 && Standbys.latest(members).isEmpty()) {
+    // After a restore of the cluster state, volumes without a group adopt a lost round one by one.
+    boolean adopted =
+        world.consensus().restores() > 0
+            && members.stream()
+                .allMatch(it ->
+                    Stream.ofNullable(Standbys.of(it).latest())
+                        .anyMatch(own -> find(it, own.withCapture(latest.capture())).isPresent()));
+    if (isNew && !adopted && members.size() > 1 && Standbys.latest(members).isEmpty()) {
       throw new InvariantViolation(
           COMPLETE, "the other volumes of " + volume.name() + " lack " + latest);
     }

@@ -92,7 +92,7 @@ final class StatusWarnings {
                         "VolumeFailedOver",
                         ("volume %s failed over, and lacks the writes after %s on node %s; "
                                 + (Failbacks.group(state, volume).isEmpty()
-                                    ? "that node keeps its data as volume %4$s once it is ready and has no container with the volume; remove any of your own that 'docker ps -a --filter volume=%1$s' lists there"
+                                    ? "that node keeps its data as volume %4$s once it is ready and has no container with the volume; remove any standalone container that 'docker ps -a --filter volume=%1$s' lists there"
                                     : "if that node returns before a task starts, the volume continues there with all writes, and otherwise the node keeps them as volume %s"))
                             .formatted(
                                 volume.name(),
