@@ -391,6 +391,22 @@ public final class Agent implements AutoCloseable {
     return accepted;
   }
 
+  /**
+   * Finds the cached tasks whose containers stopped while no agent was running. It blocks on the
+   * engine, but changes no container, and does nothing once the desired state is known.
+   */
+  public void checkCachedTasks() {
+    reconcilers.checkCachedTasks();
+  }
+
+  /**
+   * Returns the tasks that have terminated although their assignments say that they should run. The
+   * managers may count them as running.
+   */
+  public List<SessionMessage.TaskReport> terminatedTasks() {
+    return reconcilers.terminatedTasks();
+  }
+
   /** Returns whether a task on this node runs only while the managers renew its lease. */
   public boolean needsLeases() {
     return !leases.trackedTasks().isEmpty();

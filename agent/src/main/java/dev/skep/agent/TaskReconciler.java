@@ -316,13 +316,37 @@ final class TaskReconciler {
   private void inspect() throws RuntimeFailure {
     record.beginInspection();
     ObservedContainer found = taskExecutor.observe(record.handle());
-    if (found instanceof ObservedContainer.Exited
-        && record.needsExitCause()
-        && taskExecutor.runtime().stoppedWithEngine(record.handle())) {
+    if (stoppedWithEngine(found)) {
       record.markStoppedWithEngine();
     }
     record.observed(startupProbe.apply(found));
     record.afterInspection(scheduler.now());
+  }
+
+  /** Returns whether a restart of the engine explains the container's state. May block. */
+  boolean stoppedWithEngine(ObservedContainer found) throws RuntimeFailure {
+    return found instanceof ObservedContainer.Exited
+        && record.needsExitCause()
+        && taskExecutor.runtime().stoppedWithEngine(record.handle());
+  }
+
+  /**
+   * Records the terminal status that follows from a container that is not running, without
+   * reporting it. Call this method only before the first {@link #wake}.
+   */
+  void recordTermination(ObservedContainer found, boolean stoppedWithEngine) {
+    if (stoppedWithEngine) {
+      record.markStoppedWithEngine();
+    }
+    record.observed(found);
+    record.updateLeaseStatus(updateLease(record.assigned()));
+    if (TaskStateMachine.next(record.toContext("", ""), scheduler.now())
+            instanceof TaskAction.Report(Task.Status status)
+        && status.state().isTerminal()) {
+      record.lastStatus(status);
+      // The managers may replace the task, so it must not resume with its previous lease.
+      leases.remove(id);
+    }
   }
 
   private TaskContext buildContext() {

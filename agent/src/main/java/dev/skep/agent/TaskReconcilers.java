@@ -6,6 +6,7 @@ import dev.skep.agent.proxy.ProxyTasks;
 import dev.skep.agent.runtime.ContainerHandle;
 import dev.skep.agent.runtime.ContainerSummary;
 import dev.skep.agent.runtime.RuntimeFailure;
+import dev.skep.agent.task.ObservedContainer;
 import dev.skep.agent.task.TaskGoal;
 import dev.skep.api.Id;
 import dev.skep.api.model.Task;
@@ -13,6 +14,8 @@ import dev.skep.api.util.CoalescingTask;
 import dev.skep.api.value.TaskState;
 import dev.skep.api.wire.agent.AssignedTask;
 import dev.skep.api.wire.agent.SessionMessage.Assignments;
+import dev.skep.api.wire.agent.SessionMessage.Reports;
+import dev.skep.api.wire.agent.SessionMessage.TaskReport;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -263,6 +266,54 @@ final class TaskReconcilers implements ProxyTasks {
     }
   }
 
+  /** See {@link Agent#checkCachedTasks}. */
+  void checkCachedTasks() {
+    if (hasDesiredState()) {
+      return;
+    }
+    // The outcome of one-time work depends on whether the managers have asked it to stop.
+    List<TaskReconciler> running =
+        reconcilers.values().stream()
+            .filter(reconciler -> reconciler.record().isRunningService())
+            .toList();
+    try {
+      Map<Id, ContainerSummary> containers = running.isEmpty() ? Map.of() : taskExecutor.list();
+      for (TaskReconciler reconciler : running) {
+        @Nullable ContainerSummary listed = containers.get(reconciler.id());
+        if (listed == null || listed.phase() == ContainerSummary.Phase.EXITED) {
+          checkCachedTask(reconciler);
+        }
+      }
+    } catch (RuntimeFailure e) {
+      taskExecutor.recordFailure(e);
+    }
+  }
+
+  private void checkCachedTask(TaskReconciler reconciler) throws RuntimeFailure {
+    ContainerHandle handle = reconciler.record().handle();
+    ObservedContainer found = taskExecutor.observe(handle);
+    boolean stoppedWithEngine = reconciler.stoppedWithEngine(found);
+    // The lock keeps the reconcilers inactive, and is not held while the engine responds.
+    synchronized (this) {
+      if (!hasDesiredState() && !(found instanceof ObservedContainer.Running)) {
+        reconciler.recordTermination(found, stoppedWithEngine);
+      }
+    }
+  }
+
+  /** See {@link Agent#terminatedTasks}. */
+  List<TaskReport> terminatedTasks() {
+    List<TaskReport> terminated = new ArrayList<>();
+    for (TaskReconciler reconciler : reconcilers.values()) {
+      @Nullable AssignedTask task = reconciler.record().assigned();
+      Task.Status status = reconciler.record().lastStatus();
+      if (task != null && task.desired() == TaskState.RUNNING && status.state().isTerminal()) {
+        terminated.add(new TaskReport(task.id(), status));
+      }
+    }
+    return terminated.stream().limit(Reports.MAX_REPORTS).toList();
+  }
+
   /**
    * Activates the cached assignments, unless a manager has already sent assignments. Only the
    * interrupted tasks that are not pinned start again, and only one in each slot.
@@ -279,7 +330,8 @@ final class TaskReconcilers implements ProxyTasks {
         reconcilers.values().stream()
             .map(TaskReconciler::record)
             .sorted(
-                Comparator.comparing(record -> record.lastStatus().state() != TaskState.RUNNING))
+                Comparator.comparing(
+                    record -> TaskState.RUNNING.isAfter(record.lastStatus().state())))
             .toList();
     Set<Map.Entry<Id, Integer>> resumedSlots = new HashSet<>();
     for (TaskRecord record : records) {

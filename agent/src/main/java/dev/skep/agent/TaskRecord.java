@@ -137,6 +137,14 @@ final class TaskRecord {
         && !lastStatus.state().isTerminal();
   }
 
+  /** Returns whether the task should keep running indefinitely, and was last seen running. */
+  synchronized boolean isRunningService() {
+    return assigned != null
+        && assigned.desired() == TaskState.RUNNING
+        && !assigned.oneTime()
+        && lastStatus.state() == TaskState.RUNNING;
+  }
+
   /** Returns the ID of the last observed container, or an empty string if there is none. */
   synchronized String containerId() {
     return observed instanceof ObservedContainer.Present present ? present.container() : "";

@@ -8,9 +8,11 @@ import dev.skep.agent.FaultyRuntime.Behavior;
 import dev.skep.agent.runtime.ContainerHandle;
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.agent.task.ObservedContainer;
+import dev.skep.api.Id;
 import dev.skep.api.model.Task.StatusCause;
 import dev.skep.api.value.TaskState;
 import dev.skep.api.wire.agent.AssignedTask;
+import dev.skep.api.wire.agent.SessionMessage.TaskReport;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -75,6 +77,50 @@ class InterruptionTest {
     assertInterrupted(WEB);
     assertThat(node.state(JOB))
         .startsWith("failed: task: interrupted by a restart of the Docker Engine");
+  }
+
+  private List<Id> terminatedBeforeSession() {
+    node.agent.checkCachedTasks();
+    return node.agent.terminatedTasks().stream().map(TaskReport::task).toList();
+  }
+
+  @Test
+  void interruptionsAreKnownBeforeTheFirstSessionAndReportedAgainInIt() {
+    node.reboot(cache, 255);
+
+    assertThat(terminatedBeforeSession()).containsExactlyInAnyOrder(WEB.id(), DATABASE.id());
+
+    node.agent.assign(fullAssignment(WEB.withDesired(TaskState.SHUTDOWN), DATABASE));
+    assertInterrupted(WEB);
+    assertInterrupted(DATABASE);
+  }
+
+  @Test
+  void onlyStoppedContainersAreTerminatedAfterARestartOfTheAgent() throws RuntimeFailure {
+    node.agent.close();
+    node.runtime.exit(WEB.id(), 1);
+    node.replaceAgent(cache);
+
+    node.runtime.setOutage(true);
+    assertThat(terminatedBeforeSession()).isEmpty();
+    node.runtime.setOutage(false);
+    assertThat(terminatedBeforeSession()).containsExactly(WEB.id());
+
+    connect();
+    assertThat(node.state(WEB)).isEqualTo("failed: task: non-zero exit (1)");
+    assertThat(runs(DATABASE)).isTrue();
+  }
+
+  @Test
+  void checkedTasksStillResumeIfNoSessionOpens() throws RuntimeFailure {
+    node.reboot(cache, 255);
+    node.agent.checkCachedTasks();
+
+    node.advance(RESTORE_DELAY);
+
+    assertThat(runs(WEB)).isTrue();
+    assertThat(node.agent.waitingPinnedTasks()).hasSize(1);
+    assertThat(terminatedBeforeSession()).contains(DATABASE.id()).doesNotContain(WEB.id());
   }
 
   @Test

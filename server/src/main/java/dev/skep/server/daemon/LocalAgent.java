@@ -68,6 +68,9 @@ final class LocalAgent implements NodeAgent {
   /** Maximum time for which a disk that hangs delays the start of the agent. */
   private static final long FIRST_DISK_CHECK_SECONDS = 5;
 
+  /** Maximum time for which the check of the cached tasks delays the first session. */
+  private static final long TASK_CHECK_SECONDS = 2;
+
   private static final Logger LOG = LoggerFactory.getLogger(LocalAgent.class);
 
   private final ContainerRuntime runtime;
@@ -80,6 +83,7 @@ final class LocalAgent implements NodeAgent {
    */
   private volatile long ignoredNetworkRevision;
 
+  private volatile boolean cachedTasksChecked;
   private final PeerProbingDataPlane dataPlane;
 
   private final Optional<ProxyManager> proxy;
@@ -324,6 +328,23 @@ final class LocalAgent implements NodeAgent {
                     engine.conditions())
                 .flatMap(List::stream)
                 .toList());
+  }
+
+  @Override
+  public List<SessionMessage.TaskReport> terminatedTasks() {
+    if (engineProbe.error().isEmpty() && !cachedTasksChecked) {
+      cachedTasksChecked = true;
+      // An engine that responds to pings can still hang on one container.
+      CompletableFuture.runAsync(agent::checkCachedTasks, executor)
+          .thenApply(_ -> true)
+          .exceptionally(failure -> {
+            LOG.error("failed to check the containers of the cached tasks", failure);
+            return false;
+          })
+          .completeOnTimeout(false, TASK_CHECK_SECONDS, TimeUnit.SECONDS)
+          .join();
+    }
+    return agent.terminatedTasks();
   }
 
   @Override

@@ -216,7 +216,13 @@ final class SimAgent {
     target.get().accept(connection.manager());
     end.send(
         new SessionMessage.Hello(
-            node, host.description(), null, host.engine().error(), List.of(), departure));
+            node,
+            host.description(),
+            null,
+            host.engine().error(),
+            List.of(),
+            departure,
+            List.of()));
     process.schedule(
         WELCOME_TIMEOUT,
         () -> {

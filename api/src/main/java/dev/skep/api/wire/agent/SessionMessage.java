@@ -74,6 +74,9 @@ public sealed interface SessionMessage {
    *     earlier session
    * @param departure the kind of the {@link DepartureNotice} that this daemon process has begun to
    *     send, or null if it is not about to exit
+   * @param terminated the tasks that have terminated although the managers may count them as
+   *     running. The leader commits these statuses before it opens the session. They are also sent
+   *     as {@link Reports}, because release 0.1.0 ignores this field.
    */
   record Hello(
       Id node,
@@ -81,15 +84,22 @@ public sealed interface SessionMessage {
       @Nullable Id process,
       String engineError,
       List<String> networkSegments,
-      @Nullable Kind departure)
+      @Nullable Kind departure,
+      List<TaskReport> terminated)
       implements SessionMessage {
     public Hello {
       networkSegments = List.copyOf(networkSegments);
+      terminated = List.copyOf(terminated);
     }
 
     /** Creates the first message of a node that has an available engine and no network state. */
     public Hello(Id node, Node.Description description, @Nullable Id process) {
-      this(node, description, process, "", List.of(), null);
+      this(node, description, process, "", List.of(), null, List.of());
+    }
+
+    /** Returns a copy with the given terminated tasks. */
+    public Hello withTerminated(List<TaskReport> tasks) {
+      return new Hello(node, description, process, engineError, networkSegments, departure, tasks);
     }
   }
 

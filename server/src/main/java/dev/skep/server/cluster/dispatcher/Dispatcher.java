@@ -446,8 +446,13 @@ public final class Dispatcher implements AutoCloseable {
           .addKeyValue("address", connection.channel().remoteAddress())
           .log("rejected a session from a cloned machine that has the same node identity");
       connection.close(SessionCloseCode.DUPLICATE_NODE);
-    } else {
+    } else if (hello.terminated().isEmpty()) {
       open(connection, hello, state);
+    } else if (reports.offer(connection.node(), new Reports(0, hello.terminated()), () -> {})) {
+      // The session makes the node ready, and its tasks would count as running until this commit.
+      hello(connection, hello.withTerminated(List.of()));
+    } else {
+      connection.close(SessionCloseCode.BUSY);
     }
   }
 

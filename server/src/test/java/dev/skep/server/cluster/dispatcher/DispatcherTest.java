@@ -504,6 +504,28 @@ class DispatcherTest {
   }
 
   @Test
+  void nodeIsNotObservedUntilTheTasksThatTerminatedInItsAbsenceAreCommitted() {
+    Id task = fixture.assign(1, M2);
+    CompletableFuture<Void> flushed = new CompletableFuture<>();
+    store.commitGate = flushed;
+    TaskReport interrupted = new TaskReport(task, Task.Status.of(TaskState.SHUTDOWN, "rebooted"));
+
+    FakeChannel returned = new FakeChannel(M2, Role.MANAGER);
+    dispatcher
+        .onConnected(returned)
+        .onMessage(
+            new Hello(M2, Node.Description.unknown("m2"), new Id(1, 1))
+                .withTerminated(List.of(interrupted)));
+    connect(M1);
+    Eventually.holds("the later node to be observed", () -> observed.node(M1).isPresent());
+    assertThat(observed.node(M2)).isEmpty();
+
+    flushed.complete(null);
+    returned.awaitMessage(Welcome.class, 0);
+    assertThat(fixture.stateOf(task)).isEqualTo(TaskState.SHUTDOWN);
+  }
+
+  @Test
   void batchesReportsIntoSharedTransactions() {
     List<Id> tasks = fixture.assign(1, 40, M2);
     FakeChannel channel = new FakeChannel(M2, Role.MANAGER);

@@ -103,7 +103,13 @@ class SessionMessageFuzzTest implements FuzzTarget {
       case Hello hello ->
           nodes.onSessionOpened(
               new Hello(
-                  id, hello.description(), null, hello.engineError(), List.of(), hello.departure()),
+                  id,
+                  hello.description(),
+                  null,
+                  hello.engineError(),
+                  List.of(),
+                  hello.departure(),
+                  List.of()),
               channel,
               LEASE);
       case Describe(var description) -> nodes.recordDescription(id, description);

@@ -193,6 +193,17 @@ class SessionTlsTest {
   }
 
   @Test
+  void helloDeliversTerminatedTasks() throws Exception {
+    Id task = fixture.assign(1, M2);
+    agent.terminated = List.of(new TaskReport(task, Task.Status.of(TaskState.FAILED, "started")));
+
+    connect(serve());
+
+    Eventually.holds("the node to be observed", () -> observed.node(M2).isPresent());
+    assertThat(fixture.stateOf(task)).isEqualTo(TaskState.FAILED);
+  }
+
+  @Test
   void deliversAssignmentsAndReports() throws Exception {
     connect(serve());
     Eventually.holds("the complete assignments", () -> !agent.assigned.isEmpty());
@@ -482,6 +493,7 @@ class SessionTlsTest {
     final AtomicBoolean engineRestarted = new AtomicBoolean();
     volatile String engineError = "";
     volatile String engineVersion = "28";
+    volatile List<TaskReport> terminated = List.of();
     private final List<TaskReport> pending = new ArrayList<>();
     private final List<TaskReport> sent = new ArrayList<>();
     private long number;
@@ -502,6 +514,11 @@ class SessionTlsTest {
     @Override
     public boolean pollEngineRestart() {
       return engineRestarted.getAndSet(false);
+    }
+
+    @Override
+    public List<TaskReport> terminatedTasks() {
+      return terminated;
     }
 
     @Override

@@ -25,6 +25,11 @@ public interface SessionAgent {
     return false;
   }
 
+  /** Returns the tasks for {@link SessionMessage.Hello#terminated}. May query the engine. */
+  default List<SessionMessage.TaskReport> terminatedTasks() {
+    return List.of();
+  }
+
   /** Returns the digests of the network state segments that the next session can reuse. */
   List<String> networkSegments();
 

@@ -276,7 +276,13 @@ public final class SessionClient implements AutoCloseable {
     agent.pollEngineRestart();
     link.send(
         new Hello(
-            node, agent.describe(), process, engineError, agent.networkSegments(), departing));
+            node,
+            agent.describe(),
+            process,
+            engineError,
+            agent.networkSegments(),
+            departing,
+            agent.terminatedTasks()));
     Event response = awaitHelloResponse(link);
     return switch (response) {
       case Event.Received(Welcome welcome) -> {
