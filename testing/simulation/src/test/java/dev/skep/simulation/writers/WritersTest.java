@@ -163,6 +163,7 @@ class WritersTest {
           "Volume.diverged",
           "Volume.position",
           "Volume.former",
+          "Volume.promotedRound",
           "Volume.standby",
           "ScheduledBackup.spec",
           "ScheduledBackup.results",
