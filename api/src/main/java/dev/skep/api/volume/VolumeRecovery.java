@@ -111,17 +111,14 @@ public final class VolumeRecovery {
               ? volume.name()
               : advice.argument("copy");
       return !onAdvisedNode || !copy.name().equals(advised);
-    } else if (copy.role() == VolumeCopy.Role.PREVIOUS && copy.time() != null) {
-      // A failed switchover can have completed a standby copy with writes after its round.
+    } else if (copy.role() == VolumeCopy.Role.PREVIOUS) {
+      // A round outlasts a move, and a failed switchover can complete a copy after its round.
       return !onAdvisedNode;
     } else if (copy.time() != null) {
       return Failovers.seconds(copy.time()).isAfter(Instant.parse(time));
     }
-    // A round outlasts a move. It is from the current binding only once it has marked the volume.
-    boolean predatesBinding = advice.is(ReasonCode.VOLUME_RESTORABLE) || volume.position() == 0;
-    return copy.role() == VolumeCopy.Role.PREVIOUS
-        ? predatesBinding
-        : advice.is(ReasonCode.VOLUME_RESTORABLE) || copy.role() != VolumeCopy.Role.RELEASED;
+    // Unlike a snapshot, a standby copy is always from after a release.
+    return advice.is(ReasonCode.VOLUME_RESTORABLE) || copy.role() != VolumeCopy.Role.RELEASED;
   }
 
   /** Returns the advice to use a newer copy, or a diverged copy that has its own name. */
