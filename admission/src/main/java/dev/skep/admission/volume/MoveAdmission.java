@@ -403,6 +403,14 @@ public final class MoveAdmission {
                 .of(moveOf(volume).target())
                 .causedBy(ReasonCode.NODE_REMOVED.of("")));
       }
+      if (volume.newer() != null) {
+        // The new generation would supersede the newer copy, which a node has just reported.
+        return abort(
+            state,
+            request,
+            attempt,
+            ReasonCode.VOLUME_BINDING_SUPERSEDED.of(volume.name(), volume.newer().hostname()));
+      }
       Volume moved = volume.boundTo(target.get()).withNetworks(volume.networks());
       tx.update(
           volume,

@@ -481,6 +481,22 @@ class FailoverAdmissionTest {
   }
 
   @Test
+  void moveDoesNotCompleteAfterANodeHasReportedANewerCopy() {
+    Volume.Move move =
+        new Volume.Move(id("b"), id("attempt"))
+            .withPhase(Volume.Move.Phase.SWITCHING)
+            .withCopy("c");
+    VolumeStamp newer = new VolumeStamp(data().id(), data().generation() + 1, "c", true);
+    apply(new Mutation.Put(data().withMove(move).withNewer(newer)));
+
+    cluster.request((state, request) -> MoveAdmission.complete(state, request, id("attempt")));
+
+    assertThat(data())
+        .extracting(Volume::hostname, Volume::newer, Volume::move)
+        .containsExactly("a", newer, null);
+  }
+
+  @Test
   void switchoverAlsoReversesAVolumeThatHadNoStandbyCopyYet() {
     Volume.Move move =
         new Volume.Move(id("b"), id("attempt"))
