@@ -166,6 +166,13 @@ final class NewestDataInvariant implements Invariant {
   @Override
   public void onVolumeOpened(SimVolume opened) {
     ClusterState state = world.consensus().state();
+    if (world.consensus().restores() == 0
+        && state
+            .volumeByName(opened.name)
+            .filter(volume -> volume.former() != null && copyOf(volume).equals(Optional.of(opened)))
+            .isPresent()) {
+      throw new InvariantViolation("no task starts while its volume can fail back", opened.name);
+    }
     state
         .volumeByName(opened.name)
         .filter(volume -> copyOf(volume).equals(Optional.of(opened)))

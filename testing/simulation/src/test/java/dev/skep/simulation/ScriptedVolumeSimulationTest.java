@@ -55,6 +55,7 @@ class ScriptedVolumeSimulationTest
           script -> script.failbackKeepsAWriteToThePromotedCopy(false),
           script -> script.failbackKeepsAWriteToThePromotedCopy(true),
           Script::restoreThatFailsAfterItsExchangeIsDetected,
+          Script::taskWaitsUntilTheLeaderHasRuledOutAFailback,
           Script::firstRemedyNamesTheSourceOfAMoveThatIsNewerThanTheSnapshot,
           Script::retentionKeepsTheSnapshotsFromBeforeARestore,
           Script::removedStandbyKeepsTheOnlyCopy);
@@ -423,6 +424,23 @@ class ScriptedVolumeSimulationTest
         awaitWriter(VOLUME);
         assertThat(data().content.includes(latest)).as("all writes are in use").isTrue();
       }
+    }
+
+    /** The node is isolated while it creates the container, so it cannot report that. */
+    void taskWaitsUntilTheLeaderHasRuledOutAFailback() {
+      SimHost primary = move();
+      addStandby();
+      world.hosts().forEach(host -> host.engine().extraCreateMillis = 10_000);
+      crash(primary);
+      cluster.followFirstRemedy(VOLUME);
+      await("the promoted copy is stamped", () -> host() != primary && binding().stamped());
+      world.runFor(2_000);
+
+      Partition.isolate(world, host(), 20_000);
+      world.runFor(14_000);
+
+      assertThat(host().engine().isInUse(VOLUME)).as("the container exists").isTrue();
+      assertThat(binding().former()).as("the copy to return to").isNotNull();
     }
 
     /** A node that is down cannot report whether its copy was changed. */

@@ -61,6 +61,9 @@ final class SimEngine {
   /** Whether the host can get no image, so that it creates no container. */
   boolean lacksImages;
 
+  /** The time in milliseconds that a slow pull adds to the creation of each container. */
+  long extraCreateMillis;
+
   /** Whether the disk rejects the writes of containers. */
   boolean readOnly;
 
@@ -186,7 +189,7 @@ final class SimEngine {
       return;
     }
     schedule(
-        world.latencyRandom().between(5, MAX_CREATE_TIME),
+        extraCreateMillis + world.latencyRandom().between(5, MAX_CREATE_TIME),
         () -> {
           boolean incomplete =
               mountsOf(task)
