@@ -37,6 +37,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>No timestamp becomes older, so no deadline expires early.
  * </ul>
  *
+ * <p>The times of a volume's copies are the exception. See {@link #applyWithCopies}.
+ *
  * <p>Timestamps are found by reflection, so that a new field of the model cannot be overlooked.
  *
  * @param cutoff the latest timestamp that is kept

@@ -156,8 +156,8 @@ class BackupPlannerTest {
   }
 
   @Test
-  void boundVolumeIsNotSavedWhileANodeIsAwaitedAfterAClusterRestore() {
-    backups.deploy(SpecModifier.volume("data"));
+  void boundVolumeIsNotSavedLiveWhileANodeIsAwaitedAfterAClusterRestore() {
+    backups.deploy(SpecModifier.volume("data"), spec -> spec.withBackup(null));
     fixture.put(Samples.node("b"));
     fixture.apply(
         new Mutation.ReportNode(
