@@ -13,9 +13,11 @@ import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Transaction;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.api.volume.Switchovers;
+import dev.skep.api.volume.VolumeMoves;
 import dev.skep.api.wire.compose.ComposeValues;
 import dev.skep.controllers.health.Switchover;
 import dev.skep.controllers.slots.PlacedTask;
+import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 
@@ -78,8 +80,14 @@ public final class PinnedTaskWarnings {
                                     ::causedBy))
                     .map(Reason::message),
                 Stream.of(
-                    "node %1$s has pinned volumes; to move them with their tasks, run 'skep node drain --move-volumes %1$s'"
-                        .formatted(node.meta().name()))))
+                    "node %s has pinned volumes; %s"
+                        .formatted(
+                            node.meta().name(),
+                            adviseMove(
+                                state,
+                                node.meta().name(),
+                                state.volumes().filter(it -> node.id().equals(it.node())).toList(),
+                                "to move them with their tasks")))))
         .map(message -> new AdmissionWarning(message, true));
   }
 
@@ -92,9 +100,19 @@ public final class PinnedTaskWarnings {
 
   private static String drainWarning(ClusterState state, Task task, Volume volume) {
     String service = state.spec(task.service()).map(ServiceSpec::name).orElse("");
-    return ("task %s stops and is not rescheduled, because volume %s is on node %s; to move it,"
-            + " run 'skep node drain --move-volumes %s', or activate the node again")
-        .formatted(task.shortName(service), volume.name(), volume.hostname(), volume.hostname());
+    return "task %s stops and is not rescheduled, because volume %s is on node %s; %s, or activate the node again"
+        .formatted(
+            task.shortName(service),
+            volume.name(),
+            volume.hostname(),
+            adviseMove(state, volume.hostname(), List.of(volume), "to move it"));
+  }
+
+  /** Returns the command that moves volumes off a node, after what would make it fail. */
+  private static String adviseMove(
+      ClusterState state, String node, List<Volume> volumes, String purpose) {
+    return VolumeMoves.findHostData(state, volumes).map(it -> it.message() + "; then, ").orElse("")
+        + "%s, run 'skep node drain --move-volumes %s'".formatted(purpose, node);
   }
 
   private static void warn(TransactionBuilder tx, Stream<String> messages) {

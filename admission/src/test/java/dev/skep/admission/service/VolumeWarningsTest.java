@@ -209,6 +209,23 @@ class VolumeWarningsTest {
   }
 
   @Test
+  void drainNamesTheHostPathThatWouldStopTheAdvisedMove() {
+    Mount uploads = Mount.of(Mount.Type.BIND, "/srv/uploads", "/uploads", false);
+    fixture
+        .and(Samples.create(volume("data").apply(mount(uploads).apply(Samples.spec("db", 1)))))
+        .and(
+            List.of(
+                new Mutation.Put(Samples.task("db", 1)),
+                new Mutation.AssignTask(Samples.id("db.1"), Samples.id("a"), "", List.of("data"))));
+    NodeUpdate drain = NodeUpdate.availability(Node.Availability.DRAIN);
+
+    assertThat(warnings(fixture.evaluate((state, r) -> NodeAdmission.update(state, r, "a", drain))))
+        .singleElement()
+        .asString()
+        .containsSubsequence("/srv/uploads", "then, to move it, run 'skep node drain");
+  }
+
+  @Test
   void drainingOrRemovingANodeWarnsAboutItsPinnedVolumes() {
     fixture
         .and(Samples.create(volume("data").apply(Samples.spec("db", 1))))

@@ -231,6 +231,16 @@ class VolumeHistoryTest {
         .doesNotContain("data-diverged");
   }
 
+  @Test
+  void adviceForADivergedCopyNamesASnapshotThatAnotherNodeSaved() {
+    saveSnapshot(1);
+    hold("c", null, "data-diverged-29990101T000000Z");
+    report("a", Node.State.DOWN);
+
+    assertThat(VolumeRecovery.options(cluster.state(), "data").message())
+        .containsSubsequence("data-diverged", "first check snapshot 1a2b", "skep volume restore");
+  }
+
   /** The numbers are the minutes of the round and the snapshot, or 0 if there is none. */
   @ParameterizedTest
   @CsvSource({"0, 0", "1, 0", "0, 1", "1, 2", "2, 1"})

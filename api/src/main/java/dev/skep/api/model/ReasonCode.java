@@ -261,6 +261,10 @@ public enum ReasonCode {
       "Other nodes may have writes that the first remedy gives up. `skep describe volume` lists their copies.",
       "nodes, count",
       "but first check {count|node|nodes} {nodes}, which may have a copy with more data than that"),
+  VOLUME_OTHER_SNAPSHOT(
+      "A snapshot from another node may be newer than the diverged copy, whose name has a time that a wrong clock may have set.",
+      "snapshot",
+      "but first check snapshot {snapshot} from another node, which may have more data than that"),
   VOLUME_LAST_RESORT(
       "The way to continue if the newest copy cannot be used.",
       "",

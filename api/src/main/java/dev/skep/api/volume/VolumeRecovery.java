@@ -131,9 +131,19 @@ public final class VolumeRecovery {
     } else if (copy.role() == VolumeCopy.Role.NEWER && volume.hasNewerCopyOn(node)) {
       return Optional.of(ReasonCode.VOLUME_NEWER_COPY_AVAILABLE.of(name, copy.hostname()));
     }
-    return copy.role() == VolumeCopy.Role.DIVERGED && !copy.name().equals(name)
-        ? Optional.of(ReasonCode.VOLUME_DIVERGED_COPY_AVAILABLE.of(copy.name(), copy.hostname()))
-        : Optional.empty();
+    if (copy.role() != VolumeCopy.Role.DIVERGED || copy.name().equals(name)) {
+      return Optional.empty();
+    }
+    // Setting back the cluster's time corrects the time of a snapshot, but not that in a name.
+    List<Reason> others =
+        lastBackup(state, name).map(LastBackup::snapshot).stream()
+            .filter(snapshot -> !snapshot.node().equals(copy.node()))
+            .map(snapshot -> ReasonCode.VOLUME_OTHER_SNAPSHOT.of(snapshot.id()))
+            .toList();
+    return Optional.of(
+        ReasonCode.VOLUME_DIVERGED_COPY_AVAILABLE
+            .of(copy.name(), copy.hostname())
+            .causedBy(others));
   }
 
   /**

@@ -2,12 +2,16 @@ package dev.skep.api.state;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.skep.api.model.DivergedCopy;
 import dev.skep.api.model.Event;
+import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.Volume;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -74,6 +78,19 @@ class ClusterTimeTest {
     assertThat(node("early").status().downSince()).isEqualTo(NOON.plusSeconds(20));
     assertThat(node("late").status().heldUntil()).isEqualTo(NOON.plusSeconds(90));
     assertThat(state.events().map(Event::reason)).containsExactly("TimeCorrected", "NodeUnknown");
+  }
+
+  @Test
+  void rewindKeepsTheNameOfADivergedCopy() {
+    commitAt(600, new Mutation.RaiseFeatureLevel(FeatureLevel.VOLUME_HISTORY));
+    DivergedCopy copy = new DivergedCopy(Samples.id("a"), "a", 1, state.time(), state.time());
+    Volume volume = Volume.unbound(Metadata.of(Samples.id("data"), "data", Map.of()));
+    commitAt(610, new Mutation.Put(volume.leaving(copy)));
+
+    commitAt(10, new Mutation.StartTerm(2, Samples.id("a"), true));
+
+    assertThat(state.volumeByName("data").orElseThrow().diverged())
+        .containsExactly(new DivergedCopy(copy.node(), "a", 1, NOON, copy.failedOverAt()));
   }
 
   @Test

@@ -8,6 +8,7 @@ import dev.skep.api.value.TaskState;
 import java.util.HashSet;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * Checks that an agent stops only tasks that should no longer run. In particular, a manager with
@@ -15,21 +16,21 @@ import java.util.Set;
  */
 final class AgentStopInvariant implements Invariant {
   /**
-   * The tasks that a lost commit has assigned or stopped. An agent follows that commit, or the
-   * withdrawal of its assignment, until the recovered cluster assigns the task again.
+   * The tasks that a lost commit has assigned, stopped, or deleted. An agent follows that commit,
+   * or the withdrawal of its assignment, until the recovered cluster assigns the task again.
    */
   private final Set<Id> lostAssignments = new HashSet<>();
 
   @Override
   public void onClusterRestored(ClusterState lost, ClusterState restored) {
-    lost.tasks()
-        .filter(task -> task.node() != null)
-        .filter(task ->
-            restored
-                .task(task.id())
-                .filter(it -> it.node() != null && it.shouldRun() == task.shouldRun())
-                .isEmpty())
-        .forEach(task -> lostAssignments.add(task.id()));
+    Stream.concat(lost.tasks(), restored.tasks())
+        .map(Task::id)
+        .filter(task -> isAssignedToRun(lost, task) != isAssignedToRun(restored, task))
+        .forEach(lostAssignments::add);
+  }
+
+  private static boolean isAssignedToRun(ClusterState state, Id task) {
+    return state.task(task).filter(it -> it.node() != null && it.shouldRun()).isPresent();
   }
 
   /** Called when an agent accepts the instruction to run a task. */

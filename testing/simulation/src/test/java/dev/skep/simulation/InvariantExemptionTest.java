@@ -98,6 +98,21 @@ class InvariantExemptionTest {
   }
 
   @Test
+  void agentMayStopATaskThatALostCommitDeleted() {
+    create(Samples.spec("web", 1));
+    ClusterState lost = state;
+    Task task = Samples.task("web", 1);
+    apply(new Mutation.Put(task), new Mutation.AssignTask(task.id(), NODE, ""));
+    AgentStopInvariant invariant = new AgentStopInvariant();
+    assertThatThrownBy(() -> invariant.checkStop(state, task.id(), NODE))
+        .isInstanceOf(InvariantViolation.class);
+
+    invariant.onClusterRestored(lost, state);
+
+    invariant.checkStop(state, task.id(), NODE);
+  }
+
+  @Test
   void agentMayStopATaskWithALostAssignmentOnlyUntilItIsAssignedAgain() {
     create(Samples.spec("web", 2));
     Task kept = Samples.task("web", 1);
