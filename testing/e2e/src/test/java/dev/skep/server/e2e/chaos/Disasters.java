@@ -93,7 +93,8 @@ final class Disasters {
     // A container that has started meanwhile would keep its read-only mount. The engine stops
     // first, because the node would otherwise be healthy for a moment between two outages.
     primary.stopEngine();
-    primary.exec("umount", "--lazy", volumes).orThrow();
+    // An engine that has mounted its data directory removes the mounts below it when it stops.
+    primary.exec("sh", "-c", "! mountpoint -q \"$0\" || umount --lazy \"$0\"", volumes).orThrow();
     primary.restartEngine();
   }
 
