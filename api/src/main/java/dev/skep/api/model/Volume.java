@@ -52,6 +52,9 @@ import org.jspecify.annotations.Nullable;
  *     promoted copy; otherwise null. No task that follows the binding starts while there is one.
  * @param promotedRound the time of the standby round with which this generation began, or null if
  *     no failover began it
+ * @param releaseRevision the revision at which a node was last added to {@code releasedNodes}, or 0
+ *     if that is not recorded. Only copies of earlier generations are released. The commit replaces
+ *     0.
  */
 @Withers
 public record Volume(
@@ -74,7 +77,8 @@ public record Volume(
     List<DivergedCopy> diverged,
     @SinceLevel(2) long position,
     @SinceLevel(2) @Nullable FormerPrimary former,
-    @SinceLevel(2) @Nullable Instant promotedRound)
+    @SinceLevel(2) @Nullable Instant promotedRound,
+    @SinceLevel(2) long releaseRevision)
     implements Resource, VolumeBuilder.With {
   /** The volume label that opts a mount out of pinning if its value is {@code false}. */
   public static final String PIN_LABEL = "dev.skep.pin";
@@ -176,7 +180,7 @@ public record Volume(
   public static Volume unbound(Metadata meta) {
     return new Volume(
         meta, null, "", false, false, null, List.of(), null, null, 0, 0, false, null, null,
-        List.of(), null, List.of(), 0, null, null);
+        List.of(), null, List.of(), 0, null, null, 0);
   }
 
   /** Creates a volume that is bound to the given node. */
@@ -256,6 +260,7 @@ public record Volume(
     return unbound(meta)
         .withNode(target.id())
         .withHostname(target.meta().name())
+        .withReleaseRevision(releaseRevision)
         .withReleasedNodes(releasedNodes.stream().filter(id -> !id.equals(target.id())).toList())
         .withDiverged(diverged.stream().filter(it -> !it.node().equals(target.id())).toList())
         .withHold(hold)
@@ -319,6 +324,7 @@ public record Volume(
         .withStandby(standby)
         .withRetiredStandby()
         .withReleasedNodes(releasedNodes)
+        .withReleaseRevision(releaseRevision)
         .ignoring(nodes);
   }
 
@@ -332,6 +338,7 @@ public record Volume(
   public Volume ignoring(Collection<Id> nodes) {
     List<Id> all = Stream.concat(releasedNodes.stream(), nodes.stream()).distinct().toList();
     int excess = Math.max(0, all.size() - MAX_RELEASED_NODES);
-    return withReleasedNodes(all.subList(excess, all.size()));
+    return withReleasedNodes(all.subList(excess, all.size()))
+        .withReleaseRevision(releasedNodes.containsAll(nodes) ? releaseRevision : 0);
   }
 }

@@ -145,7 +145,7 @@ final class Commit {
                 service -> ServiceConvergence.hasConverged(before, service, draft.time()))
             .apply(
                 resource instanceof Volume volume
-                    ? new VolumeRules(draft).withGeneration(volume)
+                    ? new VolumeRules(draft).withRevisions(volume)
                     : resource,
                 existing);
     if (existing.isPresent()) {

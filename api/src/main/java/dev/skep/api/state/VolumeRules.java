@@ -52,15 +52,20 @@ record VolumeRules(StateDraft draft) {
         : null;
   }
 
-  /** Returns a volume that has a generation and a lineage if it is bound. */
-  Volume withGeneration(Volume volume) {
-    if (volume.node() == null || volume.generation() != 0) {
-      return volume;
-    }
+  /** Returns a volume whose new binding or release has the revision of this commit. */
+  Volume withRevisions(Volume volume) {
     long revision = draft.revision().value();
-    return volume
-        .withGeneration(revision)
-        .withLineage(volume.lineage() == 0 ? revision : volume.lineage());
+    Volume dated =
+        draft.featureLevel() >= FeatureLevel.VOLUME_HISTORY
+                && volume.releaseRevision() == 0
+                && !volume.releasedNodes().isEmpty()
+            ? volume.withReleaseRevision(revision)
+            : volume;
+    return volume.node() == null || volume.generation() != 0
+        ? dated
+        : dated
+            .withGeneration(revision)
+            .withLineage(volume.lineage() == 0 ? revision : volume.lineage());
   }
 
   /**
@@ -79,7 +84,7 @@ record VolumeRules(StateDraft draft) {
       if (volume.node() == null) {
         store(
             existing,
-            withGeneration(volume.withNode(node.id()))
+            withRevisions(volume.withNode(node.id()))
                 .withHostname(node.meta().name())
                 .withProvisional(!node.description().hasLocalVolume(name)));
       } else if (!node.id().equals(volume.node())) {

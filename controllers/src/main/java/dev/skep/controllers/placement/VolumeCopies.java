@@ -48,12 +48,14 @@ public final class VolumeCopies {
   }
 
   /**
-   * Returns whether a node's copy was bound after the last change to a volume's record, which only
-   * a restore of the cluster state can cause.
+   * Returns whether a node's copy was bound after the volume's latest release, which only a restore
+   * of the cluster state can cause.
    */
   public static boolean wasBoundAgain(Volume volume, Node node) {
     @Nullable VolumeStamp stamp = node.description().volumeStamp(volume.name());
-    return stamp != null && stamp.bound() && stamp.generation() > volume.meta().version();
+    long release =
+        volume.releaseRevision() == 0 ? volume.meta().version() : volume.releaseRevision();
+    return stamp != null && stamp.bound() && stamp.generation() > release;
   }
 
   /** Returns whether one of the holders has a copy that has replaced the one on a node. */

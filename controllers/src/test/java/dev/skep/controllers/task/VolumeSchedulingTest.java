@@ -288,11 +288,14 @@ class VolumeSchedulingTest {
 
   @Test
   void releasedCopyIsUsedIfALostHistoryHasBoundItAgain() {
+    fixture.finalizeUpgrade();
     fixture.put(
         Volume.unbound(Metadata.of(Samples.id("data"), "data", Map.of()))
             .released(List.of(Samples.id("c"))));
     long later = fixture.state().revision().value() + 1;
     cluster.hasStamp("c", "data", new VolumeStamp(Samples.id("data"), later, "c", true));
+    // A restore updates the record of a volume whose binding was provisional.
+    fixture.put(cluster.volume("data").released(List.of()));
     cluster.settle();
     assertThat(cluster.volume("data").releasedNodes()).isEmpty();
 

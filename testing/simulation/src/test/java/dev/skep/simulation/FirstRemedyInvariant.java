@@ -132,8 +132,13 @@ final class FirstRemedyInvariant implements Invariant {
                   .findFirst()
                   .map(it -> snapshots.get(it.id()));
           case VOLUME_NEWER_COPY_AVAILABLE -> filesOn(advice.argument("node"), name);
+          // A user can create another volume under that name, so the advice is to inspect it first.
           case VOLUME_DIVERGED_COPY_AVAILABLE ->
-              filesOn(advice.argument("node"), advice.argument("copy"));
+              host(advice.argument("node"))
+                  .flatMap(host -> host.engine().volume(advice.argument("copy")).stream())
+                  .filter(copy -> !copy.recreated)
+                  .map(copy -> copy.content)
+                  .findFirst();
           case VOLUME_EARLIER_FILES -> filesOn(volume.hostname(), name);
           case VOLUME_SNAPSHOT_UNKNOWN, VOLUME_WITHOUT_BACKUP -> Optional.of(Content.EMPTY);
           // Waiting gives up nothing.

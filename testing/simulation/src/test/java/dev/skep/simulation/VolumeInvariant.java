@@ -101,10 +101,9 @@ final class VolumeInvariant implements Invariant {
             pinnedMount(after, commit.planned().orElseThrow().baseState())
                 .filter(mount -> !mount.readOnly())
                 .ifPresent(mount -> onAssigned(after, mount));
-        // A user can delete the copy of a move just before the commit that binds it.
+        // A user can delete a copy just before the commit of a move that binds it.
         case Change.Deleted(Volume volume)
-            when volume.missing()
-                && !volume.stamped()
+            when !volume.stamped()
                 && deletedOn.getOrDefault(volume.name(), Set.of()).contains(volume.hostname()) ->
             dataHosts.remove(volume.name(), volume.hostname());
         case Change.Updated(Node before, Node after) -> onInventory(before, after, commit);

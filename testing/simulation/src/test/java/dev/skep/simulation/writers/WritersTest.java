@@ -164,6 +164,7 @@ class WritersTest {
           "Volume.position",
           "Volume.former",
           "Volume.promotedRound",
+          "Volume.releaseRevision",
           "Volume.standby",
           "ScheduledBackup.spec",
           "ScheduledBackup.results",
