@@ -95,12 +95,15 @@ record TimeRewind(Instant cutoff, Duration amount) {
   }
 
   /**
-   * Like {@link #apply}, with the rules for copies of volumes from feature level 2. Snapshots are
-   * shifted like rounds, which keeps their order. Diverged copies and retained rounds keep the
-   * times after which they are named, because a node may already have renamed them.
+   * Like {@link #apply}, with the rules for copies of volumes from feature level 2. Snapshots and
+   * promoted rounds are shifted like rounds, which keeps their order. Diverged copies and retained
+   * rounds keep the times after which they are named, because a node may already have renamed them.
    */
   Resource applyWithCopies(Resource resource) {
-    return (Resource) Objects.requireNonNull(replace(resource, this::correct));
+    Resource corrected = (Resource) Objects.requireNonNull(replace(resource, this::correct));
+    return resource instanceof Volume volume && volume.promotedRound() != null
+        ? ((Volume) corrected).withPromotedRound(volume.promotedRound().minus(amount))
+        : corrected;
   }
 
   /** Returns the correction of a part of a resource, or empty if only its parts need one. */
@@ -111,7 +114,7 @@ record TimeRewind(Instant cutoff, Duration amount) {
           case SavedSnapshot snapshot -> map(snapshot, time -> time.minus(amount));
           case Standby standby -> shift(standby).withRetained(standby.retained());
           case DivergedCopy(Id node, String host, long generation, Instant round, Instant named) ->
-              new DivergedCopy(node, host, generation, apply(round), named);
+              new DivergedCopy(node, host, generation, round.minus(amount), named);
           default -> null;
         });
   }

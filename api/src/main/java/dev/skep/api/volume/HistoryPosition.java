@@ -58,9 +58,16 @@ public sealed interface HistoryPosition {
         && !snapshot.node().equals(volume.node())) {
       return new Abandoned();
     }
-    return volume.restore() == null && volume.meta().createdAt().isAfter(snapshot.takenAt())
-        ? new Unknown()
-        : new At(snapshot.takenAt());
+    // Unlike the times, a mark remains comparable after the cluster's time has been set back.
+    boolean marked =
+        snapshot.mark() != null
+            && volume.node() != null
+            && snapshot.mark().generation() >= volume.lineage();
+    return marked
+            || volume.restore() != null
+            || !volume.meta().createdAt().isAfter(snapshot.takenAt())
+        ? new At(snapshot.takenAt())
+        : new Unknown();
   }
 
   /** Returns the position of what a node has under the name of a volume. */

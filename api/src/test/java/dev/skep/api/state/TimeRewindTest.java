@@ -7,6 +7,8 @@ import dev.skep.api.model.Metadata;
 import dev.skep.api.model.SavedSnapshot;
 import dev.skep.api.model.Standby;
 import dev.skep.api.model.Volume;
+import dev.skep.api.model.VolumeMark;
+import dev.skep.api.volume.HistoryPosition;
 import dev.skep.api.volume.Standbys;
 import java.time.Duration;
 import java.time.Instant;
@@ -55,5 +57,23 @@ class TimeRewindTest {
 
     assertThat(new TimeRewind(time.plusSeconds(1), Duration.ofHours(1)).correct(snapshot))
         .contains(snapshot.withTakenAt(time.minusSeconds(3600)));
+  }
+
+  @Test
+  void snapshotKeepsItsPositionInTheHistoryOfItsVolume() {
+    Instant time = Instant.parse("2026-01-01T12:00:00Z");
+    Metadata meta = Metadata.of(Samples.id("data"), "data", Map.of()).committed(1, time, time);
+    Volume volume = Volume.bound(meta, Samples.node("b")).withLineage(1).withPromotedRound(time);
+    SavedSnapshot ofSuccessor =
+        new SavedSnapshot("data", "1a2b", Samples.id("b"), time.plusSeconds(1), false)
+            .withMark(new VolumeMark(2, 1));
+    TimeRewind rewind = new TimeRewind(time.plusSeconds(2), Duration.ofHours(1));
+
+    Volume corrected = (Volume) rewind.applyWithCopies(volume);
+    SavedSnapshot shifted = (SavedSnapshot) rewind.correct(ofSuccessor).orElseThrow();
+
+    assertThat(HistoryPosition.of(corrected, shifted)).isInstanceOf(HistoryPosition.At.class);
+    assertThat(HistoryPosition.of(corrected, shifted.withNode(Samples.id("a"))))
+        .isInstanceOf(HistoryPosition.Abandoned.class);
   }
 }

@@ -1,5 +1,6 @@
 package dev.skep.simulation;
 
+import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.admission.volume.BackupAdmission;
 import dev.skep.admission.volume.VolumeRestoreAdmission;
@@ -64,7 +65,12 @@ final class BackupOperations {
         "delete " + name,
         (state, request) -> {
           TransactionBuilder tx = new TransactionBuilder(request, "delete");
-          tx.delete(BackupAdmission.find(state, name));
+          ScheduledBackup backup = BackupAdmission.find(state, name);
+          if (backup.activeRestores().findAny().isPresent()) {
+            // The admission of manifests has the same rule.
+            throw Rejection.failedPrecondition("backup " + name + " restores a volume");
+          }
+          tx.delete(backup);
           return tx.build();
         },
         _ -> {});
