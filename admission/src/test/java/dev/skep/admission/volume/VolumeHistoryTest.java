@@ -241,6 +241,16 @@ class VolumeHistoryTest {
         .containsSubsequence("data-diverged", "first check snapshot 1a2b", "skep volume restore");
   }
 
+  @Test
+  void adviceForASnapshotNamesARewoundPrimaryThatHasReceivedItsTime() {
+    saveSnapshot(1);
+    hold("c", null, DivergedCopy.nameAt("data", minute(1)));
+    report("a", Node.State.DOWN);
+
+    assertThat(VolumeRecovery.options(cluster.state(), "data").message())
+        .containsSubsequence("skep volume restore", "first check node c");
+  }
+
   /** The numbers are the minutes of the round and the snapshot, or 0 if there is none. */
   @ParameterizedTest
   @CsvSource({"0, 0", "1, 0", "0, 1", "1, 2", "2, 1"})

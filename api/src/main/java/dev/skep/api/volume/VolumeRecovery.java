@@ -115,7 +115,12 @@ public final class VolumeRecovery {
       // A round outlasts a move, and a failed switchover can complete a copy after its round.
       return !onAdvisedNode;
     } else if (copy.time() != null) {
-      return Failovers.seconds(copy.time()).isAfter(Instant.parse(time));
+      // A primary that went back in time is dated like the snapshot or round that it may precede.
+      int order = Failovers.seconds(copy.time()).compareTo(Instant.parse(time));
+      return order > 0
+          || (order == 0
+              && copy.role() == VolumeCopy.Role.DIVERGED
+              && advice.is(ReasonCode.VOLUME_RESTORABLE));
     }
     // Unlike a snapshot, a standby copy is always from after a release.
     return advice.is(ReasonCode.VOLUME_RESTORABLE) || copy.role() != VolumeCopy.Role.RELEASED;

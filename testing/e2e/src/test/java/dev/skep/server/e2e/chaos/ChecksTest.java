@@ -182,6 +182,18 @@ class ChecksTest {
   }
 
   @Test
+  void restoreMayGiveUpEntriesOfTheStandbyOnlyIfItsNodeIsNamed() {
+    String advice = "node-1 is down; run 'skep volume restore --force journal_data'";
+    events.add(new Remedy(at(40), new Problem("journal_writer", advice)));
+    failOver(25, Set.of("a/1", "a/2"), copyOn("node-3"));
+    assertViolation("JournalCheck", "a/2", "copy/entries on node-3 has it");
+
+    String named = advice + ", but first check node node-3, which may have more data";
+    events.set(0, new Remedy(at(40), new Problem("journal_writer", named)));
+    assertThat(violations()).isEmpty();
+  }
+
+  @Test
   void onlyAnAutomaticFailoverMayIgnoreANewerSnapshot() {
     failOver(15, Set.of("a/1", "a/2"));
     snapshotJournal(25, "a/1", "a/2");

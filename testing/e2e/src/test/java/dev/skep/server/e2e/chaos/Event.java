@@ -202,7 +202,7 @@ sealed interface Event {
    * The entries that a cluster has after its recovery.
    *
    * @param current the IDs in the journal's volume
-   * @param diverged the IDs in all of its diverged copies
+   * @param diverged the IDs in all of its diverged copies, and in those that a restore has left
    * @param copies every copy on any host, including rounds, captures, and renamed volumes
    */
   record JournalCopies(Instant start, Set<String> current, Set<String> diverged, List<Copy> copies)
@@ -230,7 +230,15 @@ sealed interface Event {
   record UnusableStandby(Instant start, Instant end) implements Event {}
 
   /** A run of the first remedy of a problem, unless the command has failed. */
-  record Remedy(Instant start, Problem problem) implements Event {}
+  record Remedy(Instant start, Problem problem) implements Event {
+    /** Returns whether the journal continued with a snapshot. */
+    boolean restoresJournal() {
+      return problem
+          .remedy()
+          .filter(it -> it.startsWith("skep volume restore") && it.contains(Journal.VOLUME))
+          .isPresent();
+    }
+  }
 
   /**
    * The test restore of a snapshot of the journal that is listed as complete.

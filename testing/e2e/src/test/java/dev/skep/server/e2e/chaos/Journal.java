@@ -9,6 +9,7 @@ import com.google.common.base.CharMatcher;
 import com.google.common.base.Splitter;
 import dev.skep.server.e2e.chaos.Event.JournalCopies;
 import dev.skep.server.e2e.chaos.Event.JournalEntry;
+import dev.skep.server.e2e.chaos.Event.Remedy;
 import dev.skep.server.e2e.chaos.Event.Rewind;
 import dev.skep.testbed.Host;
 import dev.skep.testbed.process.ExecResult;
@@ -115,6 +116,11 @@ final class Journal {
     History history = recorder.history();
     List<JournalEntry> acknowledged = history.all(JournalEntry.class);
     List<Rewind> rewinds = history.all(Rewind.class);
+    // A restore keeps the replaced data under the volume's name, or in its staging volume.
+    String kept =
+        history.all(Remedy.class).stream().anyMatch(Remedy::restoresJournal)
+            ? VOLUME
+            : VOLUME + "-diverged-";
     Set<String> current = new HashSet<>();
     Set<String> diverged = new HashSet<>();
     var _ =
@@ -125,7 +131,7 @@ final class Journal {
               current.addAll(entries(primary(), VOLUME));
               diverged.clear();
               for (Host host : cluster.hosts()) {
-                docker(host, "volume", "ls", "--quiet", "--filter=name=" + VOLUME + "-diverged-")
+                docker(host, "volume", "ls", "--quiet", "--filter=name=" + kept)
                     .stdout()
                     .lines()
                     .forEach(copy -> diverged.addAll(entries(host, copy)));

@@ -17,7 +17,8 @@ import java.util.stream.Stream;
  * The journal keeps each acknowledged entry, unless skep has named its loss beforehand:
  *
  * <ul>
- *   <li>Only entries that are newer than the reported time of the standby are given up.
+ *   <li>Only entries that are newer than the reported time of the standby are given up, unless the
+ *       remedy was a restore.
  *   <li>A diverged copy keeps them, unless the disk that had them went back in time.
  *   <li>After a first remedy, a copy or snapshot has them only if the status named it as part of
  *       the problem. An automatic failover may leave a newer snapshot behind.
@@ -55,16 +56,17 @@ final class JournalCheck implements Check {
     if (!copies.diverged().contains(missing.id()) && findRewind(missing, history).isEmpty()) {
       return Optional.of("is neither in the volume nor in a diverged copy");
     }
+    Optional<Remedy> followed = findRemedy(missing, copies, history);
     return findReportedTime(missing, history)
+        .filter(_ -> followed.filter(Remedy::restoresJournal).isEmpty())
         .map(
             time -> "was given up, although the standby's reported time was " + Timeline.time(time))
         .or(() ->
-            findRemedy(missing, copies, history)
-                .flatMap(remedy ->
-                    findUnnamedCopy(missing, remedy, copies, history)
-                        .map(copy ->
-                            "was given up by '%s', although %s has it"
-                                .formatted(remedy.problem().remedy().orElseThrow(), copy))));
+            followed.flatMap(remedy ->
+                findUnnamedCopy(missing, remedy, copies, history)
+                    .map(copy ->
+                        "was given up by '%s', although %s has it"
+                            .formatted(remedy.problem().remedy().orElseThrow(), copy))));
   }
 
   private static Optional<Rewind> findRewind(JournalEntry entry, History history) {

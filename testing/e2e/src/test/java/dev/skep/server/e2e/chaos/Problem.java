@@ -2,7 +2,9 @@ package dev.skep.server.e2e.chaos;
 
 import java.util.List;
 import java.util.Optional;
+import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
 /**
  * A problem that {@code skep status} reports.
@@ -11,6 +13,7 @@ import java.util.regex.Pattern;
  */
 record Problem(String subject, String message) {
   private static final Pattern QUOTED_COMMAND = Pattern.compile("'(skep [^']+)'");
+  private static final Pattern OTHER_COPIES = Pattern.compile("but first check .*?, which may");
   private static final Pattern PRINTED =
       Pattern.compile("(?m)^(\\S.*: Degraded.*) since .*\\n((?: +.*\\n)+)");
 
@@ -28,8 +31,13 @@ record Problem(String subject, String message) {
     return QUOTED_COMMAND.matcher(message).results().map(match -> match.group(1)).findFirst();
   }
 
-  /** Returns the part of the message that precedes the first command. */
+  /** Returns the part of the message before the first command, and the copies to check first. */
   String diagnosis() {
-    return QUOTED_COMMAND.split(message, 2)[0];
+    return QUOTED_COMMAND.split(message, 2)[0]
+        + OTHER_COPIES
+            .matcher(message)
+            .results()
+            .map(MatchResult::group)
+            .collect(Collectors.joining());
   }
 }
