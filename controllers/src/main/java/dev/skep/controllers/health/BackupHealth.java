@@ -67,23 +67,25 @@ final class BackupHealth {
         : Optional.empty();
   }
 
-  /** Reports a deleted volume that can be restored. No run can succeed until then. */
+  /**
+   * Reports a lost volume that has a snapshot, with the same advice as for its services. No run can
+   * succeed until then.
+   */
   private static Optional<HealthView> findLostVolume(ClusterState state, ScheduledBackup backup) {
     return BackupTargets.of(state, backup.spec()).stream()
         .flatMap(target -> state.volumeByName(target).stream())
         .filter(Volume::missing)
-        .flatMap(volume ->
-            LastBackup.of(state, volume.name()).stream()
-                .map(last ->
-                    HealthView.degraded(
-                        "VolumeUnavailable",
-                        "volume %s %s on node %s; to restore it, run '%s'"
-                            .formatted(
-                                volume.name(),
-                                VolumeRecovery.describeLoss(state, volume),
-                                volume.hostname(),
-                                last.restoreCommand(state)),
-                        volume.meta().updatedAt())))
+        .filter(volume -> LastBackup.of(state, volume.name()).isPresent())
+        .map(volume ->
+            HealthView.degraded(
+                "VolumeUnavailable",
+                "volume %s %s on node %s; %s"
+                    .formatted(
+                        volume.name(),
+                        VolumeRecovery.describeLoss(state, volume),
+                        volume.hostname(),
+                        VolumeRecovery.options(state, volume.name()).message()),
+                volume.meta().updatedAt()))
         .findFirst();
   }
 

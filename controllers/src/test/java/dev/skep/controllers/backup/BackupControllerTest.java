@@ -7,6 +7,7 @@ import dev.skep.api.model.JobHistory;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.StackExpiry;
+import dev.skep.api.model.Standby;
 import dev.skep.api.model.Verification;
 import dev.skep.api.model.VolumeCleanup;
 import dev.skep.api.model.VolumeRestore;
@@ -20,6 +21,7 @@ import dev.skep.controllers.gc.VolumeCleanupGcController.Scope;
 import dev.skep.controllers.health.ClusterHealth;
 import dev.skep.controllers.task.VolumeCluster;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -154,6 +156,25 @@ class BackupControllerTest {
 
     assertThat(health.message()).isEqualTo("volume data was deleted on node a");
     assertThat(health.since()).isEqualTo(cluster.volume("data").meta().updatedAt());
+  }
+
+  @Test
+  void conditionOfALostVolumeAdvisesItsNewerStandbyCopy() {
+    removeSecretReferences();
+    backups.deploy();
+    backups.startRun();
+    backups.save();
+    fixture.put(Samples.node("b"));
+    Standby.Copy copy = new Standby.Copy(Samples.id("b"), "b", "copy");
+    Instant later = fixture.now().plusSeconds(60);
+    Standby.Round round = new Standby.Round(copy, Samples.id("round"), later, Duration.ZERO, 0);
+    fixture.put(
+        cluster.volume("data").withMissing(true).withStandby(Standby.NONE.withLatest(round)));
+
+    HealthView health = new ClusterHealth(fixture.state(), fixture.now()).of(backups.backup());
+
+    assertThat(health.message())
+        .containsSubsequence("volume failover", "last resort", "volume restore");
   }
 
   @Test

@@ -194,6 +194,13 @@ class ChecksTest {
   }
 
   @Test
+  void lastResortIsNoFirstRemedy() {
+    String advice = "wait for node node-3, or as a last resort, run 'skep volume restore data'";
+
+    assertThat(new Problem("journal_writer", advice).remedy()).isEmpty();
+  }
+
+  @Test
   void onlyAnAutomaticFailoverMayIgnoreANewerSnapshot() {
     failOver(15, Set.of("a/1", "a/2"));
     snapshotJournal(25, "a/1", "a/2");

@@ -26,9 +26,10 @@ record Problem(String subject, String message) {
         .toList();
   }
 
-  /** Returns the first command that the message quotes. */
+  /** Returns the first command that the message quotes, unless it is only the last resort. */
   Optional<String> remedy() {
-    return QUOTED_COMMAND.matcher(message).results().map(match -> match.group(1)).findFirst();
+    String advice = message.split("as a last resort", 2)[0];
+    return QUOTED_COMMAND.matcher(advice).results().map(match -> match.group(1)).findFirst();
   }
 
   /** Returns the part of the message before the first command, and the copies to check first. */
