@@ -81,8 +81,20 @@ public final class DataLossWarnings {
             .filter(node -> !released.contains(node.id()))
             .filter(node -> !DivergedCopies.awaitsRename(state, node, name))
             .toList();
+    List<Node> available =
+        VolumeLookup.holders(state, name).stream()
+            .filter(node -> released.contains(node.id()) && !node.isDown())
+            .filter(node -> !DivergedCopies.awaitsRename(state, node, name))
+            .toList();
     return switch (others.size()) {
-      case 0 -> "the next task that uses volume " + name + " starts with an empty volume";
+      case 0 ->
+          "the next task that uses volume %s starts with an empty volume%s"
+              .formatted(
+                  name,
+                  available.isEmpty()
+                      ? ""
+                      : ", or with a released copy if it runs on node "
+                          + VolumeLookup.hostnames(available));
       case 1 ->
           "the next task that uses volume %s starts with the copy on node %s, which may be outdated"
               .formatted(name, VolumeLookup.hostnames(others));
@@ -118,12 +130,24 @@ public final class DataLossWarnings {
     }
     String standby =
         VolumeRecovery.findFailoverInsteadOf(state, name, snapshot).map(Reason::message).orElse("");
+    List<String> later = VolumeRecovery.findNodesWithLaterWrites(state, volume, snapshot);
+    String others =
+        later.isEmpty()
+            ? ""
+            : "The copies on %s may have later writes; check them with 'skep describe volume %s'."
+                .formatted(String.join(", ", later), name);
     if (target.id().equals(volume.node()) || isOnReadyNode(state, volume)) {
       return standby.isEmpty()
-          ? Optional.empty()
+          ? later.isEmpty()
+              ? Optional.empty()
+              : harm(
+                  "a restore of volume %s may not use its newest data.".formatted(name),
+                  others,
+                  loss)
           : harm(
               "a restore of volume %s does not use its standby copy. To use it, %s."
                   .formatted(name, standby),
+              others,
               loss);
     }
     Reason first = VolumeRecovery.options(state, name);
@@ -133,6 +157,7 @@ public final class DataLossWarnings {
             : standby;
     return harm(
         unavailable(state, volume) + (newer.isEmpty() ? "" : " If it cannot, " + newer + "."),
+        others,
         loss,
         writers(state, volume));
   }
@@ -144,7 +169,7 @@ public final class DataLossWarnings {
    */
   static Optional<AdmissionWarning> ofDeletion(ClusterState state, String name, Node node) {
     VolumeCopy.Local copy = VolumeHistory.on(state, name, node);
-    if (copy.role() == Role.DIVERGED) {
+    if (copy.role() == Role.DIVERGED || copy.role() == Role.PRE_RESTORE) {
       return harm(
           "volume %s on node %s has the writes that a failover, release or restore has left behind."
               .formatted(name, node.meta().name()),

@@ -23,7 +23,9 @@ import dev.skep.api.volume.BackupTargets;
 import dev.skep.api.volume.RestorePhases;
 import dev.skep.api.volume.Standbys;
 import dev.skep.api.volume.VolumeAction;
+import dev.skep.api.volume.VolumeCopy;
 import dev.skep.api.volume.VolumeOperation;
+import dev.skep.api.volume.VolumeRecovery;
 import dev.skep.api.wire.rest.VolumeRestoreRequest;
 import java.util.ArrayList;
 import java.util.List;
@@ -202,6 +204,16 @@ public final class VolumeRestoreAdmission {
               + volume.hostname()
               + " is no longer used, and may have later writes";
       restored = restored.ignoring(List.of(volume.node()));
+    }
+    if (restore.abandonsNode()) {
+      // The source of a move is no longer known to be older than the primary.
+      restored =
+          restored.ignoring(
+              VolumeRecovery.findCopiesAfter(state, volume, restore.snapshot())
+                  .filter(copy -> copy.role() == VolumeCopy.Role.PREVIOUS)
+                  .map(VolumeCopy.Local::node)
+                  .filter(id -> !id.equals(node.id()))
+                  .toList());
     }
     VolumeLookup.store(state, tx, restored.withRestore(restore.id()));
     return finish(state, tx, restore, restore.withPhase(Phase.SUCCEEDED).withMessage(message));

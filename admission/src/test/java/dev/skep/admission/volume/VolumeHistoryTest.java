@@ -15,7 +15,10 @@ import dev.skep.api.model.Standby;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeInventory;
+import dev.skep.api.model.VolumeMark;
+import dev.skep.api.model.VolumeRestore;
 import dev.skep.api.model.VolumeStamp;
+import dev.skep.api.state.FeatureLevel;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
 import dev.skep.api.state.SpecModifier;
@@ -26,6 +29,7 @@ import dev.skep.api.volume.HistoryPosition;
 import dev.skep.api.volume.Standbys;
 import dev.skep.api.volume.VolumeCopy;
 import dev.skep.api.volume.VolumeHistory;
+import dev.skep.api.volume.VolumeOperation;
 import dev.skep.api.volume.VolumeRecovery;
 import dev.skep.api.wire.rest.VolumeRestoreRequest;
 import java.time.Duration;
@@ -249,6 +253,78 @@ class VolumeHistoryTest {
 
     assertThat(VolumeRecovery.options(cluster.state(), "data").message())
         .containsSubsequence("skep volume restore", "first check node c");
+  }
+
+  @Test
+  void restoreGivesUpTheSourceOfALaterMoveOnlyWithForce() {
+    saveSnapshot(1);
+    reportTask(TaskState.SHUTDOWN);
+    hold("c", earlierStamp().asOutdated(), "data");
+    hold("a", null);
+    VolumeRestoreRequest selection = new VolumeRestoreRequest("nightly", "1a2b", "data", "a");
+    Operation start =
+        (state, request) -> VolumeRestoreAdmission.start(state, request, "data", selection);
+    assertRemediesAreAdmitted("a");
+    assertThat(warning(start)).contains("The copies on c may have later writes");
+
+    apply(cluster.evaluate(start).transaction().mutations().toArray(Mutation[]::new));
+    VolumeRestore restore = VolumeOperation.findRestore(cluster.state(), "data").orElseThrow();
+    apply(
+        cluster
+            .evaluate(
+                (state, request) -> VolumeRestoreAdmission.complete(state, request, restore, false))
+            .transaction()
+            .mutations()
+            .toArray(Mutation[]::new));
+
+    assertThatThrownBy(() -> selectForRemoval("c")).hasMessageContaining("no other copy has");
+  }
+
+  @Test
+  void sourceOfAMoveIsOlderThanASnapshotOfItsTarget() {
+    SavedSnapshot snapshot =
+        new SavedSnapshot("data", "1a2b", id("a"), minute(1), false)
+            .withMark(new VolumeMark(data().generation(), 1));
+    apply(new Mutation.Put(Samples.backup("nightly", "data").addLastSnapshot(snapshot)));
+    reportTask(TaskState.SHUTDOWN);
+    hold("c", earlierStamp().asOutdated(), "data");
+    hold("a", null);
+
+    assertThat(VolumeRecovery.options(cluster.state(), "data").message())
+        .doesNotContain("--force", "first check");
+  }
+
+  @Test
+  void dataThatARestoreReplacedIsRemovedOnlyWithForce() {
+    String staging = "data-pre-restore-0a1b2c3d";
+    hold("c", null, staging);
+
+    assertThatThrownBy(
+            () -> VolumeAdmission.selectForRemoval(cluster.state(), staging, "c", false, false))
+        .hasMessageContaining("restore has left behind");
+  }
+
+  @Test
+  void releasedCopyWithWhichATaskContinuesIsNoLongerReleased() {
+    cluster
+        .state()
+        .nodesById()
+        .forEach(node ->
+            apply(
+                new Mutation.DescribeNode(
+                    node.id(), node.description().withFeatureLevel(FeatureLevel.VOLUME_HISTORY))));
+    apply(new Mutation.RaiseFeatureLevel(FeatureLevel.VOLUME_HISTORY));
+    hold("c", earlierStamp(), "data");
+    apply(new Mutation.Put(data().ignoring(List.of(id("c")))));
+    report("a", Node.State.DOWN);
+    assertThat(warning((state, request) -> VolumeAdmission.release(state, request, "data")))
+        .contains("with a released copy if it runs on node c");
+
+    Task task = Samples.task("db", 2);
+    apply(new Mutation.Put(data().released(List.of(id("a")))), new Mutation.Put(task));
+    apply(new Mutation.AssignTask(task.id(), id("c"), "", List.of("data")));
+
+    assertThat(data().releasedNodes()).containsExactly(id("a"));
   }
 
   /** The numbers are the minutes of the round and the snapshot, or 0 if there is none. */

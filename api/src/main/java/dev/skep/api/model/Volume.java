@@ -261,7 +261,8 @@ public record Volume(
         .withNode(target.id())
         .withHostname(target.meta().name())
         .withReleaseRevision(releaseRevision)
-        .withReleasedNodes(releasedNodes.stream().filter(id -> !id.equals(target.id())).toList())
+        .withReleasedNodes(releasedNodes)
+        .withoutReleaseOf(target.id())
         .withDiverged(diverged.stream().filter(it -> !it.node().equals(target.id())).toList())
         .withHold(hold)
         .withLineage(lineage)
@@ -326,6 +327,11 @@ public record Volume(
         .withReleasedNodes(releasedNodes)
         .withReleaseRevision(releaseRevision)
         .ignoring(nodes);
+  }
+
+  /** Returns a copy that no longer ignores the data on a node. */
+  public Volume withoutReleaseOf(Id other) {
+    return withReleasedNodes(releasedNodes.stream().filter(id -> !id.equals(other)).toList());
   }
 
   /** Returns a copy that also records a diverged copy. */

@@ -25,8 +25,9 @@ import org.jspecify.annotations.Nullable;
  * @param startedAt the time of the request
  * @param message the description of a successful restore, or empty
  * @param failure why the restore failed, or null
- * @param abandonsNode whether the user has confirmed that the restore leaves a node that is not
- *     ready. Otherwise the restore fails if the volume's node goes down before its tasks stop.
+ * @param abandonsNode whether the user has confirmed that the restore leaves later writes, or a
+ *     node that is not ready. Otherwise the restore fails if the volume's node goes down before its
+ *     tasks stop.
  * @param downloadTerm the term of the leader whose download was verified, or 0 if it is unknown
  */
 @Withers

@@ -84,7 +84,7 @@ record VolumeRules(StateDraft draft) {
       if (volume.node() == null) {
         store(
             existing,
-            withRevisions(volume.withNode(node.id()))
+            withRevisions(withoutRelease(volume, node).withNode(node.id()))
                 .withHostname(node.meta().name())
                 .withProvisional(!node.description().hasLocalVolume(name)));
       } else if (!node.id().equals(volume.node())) {
@@ -106,6 +106,13 @@ record VolumeRules(StateDraft draft) {
         .map(volume -> "volume " + volume.name() + " is " + volume.activity())
         .findFirst()
         .orElse(null);
+  }
+
+  /** A task that runs on a node with a released copy continues with that copy. */
+  private Volume withoutRelease(Volume volume, Node node) {
+    return draft.featureLevel() >= FeatureLevel.VOLUME_HISTORY
+        ? volume.withoutReleaseOf(node.id())
+        : volume;
   }
 
   /**
@@ -174,8 +181,7 @@ record VolumeRules(StateDraft draft) {
   /** A release refers to one copy, and not to a later volume on the same node. */
   private static Volume withoutDeletedRelease(Volume volume, Node node) {
     return node.description().lacksLocalVolume(volume.name())
-        ? volume.withReleasedNodes(
-            volume.releasedNodes().stream().filter(id -> !id.equals(node.id())).toList())
+        ? volume.withoutReleaseOf(node.id())
         : volume;
   }
 

@@ -4,6 +4,7 @@ import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
+import dev.skep.api.model.SavedSnapshot;
 import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.model.VolumeStamp;
@@ -82,14 +83,13 @@ public final class VolumeRecovery {
             ? Standbys.members(state, volume)
             : List.of(volume);
     Stream<String> known =
-        replaced.stream()
-            .flatMap(member ->
-                VolumeHistory.of(state, member.name()).stream()
-                    .flatMap(copy ->
-                        copy instanceof VolumeCopy.Local local ? Stream.of(local) : Stream.empty())
-                    .filter(
-                        copy -> !copy.node().equals(bound) || !copy.name().equals(member.name()))
-                    .filter(copy -> copy.hasData() && mayHaveLaterWrites(member, copy, advice)))
+        (advice.is(ReasonCode.VOLUME_RESTORABLE)
+                ? findCopiesAfter(
+                    state, volume, lastBackup(state, name).orElseThrow().snapshot().id())
+                : replaced.stream()
+                    .flatMap(member ->
+                        otherCopies(state, member)
+                            .filter(copy -> mayHaveLaterWrites(member, copy, advice))))
             .map(VolumeCopy.Local::hostname);
     Stream<String> awaited =
         state.nodesById().stream()
@@ -115,15 +115,10 @@ public final class VolumeRecovery {
       // A round outlasts a move, and a failed switchover can complete a copy after its round.
       return !onAdvisedNode;
     } else if (copy.time() != null) {
-      // A primary that went back in time is dated like the snapshot or round that it may precede.
-      int order = Failovers.seconds(copy.time()).compareTo(Instant.parse(time));
-      return order > 0
-          || (order == 0
-              && copy.role() == VolumeCopy.Role.DIVERGED
-              && advice.is(ReasonCode.VOLUME_RESTORABLE));
+      return Failovers.seconds(copy.time()).isAfter(Instant.parse(time));
     }
-    // Unlike a snapshot, a standby copy is always from after a release.
-    return advice.is(ReasonCode.VOLUME_RESTORABLE) || copy.role() != VolumeCopy.Role.RELEASED;
+    // A standby copy is always from after a release.
+    return copy.role() != VolumeCopy.Role.RELEASED;
   }
 
   /** Returns the advice to use a newer copy, or a diverged copy that has its own name. */
@@ -339,8 +334,70 @@ public final class VolumeRecovery {
         force(
             !lostNode.isEmpty()
                 || state.volumeByName(name).map(Volume::newer).isPresent()
+                || state
+                    .volumeByName(name)
+                    .filter(
+                        it -> !findNodesWithLaterWrites(state, it, last.snapshot().id()).isEmpty())
+                    .isPresent()
                 || findFailoverInsteadOf(state, name, last.snapshot().id()).isPresent()),
         lostNode);
+  }
+
+  /**
+   * Returns the sorted hostnames of the nodes whose copies of a lost volume may have later writes
+   * than the snapshot with the given ID. The bound copy and the standby copy do not count.
+   */
+  public static List<String> findNodesWithLaterWrites(
+      ClusterState state, Volume volume, String snapshot) {
+    return volume.node() == null || !Failovers.isPrimaryLost(state, List.of(volume))
+        ? List.of()
+        : findCopiesAfter(state, volume, snapshot)
+            .filter(copy -> copy.role() != VolumeCopy.Role.STANDBY)
+            .map(VolumeCopy.Local::hostname)
+            .distinct()
+            .sorted()
+            .toList();
+  }
+
+  /**
+   * Returns the copies, other than the bound one, that may have later writes than the snapshot with
+   * the given ID. That includes all copies unless it is the latest snapshot of its backup.
+   */
+  public static Stream<VolumeCopy.Local> findCopiesAfter(
+      ClusterState state, Volume volume, String snapshot) {
+    Optional<SavedSnapshot> saved =
+        LastBackup.all(state, volume.name())
+            .map(LastBackup::snapshot)
+            .filter(it -> it.id().equals(snapshot))
+            .findFirst();
+    return otherCopies(state, volume)
+        .filter(copy -> saved.filter(it -> precedes(state, volume, copy, it)).isEmpty());
+  }
+
+  private static boolean precedes(
+      ClusterState state, Volume volume, VolumeCopy.Local copy, SavedSnapshot snapshot) {
+    if (copy.role() == VolumeCopy.Role.PREVIOUS) {
+      // A copy without a stamp is from a move that has failed, possibly after the snapshot.
+      return snapshot.mark() != null
+          && snapshot.mark().generation() == volume.generation()
+          && state
+              .node(copy.node())
+              .map(it -> it.description().volumeStamp(copy.name()))
+              .isPresent();
+    } else if (copy.time() == null) {
+      return false;
+    }
+    // A primary that went back in time is dated like the snapshot that it may follow.
+    int order = Failovers.seconds(copy.time()).compareTo(Failovers.seconds(snapshot.takenAt()));
+    return order < 0 || (order == 0 && copy.role() != VolumeCopy.Role.DIVERGED);
+  }
+
+  /** Returns the copies on nodes that have data, except for the bound one. */
+  private static Stream<VolumeCopy.Local> otherCopies(ClusterState state, Volume volume) {
+    return VolumeHistory.of(state, volume.name()).stream()
+        .flatMap(copy -> copy instanceof VolumeCopy.Local local ? Stream.of(local) : Stream.empty())
+        .filter(copy -> !copy.node().equals(volume.node()) || !copy.name().equals(volume.name()))
+        .filter(VolumeCopy::hasData);
   }
 
   /**

@@ -79,11 +79,10 @@ public final class VolumeTakeoverController
   public Plan plan(View view, Instant now) {
     Volume volume = view.volume();
     if (volume.node() == null) {
-      List<Id> others =
-          volume.releasedNodes().stream().filter(id -> !id.equals(view.successor().id())).toList();
+
       return Plan.of(
           List.of(Precondition.unchanged(volume)),
-          List.of(new Mutation.Put(volume.withReleasedNodes(others))));
+          List.of(new Mutation.Put(volume.withoutReleaseOf(view.successor().id()))));
     }
     Volume bound = volume.takenOverBy(view.successor());
     String message =

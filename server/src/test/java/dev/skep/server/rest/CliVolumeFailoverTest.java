@@ -208,7 +208,7 @@ class CliVolumeFailoverTest {
             "volumes data, wal on node-1 is from " + time, "Failing over from node-2 to node-1");
 
     assertPromoted();
-    assertThat(awaitStatus("failed over")).contains("lacks the writes after " + time);
+    assertThat(awaitStatus("failed over")).contains("lacks any writes after " + time);
     String diverged = volume("data").diverged().getFirst().nameFor("data");
     restartPrimary();
     Polling.until(() -> VOLUMES.stream().allMatch(name -> volume(name).diverged().isEmpty()));
@@ -465,7 +465,7 @@ class CliVolumeFailoverTest {
                 .map(Event::message))
         .hasSize(2)
         .allMatch(message -> message.contains(time));
-    assertThat(awaitStatus("failed over")).contains("lacks the writes after " + time);
+    assertThat(awaitStatus("failed over")).contains("lacks any writes after " + time);
   }
 
   @Test

@@ -1,5 +1,6 @@
 package dev.skep.server.ops.status;
 
+import dev.skep.api.model.Node;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.StandbySpec;
@@ -90,7 +91,7 @@ final class StatusWarnings {
                 .map(copy ->
                     new Warning(
                         "VolumeFailedOver",
-                        ("volume %s failed over, and lacks the writes after %s on node %s; "
+                        ("volume %s failed over, and lacks any writes after %s on node %s; "
                                 + (Failbacks.group(state, volume).isEmpty()
                                     ? "that node keeps its data as volume %4$s once it is ready and has no container with the volume; remove any standalone container that 'docker ps -a --filter volume=%1$s' lists there"
                                     : "if that node returns before a task starts, the volume continues there with all writes, and otherwise the node keeps them as volume %s"))
@@ -121,16 +122,27 @@ final class StatusWarnings {
                         last.backup().meta().name())));
   }
 
-  /** Does not advise deleting a copy while the primary is lost, because it may be the only one. */
   private static Stream<Warning> divergedCopies(ClusterState state) {
     return DivergedCopies.renamed(state).stream()
-        .filter(copy -> !isPrimaryLost(state, copy.volume()))
         .map(copy ->
             new Warning(
                 "DivergedVolumeCopy",
-                ("volume %1$s on node %2$s may have writes that volume %3$s lost in a failover, release or restore;"
-                        + " recover them, and then delete it with 'skep volume rm --force --node %2$s %1$s'")
-                    .formatted(copy.name(), copy.node().meta().name(), copy.volume())));
+                "volume %s on node %s may have writes that volume %s lost in a failover, release or restore; %s"
+                    .formatted(
+                        copy.name(),
+                        copy.node().meta().name(),
+                        copy.volume(),
+                        adviseRecovery(state, copy.volume(), copy.name(), copy.node()))));
+  }
+
+  /**
+   * Does not advise deleting a copy while no primary is available, because it may be the only one.
+   */
+  private static String adviseRecovery(ClusterState state, String volume, String copy, Node node) {
+    return isPrimaryLost(state, volume)
+        ? "compare it with the other copies in 'skep describe volume %s'".formatted(volume)
+        : "recover them, and then delete it with 'skep volume rm --force --node %s %s'"
+            .formatted(node.meta().name(), copy);
   }
 
   /** Advises a deletion only while a service shows which of the volumes is the current one. */
@@ -163,17 +175,17 @@ final class StatusWarnings {
             volume.releasedNodes().stream()
                 .flatMap(id -> state.node(id).stream())
                 .filter(node -> !node.isDown() && node.description().hasLocalVolume(volume.name()))
+                // At feature level 1, a released copy stays recorded when a task continues with it.
+                .filter(node -> !node.id().equals(volume.node()))
                 .filter(node -> DivergedCopies.heldBy(volume, node).isEmpty())
-                .map(node -> abandonedCopy(volume.name(), node.meta().name())));
-  }
-
-  private static Warning abandonedCopy(String volume, String node) {
-    return new Warning(
-        "ReleasedVolumeCopy",
-        ("node %2$s has a released copy of volume %1$s, which may have writes that the copy in use"
-                + " lacks; recover them on that node, and then delete the copy with 'skep volume rm"
-                + " --force --node %2$s %1$s'")
-            .formatted(volume, node));
+                .map(node ->
+                    new Warning(
+                        "ReleasedVolumeCopy",
+                        "node %s has a released copy of volume %s, which may have writes that the copy in use lacks; %s"
+                            .formatted(
+                                node.meta().name(),
+                                volume.name(),
+                                adviseRecovery(state, volume.name(), volume.name(), node)))));
   }
 
   private static Stream<Warning> unmountedVolumes(ClusterState state) {
