@@ -204,7 +204,7 @@ public final class DataLossWarnings {
         stamp != null && volume.filter(it -> it.id().equals(stamp.volume())).isEmpty();
     if (isForeign) {
       return ofOrder(Order.UNKNOWN, name, host);
-    } else if (services.isEmpty() && order != Order.NEWER) {
+    } else if (services.isEmpty() && order != Order.NEWER && copy.role() != Role.RELEASED) {
       return Optional.empty();
     } else if (hasPrimary || order == Order.NEWER || order == Order.DIVERGED) {
       return ofOrder(order, name, host);

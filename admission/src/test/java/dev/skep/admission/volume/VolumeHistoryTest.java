@@ -295,6 +295,15 @@ class VolumeHistoryTest {
   }
 
   @Test
+  void releasedCopyIsRemovedOnlyWithForceEvenWithoutAService() {
+    hold("c", earlierStamp(), "data");
+    apply(new Mutation.Put(data().ignoring(List.of(id("c")))));
+    apply(new Mutation.Put(cluster.state().serviceByName("db").orElseThrow().markRemoving()));
+
+    assertThatThrownBy(() -> selectForRemoval("c")).hasMessageContaining("no other copy has");
+  }
+
+  @Test
   void dataThatARestoreReplacedIsRemovedOnlyWithForce() {
     String staging = "data-pre-restore-0a1b2c3d";
     hold("c", null, staging);
