@@ -1,5 +1,6 @@
 package dev.skep.server.dashboard;
 
+import static dev.skep.server.rest.InMemoryManager.SELF;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.Id;
@@ -24,6 +25,7 @@ import dev.skep.api.value.Kind;
 import dev.skep.api.value.TaskState;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.server.InProcessCli;
+import dev.skep.server.leader.volume.FakeVolumeStore;
 import dev.skep.server.rest.InMemoryManager;
 import dev.skep.testbed.process.Prerequisites;
 import java.io.IOException;
@@ -601,6 +603,10 @@ class DashboardIT {
 
   @Test
   void standbyCopyShowsItsAgeAndPause() throws IOException {
+    bed.manager().volumes(SELF).put("guarded_data", FakeVolumeStore.archive("rows", _ -> {}));
+    Awaitility.await()
+        .until(() ->
+            bed.state().node(SELF).orElseThrow().description().hasLocalVolume("guarded_data"));
     bed.apply(
         "guarded",
         """
