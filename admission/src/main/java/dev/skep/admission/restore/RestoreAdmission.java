@@ -30,6 +30,7 @@ import dev.skep.api.state.Transaction;
 import dev.skep.api.state.TransactionOutcome;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.api.value.TaskState;
+import dev.skep.api.volume.VolumeBinding;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -37,6 +38,7 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -212,15 +214,15 @@ public final class RestoreAdmission {
   }
 
   /**
-   * A lost commit may have dropped a provisional binding. The volume that replaced it has another
-   * ID, so its stamp would not reveal that the binding is outdated. The tasks are placed again,
-   * unless they perform one-time work, which may have run since.
+   * A lost commit may have dropped a provisional or unreported binding. The volume that replaced it
+   * has another ID, so its stamp would not reveal that the binding is outdated. The tasks are
+   * placed again, unless they perform one-time work, which may have run since.
    */
   private void releaseProvisionalBindings() {
     for (Volume volume :
         state
             .volumes()
-            .filter(Volume::provisional)
+            .filter(volume -> volume.provisional() || isUnreported(volume))
             .sorted(Comparator.comparing(Volume::id))
             .toList()) {
       List<Task> users =
@@ -235,6 +237,16 @@ public final class RestoreAdmission {
         });
       }
     }
+  }
+
+  /** Until its node has listed a volume, a deletion of that volume cannot be detected. */
+  private boolean isUnreported(Volume volume) {
+    return VolumeBinding.of(volume) instanceof VolumeBinding.Unstamped
+        && volume.generation() == volume.lineage()
+        && Optional.ofNullable(volume.node())
+            .flatMap(state::node)
+            .filter(node -> node.description().lacksLocalVolume(volume.name()))
+            .isPresent();
   }
 
   /** A lost commit may have let a task write to a promoted copy. */

@@ -15,6 +15,7 @@ import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.Volume;
+import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.model.VolumeRestore;
 import dev.skep.api.state.Backup;
 import dev.skep.api.state.ClusterState;
@@ -133,6 +134,7 @@ class RestoreAdmissionTest {
   void forcedClusterSkipsRevisionsAndEventNumbersAndCancelsMoves() {
     Volume volume =
         Volume.bound(Metadata.of(Samples.id("data"), "data", Map.of()), node(fixture.state(), "w1"))
+            .withStamped(true)
             .withMove(new Volume.Move(Samples.id("m1"), Samples.id("move")));
     fixture.and(List.of(new Mutation.Put(volume)));
 
@@ -208,9 +210,23 @@ class RestoreAdmissionTest {
   }
 
   @Test
+  void bindingIsReleasedIfItsNodeHasNotListedTheVolumeYet() {
+    Node node = node(fixture.state(), "w1");
+    fixture.and(
+        List.of(
+            new Mutation.DescribeNode(
+                node.id(), node.description().withVolumes(VolumeInventory.EMPTY)),
+            new Mutation.Put(
+                Volume.bound(Metadata.of(Samples.id("data"), "data", Map.of()), node))));
+
+    assertThat(restoreOn("new", "10.0.0.9").volumeByName("data").orElseThrow().node()).isNull();
+  }
+
+  @Test
   void volumeMoveIsCanceled() {
     Volume volume =
         Volume.bound(Metadata.of(Samples.id("data"), "data", Map.of()), node(fixture.state(), "w1"))
+            .withStamped(true)
             .withMove(new Volume.Move(Samples.id("m1"), Samples.id("move")));
     fixture.and(List.of(new Mutation.Put(volume)));
 
