@@ -70,7 +70,7 @@ final class FirstRemedyInvariant implements Invariant {
   public void check(Commit commit) {
     for (Change change : commit.committed().changes()) {
       if (change instanceof Change.Updated(Volume before, Volume after)
-          && before.generation() != after.generation()) {
+          && (before.generation() != after.generation() || adoptsRecreatedCopy(before, after))) {
         latest.put(after.name(), filesOn(after.hostname(), after.name()).orElse(Content.EMPTY));
       }
     }
@@ -89,6 +89,15 @@ final class FirstRemedyInvariant implements Invariant {
         .filter(restore -> restore.phase() == VolumeRestore.Phase.SWITCHING)
         .forEach(
             restore -> latest.put(restore.volume(), Content.download(restore.id().toString())));
+  }
+
+  /** Nothing reveals that a user has re-created a volume before its first stamp was committed. */
+  private boolean adoptsRecreatedCopy(Volume before, Volume after) {
+    return !before.stamped()
+        && after.stamped()
+        && host(after.hostname())
+            .flatMap(host -> host.engine().volume(after.name()).stream())
+            .anyMatch(copy -> copy.recreated);
   }
 
   @Override
