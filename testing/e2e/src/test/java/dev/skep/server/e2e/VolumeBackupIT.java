@@ -92,7 +92,8 @@ class VolumeBackupIT {
         .lines()
         .filter(name -> name.startsWith("docs_"))
         .forEach(name ->
-            cluster.await(name + " to be removed", () -> cli("volume rm " + name).succeeded()));
+            cluster.await(
+                name + " to be removed", () -> cli("volume rm --force " + name).succeeded()));
     for (Host each : cluster.bed().hosts()) {
       assertThat(each.docker("volume", "ls").stdout() + each.docker("ps", "--all").stdout())
           .doesNotContain("skep-incomplete", "skep-volume-helper", "skep-backup");
