@@ -211,12 +211,7 @@ class VolumeWarningsTest {
   @Test
   void drainNamesTheHostPathThatWouldStopTheAdvisedMove() {
     Mount uploads = Mount.of(Mount.Type.BIND, "/srv/uploads", "/uploads", false);
-    fixture
-        .and(Samples.create(volume("data").apply(mount(uploads).apply(Samples.spec("db", 1)))))
-        .and(
-            List.of(
-                new Mutation.Put(Samples.task("db", 1)),
-                new Mutation.AssignTask(Samples.id("db.1"), Samples.id("a"), "", List.of("data"))));
+    assignDatabase(mount(uploads).apply(Samples.spec("db", 1)));
     NodeUpdate drain = NodeUpdate.availability(Node.Availability.DRAIN);
 
     assertThat(warnings(fixture.evaluate((state, r) -> NodeAdmission.update(state, r, "a", drain))))
@@ -225,14 +220,19 @@ class VolumeWarningsTest {
         .containsSubsequence("/srv/uploads", "then, to move it, run 'skep node drain");
   }
 
-  @Test
-  void drainingOrRemovingANodeWarnsAboutItsPinnedVolumes() {
+  /** Creates a service with volume {@code data}, and assigns its task to node a. */
+  private void assignDatabase(ServiceSpec spec) {
     fixture
-        .and(Samples.create(volume("data").apply(Samples.spec("db", 1))))
+        .and(Samples.create(volume("data").apply(spec)))
         .and(
             List.of(
                 new Mutation.Put(Samples.task("db", 1)),
                 new Mutation.AssignTask(Samples.id("db.1"), Samples.id("a"), "", List.of("data"))));
+  }
+
+  @Test
+  void drainingOrRemovingANodeWarnsAboutItsPinnedVolumes() {
+    assignDatabase(Samples.spec("db", 1));
     NodeUpdate drain = NodeUpdate.availability(Node.Availability.DRAIN);
 
     assertThat(warnings(fixture.evaluate((state, r) -> NodeAdmission.update(state, r, "a", drain))))

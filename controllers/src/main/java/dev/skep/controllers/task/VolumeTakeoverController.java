@@ -79,7 +79,6 @@ public final class VolumeTakeoverController
   public Plan plan(View view, Instant now) {
     Volume volume = view.volume();
     if (volume.node() == null) {
-
       return Plan.of(
           List.of(Precondition.unchanged(volume)),
           List.of(new Mutation.Put(volume.withoutReleaseOf(view.successor().id()))));

@@ -9,6 +9,7 @@ import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.Mutation;
 import dev.skep.api.value.TaskState;
 import dev.skep.controllers.Observations.EngineOutage;
 import dev.skep.server.leader.backup.BackupTask;
@@ -254,6 +255,17 @@ class CliLostVolumeTest {
     assertThat(manager.volumes(OTHER).get("data")).isEqualTo(NEWER);
 
     run("volume rm --force --node node-2 data");
+    assertThat(cli.skep("status").out()).doesNotContain("released copy");
+  }
+
+  @Test
+  void statusDoesNotAdviseDeletingABoundCopyThatIsStillRecordedAsReleased() {
+    Polling.until(() -> other().description().hasLocalVolume("data"));
+
+    manager.commit(
+        new Mutation.Put(state().volumeByName("data").orElseThrow().ignoring(List.of(OTHER))));
+
+    assertThat(state().volumeByName("data").orElseThrow().releasedNodes()).containsExactly(OTHER);
     assertThat(cli.skep("status").out()).doesNotContain("released copy");
   }
 

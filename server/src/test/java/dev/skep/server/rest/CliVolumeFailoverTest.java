@@ -366,6 +366,17 @@ class CliVolumeFailoverTest {
   }
 
   @Test
+  void statusNamesADivergedCopyWithoutAdvisingItsDeletionWhileThePrimaryIsLost() throws Exception {
+    String copy = "data" + diverge();
+
+    manager.commit(new Mutation.Put(volume("data").withMissing(true)));
+
+    assertThat(cli.skep("status").out())
+        .contains(copy + " on node node-2 may have writes", "compare it with the other copies")
+        .doesNotContain("volume rm --force --node node-2 " + copy);
+  }
+
+  @Test
   void statusDoesNotAdviseDeletingADivergedCopyInUseThatHasFailedOver() throws Exception {
     String suffix = goBack();
     commitRound(suffix);
