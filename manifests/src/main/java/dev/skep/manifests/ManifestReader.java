@@ -7,6 +7,7 @@ import dev.skep.api.value.NameRules;
 import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.Mapping.Entry;
 import dev.skep.api.wire.json.Position;
+import dev.skep.api.wire.json.Tree;
 import dev.skep.manifests.composespec.ComposeLoader;
 import dev.skep.manifests.composespec.JobSection;
 import dev.skep.manifests.composespec.PreStartJobs;
@@ -49,7 +50,7 @@ import java.util.stream.Stream;
  */
 public final class ManifestReader {
   /** Maximum number of files in one stack. This limits the cost of processing a stack. */
-  static final int MAX_SOURCES = 50;
+  public static final int MAX_SOURCES = 50;
 
   private static final String NEWEST = "3." + ComposeVersion.LATEST_MINOR;
 
@@ -307,16 +308,36 @@ public final class ManifestReader {
         : options.profiles();
   }
 
+  /** Declares the paths that the stack uses as content, including those of disabled services. */
+  private void declareContent(Mapping file) {
+    ProjectMounts.sources(file).forEach(recorder::declareContent);
+    Stream<Tree> payloads =
+        Stream.of("secrets", "configs")
+            .flatMap(section -> file.at(section).fields().values().stream())
+            .map(payload -> payload.at("file"));
+    Stream<Tree> contexts =
+        file.at("services").fields().values().stream()
+            .map(service -> service.at("build"))
+            .flatMap(build ->
+                Stream.concat(
+                    Stream.of(build.at("context")),
+                    build.at("additional_contexts").fields().values().stream()));
+    // Inline content and remote contexts have no absolute path.
+    Stream.concat(payloads, contexts)
+        .map(Tree::text)
+        .filter(path -> path.startsWith("/"))
+        .forEach(recorder::declareContent);
+  }
+
   /** Applies the stack name and the profiles, and checks the inputs of the enabled services. */
   private Mapping selectServices(Mapping file, Environment variables) {
-    if (dialect.followsDockerCompose()) {
-      ProjectMounts.sources(file).forEach(recorder::declareMount);
-    }
+
     Mapping named =
         StackName.withStackName(
             BuildNormalizer.withDefaultContexts(file, options.directory()),
             options.stack(),
             problems);
+    declareContent(named);
     Mapping enabled = Profiles.apply(named, profiles(variables), problems);
     disabledServices.putAll(named.mappingOrEmpty("services").entries());
     disabledServices.keySet().removeAll(enabled.mappingOrEmpty("services").entries().keySet());

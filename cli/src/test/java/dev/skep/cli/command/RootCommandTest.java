@@ -120,7 +120,7 @@ class RootCommandTest {
         "stack deploy web | Missing required option: '--compose-file=FILE'",
         "stack deploy -c x.yml | Missing required parameter: 'STACK'",
         "swarm join-token king | unknown role king",
-        "apply | no files",
+        "apply | no compose.yaml",
         "apply -f x.yml --timeout soon | use a value such as 30s",
         "delete | specify either stack names or",
         "node update n | ",

@@ -30,6 +30,26 @@ public interface Environment {
     return or(dotEnv(directory, problems));
   }
 
+  /**
+   * Returns the environment of a project that {@code COMPOSE_FILE} selects from a working
+   * directory. As in Docker Compose, that directory's {@code .env} takes precedence over the
+   * project's own.
+   */
+  default Environment withWorkingDirectory(String workingDirectory) {
+    Environment base = this;
+    return new Environment() {
+      @Override
+      public Optional<String> lookup(String name) {
+        return base.lookup(name);
+      }
+
+      @Override
+      public Environment dotEnv(String directory, Consumer<Problem> problems) {
+        return base.dotEnv(workingDirectory, problems).or(base.dotEnv(directory, problems));
+      }
+    };
+  }
+
   /** Returns an environment that uses the fallback for variables that this one does not set. */
   default Environment or(Environment fallback) {
     return name -> lookup(name).or(() -> fallback.lookup(name));

@@ -20,6 +20,7 @@ public record FileContext(String directory, Environment variables, ReferencedFil
    * @throws InvalidValueException if the file is too large, encrypted or not valid UTF-8
    */
   public String readEnvFile(String path) throws IOException, InvalidValueException {
+    files.declareContent(path);
     Bytes content = files.read(path, EnvFile.MAX_BYTES + 1);
     if (content.length() > EnvFile.MAX_BYTES) {
       throw new InvalidValueException("the file is larger than " + EnvFile.MAX_BYTES + " bytes");

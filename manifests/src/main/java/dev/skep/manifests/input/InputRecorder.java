@@ -29,7 +29,7 @@ public final class InputRecorder implements Environment, ReferencedFiles {
   /** The archives by path and project, so that stacks which mount the same path share a copy. */
   private final Map<List<String>, Bytes> archives = new HashMap<>();
 
-  private final Set<String> mountedPaths = new HashSet<>();
+  private final Set<String> contentPaths = new HashSet<>();
   private int attempts;
 
   /** Whether an env file is being parsed, whose content and references are not recorded. */
@@ -77,14 +77,16 @@ public final class InputRecorder implements Environment, ReferencedFiles {
   }
 
   @Override
-  public void declareMount(String path) {
-    mountedPaths.add(path);
-    referenced.declareMount(path);
+  public void declareContent(String path) {
+    contentPaths.add(UnixPath.clean(path));
+    referenced.declareContent(path);
   }
 
-  /** Returns the absolute paths in projects that services mount, including disabled services. */
-  public Set<String> mountedPaths() {
-    return Set.copyOf(mountedPaths);
+  /** Returns the absolute paths that were declared as content since the previous call. */
+  public Set<String> takeContentPaths() {
+    Set<String> paths = Set.copyOf(contentPaths);
+    contentPaths.clear();
+    return paths;
   }
 
   @Override

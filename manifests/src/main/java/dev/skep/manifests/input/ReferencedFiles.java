@@ -71,12 +71,12 @@ public interface ReferencedFiles {
   }
 
   /**
-   * Reports that a service mounts a path of its project. The service may be disabled, in which case
-   * the path is not archived. By default, this does nothing.
+   * Reports that a manifest uses a path as content, for example as a mount or a build context. The
+   * path is not necessarily read. By default, this does nothing.
    *
    * @param path the absolute path of the file or directory
    */
-  default void declareMount(String path) {}
+  default void declareContent(String path) {}
 
   /** Returns whether an absolute path is known to be that of a regular file. */
   default boolean isFile(String path) {

@@ -21,7 +21,8 @@ import java.util.function.Consumer;
  * does. Not thread-safe.
  */
 public final class DotEnvFiles implements Environment {
-  private static final String NAME = ".env";
+  /** The name of the file. */
+  public static final String NAME = ".env";
 
   /**
    * Maximum total length of the names, values and warnings of all files, in characters. They stay

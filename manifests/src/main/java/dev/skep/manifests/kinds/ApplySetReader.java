@@ -4,6 +4,7 @@ import dev.skep.api.engine.SpellingSuggester;
 import dev.skep.api.intent.DesiredObject;
 import dev.skep.api.intent.DesiredObjects;
 import dev.skep.api.intent.ManifestKind;
+import dev.skep.api.intent.Problem;
 import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.Position;
 import dev.skep.api.wire.json.Scalar;
@@ -16,7 +17,6 @@ import dev.skep.manifests.input.InputRecorder;
 import dev.skep.manifests.input.Inputs;
 import dev.skep.manifests.input.ReferencedFiles;
 import dev.skep.manifests.input.Source;
-import dev.skep.manifests.input.UnixPath;
 import dev.skep.manifests.tree.Fields;
 import dev.skep.manifests.tree.Problems;
 import dev.skep.manifests.validate.KindValidator;
@@ -31,6 +31,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -43,8 +44,11 @@ public final class ApplySetReader {
   /** Maximum number of files in one apply set. This limits the cost of processing a request. */
   public static final int MAX_FILES = 500;
 
+  /** Maximum number of YAML files in the directories of an apply set, including content. */
+  public static final int MAX_CANDIDATES = 10_000;
+
   private static final String MERGE_HINT =
-      "; to merge several Compose files into one stack, list them under 'file:' in a document with 'kind: Stack'";
+      "; to merge several Compose files into one stack, list them in COMPOSE_FILE in .env";
   private static final String VERSION_KEY = "apiVersion";
 
   private static final Pattern NATIVE =
@@ -55,14 +59,11 @@ public final class ApplySetReader {
   private static final Pattern MANIFEST_KEY =
       Pattern.compile("(?m)\\b(apiVersion|services|jobs)[\"']?\\s*:|^include\\s*:");
 
-  /** Matches the keys of which a Compose file needs one to run a container. */
-  static final Pattern WORKLOAD_KEY =
-      Pattern.compile("\\b(?:image|build|extends|include)[\"']? *:");
-
   private final List<ManifestFile> files;
   private final Problems problems = new Problems();
   private final InputRecorder recorder;
   private final StackCollector stacks;
+  private final ContentFiles content;
   private final ObjectDocuments objectDocuments;
   private final Map<String, Position> definitions = new HashMap<>();
 
@@ -70,10 +71,15 @@ public final class ApplySetReader {
   private final List<DesiredObject> objects = new ArrayList<>();
 
   private ApplySetReader(
-      List<ManifestFile> files, InputRecorder recorder, ReadOptions options, ReadScope scope) {
+      List<ManifestFile> files,
+      ContentFiles content,
+      InputRecorder recorder,
+      ReadOptions options,
+      ReadScope scope) {
+    this.content = content;
     this.files = files.stream().sorted(Comparator.comparing(file -> !file.explicit())).toList();
     this.recorder = recorder;
-    stacks = new StackCollector(options, scope, recorder, problems, this::register);
+    stacks = new StackCollector(options, scope, recorder, content, problems, this::register);
     objectDocuments = new ObjectDocuments(scope);
   }
 
@@ -90,56 +96,57 @@ public final class ApplySetReader {
       Environment environment,
       ReferencedFiles referenced,
       ReadOptions options) {
-    InputRecorder recorder = new InputRecorder(environment, referenced);
-    ReadResult result = new ApplySetReader(files, recorder, options, ReadScope.ALL).read();
-    List<ManifestFile> manifests = withoutMountedFiles(files, recorder.mountedPaths());
-    return manifests.size() == files.size() || manifests.isEmpty()
-        ? result
-        : new ApplySetReader(
-                manifests, new InputRecorder(environment, referenced), options, ReadScope.ALL)
-            .read();
+    return read(files, environment, referenced, options, ReadScope.ALL);
   }
 
-  /**
-   * Returns the files that {@link #read} treats as manifests, for {@link #readNames}. A mounted
-   * file is recognized only if the Compose files of the stack that mounts it can be merged.
-   */
-  public static List<ManifestFile> withoutMountedFiles(
+  /** Reads the files once to find out which are content, and then again without those. */
+  private static ReadResult read(
       List<ManifestFile> files,
       Environment environment,
       ReferencedFiles referenced,
-      ReadOptions options) {
-    if (files.size() > MAX_FILES || files.stream().allMatch(ApplySetReader::resemblesManifest)) {
-      return files;
+      ReadOptions options,
+      ReadScope scope) {
+    if (files.size() > MAX_CANDIDATES) {
+      Problems problems = new Problems();
+      problems.error(
+          Position.NONE,
+          "found more than %s YAML files; list the directories without manifests in .skepignore"
+              .formatted(MAX_CANDIDATES));
+      return new ReadResult.Rejected(problems.inSourceOrder(List.of()), Inputs.none(), List.of());
     }
-    InputRecorder recorder = new InputRecorder(environment, referenced);
-    new ApplySetReader(files, recorder, options, ReadScope.ALL).readAll();
-    List<ManifestFile> manifests = withoutMountedFiles(files, recorder.mountedPaths());
-    return manifests.isEmpty() ? files : manifests;
-  }
-
-  /**
-   * Removes the YAML files that services mount, because they are an application's own files. A
-   * mount that includes a manifest removes no files, because skipping a manifest would prune its
-   * objects.
-   */
-  private static List<ManifestFile> withoutMountedFiles(
-      List<ManifestFile> files, Set<String> mountedPaths) {
-    List<ManifestFile> manifests = new ArrayList<>(files);
-    for (String path : mountedPaths) {
-      List<ManifestFile> mounted =
-          files.stream().filter(file -> UnixPath.isWithin(file.path(), path)).toList();
-      if (mounted.stream().noneMatch(ApplySetReader::resemblesManifest)) {
-        manifests.removeAll(mounted);
-      }
+    ContentFiles content = new ContentFiles(files);
+    List<ManifestFile> likeliest =
+        files.size() <= MAX_FILES
+            ? files
+            : files.stream()
+                .sorted(
+                    Comparator.comparing((ManifestFile file) -> !content.resemblesManifest(file))
+                        .thenComparingInt(file -> file.path().length()))
+                .limit(MAX_FILES)
+                .toList();
+    ApplySetReader first =
+        new ApplySetReader(
+            likeliest, content, new InputRecorder(environment, referenced), options, ReadScope.ALL);
+    ReadResult result = first.read();
+    Set<ManifestFile> skipped = content.find();
+    if (skipped.isEmpty() && files.size() <= MAX_FILES && scope == ReadScope.ALL) {
+      return result;
     }
-    return manifests;
-  }
-
-  private static boolean resemblesManifest(ManifestFile file) {
-    return file.explicit()
-        || isNative(file.text())
-        || MANIFEST_KEY.matcher(file.text()).find() && WORKLOAD_KEY.matcher(file.text()).find();
+    ApplySetReader second =
+        new ApplySetReader(
+            files.stream().filter(file -> !skipped.contains(file)).toList(),
+            content,
+            new InputRecorder(environment, referenced),
+            options,
+            scope);
+    files.stream()
+        .filter(skipped::contains)
+        .forEach(file ->
+            first
+                .stacks
+                .findSkipWarning(file)
+                .ifPresent(warning -> second.problems.warning(Position.of(file.name()), warning)));
+    return second.read();
   }
 
   /**
@@ -150,12 +157,23 @@ public final class ApplySetReader {
    *
    * @param files at least one file, in any order
    * @param environment the variables for the names of Compose stacks
+   * @param referenced provides the files from which to find out what the stacks use as content
    * @return the resources that the files define, or all problems that were found
    */
   public static ReadResult readNames(
+      List<ManifestFile> files,
+      Environment environment,
+      ReferencedFiles referenced,
+      ReadOptions options) {
+    return read(files, environment, referenced, options, ReadScope.NAMES);
+  }
+
+  /** Reads only the names of the resources, and treats each of the files as a manifest. */
+  public static ReadResult readNames(
       List<ManifestFile> files, Environment environment, ReadOptions options) {
     InputRecorder recorder = new InputRecorder(environment, Inputs.none());
-    return new ApplySetReader(files, recorder, options, ReadScope.NAMES).read();
+    return new ApplySetReader(files, new ContentFiles(files), recorder, options, ReadScope.NAMES)
+        .read();
   }
 
   /**
@@ -215,16 +233,44 @@ public final class ApplySetReader {
   }
 
   private void readAll() {
-    YamlReader yaml = new YamlReader(problems);
+    Map<ManifestFile, List<Mapping>> parsed = parse();
     for (ManifestFile file : files) {
-      List<Mapping> documents = yaml.readAll(file.name(), file.text()).orElse(List.of());
+      if (!file.readError().isEmpty()) {
+        problems.error(Position.of(file.name()), file.readError());
+      }
+      List<Mapping> documents = parsed.getOrDefault(file, List.of());
       documents.forEach(document -> dispatch(file, document, documents.size() == 1));
     }
+    stacks.readFileLists(files);
     stacks.readCompose();
     stacks.reportUnrecognized();
     if (definitions.isEmpty() && !problems.hasErrors()) {
       problems.error(Position.of(files.getFirst().name()), "no manifests found");
     }
+  }
+
+  /** Parses large and unlikely files last, so that they cannot use up the shared size budget. */
+  private Map<ManifestFile, List<Mapping>> parse() {
+    Problems syntax = new Problems();
+    YamlReader yaml = new YamlReader(syntax);
+    Map<ManifestFile, List<Mapping>> parsed = new HashMap<>();
+    files.stream()
+        .filter(file -> !file.isFileList())
+        .sorted(
+            Comparator.comparing((ManifestFile file) -> !content.resemblesManifest(file))
+                .thenComparingInt(file -> file.text().length()))
+        .forEach(
+            file -> parsed.put(file, yaml.readAll(file.name(), file.text()).orElse(List.of())));
+    Set<String> unlikely =
+        files.stream()
+            .filter(file -> !content.resemblesManifest(file))
+            .map(ManifestFile::name)
+            .collect(Collectors.toSet());
+    for (Problem problem : syntax.inSourceOrder(List.of())) {
+      problems.report(
+          unlikely.contains(problem.file()) ? StackCollector.withIgnoreHint(problem) : problem);
+    }
+    return parsed;
   }
 
   /**
@@ -238,14 +284,17 @@ public final class ApplySetReader {
           file,
           document.positionOf("sops"),
           "this file is encrypted with SOPS, so it cannot be a manifest; keep the manifest"
-              + " unencrypted, and refer to an encrypted file with the 'file' key of a secret");
+              + " unencrypted, and refer to an encrypted file with the 'file' key of a secret"
+              + (content.resemblesManifest(file) ? "" : StackCollector.IGNORE_HINT));
     } else if (version.isEmpty()) {
       stacks.addCompose(file, document, onlyDocument);
     } else if (!version.get().text().equals(Schemas.API_VERSION)) {
       stacks.addUnrecognized(
           file,
           version.get().position(),
-          "skep documents must have apiVersion: " + Schemas.API_VERSION);
+          "skep documents must have apiVersion: "
+              + Schemas.API_VERSION
+              + (content.resemblesManifest(file) ? "" : StackCollector.IGNORE_HINT));
     } else {
       readNative(file, document);
     }
@@ -274,6 +323,7 @@ public final class ApplySetReader {
       Document document = new Document(kind, file, new Fields(tree, problems), context);
       register(kind, document.name(), document.namePosition());
       convert(document).ifPresent(objects::add);
+      content.add(file, file.directory(), recorder.takeContentPaths());
     }
   }
 

@@ -1,5 +1,6 @@
 package dev.skep.manifests.kinds;
 
+import dev.skep.manifests.interpolate.DotEnvFiles;
 import dev.skep.manifests.values.InvalidValueException;
 import java.nio.file.FileSystems;
 import java.nio.file.Path;
@@ -89,10 +90,29 @@ public record ManifestFilter(List<Predicate<Path>> ignored) {
 
   /** Returns whether a file or directory is neither hidden nor ignored, given its relative path. */
   public boolean includes(Path relative) {
+    return noPrefixMatches(
+        relative, prefix -> prefix.getFileName().toString().startsWith(".") || isListed(prefix));
+  }
+
+  /** Returns whether a relative path is a {@code .env} file that can select a project's files. */
+  public boolean acceptsDotEnv(Path relative) {
+    return relative.endsWith(DotEnvFiles.NAME)
+        && !isListed(relative)
+        && (relative.getNameCount() == 1 || includes(relative.resolveSibling("")));
+  }
+
+  /** Returns whether the ignore file lists a relative path or one of its directories. */
+  public boolean ignores(Path relative) {
+    return !noPrefixMatches(relative.normalize(), this::isListed);
+  }
+
+  private boolean isListed(Path relative) {
+    return ignored.stream().anyMatch(pattern -> pattern.test(relative));
+  }
+
+  private static boolean noPrefixMatches(Path relative, Predicate<Path> test) {
     for (int length = 1; length <= relative.getNameCount(); length++) {
-      Path prefix = relative.subpath(0, length);
-      if (prefix.getFileName().toString().startsWith(".")
-          || ignored.stream().anyMatch(pattern -> pattern.test(prefix))) {
+      if (test.test(relative.subpath(0, length))) {
         return false;
       }
     }

@@ -122,6 +122,7 @@ record ObjectDocuments(ReadScope scope) {
 
   private static @Nullable Bytes file(Document document, String declaredPath) {
     String path = document.context().absolute(declaredPath);
+    document.context().files().declareContent(path);
     try {
       return document
           .context()

@@ -3,6 +3,7 @@ package dev.skep.manifests.kinds;
 import dev.skep.api.Bytes;
 import dev.skep.api.intent.DesiredStack;
 import dev.skep.api.intent.ManifestKind;
+import dev.skep.api.intent.Problem;
 import dev.skep.api.value.NameRules;
 import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.Mapping.Entry;
@@ -14,27 +15,32 @@ import dev.skep.manifests.ReadOptions;
 import dev.skep.manifests.ReadResult;
 import dev.skep.manifests.composespec.StackName;
 import dev.skep.manifests.input.Environment;
+import dev.skep.manifests.input.FileContext;
 import dev.skep.manifests.input.InputFile;
 import dev.skep.manifests.input.InputRecorder;
-import dev.skep.manifests.input.ReferencedFiles;
+import dev.skep.manifests.input.Inputs;
 import dev.skep.manifests.input.Source;
 import dev.skep.manifests.input.UnixPath;
 import dev.skep.manifests.tree.Problems;
 import dev.skep.manifests.values.InvalidValueException;
 import dev.skep.manifests.yaml.Limits;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Collects the stacks of an apply set. Stacks come from Stack documents, from explicitly specified
- * Compose files, which are merged into one stack, and from Compose files found in directories, each
- * of which is a separate stack. A file that another manifest references is not treated as a
- * manifest itself.
+ * Compose files, which are merged into one stack, from the files that a {@code COMPOSE_FILE} lists,
+ * and from Compose files found in directories, each of which is a separate stack. A file that
+ * another manifest references is not treated as a manifest itself.
  */
 final class StackCollector {
 
@@ -42,7 +48,10 @@ final class StackCollector {
   private static final Set<String> SECTIONS =
       Set.of("services", "jobs", "networks", "volumes", "secrets", "configs", "version", "include");
 
+  static final String IGNORE_HINT = "; if the file is not a manifest, list it in .skepignore";
+
   private final ReadOptions options;
+  private final ContentFiles content;
   private final ReadScope scope;
   private final InputRecorder recorder;
   private final Problems problems;
@@ -50,6 +59,7 @@ final class StackCollector {
   private final List<ComposeDocument> compose = new ArrayList<>();
   private final List<Source> included = new ArrayList<>();
   private final Set<String> includedPaths = new HashSet<>();
+  private final Set<ManifestFile> unlisted = new HashSet<>();
   private final List<DesiredStack> stacks = new ArrayList<>();
   private final Map<String, Entry> services = new HashMap<>();
   private final Map<String, Position> definitions = new HashMap<>();
@@ -64,6 +74,10 @@ final class StackCollector {
   }
 
   private record ComposeDocument(ManifestFile file, Mapping document, boolean onlyDocument) {
+    boolean isCompose() {
+      return document.entries().keySet().stream().anyMatch(SECTIONS::contains);
+    }
+
     Source source() {
       return file.source();
     }
@@ -88,8 +102,10 @@ final class StackCollector {
       ReadOptions options,
       ReadScope scope,
       InputRecorder recorder,
+      ContentFiles content,
       Problems problems,
       DefinitionRegistry registry) {
+    this.content = content;
     this.options = options;
     this.scope = scope;
     this.recorder = recorder;
@@ -157,6 +173,8 @@ final class StackCollector {
       readFiles(document, files.get());
     } else {
       readStack(
+          document.file(),
+          recorder,
           document.name(),
           document.file().directory(),
           List.of(new InputFile.Parsed(document.spec().mapping())));
@@ -192,12 +210,12 @@ final class StackCollector {
       if (sources.isEmpty()) {
         directory = UnixPath.parent(path);
       }
-      load(document.context().files(), path, displayName(file.name(), text, path), name.position())
+      load("the file", path, displayName(file.name(), text, path), name.position())
           .ifPresent(sources::add);
     }
     if (sources.size() == names.size()) {
       included.addAll(sources);
-      readStack(document.name(), directory, sources);
+      readStack(file, recorder, document.name(), directory, sources);
     }
   }
 
@@ -212,25 +230,139 @@ final class StackCollector {
     return relative ? referrer.substring(0, slash + 1) + declared : path;
   }
 
-  private Optional<Source> load(ReferencedFiles files, String path, String name, Position at) {
+  private Optional<Source> load(String description, String path, String name, Position at) {
     try {
-      Bytes content = files.read("the file", path, Limits.MAX_BYTES);
-      return Optional.of(Source.decode(name, content.toArray()));
+      Bytes bytes = recorder.read(description, path, Limits.MAX_BYTES);
+      return Optional.of(Source.decode(name, bytes.toArray()));
     } catch (InvalidValueException e) {
       problems.error(at, e.problem());
       return Optional.empty();
     }
   }
 
-  private void readStack(String name, String directory, List<? extends InputFile> files) {
+  /** Returns a problem with the advice for a file that does not resemble a manifest. */
+  static Problem withIgnoreHint(Problem problem) {
+    return new Problem(
+        problem.severity(),
+        problem.file(),
+        problem.line(),
+        problem.column(),
+        problem.message() + IGNORE_HINT);
+  }
+
+  /** Reads a stack, and records the files that it uses as content. */
+  private ReadResult evaluate(
+      ManifestFile origin,
+      Environment variables,
+      String name,
+      String directory,
+      List<? extends InputFile> files) {
     ReadResult reading =
-        ManifestReader.read(files, recorder, recorder, options.forStack(name, directory));
+        ManifestReader.read(files, variables, recorder, options.forStack(name, directory));
+    content.add(origin, directory, recorder.takeContentPaths());
+    if (reading instanceof ReadResult.Rejected && content.resemblesManifest(origin)) {
+      // The content of an invalid stack is unknown. Errors about it would hide the real one.
+      content.add(origin, directory, Set.of(directory));
+    }
+    return reading;
+  }
+
+  private void readStack(
+      ManifestFile origin,
+      Environment variables,
+      String name,
+      String directory,
+      List<? extends InputFile> files) {
+    ReadResult reading = evaluate(origin, variables, name, directory, files);
+    if (reading instanceof ReadResult.Rejected
+        && !content.resemblesManifest(origin)
+        && !ContentFiles.hasServicesKey(origin)) {
+      reading.problems().stream()
+          .filter(problem -> problem.severity() == Problem.Severity.ERROR)
+          .limit(1)
+          .map(StackCollector::withIgnoreHint)
+          .forEach(problems::report);
+    }
     problems.addAll(reading.problems());
     if (reading instanceof ReadResult.Accepted accepted) {
       stacks.add(accepted.stack());
       services.putAll(accepted.services());
       accepted.definitions().forEach(definitions::putIfAbsent);
     }
+  }
+
+  /**
+   * Reads the projects that set {@code COMPOSE_FILE}. Call this after the native documents have
+   * been read: like {@code -f}, a Stack document that names one of the files takes precedence.
+   */
+  void readFileLists(List<ManifestFile> files) {
+    Set<String> named = new HashSet<>(includedPaths);
+    files.stream().filter(ManifestFile::explicit).map(ManifestFile::path).forEach(named::add);
+    for (ManifestFile list : files.stream().filter(ManifestFile::isFileList).toList()) {
+      FileContext context = new FileContext(list.directory(), recorder, recorder);
+      Map<String, String> names = new LinkedHashMap<>();
+      // The manifest reader reports that there are too many files.
+      list.text()
+          .lines()
+          .limit(ManifestReader.MAX_SOURCES + 1)
+          .forEach(line -> {
+            String path = context.absoluteWithoutHome(line);
+            names.put(path, displayName(list.name(), line, path));
+          });
+      if (!names.isEmpty() && Collections.disjoint(named, names.keySet())) {
+        includedPaths.addAll(names.keySet());
+        excludeUnlisted(list, names.keySet());
+        readFileList(list, names);
+      }
+    }
+  }
+
+  /** Skips the project's other Compose files, such as the overrides for other environments. */
+  private void excludeUnlisted(ManifestFile list, Set<String> listed) {
+    Set<String> directories =
+        Stream.concat(Stream.of(list.path()), listed.stream())
+            .map(UnixPath::parent)
+            .filter(directory -> UnixPath.isWithin(directory, list.directory()))
+            .collect(Collectors.toSet());
+    for (ComposeDocument other : compose) {
+      ManifestFile file = other.file();
+      if (other.isCompose()
+          && directories.contains(file.directory())
+          && !listed.contains(file.path())) {
+        unlisted.add(file);
+        content.exclude(list, file);
+      }
+    }
+  }
+
+  /** Reads one such project, given the display names of its files by path. */
+  private void readFileList(ManifestFile list, Map<String, String> names) {
+    Position at = Position.of(list.name());
+    List<Source> sources = new ArrayList<>();
+    names.forEach(
+        (path, name) -> load("the COMPOSE_FILE entry", path, name, at).ifPresent(sources::add));
+    if (sources.size() < names.size()) {
+      return;
+    }
+    included.addAll(sources);
+    String directory = UnixPath.parent(names.keySet().iterator().next());
+    Environment variables = recorder.withWorkingDirectory(list.directory());
+    define(list, variables, nameOf(sources, directory, variables, false), at, directory, sources);
+  }
+
+  /** Returns a warning if the user may expect a skipped file to be deployed as a stack. */
+  Optional<String> findSkipWarning(ManifestFile file) {
+    if (includedPaths.contains(file.path())
+        || !ContentFiles.definesServices(file)
+        || (unlisted.contains(file) && StackName.find(file.source(), Inputs.none()).isEmpty())) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        "this file is not deployed as a stack, because %s; name it in a Stack manifest, or list it in .skepignore"
+            .formatted(
+                unlisted.contains(file)
+                    ? "COMPOSE_FILE omits it"
+                    : "a manifest uses it as content"));
   }
 
   /** Reads the Compose files. Call this after all other documents have been read. */
@@ -269,23 +401,30 @@ final class StackCollector {
    */
   private String nameOf(List<ComposeDocument> files) {
     ManifestFile first = files.getFirst().file();
-    Environment dotEnv = recorder.dotEnv(first.directory(), problems::report);
+    return nameOf(
+        files.stream().map(ComposeDocument::source).toList(),
+        first.directory(),
+        recorder,
+        first.explicit());
+  }
+
+  private String nameOf(
+      List<Source> files, String directory, Environment environment, boolean explicit) {
+    Environment dotEnv = environment.dotEnv(directory, problems::report);
     // A name in the user's shell must not rename the stacks of a directory, which could prune them.
     Environment variables =
         name ->
-            (name.equals(StackName.VARIABLE) && !first.explicit() ? dotEnv : recorder.or(dotEnv))
+            (name.equals(StackName.VARIABLE) && !explicit ? dotEnv : environment.or(dotEnv))
                 .lookup(name);
-    return ManifestReader.findStackName(
-            files.stream().map(ComposeDocument::source).toList(), variables)
-        .orElseGet(() -> DefaultStackName.of(first.directory()));
+    return ManifestReader.findStackName(files, variables)
+        .orElseGet(() -> DefaultStackName.of(directory));
   }
 
   private boolean shouldSkip(ComposeDocument candidate) {
     if (includedPaths.contains(candidate.file().path())) {
       return true;
     }
-    boolean isCompose =
-        candidate.document().entries().keySet().stream().anyMatch(SECTIONS::contains);
+    boolean isCompose = candidate.isCompose();
     if (!isCompose) {
       addUnrecognized(
           candidate.file(),
@@ -319,17 +458,31 @@ final class StackCollector {
   }
 
   private void readCompose(String name, List<ComposeDocument> files) {
-    Position at = files.getFirst().document().position();
-    if (!registry.register(ManifestKind.STACK, name, at)) {
-      return;
-    }
+    ComposeDocument first = files.getFirst();
+    define(
+        first.file(),
+        recorder,
+        name,
+        first.document().position(),
+        first.file().directory(),
+        files.stream().map(ComposeDocument::input).toList());
+  }
+
+  private void define(
+      ManifestFile origin,
+      Environment variables,
+      String name,
+      Position at,
+      String directory,
+      List<? extends InputFile> files) {
+    boolean isNew = registry.register(ManifestKind.STACK, name, at);
     if (scope == ReadScope.NAMES) {
       stacks.add(emptyStack(name));
-      return;
+    } else if (isNew) {
+      readStack(origin, variables, name, directory, files);
+    } else {
+      // The file that has taken the name may be content of this stack.
+      evaluate(origin, variables, name, directory, files);
     }
-    readStack(
-        name,
-        files.getFirst().file().directory(),
-        files.stream().map(ComposeDocument::input).toList());
   }
 }

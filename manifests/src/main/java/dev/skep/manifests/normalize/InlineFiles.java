@@ -103,6 +103,11 @@ public final class InlineFiles implements ReferencedFiles {
   }
 
   @Override
+  public void declareContent(String path) {
+    files.declareContent(path);
+  }
+
+  @Override
   public boolean isFile(String path) {
     return files.isFile(path);
   }

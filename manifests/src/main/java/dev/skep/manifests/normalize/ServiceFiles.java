@@ -126,6 +126,7 @@ record ServiceFiles(FileContext context, Problems problems) {
   }
 
   private Optional<Bytes> read(String path, int max, Position at, String description) {
+    context.files().declareContent(path);
     try {
       Bytes content = context.files().read(description, path, max + 1);
       if (content.length() <= max) {

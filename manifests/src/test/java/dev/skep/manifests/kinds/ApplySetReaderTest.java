@@ -356,7 +356,8 @@ class ApplySetReaderTest {
     assertThat(problems(HEADER + "Deployment\nmetadata: {name: x}\n"))
         .containsExactly("all.yml:2:7: unknown kind 'Deployment'; define services in a Stack");
     assertThat(problems("apiVersion: v1\nkind: Node\n"))
-        .containsExactly("all.yml:1:13: skep documents must have apiVersion: skep.dev/v1");
+        .containsExactly(
+            "all.yml:1:13: skep documents must have apiVersion: skep.dev/v1; if the file is not a manifest, list it in .skepignore");
     assertThat(problems(HEADER + "Node\nmetadata: {name: x}\nspec: {availabilty: drain}\n"))
         .containsExactly(
             "all.yml:4:8: unknown key 'availabilty' in 'spec'; did you mean 'availability'?");
@@ -451,7 +452,7 @@ class ApplySetReaderTest {
                     file("x/a.yml", "services: {a: {image: x}}"),
                     file("x/b.yml", "services: {a: {image: x}}"))))
         .containsExactly(
-            "x/b.yml:1:1: Stack 'x' is already defined in x/a.yml:1; to merge several Compose files into one stack, list them under 'file:' in a document with 'kind: Stack'");
+            "x/b.yml:1:1: Stack 'x' is already defined in x/a.yml:1; to merge several Compose files into one stack, list them in COMPOSE_FILE in .env");
   }
 
   @Test

@@ -91,6 +91,7 @@ record ApplyOperation(
             Stream.concat(
                     files.files().stream().map(ApplyRequest.File::name), files.envFiles().stream())
                 .filter(name -> !name.isEmpty())
+                .distinct()
                 .toList());
     if (files.ttlSeconds() != 0) {
       options = options.withTtl(Duration.ofSeconds(files.ttlSeconds()));

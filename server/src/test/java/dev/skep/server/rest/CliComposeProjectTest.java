@@ -14,6 +14,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests that a project has the meaning that Docker Compose gives it. The rules for {@code .env}
@@ -247,5 +249,35 @@ class CliComposeProjectTest {
           .contains("non-zero exit (1)", "skep service update --force shop_migrate");
     }
     assertThat(tasks("shop_migrate")).hasSize(1);
+  }
+
+  @Test
+  void commandsOtherThanDeleteUseTheDirectorysComposeFiles() throws IOException {
+    cli.write("compose.yaml", "name: here\n" + WEB);
+    cli.write("docker-compose.yml", "not: read");
+    cli.write("compose.override.yml", "services: {web: {environment: {X: override}}}");
+
+    assertThat(cli.runOk("validate")).isEqualTo("compose.yaml, compose.override.yml: valid\n");
+    assertThat(cli.runOk("render")).contains("override");
+    assertThat(cli.skep("apply").err()).contains("using compose.yaml, compose.override.yml");
+    cli.runOk("diff");
+    assertThat(cli.skep("delete").code()).isEqualTo(2);
+    assertThat(cli.skep("apply", "-R", "--prune").code()).isEqualTo(2);
+    assertThat(environment("here_web")).containsExactly("X=override");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"apply", "apply -f .", "apply -R -f ."})
+  void composeFileSelectsAProjectInAnotherDirectory(String command) throws IOException {
+    cli.write(
+        ".env", "COMPOSE_PATH_SEPARATOR=,\nCOMPOSE_FILE=apps/shop/compose.yml,live.yml\nX=outer\n");
+    cli.write("apps/shop/.env", "X=inner\nY=inner\n");
+    cli.write("apps/shop/compose.yml", WEB);
+    cli.write("live.yml", "services: {web: {environment: [Y]}}");
+    cli.write("compose.yml", "services: {unlisted: {image: web}}");
+
+    assertThat(cli.runOk(command.split(" "))).doesNotContain("unlisted");
+
+    assertThat(environment("shop_web")).containsExactlyInAnyOrder("X=outer", "Y=inner");
   }
 }

@@ -115,7 +115,11 @@ class CliProjectFilesTest {
   @Test
   void damagedManifestInAMountedDirectoryIsNotPruned() throws IOException {
     cli.write(CONF, "services: {db: {image: db}}");
-    cli.runOk("apply", "-R", "--prune", "-f", "shop");
+    cli.runOk("apply", "-f", "shop/conf");
+    assertThat(cli.skep("apply", "-R", "-f", "shop").err())
+        .contains(CONF + ": warning: this file is not deployed as a stack");
+    assertThat(cli.skep("apply", "-R", "--prune", "-f", "shop").err())
+        .contains("defines stack conf, so nothing was pruned");
     cli.write(CONF, "services: {db: {ima");
 
     CliResult result = cli.skep("apply", "-R", "--prune", "--force", "-f", "shop");

@@ -111,13 +111,13 @@ public final class ApplyCommand extends ClientCommand {
     if (prune && noPrune) {
       throw CliException.usage("--prune and --no-prune cannot be used together");
     }
+    manifest.useDefaults(invocation(), parseOptions.dialect());
     boolean isApplySet = manifest.isApplySet(invocation());
     if (isApplySet && noPrune) {
       throw CliException.usage(
           "--no-prune applies only to the Compose files of a single stack; an apply set is pruned"
               + " only with --prune");
     }
-    manifest.useDialect(parseOptions.dialect());
     if (isApplySet && !ttl.isZero()) {
       throw CliException.usage(
           "--ttl applies only to the Compose files of a single stack; an apply set cannot expire");

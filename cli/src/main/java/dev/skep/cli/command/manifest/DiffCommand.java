@@ -96,7 +96,7 @@ public final class DiffCommand extends ClientCommand {
     if (!ref.isEmpty()) {
       throw CliException.usage("--ref requires --source");
     }
-    manifest.useDialect(parseOptions.dialect());
+    manifest.useDefaults(invocation(), parseOptions.dialect());
     ContextCheck.check(this, manifest);
     boolean pruned = manifest.isApplySet(invocation()) ? prune : !noPrune;
     return new ManifestUpload(invocation(), manifest, parseOptions, images)

@@ -16,6 +16,7 @@ import dev.skep.manifests.input.Source;
 import dev.skep.manifests.interpolate.DotEnv;
 import dev.skep.manifests.interpolate.DotEnvFiles;
 import dev.skep.manifests.kinds.ApplySetReader;
+import dev.skep.manifests.kinds.ComposeFiles;
 import dev.skep.manifests.kinds.DamagedManifests;
 import dev.skep.manifests.kinds.DefaultStackName;
 import dev.skep.manifests.kinds.ManifestFile;
@@ -115,6 +116,41 @@ public final class ManifestFiles {
     followsDockerCompose = dialect.followsDockerCompose();
   }
 
+  /**
+   * Selects the dialect and, without {@code -f}, the files that {@code docker compose} reads in the
+   * working directory. An apply set has no default, because pruning needs all of its files.
+   *
+   * @throws CliException if there are no such files
+   */
+  void useDefaults(Invocation invocation, Dialect dialect) {
+    useDialect(dialect);
+    if (!files.isEmpty() || recursive || !set.isEmpty()) {
+      return;
+    }
+    Path directory = invocation.directory();
+    if (followsDockerCompose) {
+      files = listedFiles(variables(invocation, directory), directory);
+      cachedEnvironment =
+          environment(invocation).withWorkingDirectory(ClientPaths.toUnix(directory));
+    }
+    String origin = files.isEmpty() ? "" : " (from COMPOSE_FILE)";
+    if (files.isEmpty()) {
+      files = ComposeFiles.defaults(name -> Files.exists(directory.resolve(name)));
+    }
+    if (files.isEmpty()) {
+      throw CliException.usage(
+          "this directory has no compose.yaml or docker-compose.yml; specify a file or directory with -f");
+    }
+    invocation.printNotice(
+        "note: using " + ControlCharacters.escape(String.join(", ", files)) + origin);
+  }
+
+  /** Returns the paths in {@code COMPOSE_FILE}, whose default separator depends on the platform. */
+  static List<String> listedFiles(Environment variables, Path directory) {
+    return ComposeFiles.listed(
+        variables, directory.getFileSystem().getSeparator().equals("/") ? ":" : ";");
+  }
+
   /** Returns the stack name that the user specified, or an empty string if there is none. */
   String stack() {
     return stack;
@@ -154,7 +190,7 @@ public final class ManifestFiles {
       for (String file : files) {
         Path path = absolute(file, invocation);
         if (!file.equals(STDIN) && Files.isDirectory(path)) {
-          collected.addAll(ManifestDirectory.read(file, path, recursive));
+          collected.addAll(ManifestDirectory.read(file, path, recursive, environment(invocation)));
         } else {
           collected.add(manifest(file, read(file, invocation), path, true));
         }
@@ -171,7 +207,7 @@ public final class ManifestFiles {
 
   /**
    * Returns the manifests that {@code -R} would add, the files that have other extensions, and the
-   * mounted files that may be damaged manifests.
+   * files that were skipped as content.
    *
    * @param result the result of reading the manifests
    * @throws CliException if a subdirectory cannot be read
@@ -198,7 +234,8 @@ public final class ManifestFiles {
     return new UnreadManifests(
         nested,
         others,
-        DamagedManifests.find(collect(invocation), result),
+        DamagedManifests.skipped(collect(invocation), result),
+        result.inputs(),
         environment(invocation));
   }
 

@@ -25,6 +25,7 @@ import dev.skep.manifests.input.Inputs;
 import dev.skep.manifests.input.ReferencedFiles;
 import dev.skep.manifests.interpolate.DotEnvFiles;
 import dev.skep.manifests.kinds.ApplySetReader;
+import dev.skep.manifests.kinds.DamagedManifests;
 import dev.skep.manifests.kinds.ManifestFile;
 import dev.skep.manifests.support.FeatureCheck;
 import java.time.Duration;
@@ -33,6 +34,8 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -91,13 +94,13 @@ public final class ManifestUpload {
    */
   public static ManifestUpload forDeletion(Invocation invocation, ManifestFiles manifest) {
     ReadOptions options = new ReadOptions(manifest.stack(), "", FeatureCheck.SKIPPED);
-    List<ManifestFile> files =
-        ApplySetReader.withoutMountedFiles(
+    ReadResult names =
+        ApplySetReader.readNames(
             manifest.collect(invocation),
             manifest.environment(invocation),
             ReferencedFiles.onDisk(invocation.directory().getFileSystem()),
             options);
-    ReadResult names = ApplySetReader.readNames(files, manifest.environment(invocation), options);
+
     return new ManifestUpload(invocation, manifest, new ParseOptions(), new ImageOptions(), names);
   }
 
@@ -175,12 +178,15 @@ public final class ManifestUpload {
   }
 
   private void reportWarnings(Tree changes) {
-    // The daemon gets only the variables of an env file, so it does not find the file's problems.
+    // The daemon gets only the variables of an env file, and no skipped files, so it does not
+    // find their problems.
+    Set<String> skipped = skippedFiles();
     List<ManifestProblem> warnings =
         Stream.concat(
                 readResult.problems().stream()
                     .filter(problem ->
                         DotEnvFiles.isDotEnv(problem.file())
+                            || skipped.contains(problem.file())
                             || readResult.inputs().omitsContent(problem.file()))
                     .map(ManifestProblem::of),
                 RecordMapper.readAll(changes.at("warnings"), ManifestProblem.class).stream())
@@ -190,6 +196,13 @@ public final class ManifestUpload {
     if (options.warningsAsErrors && !warnings.isEmpty()) {
       throw rejected();
     }
+  }
+
+  /** Returns the names of the files that are not manifests. */
+  private Set<String> skippedFiles() {
+    return DamagedManifests.skipped(manifest.collect(invocation), readResult).stream()
+        .map(ManifestFile::name)
+        .collect(Collectors.toSet());
   }
 
   private Tree post(DaemonClient daemon, String path, boolean dryRun, boolean prune) {
@@ -213,8 +226,10 @@ public final class ManifestUpload {
             referenced.add(
                 new ApplyRequest.ReferencedFile(
                     path, Base64.getEncoder().encodeToString(bytes.toArray()))));
+    Set<String> skipped = skippedFiles();
     return new ApplyRequest(
         manifest.collect(invocation).stream()
+            .filter(file -> !skipped.contains(file.name()))
             .map(file ->
                 new ApplyRequest.File(file.name(), file.text(), file.path(), file.explicit()))
             .toList(),

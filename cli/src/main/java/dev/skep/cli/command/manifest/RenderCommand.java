@@ -3,7 +3,6 @@ package dev.skep.cli.command.manifest;
 import dev.skep.api.wire.json.JsonWriter;
 import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.rest.ManifestProblem;
-import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ExitCode;
 import dev.skep.cli.command.base.Subcommand;
 import dev.skep.manifests.ManifestReader;
@@ -64,11 +63,7 @@ public final class RenderCommand extends Subcommand implements Callable<Integer>
 
   @Override
   public Integer call() {
-    if (manifest.isEmpty()) {
-      throw CliException.usage(
-          "no files specified: use -f FILE, or -f - to read from standard input");
-    }
-    manifest.useDialect(parseOptions.dialect());
+    manifest.useDefaults(invocation(), parseOptions.dialect());
     ManifestFiles.LoadedStack loaded =
         manifest.load(invocation(), format == Format.DOCKER_API ? "" : PLACEHOLDER_STACK_NAME);
     ReadOptions options = parseOptions.toReadOptions(loaded, FeatureCheck.SKIPPED);

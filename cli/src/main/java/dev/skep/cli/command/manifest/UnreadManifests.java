@@ -9,6 +9,7 @@ import dev.skep.manifests.ReadOptions;
 import dev.skep.manifests.ReadResult;
 import dev.skep.manifests.input.ClientPaths;
 import dev.skep.manifests.input.Environment;
+import dev.skep.manifests.input.Inputs;
 import dev.skep.manifests.kinds.ApplySetReader;
 import dev.skep.manifests.kinds.DamagedManifests;
 import dev.skep.manifests.kinds.DefaultStackName;
@@ -16,7 +17,6 @@ import dev.skep.manifests.kinds.ManifestFile;
 import dev.skep.manifests.support.FeatureCheck;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -30,13 +30,15 @@ import java.util.stream.Collectors;
  *
  * @param nested the manifests in subdirectories, if the command is not recursive
  * @param others the files with other extensions, such as {@code stack.ymal}
- * @param damaged the mounted files that may be damaged manifests
+ * @param skipped the files that were found, but not read as manifests
+ * @param inputs the inputs of the manifests that were read
  * @param environment the variables for the names of stacks
  */
 record UnreadManifests(
     SortedMap<Path, String> nested,
     SortedMap<Path, String> others,
-    List<ManifestFile> damaged,
+    List<ManifestFile> skipped,
+    Inputs inputs,
     Environment environment) {
   /** Maximum number of objects to list in the error message. */
   private static final int MAX_LISTED = 10;
@@ -44,7 +46,7 @@ record UnreadManifests(
   private static final ReadOptions OPTIONS = new ReadOptions("", "", FeatureCheck.SKIPPED);
 
   boolean isEmpty() {
-    return nested.isEmpty() && others.isEmpty() && damaged.isEmpty();
+    return nested.isEmpty() && others.isEmpty() && skipped.isEmpty();
   }
 
   /**
@@ -80,13 +82,18 @@ record UnreadManifests(
         this::probe,
         "files whose names do not end in .yml or .yaml",
         "Rename the files. To prune their objects, delete the files or list them in .skepignore.");
-    if (!pruned.isEmpty() && !damaged.isEmpty()) {
-      String object =
-          Collections.min(pruned.stream().map(item -> item.kind() + " " + item.name()).toList());
-      throw CliException.failed(
-          damaged.stream()
-              .map(file -> file.name() + ": " + DamagedManifests.describe(object))
-              .collect(Collectors.joining("\n")));
+    Set<String> objects =
+        pruned.stream().map(item -> item.kind() + " " + item.name()).collect(Collectors.toSet());
+    String obstacles =
+        skipped.stream()
+            .flatMap(file ->
+                DamagedManifests.findObstacle(file, objects, environment, inputs)
+                    .map(message -> file.name() + ": " + message)
+                    .stream())
+            .limit(MAX_LISTED)
+            .collect(Collectors.joining("\n"));
+    if (!obstacles.isEmpty()) {
+      throw CliException.failed(obstacles);
     }
   }
 

@@ -44,6 +44,7 @@ public final class ValidateCommand extends Subcommand implements Callable<Intege
 
   @Override
   public Integer call() {
+    manifest.useDefaults(invocation(), parseOptions.dialect());
     // Strict mode mirrors the Docker CLI, which does not check whether the cluster supports a
     // feature.
     return report(

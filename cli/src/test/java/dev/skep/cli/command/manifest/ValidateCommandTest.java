@@ -6,6 +6,8 @@ import dev.skep.api.wire.json.JsonReader;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.cli.command.RootCommand;
 import dev.skep.cli.command.base.Invocation;
+import dev.skep.manifests.kinds.ApplySetReader;
+import dev.skep.manifests.yaml.Limits;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -21,6 +23,8 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests {@code skep validate}. The command works offline, so no daemon is started. */
 class ValidateCommandTest {
@@ -37,6 +41,8 @@ class ValidateCommandTest {
   private final ByteArrayOutputStream err = new ByteArrayOutputStream();
   private InputStream in = InputStream.nullInputStream();
 
+  private Map<String, String> environment = Map.of();
+
   private int validate(String... arguments) {
     out.reset();
     err.reset();
@@ -49,7 +55,7 @@ class ValidateCommandTest {
             new PrintStream(out, false, StandardCharsets.UTF_8),
             new PrintStream(err, false, StandardCharsets.UTF_8),
             false,
-            Map.of(),
+            environment,
             tempDir,
             () -> Instant.EPOCH,
             _ -> {},
@@ -228,5 +234,84 @@ class ValidateCommandTest {
     assertThat(
             Duration.ofNanos(ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime() - start))
         .isLessThan(MAX_CPU_TIME);
+  }
+
+  @Test
+  void composeFileInTheEnvironmentOverridesDotEnvButNotTheFlag() throws IOException {
+    write(".env", "COMPOSE_FILE=missing.yml");
+    write("a.yml", VALID_FILE);
+    write("compose.yml", VALID_FILE);
+    environment = Map.of("COMPOSE_FILE", "a.yml:compose.yml");
+
+    validate();
+    assertThat(out()).isEqualTo("a.yml, compose.yml: valid\n");
+    validate("-f", "a.yml");
+    assertThat(out()).isEqualTo("a.yml: valid\n");
+    validate("--strict");
+    assertThat(out()).isEqualTo("compose.yml: valid\n");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "volumes: ['./app:/a:ro']}}",
+        "volumes: ['./app/a.yml:/a:ro']}}",
+        "}, b: {image: x, profiles: [p], volumes: ['./app:/a']}}",
+        "build: app}}",
+        "build: {context: other, additional_contexts: [a=./app]}}}",
+        "configs: [c]}}\nconfigs: {c: {file: app/a.yml}}",
+        "secrets: [s]}}\nsecrets: {s: {file: app/a.yml}}"
+      })
+  void contentIsNeverReadAsAManifest(String use) throws IOException {
+    Files.createDirectories(tempDir.resolve("app/app"));
+    write("app/compose.yml", "services: {a: {image: x, " + use);
+    for (String text :
+        List.of(
+            "apiVersion: 1\ndatasources: []",
+            "apiVersion: v1\nkind: Pod\nspec: {image: x}",
+            "{{ template }}: [",
+            "- list",
+            "version: 1\n---\nversion: 2",
+            "services: {a: {image: x, unknown: 1}}",
+            "age-encryption.org/v1\n\0")) {
+      write("app/app/a.yml", text);
+      assertThat(validate("-R", "-f", "app")).as(text + "\n" + out()).isZero();
+    }
+  }
+
+  @Test
+  void buildContextCanHaveLargeAndManyYamlFiles() throws IOException {
+    write("compose.yml", "services: {a: {image: x, build: .}}");
+    Files.write(tempDir.resolve("big.yml"), new byte[Limits.MAX_BYTES + 1]);
+    for (int i = 0; i <= ApplySetReader.MAX_FILES; i++) {
+      write(i + ".yml", "a: b");
+    }
+    assertThat(validate("-f", ".")).as(out()).isZero();
+  }
+
+  @Test
+  void overrideInABuildContextIsNotSkipped() throws IOException {
+    write("compose.yml", "services: {a: {image: x, build: .}}");
+    write("live.yml", "services: {a: {user: b}}");
+    assertThat(validate("-f", ".")).isEqualTo(1);
+    assertThat(out()).contains("list them in COMPOSE_FILE");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"apiVersion: 1", "{{ [", "- a", "version: '3'\ntasks: {}"})
+  void errorForAnUnusedFileMentionsSkepignore(String text) throws IOException {
+    write("other.yml", text);
+    assertThat(validate("-f", ".")).isEqualTo(1);
+    assertThat(out()).containsOnlyOnce(".skepignore");
+  }
+
+  @Test
+  void envFileIsContentAndAnInvalidStackReportsOnlyItsOwnError() throws IOException {
+    write("env.yml", "A=1");
+    write("compose.yml", "services: {a: {image: x, env_file: env.yml}}");
+    assertThat(validate("-f", ".")).as(out()).isZero();
+    write("compose.yml", "services: {a: {imag: x, env_file: env.yml}}");
+    validate("-f", ".");
+    assertThat(out()).endsWith("1 error, 0 warnings\n");
   }
 }

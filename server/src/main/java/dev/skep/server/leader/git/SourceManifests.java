@@ -11,8 +11,10 @@ import dev.skep.manifests.input.Environment;
 import dev.skep.manifests.input.Inputs;
 import dev.skep.manifests.input.ReferencedFiles;
 import dev.skep.manifests.input.Source;
+import dev.skep.manifests.input.UnixPath;
 import dev.skep.manifests.interpolate.DotEnvFiles;
 import dev.skep.manifests.kinds.ApplySetReader;
+import dev.skep.manifests.kinds.ComposeFiles;
 import dev.skep.manifests.kinds.DamagedManifests;
 import dev.skep.manifests.kinds.ManifestFile;
 import dev.skep.manifests.kinds.ManifestFilter;
@@ -97,10 +99,8 @@ public record SourceManifests(GitSourceSpec spec, Checkout checkout) {
       if (files.isEmpty()) {
         return Optional.of(Set.of());
       }
-      List<ManifestFile> manifests =
-          ApplySetReader.withoutMountedFiles(
-              files, variables(), new CommitFiles(checkout, root()), options());
-      return ApplySetReader.readNames(manifests, variables(), options())
+      return ApplySetReader.readNames(
+                  files, variables(), new CommitFiles(checkout, root()), options())
               instanceof ReadResult.Accepted accepted
           ? Optional.of(Set.copyOf(accepted.state().names()))
           : Optional.empty();
@@ -161,23 +161,62 @@ public record SourceManifests(GitSourceSpec spec, Checkout checkout) {
     ManifestFilter filter = ManifestFilter.parse(ignoreFile, ignores ? text(ignoreFile) : "");
     List<ManifestFile> files = new ArrayList<>();
     List<String> others = new ArrayList<>();
+    Environment variables = variables();
+    // The source's own variables select only the files of its top directory.
+    fileList(filter, prefix, DotEnvFiles.NAME, variables, variables).ifPresent(files::add);
     for (Listed entry : entries) {
       String path = prefix + entry.path();
-      // The reader reports that there are too many files.
-      if (files.size() <= ApplySetReader.MAX_FILES && filter.accepts(toPath(entry.path()))) {
-        files.add(new ManifestFile(path, text(path), root() + path, false));
-      } else if (filter.includes(toPath(entry.path()))) {
+      Path relative = toPath(entry.path());
+      if (files.size() > ApplySetReader.MAX_CANDIDATES) {
+        break; // The reader reports that there are too many files.
+      } else if (filter.accepts(relative)) {
+        files.add(candidate(path));
+      } else if (filter.includes(relative)) {
         others.add(path);
-        Optional<String> problem = findUnreadManifests(filter, entry, path);
-        if (problem.isPresent()) {
-          throw new InvalidValueException(
-              ("cannot read the manifests in '/%s': %s. Nothing was pruned. To skip it, list it in"
-                      + " %s, but a source that prunes then removes what was deployed from it")
-                  .formatted(path, problem.get(), ignoreFile));
-        }
+        findUnreadManifests(filter, entry, path)
+            .map(problem ->
+                ("cannot read the manifests in '/%s': %s. Nothing was pruned. To skip it, list it in"
+                        + " %s, but a source that prunes then removes what was deployed from it")
+                    .formatted(path, problem, ignoreFile))
+            .ifPresent(error -> files.add(ManifestFile.unreadable(path, root() + path, error)));
+      } else if (relative.getNameCount() > 1 && filter.acceptsDotEnv(relative)) {
+        fileList(filter, prefix, entry.path(), Inputs.none(), variables).ifPresent(files::add);
       }
     }
     return new Listing(files, others);
+  }
+
+  private ManifestFile candidate(String path) {
+    try {
+      return new ManifestFile(path, text(path), root() + path, false);
+    } catch (InvalidValueException e) {
+      return ManifestFile.unreadable(path, root() + path, e.problem());
+    }
+  }
+
+  /**
+   * Returns the files that {@code COMPOSE_FILE} lists for the directory of a {@code .env} file.
+   *
+   * @param overrides the variables that take precedence over the file
+   */
+  private Optional<ManifestFile> fileList(
+      ManifestFilter filter,
+      String prefix,
+      String dotEnv,
+      Environment overrides,
+      Environment variables) {
+    String path = root() + prefix + dotEnv;
+    Environment selected =
+        filter.ignores(toPath(dotEnv))
+            ? overrides
+            : overrides.or(variables.dotEnv(UnixPath.parent(path), _ -> {}));
+    List<String> listed =
+        ComposeFiles.listed(selected, ":").stream()
+            .filter(file -> !filter.ignores(toPath(dotEnv).resolveSibling(toPath(file))))
+            .toList();
+    return listed.isEmpty()
+        ? Optional.empty()
+        : Optional.of(ManifestFile.fileList(prefix + dotEnv, path, listed));
   }
 
   /**
@@ -253,7 +292,7 @@ public record SourceManifests(GitSourceSpec spec, Checkout checkout) {
 
   /** A failed script or merge can truncate a file, which must not prune its objects. */
   private Stream<Problem> emptyFiles(List<ManifestFile> files, ReadResult.Accepted accepted) {
-    // The sources omit the files that services mount.
+    // The sources omit the files that are content.
     Set<String> read = accepted.sources().stream().map(Source::name).collect(Collectors.toSet());
     return files.stream()
         .filter(file -> read.contains(file.name()))
@@ -270,15 +309,15 @@ public record SourceManifests(GitSourceSpec spec, Checkout checkout) {
   }
 
   /** A damaged manifest in a mounted directory is not read, which must not prune its objects. */
-  private static Stream<Problem> damagedFiles(
+  private Stream<Problem> damagedFiles(
       List<ManifestFile> files, ReadResult.Accepted accepted, Set<ObjectName> pruned) {
-    return pruned.stream()
-        .map(ObjectName::toString)
-        .sorted()
-        .limit(1)
-        .flatMap(object ->
-            DamagedManifests.find(files, accepted).stream()
-                .map(file -> error(Position.of(file.name()), DamagedManifests.describe(object))));
+    Set<String> objects = pruned.stream().map(ObjectName::toString).collect(Collectors.toSet());
+    Environment variables = variables();
+    return DamagedManifests.skipped(files, accepted).stream()
+        .flatMap(file ->
+            DamagedManifests.findObstacle(file, objects, variables, accepted.inputs())
+                .map(message -> error(Position.of(file.name()), message))
+                .stream());
   }
 
   /**

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.Bytes;
+import dev.skep.api.intent.DesiredStack;
 import dev.skep.api.intent.ObjectName;
 import dev.skep.api.model.GitSourceSpec;
 import dev.skep.api.value.FileArchive;
@@ -215,8 +216,12 @@ class SourceManifestsTest {
           ./conf       | link    | -> ../stack.yml           | none
           ../../assets | a       | a                         | none
           ../..        | a       | a                         | none
-          .            | app.yml | a: b                      | not a manifest
-          ./conf       | a.yml   | services: {a: {image: 1}} | image
+          .            | app.yml | a: b                      | none
+          ./conf/a.yml | a.yml   | apiVersion: 1             | none
+          ./conf       | a.yml   | apiVersion: skep.dev/v1   | missing
+          ../../assets | a.yml   | apiVersion: 1             | .skepignore
+          ./conf       | a.yml   | services: {a: {image: 1}} | none
+          .            | a.yml   | services: {a: {image: 1}} | image
           ./conf       | link    | -> ../../../assets/page.txt | leaves the project directory
           ./conf       | .link   | -> /etc/passwd            | outside the repository
           ./conf       | .link   | -> none                   | target does not exist
@@ -250,8 +255,7 @@ class SourceManifestsTest {
     files.put("prod/shop/stack.yml", "services: {web: {image: web, volumes: ['../old:/c:ro']}}");
     files.put("prod/old/stack.yml", text);
 
-    assertThat(problems())
-        .contains("prod/old/stack.yml", "damaged manifest that defined stack old");
+    assertThat(problems()).contains("prod/old/stack.yml", "stack old, so nothing was pruned");
     ReadResult withoutPruning = withCommit(source -> source.read(true, Set.of()));
     assertThat(withoutPruning).isInstanceOf(ReadResult.Accepted.class);
 
@@ -296,5 +300,69 @@ class SourceManifestsTest {
     assertThat(FileArchive.decode(archive).entries())
         .map(entry -> "%s %o".formatted(entry.path(), entry.mode()))
         .containsExactly(" 755", "run 755", "sub 755", "sub/data 644");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {SUBMODULE, "-> /etc", "version https://git-lfs.github.com/spec/v1"})
+  void unreadableEntryInABuildContextIsSkipped(String content) throws IOException {
+    files.put("prod/shop/stack.yml", "services: {web: {image: web, build: app}}");
+    files.putAll(Map.of("prod/shop/app/lib", content, "prod/shop/app/a.yml", content));
+
+    ReadResult result = withCommit(source -> source.read(true, Set.of()));
+
+    assertThat(result).isInstanceOf(ReadResult.Accepted.class);
+  }
+
+  @Test
+  void stacksThatMountEachOtherAreBothDeployed() throws IOException {
+    files.put("prod/shop/stack.yml", "services: {a: {image: a, volumes: ['../old:/c:ro']}}");
+    files.put("prod/old/stack.yml", "services: {a: {image: a, volumes: ['../shop:/c:ro']}}");
+    files.put("prod/old/app.yml", "apiVersion: 1");
+
+    assertThat(((ReadResult.Accepted) read()).state().stacks()).hasSize(2);
+  }
+
+  @Test
+  void contentCannotHideAStack() throws IOException {
+    files.put("prod/shop/stack.yml", "services: {a: {image: a, build: app}}");
+    files.put("prod/shop/app/compose.yml", "services: {a: {image: a, build: ../../old}}");
+    files.put("prod/old/stack.yml", "services: {a: {image: a}}");
+
+    assertThat(((ReadResult.Accepted) read()).state().stacks())
+        .map(DesiredStack::name)
+        .containsExactly("old", "shop");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"prod/.env, shop/", "prod/shop/.env, ./"})
+  void composeFileSelectsTheFilesOfAProject(String dotEnv, String prefix) throws IOException {
+    files.put(
+        dotEnv, "TAG=2\nCOMPOSE_FILE=%1$sstack.yml:%1$slive.yml:%1$slocal.yml".formatted(prefix));
+    files.put("prod/.skepignore", "local.yml");
+    files.put("prod/shop/live.yml", "name: live\nservices: {web: {image: 'web:$TAG'}}");
+    files.put("prod/shop/dev.yml", "services: {web: {image: 'web:dev'}}");
+
+    assertProblem("none");
+    assertThat(((ReadResult.Accepted) read()).stack().services())
+        .map(spec -> spec.task().container().image())
+        .containsExactly("web:2");
+    assertThat(withCommit(SourceManifests::names))
+        .contains(Set.of(new ObjectName(Kind.STACK, "live")));
+
+    files.put("prod/shop/dev.yml", "name: old\nservices: {web: {image: web}}");
+    assertProblem("defines stack old, so nothing was pruned");
+    files.remove("prod/shop/live.yml");
+    assertProblem("the COMPOSE_FILE entry prod/shop/live.yml does not exist");
+  }
+
+  @Test
+  void stackManifestTakesPrecedenceOverComposeFile() throws IOException {
+    files.put("prod/shop/.env", "COMPOSE_FILE=stack.yml:missing.yml");
+    files.put(
+        "prod/all.yml",
+        "{apiVersion: skep.dev/v1, kind: Stack, metadata: {name: a}, file: shop/stack.yml}");
+
+    assertThat(withCommit(SourceManifests::names))
+        .contains(Set.of(new ObjectName(Kind.STACK, "a")));
   }
 }
