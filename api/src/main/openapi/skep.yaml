@@ -132,6 +132,19 @@ paths:
             application/json:
               schema: { $ref: "#/components/schemas/NodeStatusView" }
         default: { $ref: "#/components/responses/Error" }
+  /node/http-proxy:
+    get:
+      tags: [swarm]
+      operationId: getNodeHttpProxy
+      summary: Get this node's HTTP proxy
+      description: Managers call this route before they run a helper container on the node.
+      responses:
+        "200":
+          description: The proxy.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/HttpProxyView" }
+        default: { $ref: "#/components/responses/Error" }
   /swarm/init:
     post:
       tags: [swarm]
@@ -3746,6 +3759,15 @@ components:
         keptBecause:
           type: string
           description: Why skep does not remove it under disk pressure, or empty if it can.
+    HttpProxyView:
+      description: The HTTP proxy of a node.
+      type: object
+      required: [environment]
+      properties:
+        environment:
+          type: object
+          additionalProperties: { type: string }
+          description: The variables for the node's helper containers, which can contain credentials.
     NodeStatusView:
       description: The disks and certificates of a node.
       type: object

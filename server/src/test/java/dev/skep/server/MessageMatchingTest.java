@@ -39,6 +39,7 @@ class MessageMatchingTest {
               "the operating system and the JDK",
               List.of("DockerEngine", "Invocation", "TlsFailure", "UnixSocketConnector")),
           Map.entry("HAProxy", List.of("MasterSocket", "ServerSync")),
+          Map.entry("HTTP clients", List.of("HttpProxy")),
           Map.entry("lego", List.of("LegoOutput")),
           Map.entry("nftables", List.of("HostFirewall", "KernelTable")),
           Map.entry("restic", List.of("ResticOutput")),

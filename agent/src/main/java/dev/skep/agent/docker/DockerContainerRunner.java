@@ -21,7 +21,9 @@ import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -41,7 +43,8 @@ import org.slf4j.LoggerFactory;
  *
  * @param diskFull returns whether the engine's disk is too full for a pull; may block
  */
-record DockerContainerRunner(DockerEngine engine, BooleanSupplier diskFull)
+record DockerContainerRunner(
+    DockerEngine engine, BooleanSupplier diskFull, NodeEnvironmentSource defaults)
     implements ContainerRunner {
   /**
    * Maximum retained output per stream, enough for a listing of about 10,000 snapshots and their
@@ -98,6 +101,10 @@ record DockerContainerRunner(DockerEngine engine, BooleanSupplier diskFull)
   @Override
   public Exit run(Request request) throws RuntimeFailure {
     long deadline = System.nanoTime() + request.timeout().toNanos();
+    Map<String, String> environment = new HashMap<>(defaults.get());
+    // Programs prefer HTTPS_PROXY to https_proxy, but the request's variable must take precedence.
+    request.environment().keySet().forEach(it -> environment.remove(it.toUpperCase(Locale.ROOT)));
+    environment.putAll(request.environment());
     remove(request.name());
     String container = start(request);
     try {
@@ -111,7 +118,7 @@ record DockerContainerRunner(DockerEngine engine, BooleanSupplier diskFull)
       return exec(
           container,
           Stream.concat(Stream.of("sh", "-c", WRAPPER), request.command().stream()).toList(),
-          request.environment(),
+          environment,
           deadline);
     } finally {
       removeUninterruptibly(container);

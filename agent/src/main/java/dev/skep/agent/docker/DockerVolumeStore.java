@@ -48,10 +48,11 @@ public final class DockerVolumeStore implements VolumeStore {
   private final DockerEngine engine;
   private final PauseContainers helpers;
   private final BooleanSupplier diskFull;
+  private final ContainerRunner.NodeEnvironmentSource environment;
 
   /** Creates a store that connects on first use to an address such as {@code unix:///a.sock}. */
   public DockerVolumeStore(String address) {
-    this(address, () -> false);
+    this(address, () -> false, Map::of);
   }
 
   /**
@@ -59,7 +60,9 @@ public final class DockerVolumeStore implements VolumeStore {
    *
    * @param diskFull returns whether the disk is too full for a pull; may block
    */
-  public DockerVolumeStore(String address, BooleanSupplier diskFull) {
+  public DockerVolumeStore(
+      String address, BooleanSupplier diskFull, ContainerRunner.NodeEnvironmentSource environment) {
+    this.environment = environment;
     this.diskFull = diskFull;
     this.engine = new DockerEngine(address, DockerEngine.Timeouts.defaults());
     this.helpers = new PauseContainers(engine);
@@ -406,7 +409,7 @@ public final class DockerVolumeStore implements VolumeStore {
 
   @Override
   public ContainerRunner containers() {
-    return new DockerContainerRunner(engine, diskFull);
+    return new DockerContainerRunner(engine, diskFull, environment);
   }
 
   @Override

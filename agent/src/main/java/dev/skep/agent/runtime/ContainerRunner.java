@@ -11,6 +11,13 @@ import java.util.Map;
  * interrupt cancels them.
  */
 public interface ContainerRunner {
+  /** Provides the variables that a node gives to its one-off containers. */
+  @FunctionalInterface
+  interface NodeEnvironmentSource {
+    /** Returns the variables, which those of a request override. May block. */
+    Map<String, String> get() throws RuntimeFailure;
+  }
+
   /** The start of the names of the containers that save, verify and restore volumes. */
   String BACKUP_PREFIX = "skep-backup-";
 

@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -73,7 +74,8 @@ class ImagePullerTest {
     fake.stub("/json", 404, "{\"message\":\"no such image\"}");
     fake.stub("/prune", 200, "{}");
     assertThatThrownBy(() ->
-            new DockerContainerRunner(engine, () -> true).pullIfMissing("restic:1", List.of()))
+            new DockerContainerRunner(engine, () -> true, Map::of)
+                .pullIfMissing("restic:1", List.of()))
         .hasMessageContaining("does not fit");
   }
 

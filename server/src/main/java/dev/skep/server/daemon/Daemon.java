@@ -141,7 +141,7 @@ final class Daemon implements AutoCloseable {
         resources.push(reserve);
         reserve.start();
       }
-      GitClient git = new GitClient();
+      GitClient git = new GitClient(settings.httpProxy());
       SecureRandom random = new SecureRandom();
       Optional<LocalLayers> layers =
           Optional.of(new LocalLayers(layerStore(settings), this::isSelf));
@@ -149,6 +149,7 @@ final class Daemon implements AutoCloseable {
       StandardLeaderTasks tasks =
           new StandardLeaderTasks(
               vertx,
+              settings.httpProxy(),
               this::volumesOf,
               transfer,
               new NodeCaptures(transfer),
@@ -215,7 +216,9 @@ final class Daemon implements AutoCloseable {
       resources.push(transfers);
 
       ClusterLogs logs = new ClusterLogs(vertx, engines, daemons, InstantSource.system());
-      this.endpoints = new NodeEndpoints(engines, daemons, runtime.engineAddress(), layers);
+      this.endpoints =
+          new NodeEndpoints(
+              engines, daemons, runtime.engineAddress(), layers, settings.httpProxy());
       Operations.Factory ops =
           Operations.factory(
               vertx,

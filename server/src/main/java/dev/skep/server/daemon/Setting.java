@@ -49,6 +49,18 @@ enum Setting {
       "90",
       "Usage of a disk's space or inodes, in percent, at which the node frees space and gets no"
           + " task that can run elsewhere. Disabled if 0"),
+  HTTP_PROXY(
+      "http-proxy",
+      "URL",
+      "",
+      "Proxy for HTTP and HTTPS requests to servers outside the cluster. Defaults to the variables"
+          + " HTTPS_PROXY and HTTP_PROXY"),
+  NO_PROXY(
+      "no-proxy",
+      "LIST",
+      "",
+      "Comma-separated domains, IP addresses and CIDR blocks to reach without the proxy. Defaults"
+          + " to the variable NO_PROXY"),
   LOG_LEVEL("log-level", "LEVEL", "info", "Log level: error, warn, info, debug or trace");
 
   private final String key;

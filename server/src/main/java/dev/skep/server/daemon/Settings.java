@@ -4,6 +4,8 @@ import dev.skep.agent.docker.TaskSocket;
 import dev.skep.api.engine.SpellingSuggester;
 import dev.skep.server.cluster.dispatcher.HostPort;
 import dev.skep.server.engineproxy.EngineAddress;
+import dev.skep.server.httpclient.HttpProxy;
+import dev.skep.server.httpclient.HttpProxySettings;
 import java.io.IOException;
 import java.nio.file.FileSystems;
 import java.nio.file.Files;
@@ -20,8 +22,10 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
 import org.snakeyaml.engine.v2.api.Load;
 import org.snakeyaml.engine.v2.api.LoadSettings;
+import org.snakeyaml.engine.v2.exceptions.MarkedYamlEngineException;
 import org.snakeyaml.engine.v2.exceptions.YamlEngineException;
 
 /**
@@ -38,6 +42,7 @@ import org.snakeyaml.engine.v2.exceptions.YamlEngineException;
  * @param metrics see {@link Setting#METRICS_ADDR}; empty if the metrics port is disabled
  * @param imageLimit see {@link Setting#IMAGE_LIMIT}; 0 to keep all images
  * @param diskLimit see {@link Setting#DISK_LIMIT}; 0 to ignore disk pressure
+ * @param httpProxy see {@link Setting#HTTP_PROXY} and {@link Setting#NO_PROXY}
  * @param logLevel see {@link Setting#LOG_LEVEL}
  */
 record Settings(
@@ -51,10 +56,13 @@ record Settings(
     Optional<HostPort> metrics,
     int imageLimit,
     int diskLimit,
+    HttpProxySettings httpProxy,
     String logLevel) {
   static final Path DEFAULT_FILE = Path.of("/etc/skep/skepd.yml");
 
   private static final String CONFIG = "config";
+  private static final String PROXY_FORM =
+      "must be http://[USER:PASSWORD@]HOST:PORT, with percent-encoded credentials";
   private static final int HELP_WIDTH = 100;
   private static final int HELP_INDENT = 28;
   private static final int DEFAULT_PORT = 2377;
@@ -62,14 +70,20 @@ record Settings(
   private static final int DEFAULT_METRICS_PORT = 9377;
   private static final List<String> LEVELS = List.of("error", "warn", "info", "debug", "trace");
 
+  /** Reads the settings of a daemon without environment variables. */
+  static Settings read(List<String> arguments, Path defaultFile) throws StartupException {
+    return read(arguments, defaultFile, Map.of());
+  }
+
   /**
-   * Reads the settings from the command line and the configuration file.
+   * Reads the settings from the command line, the configuration file, and the environment.
    *
    * @param defaultFile the file to read, if it exists, when {@code --config} is not specified
    * @throws StartupException if a setting is invalid; the message identifies the flag, or the file
    *     and key
    */
-  static Settings read(List<String> arguments, Path defaultFile) throws StartupException {
+  static Settings read(List<String> arguments, Path defaultFile, Map<String, String> environment)
+      throws StartupException {
     Map<Setting, String> flags = new EnumMap<>(Setting.class);
     Optional<Path> file = Optional.empty();
     Iterator<String> remaining = arguments.iterator();
@@ -94,7 +108,7 @@ record Settings(
     }
     Map<Setting, String> values = fromFile(file, defaultFile);
     values.putAll(flags);
-    return of(values);
+    return of(values, environment);
   }
 
   private static StartupException unknownFlag(String flag) {
@@ -128,7 +142,11 @@ record Settings(
               .orElseThrow(() ->
                   StartupException.usage(
                       file + ": unknown setting " + key + "; valid settings are " + knownKeys()));
-      values.put(setting, String.valueOf(entry.getValue()));
+      if (entry.getValue() instanceof List<?> items && setting == Setting.NO_PROXY) {
+        values.put(setting, items.stream().map(String::valueOf).collect(Collectors.joining(",")));
+      } else if (entry.getValue() != null) {
+        values.put(setting, entry.getValue().toString());
+      }
     }
     return values;
   }
@@ -141,6 +159,11 @@ record Settings(
       return content == null ? Map.of() : content;
     } catch (IOException e) {
       throw StartupException.usage("cannot read " + file + ": " + e.getMessage());
+    } catch (MarkedYamlEngineException e) {
+      // The full message quotes the line, which can contain the password of a proxy.
+      String line =
+          e.getProblemMark().map(mark -> "line " + (mark.getLine() + 1) + ": ").orElse("");
+      throw StartupException.usage(file + ": " + line + e.getProblem());
     } catch (YamlEngineException e) {
       throw StartupException.usage(
           file + ": " + String.valueOf(e.getMessage()).lines().collect(Collectors.joining(" ")));
@@ -151,7 +174,8 @@ record Settings(
     return Arrays.stream(Setting.values()).map(Setting::key).collect(Collectors.joining(", "));
   }
 
-  private static Settings of(Map<Setting, String> values) throws StartupException {
+  private static Settings of(Map<Setting, String> values, Map<String, String> environment)
+      throws StartupException {
     String runtime = value(values, Setting.RUNTIME);
     if (!runtime.equals("docker") && !runtime.equals("simulated")) {
       throw StartupException.usage("runtime must be docker or simulated, not " + runtime);
@@ -177,7 +201,39 @@ record Settings(
             : Optional.of(address(values, Setting.METRICS_ADDR, DEFAULT_METRICS_PORT)),
         parsePercent(value(values, Setting.IMAGE_LIMIT)),
         parseDiskLimit(value(values, Setting.DISK_LIMIT)),
+        httpProxy(values, environment),
         level);
+  }
+
+  private static HttpProxySettings httpProxy(
+      Map<Setting, String> values, Map<String, String> environment) throws StartupException {
+    String list = values.getOrDefault(Setting.NO_PROXY, variable(environment, "NO_PROXY"));
+    List<String> noProxy = Stream.of(list.split("[,\\s]+")).filter(it -> !it.isEmpty()).toList();
+    String url = values.get(Setting.HTTP_PROXY);
+    if (url == null) {
+      return new HttpProxySettings(
+          proxyOf(environment, "HTTP_PROXY"), proxyOf(environment, "HTTPS_PROXY"), noProxy);
+    }
+    Optional<HttpProxy> proxy = HttpProxy.parse(url);
+    if (proxy.isEmpty() && !url.isEmpty()) {
+      throw StartupException.usage("http-proxy " + PROXY_FORM);
+    }
+    return new HttpProxySettings(proxy, proxy, noProxy);
+  }
+
+  /** A variable can be meant for other programs, so its value never prevents a start. */
+  private static Optional<HttpProxy> proxyOf(Map<String, String> environment, String name) {
+    String url = variable(environment, name);
+    Optional<HttpProxy> proxy = HttpProxy.parse(url);
+    if (proxy.isEmpty() && !url.isEmpty()) {
+      LoggerFactory.getLogger(Settings.class).warn("ignoring {}, which {}", name, PROXY_FORM);
+    }
+    return proxy;
+  }
+
+  private static String variable(Map<String, String> environment, String name) {
+    String value = environment.getOrDefault(name, "");
+    return value.isEmpty() ? environment.getOrDefault(name.toLowerCase(Locale.ROOT), "") : value;
   }
 
   private static Optional<GroupPrincipal> group(String name) throws StartupException {

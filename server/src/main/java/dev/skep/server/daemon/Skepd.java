@@ -61,7 +61,7 @@ public final class Skepd {
     List<String> flags = new ArrayList<>(arguments);
     boolean cleanup = flags.remove("--cleanup");
     boolean validate = flags.remove("--validate");
-    Settings settings = Settings.read(flags, Settings.DEFAULT_FILE);
+    Settings settings = Settings.read(flags, Settings.DEFAULT_FILE, System.getenv());
     if (validate) {
       DataDirectory.checkFeatureLevel(settings.dataDir());
       System.out.println("configuration OK");
@@ -83,6 +83,9 @@ public final class Skepd {
     if (!settings.simulated()) {
       protectFromOomKiller();
     }
+    settings.httpProxy().installCredentials();
+    settings.httpProxy().http().ifPresent(proxy -> LOG.info("HTTP requests use {}", proxy));
+    settings.httpProxy().https().ifPresent(proxy -> LOG.info("HTTPS requests use {}", proxy));
     serve(new Daemon(settings), settings);
   }
 

@@ -11,6 +11,7 @@ import dev.skep.controllers.Observations;
 import dev.skep.server.cluster.dispatcher.ImageProvider;
 import dev.skep.server.cluster.membership.BackgroundTasks;
 import dev.skep.server.cluster.store.ClusterAccess;
+import dev.skep.server.httpclient.HttpProxySettings;
 import dev.skep.server.leader.autoscale.AutoscaleTask;
 import dev.skep.server.leader.autoscale.LoadSource;
 import dev.skep.server.leader.backup.BackupTask;
@@ -48,6 +49,7 @@ import java.util.random.RandomGenerator;
  * The list of all background tasks, and what they need from the daemon.
  *
  * @param vertx the Vert.x instance for webhook requests
+ * @param httpProxy selects the proxy for webhook receivers and ACME servers
  * @param volumes connects a manager to the volumes of any node
  * @param transfer copies volumes between any two nodes
  * @param captures takes local copies of the volumes of any node
@@ -60,6 +62,7 @@ import java.util.random.RandomGenerator;
  */
 public record StandardLeaderTasks(
     Vertx vertx,
+    HttpProxySettings httpProxy,
     NodeVolumes.Connector volumes,
     VolumeTransfer transfer,
     VolumeCaptures captures,
@@ -76,7 +79,7 @@ public record StandardLeaderTasks(
       Id node, ClusterAccess cluster, InstantSource clock, Function<ClusterState, Backup> export) {
     AutoscaleTask autoscaler = new AutoscaleTask(load, clock);
     ImageTransferTask transfers = new ImageTransferTask(images);
-    NotificationTask notifications = new NotificationTask(vertx, clock);
+    NotificationTask notifications = new NotificationTask(vertx, httpProxy, clock);
     VolumeMoveTask moves = new VolumeMoveTask(volumes, transfer, standbyCopies);
     ImageReplicationTask replication = new ImageReplicationTask(images, clock);
     LeaderTaskRunner runner =
@@ -85,7 +88,7 @@ public record StandardLeaderTasks(
             List.of(
                 autoscaler,
                 new BackupTask(volumes, captures, new BackupTask.Manager(node, clock, export)),
-                new CertificateTask(node, volumes, clock, random),
+                new CertificateTask(node, volumes, httpProxy, clock, random),
                 new DivergedCopyTask(standbyCopies, captures),
                 new ErrorRateTask(load::updates),
                 new FailoverTask(volumes, standbyCopies),

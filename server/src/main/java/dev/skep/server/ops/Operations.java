@@ -92,7 +92,7 @@ public record Operations(
           new ContainerOperations(authorizer, endpoints, terminalHangup),
           new UsageOperations(authorizer, usage, endpoints.images().local()),
           new AutoscaleOperations(authorizer, daemons, clock),
-          new StatusOperations(authorizer, nodeChecker, lostImages, clock),
+          new StatusOperations(authorizer, nodeChecker, lostImages, endpoints.httpProxy(), clock),
           new AuditOperations(authorizer, daemons),
           new TokenOperations(authorizer),
           new GitSourceOperations(authorizer, git, images),

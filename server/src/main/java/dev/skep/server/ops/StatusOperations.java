@@ -5,9 +5,11 @@ import dev.skep.api.store.Store;
 import dev.skep.api.store.StoreException;
 import dev.skep.api.util.Futures;
 import dev.skep.api.wire.rest.DashboardView;
+import dev.skep.api.wire.rest.HttpProxyView;
 import dev.skep.api.wire.rest.NodeStatusView;
 import dev.skep.api.wire.rest.StatusView;
 import dev.skep.controllers.health.ClusterHealth;
+import dev.skep.server.httpclient.HttpProxySettings;
 import dev.skep.server.ops.status.LostImageChecker;
 import dev.skep.server.ops.status.NodeChecker;
 import dev.skep.server.ops.status.NodeChecks;
@@ -22,10 +24,16 @@ public final class StatusOperations {
   private final Authorizer authorizer;
   private final NodeChecker checker;
   private final LostImageChecker images;
+  private final HttpProxySettings httpProxy;
   private final InstantSource clock;
 
   StatusOperations(
-      Authorizer authorizer, NodeChecker checker, LostImageChecker images, InstantSource clock) {
+      Authorizer authorizer,
+      NodeChecker checker,
+      LostImageChecker images,
+      HttpProxySettings httpProxy,
+      InstantSource clock) {
+    this.httpProxy = httpProxy;
     this.authorizer = authorizer;
     this.checker = checker;
     this.images = images;
@@ -82,5 +90,11 @@ public final class StatusOperations {
   /** Returns the disks and certificates of this node. May block. */
   public NodeStatusView ofLocalNode() {
     return authorizer.node(Permission.NODE_READ).localStatus();
+  }
+
+  /** Returns the HTTP proxy of this node, including its credentials. */
+  public HttpProxyView localHttpProxy() {
+    authorizer.node(Permission.NODE_ENGINE);
+    return new HttpProxyView(httpProxy.environment());
   }
 }

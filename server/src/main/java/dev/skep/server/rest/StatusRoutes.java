@@ -16,6 +16,10 @@ final class StatusRoutes {
         new Command(
             GET,
             "/node/status",
-            context -> CompletableFuture.completedStage(context.ops().status().ofLocalNode())));
+            context -> CompletableFuture.completedStage(context.ops().status().ofLocalNode())),
+        new Command(
+            GET,
+            "/node/http-proxy",
+            context -> CompletableFuture.completedStage(context.ops().status().localHttpProxy())));
   }
 }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -84,6 +85,53 @@ class SettingsTest {
         file.toString());
     Files.writeString(file, "data-dir: [\n");
     assertRejected(file.toString(), "--config", file.toString());
+  }
+
+  @Test
+  void proxySettingsOverrideTheEnvironment(@TempDir Path directory) throws Exception {
+    Map<String, String> environment =
+        Map.of(
+            "HTTPS_PROXY",
+            "upper:1",
+            "https_proxy",
+            "lower:1",
+            "http_proxy",
+            "plain:2",
+            "no_proxy",
+            "a, b");
+    Path file =
+        Files.writeString(directory.resolve("skepd.yml"), "http-proxy: file:3\nno-proxy: [c, d]");
+
+    assertThat(Settings.read(List.of(), NO_FILE, environment).httpProxy().environment())
+        .isEqualTo(
+            Map.of(
+                "HTTPS_PROXY",
+                "http://upper:1",
+                "HTTP_PROXY",
+                "http://plain:2",
+                "NO_PROXY",
+                "a,b"));
+    assertThat(Settings.read(List.of(), file, environment).httpProxy().environment())
+        .isEqualTo(
+            Map.of(
+                "HTTPS_PROXY", "http://file:3", "HTTP_PROXY", "http://file:3", "NO_PROXY", "c,d"));
+    assertThat(Settings.read(List.of("--http-proxy="), file, environment).httpProxy().environment())
+        .isEmpty();
+    assertThat(
+            Settings.read(List.of(), NO_FILE, Map.of("HTTPS_PROXY", "socks5://other"))
+                .httpProxy()
+                .environment())
+        .isEmpty();
+  }
+
+  @Test
+  void errorsOmitThePasswordOfAProxy(@TempDir Path directory) throws Exception {
+    for (String value : List.of("socks5://a:hunter2@b", "'http://a:hunter2@b")) {
+      Path file = Files.writeString(directory.resolve("skepd.yml"), "http-proxy: " + value);
+      assertThatThrownBy(() -> Settings.read(List.of(), file))
+          .hasMessageFindingMatch("http-proxy must be http://|skepd.yml: line 1: ")
+          .hasMessageNotContaining("hunter2");
+    }
   }
 
   @Test

@@ -22,6 +22,7 @@ import dev.skep.server.engineproxy.EngineAddress;
 import dev.skep.server.gateway.DashboardServer;
 import dev.skep.server.http.TokenAuthenticator;
 import dev.skep.server.http.UnixListener;
+import dev.skep.server.httpclient.HttpProxySettings;
 import dev.skep.server.leader.backup.BackupTask;
 import dev.skep.server.leader.backup.FakeRestic;
 import dev.skep.server.leader.git.GitClient;
@@ -120,7 +121,8 @@ final class DashboardFixture implements AutoCloseable {
             _ -> CompletableFuture.completedStage(localAddress),
             Optional.of(shell),
             manager::volumes,
-            Optional.empty());
+            Optional.empty(),
+            HttpProxySettings.NONE);
     api =
         new NativeApi(
             vertx,

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.fail;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
 import dev.skep.server.cluster.membership.BackgroundTasks;
+import dev.skep.server.httpclient.HttpProxySettings;
 import dev.skep.server.leader.image.ImageConnector;
 import dev.skep.server.leader.runtime.TestLeader;
 import dev.skep.server.leader.volume.FakeStandbyCopies;
@@ -43,6 +44,7 @@ class StandardLeaderTasksTest {
     StandardLeaderTasks tasks =
         new StandardLeaderTasks(
             vertx,
+            HttpProxySettings.NONE,
             _ -> fail(UNUSED),
             new FakeVolumeTransfer(_ -> fail(UNUSED)),
             new FakeVolumeCaptures(_ -> fail(UNUSED)),

@@ -8,6 +8,7 @@ import dev.skep.api.model.Service;
 import dev.skep.api.wire.rest.ChangeReport;
 import dev.skep.server.GitServer;
 import dev.skep.server.cluster.membership.manager.PushWebhook;
+import dev.skep.server.httpclient.HttpProxySettings;
 import dev.skep.server.leader.certificate.TestCertificate;
 import dev.skep.server.leader.git.GitClient;
 import dev.skep.server.leader.git.GitSyncTask;
@@ -368,7 +369,7 @@ class CliGitTest {
   void stalledDownloadIsATimeout() {
     push("shop", "web:1");
     server.stallDownloads();
-    client = new GitClient(Duration.ofSeconds(2));
+    client = new GitClient(HttpProxySettings.NONE, Duration.ofSeconds(2));
 
     assertThat(add("prod", repository.httpUrl()).err()).contains("did not respond in time");
   }
@@ -478,7 +479,7 @@ class CliGitTest {
       follow("prod");
 
       // Only a source that must fail gets a timeout that a busy machine can exceed.
-      client = new GitClient(Duration.ofSeconds(1));
+      client = new GitClient(HttpProxySettings.NONE, Duration.ofSeconds(1));
       cli.runOk("git", "add", "slow", hanging.create("slow").httpUrl(), "--detach");
       awaitStatus("slow", "Timeout", "check the server");
     }

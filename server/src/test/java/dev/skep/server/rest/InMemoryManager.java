@@ -56,6 +56,7 @@ import dev.skep.server.cluster.tunnel.NodeTunnels;
 import dev.skep.server.cluster.tunnel.UnreachableException;
 import dev.skep.server.engineproxy.EngineAddress;
 import dev.skep.server.engineproxy.EngineAddressResolver;
+import dev.skep.server.httpclient.HttpProxySettings;
 import dev.skep.server.leader.git.GitClient;
 import dev.skep.server.leader.runtime.LeaderTask;
 import dev.skep.server.leader.runtime.LeaderTaskRunner;
@@ -223,7 +224,13 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
         images,
         new GitClient(),
         logs,
-        new NodeEndpoints(UNREACHABLE, daemons, localEngine, this::volumes, Optional.empty()),
+        new NodeEndpoints(
+            UNREACHABLE,
+            daemons,
+            localEngine,
+            this::volumes,
+            Optional.empty(),
+            HttpProxySettings.NONE),
         transfer,
         clock);
   }

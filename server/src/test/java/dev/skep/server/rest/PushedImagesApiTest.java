@@ -19,6 +19,7 @@ import dev.skep.server.cluster.membership.InitRequest;
 import dev.skep.server.cluster.tunnel.UnreachableException;
 import dev.skep.server.engineproxy.EngineAddress;
 import dev.skep.server.http.UnixListener;
+import dev.skep.server.httpclient.HttpProxySettings;
 import dev.skep.server.leader.git.GitClient;
 import dev.skep.server.leader.image.FileLayerStore;
 import dev.skep.server.leader.image.LayerStore;
@@ -105,7 +106,8 @@ class PushedImagesApiTest {
             PushedImagesApiTest::unreachable,
             this::connect,
             Optional.empty(),
-            Optional.of(new LocalLayers(stored, _ -> false)));
+            Optional.of(new LocalLayers(stored, _ -> false)),
+            HttpProxySettings.NONE);
     operations =
         Operations.factory(
             vertx,

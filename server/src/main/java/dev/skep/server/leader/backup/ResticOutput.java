@@ -8,6 +8,7 @@ import dev.skep.api.wire.json.Tree;
 import dev.skep.api.wire.rest.BackupSnapshotView;
 import dev.skep.controllers.backup.SnapshotListing;
 import dev.skep.controllers.backup.SnapshotListing.Marker;
+import dev.skep.server.httpclient.HttpProxy;
 import dev.skep.server.leader.volume.VolumeException;
 import java.time.Instant;
 import java.util.Collection;
@@ -191,7 +192,7 @@ final class ResticOutput {
     if (output.contains("wrong password or no key found")) {
       return "wrong repository password; set 'repository.secrets.password' to a secret that has the password with which the repository was created";
     }
-    String summary = summarize(exit);
+    String summary = HttpProxy.explainOutput(output).orElseGet(() -> summarize(exit));
     for (String secret : secrets) {
       output = output.replace(secret, "(hidden)");
     }

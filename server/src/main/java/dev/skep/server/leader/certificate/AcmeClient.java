@@ -3,6 +3,7 @@ package dev.skep.server.leader.certificate;
 import dev.skep.api.model.Ingress;
 import dev.skep.api.util.Backoff;
 import dev.skep.controllers.certificate.CertificateProblem.Reason;
+import dev.skep.server.httpclient.HttpProxySettings;
 import java.net.MalformedURLException;
 import java.net.URI;
 import java.net.URL;
@@ -66,11 +67,12 @@ final class AcmeClient implements AutoCloseable {
     void request() throws AcmeException;
   }
 
-  AcmeClient(Ingress.Acme settings, KeyPair accountKey) throws IssuanceException {
+  AcmeClient(Ingress.Acme settings, HttpProxySettings httpProxy, KeyPair accountKey)
+      throws IssuanceException {
     URI directory = URI.create(settings.directory());
     this.settings = settings;
     this.accountKey = accountKey;
-    this.transport = new AcmeTransport(settings);
+    this.transport = new AcmeTransport(settings, httpProxy);
     this.session = new Session(directory, transport);
   }
 
@@ -90,7 +92,7 @@ final class AcmeClient implements AutoCloseable {
     try {
       return session.resourceUrlOptional(resource).isPresent();
     } catch (AcmeException | AcmeProtocolException e) {
-      throw transport.unavailable(AcmeTransport.describe(e));
+      throw transport.unavailable(transport.describe(e));
     }
   }
 

@@ -1,7 +1,11 @@
 package dev.skep.server.leader.certificate;
 
+import static java.net.HttpURLConnection.HTTP_PROXY_AUTH;
+
 import dev.skep.api.model.Ingress;
 import dev.skep.controllers.certificate.CertificateProblem.Reason;
+import dev.skep.server.httpclient.HttpProxy;
+import dev.skep.server.httpclient.HttpProxySettings;
 import dev.skep.server.leader.webhook.TrustedCertificateAuthorities;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -20,6 +24,7 @@ import java.security.cert.CertificateException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
@@ -39,7 +44,7 @@ import org.shredzone.acme4j.provider.GenericAcmeProvider;
 
 /**
  * The HTTPS connections of one attempt to an ACME server. It limits the duration and the size of
- * each response, and classifies failures. It uses the JVM's proxy settings. Not thread-safe.
+ * each response, and classifies failures. Not thread-safe.
  */
 final class AcmeTransport extends GenericAcmeProvider implements AutoCloseable {
   private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(30);
@@ -47,14 +52,19 @@ final class AcmeTransport extends GenericAcmeProvider implements AutoCloseable {
   private static final int TOO_MANY_REQUESTS = 429;
 
   private final String directory;
+  private final HttpProxySettings httpProxy;
   private final HttpClient client;
+
+  /** The proxy of the last request. */
+  private Optional<HttpProxy> proxy = Optional.empty();
 
   /** The status code of the last response, or 0 if the last request had no response. */
   private int status;
 
   private @Nullable Instant retryAfter;
 
-  AcmeTransport(Ingress.Acme settings) throws IssuanceException {
+  AcmeTransport(Ingress.Acme settings, HttpProxySettings httpProxy) throws IssuanceException {
+    this.httpProxy = httpProxy;
     directory = settings.directory();
     try {
       SSLContext tls = SSLContext.getInstance("TLS");
@@ -62,6 +72,7 @@ final class AcmeTransport extends GenericAcmeProvider implements AutoCloseable {
       client =
           HttpClient.newBuilder()
               .sslContext(tls)
+              .proxy(httpProxy.selector())
               .version(HttpClient.Version.HTTP_1_1)
               .connectTimeout(REQUEST_TIMEOUT.dividedBy(3))
               .build();
@@ -101,7 +112,15 @@ final class AcmeTransport extends GenericAcmeProvider implements AutoCloseable {
         status >= 400 ? retryAfter : null);
   }
 
-  static String describe(Throwable failure) {
+  /** Describes the failure of the last request. */
+  String describe(Throwable failure) {
+    return proxy
+        .filter(_ -> status == 0)
+        .flatMap(it -> it.explain(failure))
+        .orElseGet(() -> describeServer(failure));
+  }
+
+  private static String describeServer(Throwable failure) {
     String detail = failure.getClass().getSimpleName();
     for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
       if (cause instanceof AcmeServerException rejection) {
@@ -136,6 +155,11 @@ final class AcmeTransport extends GenericAcmeProvider implements AutoCloseable {
       }
       HttpRequest.Builder request = httpConnector.createRequestBuilder(url);
       body.accept(request);
+      proxy = httpProxy.select(url.getProtocol(), url.getHost(), url.getPort());
+      // The client sends this header only in the CONNECT request.
+      proxy
+          .flatMap(HttpProxy::authorization)
+          .ifPresent(it -> request.header("Proxy-Authorization", it));
       Future<HttpResponse<InputStream>> response =
           client.sendAsync(
               request.timeout(REQUEST_TIMEOUT).build(),
@@ -152,6 +176,9 @@ final class AcmeTransport extends GenericAcmeProvider implements AutoCloseable {
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
         throw new InterruptedIOException("request was canceled");
+      }
+      if (lastResponse.statusCode() == HTTP_PROXY_AUTH && proxy.isPresent()) {
+        throw new IOException(proxy.get().explain(HTTP_PROXY_AUTH));
       }
       retryAfter = getRetryAfter().orElse(null);
       status = lastResponse.statusCode();

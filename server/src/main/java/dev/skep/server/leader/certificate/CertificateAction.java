@@ -31,6 +31,7 @@ import dev.skep.server.cluster.pki.EcKeys;
 import dev.skep.server.cluster.pki.Pem;
 import dev.skep.server.cluster.store.AdmissionFunction;
 import dev.skep.server.cluster.store.ClusterAccess;
+import dev.skep.server.httpclient.HttpProxySettings;
 import dev.skep.server.leader.runtime.TermContext;
 import dev.skep.server.leader.volume.NodeVolumes;
 import java.nio.charset.StandardCharsets;
@@ -78,6 +79,7 @@ final class CertificateAction {
       InstantSource clock,
       RandomGenerator random,
       HostSelfCheck check,
+      HttpProxySettings httpProxy,
       Id node,
       NodeVolumes.Connector engines) {}
 
@@ -344,7 +346,7 @@ final class CertificateAction {
   }
 
   private AcmeClient connect() throws IssuanceException {
-    return new AcmeClient(planned.ingress().acme(), accountKey());
+    return new AcmeClient(planned.ingress().acme(), dependencies.httpProxy(), accountKey());
   }
 
   private KeyPair accountKey() {

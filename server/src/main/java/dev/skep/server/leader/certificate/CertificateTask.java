@@ -17,6 +17,7 @@ import dev.skep.controllers.certificate.CertificatePlanner;
 import dev.skep.controllers.certificate.CertificatePlanner.Action;
 import dev.skep.controllers.certificate.CertificatePlanner.Agenda;
 import dev.skep.controllers.health.ClusterHealth;
+import dev.skep.server.httpclient.HttpProxySettings;
 import dev.skep.server.leader.runtime.ConcurrencyLimit;
 import dev.skep.server.leader.runtime.LeaderTask;
 import dev.skep.server.leader.runtime.NextStep;
@@ -68,8 +69,14 @@ public final class CertificateTask implements LeaderTask<CertificateTask.Key> {
    * @param random a thread-safe generator for serial numbers and renewal times
    */
   public CertificateTask(
-      Id node, NodeVolumes.Connector engines, InstantSource clock, RandomGenerator random) {
-    this(new CertificateAction.Dependencies(clock, random, HostSelfCheck.SYSTEM, node, engines));
+      Id node,
+      NodeVolumes.Connector engines,
+      HttpProxySettings httpProxy,
+      InstantSource clock,
+      RandomGenerator random) {
+    this(
+        new CertificateAction.Dependencies(
+            clock, random, HostSelfCheck.system(httpProxy), httpProxy, node, engines));
   }
 
   CertificateTask(CertificateAction.Dependencies dependencies) {

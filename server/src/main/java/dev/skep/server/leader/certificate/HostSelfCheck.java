@@ -1,6 +1,9 @@
 package dev.skep.server.leader.certificate;
 
 import dev.skep.controllers.certificate.CertificateProblem.Reason;
+import dev.skep.server.httpclient.HttpProxy;
+import dev.skep.server.httpclient.HttpProxySettings;
+import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
@@ -19,6 +22,7 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -27,6 +31,7 @@ import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.X509TrustManager;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Checks that a host reaches this cluster's proxy, by sending the request that an ACME server would
@@ -35,16 +40,10 @@ import javax.net.ssl.X509TrustManager;
  * <p>The user who deploys a route controls its addresses. The check therefore follows only a
  * redirect to HTTPS on the same address, as a CDN sends it, and reports nothing from a response.
  *
+ * @param httpProxy selects the proxy for a host that the leader cannot resolve or reach
  * @param timeout how long to repeat the check while the proxies load a new route
  */
-record HostSelfCheck(Resolver resolver, Duration timeout) {
-  /**
-   * The check with the system's resolver. The JVM caches addresses for 30 seconds and missing names
-   * for 10, so a name is resolved once per attempt, and the backoff covers DNS changes.
-   */
-  static final HostSelfCheck SYSTEM =
-      new HostSelfCheck(InetAddress::getAllByName, Duration.ofSeconds(5));
-
+record HostSelfCheck(Resolver resolver, HttpProxySettings httpProxy, Duration timeout) {
   private static final Duration RETRY_DELAY = Duration.ofMillis(250);
   private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(2);
   private static final int MAX_ADDRESSES = 16;
@@ -53,6 +52,15 @@ record HostSelfCheck(Resolver resolver, Duration timeout) {
 
   private static final Pattern REDIRECT = Pattern.compile("HTTP/1\\.[01] 30[12378]");
   private static final Pattern LOCATION = Pattern.compile("(?i)\r\nlocation: *(\\S+)");
+
+  /**
+   * Returns the check with the system's resolver. The JVM caches addresses for 30 seconds and
+   * missing names for 10, so a name is resolved once per attempt, and the backoff covers DNS
+   * changes.
+   */
+  static HostSelfCheck system(HttpProxySettings httpProxy) {
+    return new HostSelfCheck(InetAddress::getAllByName, httpProxy, Duration.ofSeconds(5));
+  }
 
   /** Resolves a host to its addresses. */
   interface Resolver {
@@ -75,24 +83,30 @@ record HostSelfCheck(Resolver resolver, Duration timeout) {
    */
   void verify(String host, int port, int httpsPort, String thumbprint)
       throws IssuanceException, InterruptedException {
-    List<InetAddress> addresses = resolve(host);
-    Map<InetAddress, Outcome> outcomes = new LinkedHashMap<>();
-    long start = System.nanoTime();
-    while (true) {
-      for (InetAddress address : addresses) {
-        if (outcomes.get(address) != Outcome.PASSED) {
-          outcomes.put(address, new Probe(address, host, thumbprint).run(port, httpsPort));
-        }
+    Map<InetAddress, Outcome> outcomes =
+        probe(resolve(host), it -> new Probe(it, null, host, thumbprint).run(port, httpsPort));
+    HttpProxy proxy =
+        httpProxy
+            .select("http", host, port)
+            .or(() -> httpProxy.select("https", host, port))
+            .orElse(null);
+    if (proxy != null && outcomes.values().stream().allMatch(Outcome.UNREACHABLE::equals)) {
+      if (!probe(
+              resolve(proxy.host()),
+              it -> new Probe(it, proxy, host, thumbprint).run(port, httpsPort))
+          .containsValue(Outcome.PASSED)) {
+        throw new IssuanceException(
+            Reason.HOST_UNREACHABLE,
+            ("port %d of %s does not reach this cluster, directly or through %s; check that proxy"
+                    + " and the DNS records, or set acme.selfCheck to false in the Ingress")
+                .formatted(port, host, proxy));
       }
-      if (outcomes.values().stream().allMatch(Outcome.PASSED::equals)) {
-        return;
-      }
-      Thread.sleep(RETRY_DELAY);
-      if (System.nanoTime() - start >= timeout.toNanos()) {
-        break;
-      }
-    }
-    if (outcomes.containsValue(Outcome.WRONG_RESPONSE)) {
+    } else if (outcomes.isEmpty()) {
+      throw new IssuanceException(
+          Reason.DNS_NOT_FOUND,
+          "%s does not resolve; create an A or AAAA record that points to a node of the cluster"
+              .formatted(host));
+    } else if (outcomes.containsValue(Outcome.WRONG_RESPONSE)) {
       throw new IssuanceException(
           Reason.WRONG_SERVER,
           ("%s resolves to %s, where port %d is not served by this cluster's proxy; correct the"
@@ -123,14 +137,32 @@ record HostSelfCheck(Resolver resolver, Duration timeout) {
     }
   }
 
-  private List<InetAddress> resolve(String host) throws IssuanceException {
+  /** Repeats a probe until it has passed for all addresses, or until the timeout. */
+  private Map<InetAddress, Outcome> probe(
+      List<InetAddress> addresses, Function<InetAddress, Outcome> probe)
+      throws InterruptedException {
+    Map<InetAddress, Outcome> outcomes = new LinkedHashMap<>();
+    long start = System.nanoTime();
+    do {
+      for (InetAddress address : addresses) {
+        if (outcomes.get(address) != Outcome.PASSED) {
+          outcomes.put(address, probe.apply(address));
+        }
+      }
+      if (outcomes.values().stream().allMatch(Outcome.PASSED::equals)) {
+        break;
+      }
+      Thread.sleep(RETRY_DELAY);
+    } while (System.nanoTime() - start < timeout.toNanos());
+    return outcomes;
+  }
+
+  /** Returns no address for an unknown host. */
+  private List<InetAddress> resolve(String host) {
     try {
       return Stream.of(resolver.resolve(host)).distinct().limit(MAX_ADDRESSES).toList();
-    } catch (UnknownHostException e) {
-      throw new IssuanceException(
-          Reason.DNS_NOT_FOUND,
-          "%s does not resolve; create an A or AAAA record that points to a node of the cluster"
-              .formatted(host));
+    } catch (UnknownHostException _) {
+      return List.of();
     }
   }
 
@@ -141,10 +173,19 @@ record HostSelfCheck(Resolver resolver, Duration timeout) {
         .collect(Collectors.joining(", "));
   }
 
-  /** Uses sockets because the JDK's HTTP client cannot set the address and the host separately. */
-  private record Probe(InetAddress address, String host, String thumbprint, String token) {
-    Probe(InetAddress address, String host, String thumbprint) {
-      this(address, host, thumbprint, UUID.randomUUID().toString());
+  /**
+   * Uses sockets because the JDK's HTTP client cannot set the address and the host separately.
+   *
+   * @param proxy the HTTP proxy that has the address, or null if the host has it
+   */
+  private record Probe(
+      InetAddress address,
+      @Nullable HttpProxy proxy,
+      String host,
+      String thumbprint,
+      String token) {
+    Probe(InetAddress address, @Nullable HttpProxy proxy, String host, String thumbprint) {
+      this(address, proxy, host, thumbprint, UUID.randomUUID().toString());
     }
 
     Outcome run(int port, int httpsPort) {
@@ -178,10 +219,15 @@ record HostSelfCheck(Resolver resolver, Duration timeout) {
     /** Returns what the server has sent until the timeout, which can be nothing. */
     private String get(int port, boolean tls) {
       String request =
-          "GET %s HTTP/1.1\r\nHost: %s\r\nConnection: close\r\n\r\n".formatted(path(), host);
+          (proxy == null || tls
+                  ? "GET %s HTTP/1.1\r\nHost: %s\r\n".formatted(path(), host)
+                  : toProxy(proxy, "GET http://%s:%d%s".formatted(host, port, path())))
+              + "Connection: close\r\n\r\n";
       StringBuilder response = new StringBuilder();
       try (Socket plain = new Socket(Proxy.NO_PROXY)) {
-        plain.connect(new InetSocketAddress(address, port), (int) REQUEST_TIMEOUT.toMillis());
+        plain.connect(
+            new InetSocketAddress(address, proxy == null ? port : proxy.port()),
+            (int) REQUEST_TIMEOUT.toMillis());
         // A read timeout would not limit a handshake that arrives byte by byte.
         CompletableFuture.delayedExecutor(REQUEST_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
             .execute(() -> abort(plain));
@@ -201,7 +247,26 @@ record HostSelfCheck(Resolver resolver, Duration timeout) {
       return response.toString();
     }
 
+    private String toProxy(HttpProxy proxy, String methodAndTarget) {
+      return "%s HTTP/1.1\r\nHost: %s\r\n".formatted(methodAndTarget, host)
+          + proxy.authorization().map(it -> "Proxy-Authorization: " + it + "\r\n").orElse("");
+    }
+
+    /** If the proxy refuses the tunnel, the TLS handshake fails. */
+    private void openTunnel(HttpProxy proxy, Socket plain, int port) throws IOException {
+      String request = toProxy(proxy, "CONNECT " + host + ":" + port) + "\r\n";
+      plain.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
+      DataInputStream in = new DataInputStream(plain.getInputStream());
+      String last = "----";
+      while (!last.equals("\r\n\r\n")) {
+        last = last.substring(1) + (char) in.readUnsignedByte();
+      }
+    }
+
     private Socket withTls(Socket plain, int port) throws IOException {
+      if (proxy != null) {
+        openTunnel(proxy, plain, port);
+      }
       try {
         SSLContext context = SSLContext.getInstance("TLS");
         context.init(new KeyManager[0], new TrustManager[] {new AnyServer()}, null);

@@ -3,11 +3,13 @@ package dev.skep.server.leader.certificate;
 import dev.skep.agent.runtime.ContainerRunner;
 import dev.skep.api.model.Ingress;
 import dev.skep.controllers.certificate.CertificateProblem.Reason;
+import dev.skep.server.httpclient.HttpProxy;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.util.BitSet;
 import java.util.Collection;
 import java.util.List;
+import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
@@ -61,7 +63,10 @@ final class LegoOutput {
             .filter(NOISE.asMatchPredicate().negate())
             .collect(Collectors.joining("; "));
     String excerpt = error.isEmpty() ? "exit code " + exit.code() : redact(error, secrets);
-    if (error.contains(ACME_ERROR + "rateLimited")) {
+    Optional<String> notForwarded = HttpProxy.explainOutput(error);
+    if (notForwarded.isPresent()) {
+      return new IssuanceException(Reason.ACME_UNAVAILABLE, notForwarded.get() + ": " + excerpt);
+    } else if (error.contains(ACME_ERROR + "rateLimited")) {
       return new IssuanceException(
           Reason.RATE_LIMITED, "the ACME server reported a rate limit: " + excerpt);
     } else if (error.contains(ACME_ERROR)) {

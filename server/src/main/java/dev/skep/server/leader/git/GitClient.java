@@ -1,6 +1,7 @@
 package dev.skep.server.leader.git;
 
 import dev.skep.api.model.GitSourceSpec;
+import dev.skep.server.httpclient.HttpProxySettings;
 import java.time.Duration;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
@@ -24,11 +25,17 @@ public final class GitClient {
   private static final Duration QUEUE_TIMEOUT = Duration.ofMinutes(1);
 
   private final DownloadQueue downloads = new DownloadQueue(QUEUE_TIMEOUT);
+  private final HttpProxySettings httpProxy;
   private final Duration idleTimeout;
 
-  /** Creates a client with the default timeouts. */
+  /** Creates a client with the default timeouts and no HTTP proxy. */
   public GitClient() {
-    this(DEFAULT_IDLE_TIMEOUT);
+    this(HttpProxySettings.NONE);
+  }
+
+  /** Creates a client with the default timeouts. */
+  public GitClient(HttpProxySettings httpProxy) {
+    this(httpProxy, DEFAULT_IDLE_TIMEOUT);
   }
 
   /**
@@ -36,7 +43,8 @@ public final class GitClient {
    *
    * @param idleTimeout the timeout for connecting and for each read, in whole seconds
    */
-  public GitClient(Duration idleTimeout) {
+  public GitClient(HttpProxySettings httpProxy, Duration idleTimeout) {
+    this.httpProxy = httpProxy;
     this.idleTimeout = idleTimeout;
   }
 
@@ -53,7 +61,7 @@ public final class GitClient {
     return withTimeout(
         POLL_TIMEOUT,
         () -> {
-          try (GitConnection connection = new GitConnection(remote, idleTimeout)) {
+          try (GitConnection connection = new GitConnection(remote, httpProxy, idleTimeout)) {
             return GitConnection.commitOf(connection.resolve(remote.spec().ref()));
           }
         });
@@ -70,7 +78,7 @@ public final class GitClient {
         withTimeout(
             FETCH_TIMEOUT,
             () -> {
-              try (GitConnection connection = new GitConnection(remote, idleTimeout)) {
+              try (GitConnection connection = new GitConnection(remote, httpProxy, idleTimeout)) {
                 // A server that hangs usually does so here, where it cannot delay other sources.
                 Ref resolved = connection.resolve(ref);
                 return downloads.run(remote.spec(), () -> connection.download(resolved));
@@ -85,7 +93,7 @@ public final class GitClient {
         POLL_TIMEOUT,
         () -> {
           try (GitConnection connection =
-              new GitConnection(new GitRemote(spec, "", ""), idleTimeout)) {
+              new GitConnection(new GitRemote(spec, "", ""), httpProxy, idleTimeout)) {
             try {
               connection.resolve(spec.ref());
             } catch (GitException e) {

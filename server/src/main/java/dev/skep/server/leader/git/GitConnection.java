@@ -1,6 +1,8 @@
 package dev.skep.server.leader.git;
 
 import dev.skep.api.model.GitSourceSpec;
+import dev.skep.server.httpclient.HttpProxy;
+import dev.skep.server.httpclient.HttpProxySettings;
 import dev.skep.server.leader.git.GitException.Reason;
 import dev.skep.server.leader.webhook.TrustedCertificateAuthorities;
 import java.io.File;
@@ -18,6 +20,7 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
@@ -68,6 +71,7 @@ final class GitConnection implements AutoCloseable {
   }
 
   private final GitRemote remote;
+  private final HttpProxySettings httpProxy;
   private final Duration idleTimeout;
   private final URIish url;
   private final HostKeyVerifier hostKeys;
@@ -75,7 +79,12 @@ final class GitConnection implements AutoCloseable {
   private final Deque<Runnable> cleanup = new ArrayDeque<>();
   private @Nullable FetchConnection connection;
 
-  GitConnection(GitRemote remote, Duration idleTimeout) throws GitException {
+  /** The proxy of the latest request, which a redirect can change. */
+  private Optional<HttpProxy> proxy = Optional.empty();
+
+  GitConnection(GitRemote remote, HttpProxySettings httpProxy, Duration idleTimeout)
+      throws GitException {
+    this.httpProxy = httpProxy;
     this.remote = remote;
     this.idleTimeout = idleTimeout;
     try {
@@ -190,8 +199,12 @@ final class GitConnection implements AutoCloseable {
     http.setHttpConnectionFactory(
         new JDKHttpConnectionFactory() {
           @Override
-          public HttpConnection create(URL target, Proxy proxy) throws IOException {
-            HttpConnection created = super.create(target, proxy);
+          public HttpConnection create(URL target, Proxy jvmDefault) throws IOException {
+            proxy = httpProxy.select(target.getProtocol(), target.getHost(), target.getPort());
+            HttpConnection created =
+                super.create(
+                    target,
+                    proxy.map(it -> new Proxy(Proxy.Type.HTTP, it.address())).orElse(jvmDefault));
             if (target.getProtocol().equals("https")) {
               try {
                 created.configure(
@@ -215,10 +228,15 @@ final class GitConnection implements AutoCloseable {
         causes.stream()
             .map(cause -> String.valueOf(cause.getMessage()))
             .collect(Collectors.joining(" "));
-    String host = url.getHost();
+    String through = proxy.map(it -> " (through " + it + ")").orElse("");
+    String host = url.getHost() + through;
+    Optional<String> notForwarded = proxy.flatMap(it -> it.explain(failure));
     String detail = detail(causes.getLast());
     if (hostKeys.failure().isPresent()) {
       return hostKeys.failure().get();
+    } else if (notForwarded.isPresent()) {
+      return new GitException(
+          Reason.UNREACHABLE, "cannot connect to " + url.getHost() + ": " + notForwarded.get());
     } else if (repository.hasExceededLimit()
         || causedBy.test(TooLargeObjectInPackException.class)) {
       return new GitException(
@@ -234,6 +252,12 @@ final class GitConnection implements AutoCloseable {
       return new GitException(
           Reason.TIMEOUT,
           host + " did not respond in time; check the server, and the firewalls of all managers");
+    } else if (proxy.isPresent() && text.contains("not permitted on 'http:")) {
+      // Without a tunnel, the response can be that of the proxy or of the server.
+      return new GitException(
+          Reason.AUTHENTICATION_FAILED,
+          host
+              + " responded with status 403; check the proxy's rules and the source's credentials");
     } else if (text.matches(
         "(?s).*(not authorized|Authentication is required|not permitted|Cannot log in).*")) {
       return new GitException(Reason.AUTHENTICATION_FAILED, host + " " + authenticationProblem());
@@ -262,7 +286,11 @@ final class GitConnection implements AutoCloseable {
     }
     return new GitException(
         Reason.FETCH_FAILED,
-        "fetch failed (" + detail + "); check that the URL is a Git repository that uses SHA-1");
+        "fetch"
+            + through
+            + " failed ("
+            + detail
+            + "); check that the URL is a Git repository that uses SHA-1");
   }
 
   /** The server's text could repeat the token. */

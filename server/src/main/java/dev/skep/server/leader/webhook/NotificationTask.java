@@ -10,6 +10,7 @@ import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.util.Futures;
 import dev.skep.api.value.Kind;
+import dev.skep.server.httpclient.HttpProxySettings;
 import dev.skep.server.leader.runtime.LeaderTask;
 import dev.skep.server.leader.runtime.NextStep;
 import dev.skep.server.leader.runtime.TermContext;
@@ -34,14 +35,16 @@ public final class NotificationTask implements LeaderTask<Id>, AutoCloseable {
   private static final Duration CHECKPOINT_INTERVAL = Duration.ofSeconds(5);
 
   private final Vertx vertx;
+  private final HttpProxySettings httpProxy;
   private final InstantSource clock;
   private @Nullable WebhookClient client;
 
   /**
    * @param clock the cluster's clock
    */
-  public NotificationTask(Vertx vertx, InstantSource clock) {
+  public NotificationTask(Vertx vertx, HttpProxySettings httpProxy, InstantSource clock) {
     this.vertx = vertx;
+    this.httpProxy = httpProxy;
     this.clock = clock;
   }
 
@@ -72,7 +75,7 @@ public final class NotificationTask implements LeaderTask<Id>, AutoCloseable {
 
   private synchronized WebhookClient client() {
     if (client == null) {
-      client = new WebhookClient(vertx);
+      client = new WebhookClient(vertx, httpProxy);
     }
     return client;
   }

@@ -1,5 +1,9 @@
 package dev.skep.server.leader.webhook;
 
+import static java.net.HttpURLConnection.HTTP_PROXY_AUTH;
+
+import dev.skep.server.httpclient.HttpProxy;
+import dev.skep.server.httpclient.HttpProxySettings;
 import io.netty.handler.codec.DecoderException;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -13,14 +17,17 @@ import io.vertx.core.http.PoolOptions;
 import io.vertx.core.http.RequestOptions;
 import io.vertx.core.net.ClientSSLOptions;
 import io.vertx.core.net.PemTrustOptions;
+import io.vertx.core.net.ProxyOptions;
 import io.vertx.core.net.TrustOptions;
 import java.net.ConnectException;
 import java.net.UnknownHostException;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
 import javax.net.ssl.SSLException;
 
 /**
@@ -57,21 +64,27 @@ final class WebhookClient implements AutoCloseable {
       Set.of(401, 402, 403, 404, 405, 407, 408, 410, 421, 425, 426, 429);
 
   private final Vertx vertx;
+  private final HttpProxySettings httpProxy;
   private final HttpClientAgent client;
   private final TrustedCertificateAuthorities authorities;
   private final Duration timeout;
 
   /** Creates a client. Connections are opened on demand. */
-  WebhookClient(Vertx vertx) {
-    this(vertx, TrustedCertificateAuthorities.forLocalHost(), REQUEST_TIMEOUT);
+  WebhookClient(Vertx vertx, HttpProxySettings httpProxy) {
+    this(vertx, httpProxy, TrustedCertificateAuthorities.forLocalHost(), REQUEST_TIMEOUT);
   }
 
   /**
    * @param authorities the authorities to trust when a message does not specify a CA
    * @param timeout the timeout for the start of a response
    */
-  WebhookClient(Vertx vertx, TrustedCertificateAuthorities authorities, Duration timeout) {
+  WebhookClient(
+      Vertx vertx,
+      HttpProxySettings httpProxy,
+      TrustedCertificateAuthorities authorities,
+      Duration timeout) {
     this.vertx = vertx;
+    this.httpProxy = httpProxy;
     this.authorities = authorities;
     this.timeout = timeout;
     this.client = vertx.createHttpClient(new PoolOptions().setHttp1MaxSize(MAX_CONNECTIONS));
@@ -90,11 +103,22 @@ final class WebhookClient implements AutoCloseable {
                 .compose(trust -> client.request(requestOptions(message, trust)))
                 .compose(request -> post(request, message.body()))
                 .onComplete(status));
+    Optional<HttpProxy> proxy = httpProxy.select(message.url());
+    String receiver = message.receiver() + proxy.map(it -> " (through " + it + ")").orElse("");
+    Function<String, DeliveryResult> notForwarded =
+        cause -> new DeliveryResult.Failed(message.receiver() + " was not reached: " + cause);
     return status
         .future()
-        .map(statusCode -> result(statusCode, message.receiver()))
+        .map(code ->
+            code == HTTP_PROXY_AUTH && proxy.isPresent()
+                ? notForwarded.apply(proxy.get().explain(code))
+                : result(code, receiver))
         .otherwise(failure ->
-            new DeliveryResult.Failed(message.receiver() + " " + describeFailure(failure, message)))
+            proxy
+                .flatMap(it -> it.explain(failure))
+                .map(notForwarded)
+                .orElseGet(() ->
+                    new DeliveryResult.Failed(receiver + " " + describeFailure(failure, message))))
         .toCompletionStage();
   }
 
@@ -134,7 +158,19 @@ final class WebhookClient implements AutoCloseable {
                     .setTrustOptions(trust))
             .setConnectTimeout(timeout.toMillis());
     message.headers().forEach(requestOptions::putHeader);
+    httpProxy
+        .select(message.url())
+        .map(WebhookClient::proxyOptions)
+        .ifPresent(requestOptions::setProxyOptions);
     return requestOptions;
+  }
+
+  private static ProxyOptions proxyOptions(HttpProxy proxy) {
+    ProxyOptions options =
+        new ProxyOptions().setHost(proxy.address().getHostString()).setPort(proxy.port());
+    return proxy.username().isEmpty()
+        ? options
+        : options.setUsername(proxy.username()).setPassword(proxy.password());
   }
 
   private Future<Integer> post(HttpClientRequest request, String body) {

@@ -100,4 +100,14 @@ class ResticOutputTest {
     assertThat(ResticOutput.describeFailure(new ContainerRunner.Exit(1, "", error), List.of()))
         .contains("'repository.knownHosts'", "error: EOF");
   }
+
+  @Test
+  void namesAnHttpProxyThatIsDown() {
+    String error =
+        "Get \"https://s3.test/\": proxyconnect tcp: dial tcp 10.0.0.9:3128: connection refused";
+
+    assertThat(ResticOutput.describeFailure(new ContainerRunner.Exit(1, "", error), List.of()))
+        .startsWith("the node's HTTP proxy is unreachable")
+        .contains("10.0.0.9:3128");
+  }
 }

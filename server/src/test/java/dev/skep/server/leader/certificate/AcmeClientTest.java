@@ -8,6 +8,7 @@ import dev.skep.api.model.Ingress;
 import dev.skep.controllers.certificate.CertificateProblem;
 import dev.skep.controllers.certificate.CertificateProblem.Reason;
 import dev.skep.server.cluster.pki.EcKeys;
+import dev.skep.server.httpclient.HttpProxySettings;
 import dev.skep.server.leader.certificate.ScriptedAcmeServer.Reply;
 import java.time.Instant;
 import java.util.List;
@@ -100,7 +101,7 @@ class AcmeClientTest {
   }
 
   private String order() throws IssuanceException, InterruptedException {
-    try (AcmeClient client = new AcmeClient(settings, EcKeys.generate())) {
+    try (AcmeClient client = new AcmeClient(settings, HttpProxySettings.NONE, EcKeys.generate())) {
       return client.createOrder(HOST, Optional.of(TestCertificate.of(HOST).certificate()));
     }
   }

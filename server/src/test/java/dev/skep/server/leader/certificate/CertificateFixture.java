@@ -30,6 +30,7 @@ import dev.skep.server.cluster.pki.ClusterCa;
 import dev.skep.server.cluster.pki.Pem;
 import dev.skep.server.cluster.store.AdmissionFunction;
 import dev.skep.server.cluster.store.ClusterAccess;
+import dev.skep.server.httpclient.HttpProxySettings;
 import dev.skep.server.leader.runtime.TestLeader;
 import dev.skep.server.leader.volume.FakeVolumeStore;
 import java.io.IOException;
@@ -103,11 +104,12 @@ final class CertificateFixture implements AutoCloseable {
             new Mutation.AssignTask(task.id(), Samples.id("n"), "assigned"),
             new Mutation.ReportTask(
                 task.id(), Samples.id("n"), Task.Status.of(TaskState.RUNNING, "started"))));
-    HostSelfCheck check = new HostSelfCheck(this::resolve, Duration.ofMillis(300));
+    HostSelfCheck check =
+        new HostSelfCheck(this::resolve, HttpProxySettings.NONE, Duration.ofMillis(300));
     leader.run(
         new CertificateTask(
             new CertificateAction.Dependencies(
-                clock, random, check, Samples.id("n"), _ -> engine)));
+                clock, random, check, HttpProxySettings.NONE, Samples.id("n"), _ -> engine)));
   }
 
   private void respond(HttpExchange exchange) throws IOException {

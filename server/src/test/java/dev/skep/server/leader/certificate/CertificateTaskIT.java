@@ -16,6 +16,7 @@ import dev.skep.api.model.RouteCertificate.Failure;
 import dev.skep.api.model.RouteCertificate.Issued;
 import dev.skep.server.cluster.pki.EcKeys;
 import dev.skep.server.cluster.pki.Pem;
+import dev.skep.server.httpclient.HttpProxySettings;
 import dev.skep.testbed.ReservedPorts;
 import dev.skep.testbed.process.Command;
 import dev.skep.testbed.process.Prerequisites;
@@ -218,7 +219,8 @@ class CertificateTaskIT {
         new KeyPair(
             EcKeys.publicKey(account.publicKey().toArray()),
             Pem.privateKey(leader.access.decryptString(account.privateKey())));
-    try (AcmeClient client = new AcmeClient(leader.state().ingress().acme(), accountKey)) {
+    try (AcmeClient client =
+        new AcmeClient(leader.state().ingress().acme(), HttpProxySettings.NONE, accountKey)) {
       KeyPair key = EcKeys.generate();
       CertificateAttempt attempt = CertificateAttempt.of(leader.state(), HOST).orElseThrow();
       RouteCertificate.Order order =

@@ -18,6 +18,7 @@ import dev.skep.api.state.HistoryEntry;
 import dev.skep.server.cluster.pki.EcKeys;
 import dev.skep.server.cluster.pki.NewRoot;
 import dev.skep.server.cluster.pki.Pem;
+import dev.skep.server.httpclient.HttpProxySettings;
 import dev.skep.server.leader.webhook.TrustedCertificateAuthorities;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -156,7 +157,7 @@ class CertificateTaskTest {
     leader.responds = _ -> requests.incrementAndGet() > 1;
 
     InetAddress[] addresses = {InetAddress.ofLiteral("127.0.0.2"), LOOPBACK};
-    new HostSelfCheck(_ -> addresses, Duration.ofSeconds(2))
+    new HostSelfCheck(_ -> addresses, HttpProxySettings.NONE, Duration.ofSeconds(2))
         .verify(
             HOST,
             leader.proxy.getAddress().getPort(),

@@ -5,6 +5,7 @@ import static dev.skep.server.leader.certificate.CertificateFixture.LOOPBACK;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.sun.net.httpserver.HttpServer;
+import dev.skep.server.httpclient.HttpProxySettings;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -70,7 +71,7 @@ class HostSelfCheckTest {
   }
 
   private void verify(Duration timeout) throws IssuanceException, InterruptedException {
-    new HostSelfCheck(_ -> new InetAddress[] {LOOPBACK}, timeout)
+    new HostSelfCheck(_ -> new InetAddress[] {LOOPBACK}, HttpProxySettings.NONE, timeout)
         .verify(HOST, http.getAddress().getPort(), httpsPort, "print");
   }
 }

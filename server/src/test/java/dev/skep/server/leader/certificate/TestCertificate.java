@@ -2,6 +2,7 @@ package dev.skep.server.leader.certificate;
 
 import dev.skep.server.cluster.pki.EcKeys;
 import dev.skep.server.cluster.pki.Pem;
+import dev.skep.server.httpclient.HttpProxyContract;
 import java.io.IOException;
 import java.math.BigInteger;
 import java.security.GeneralSecurityException;
@@ -44,7 +45,13 @@ public record TestCertificate(X509Certificate certificate, KeyPair key) {
   static TestCertificate of(
       String name, KeyPair key, @Nullable TestCertificate issuer, String algorithm, Instant from) {
     X500Principal subject = new X500Principal("CN=" + name);
-    int type = name.equals("127.0.0.1") ? GeneralName.iPAddress : GeneralName.dNSName;
+    GeneralName[] names =
+        name.equals("127.0.0.1")
+            ? new GeneralName[] {
+              new GeneralName(GeneralName.iPAddress, name),
+              new GeneralName(GeneralName.dNSName, HttpProxyContract.SERVER)
+            }
+            : new GeneralName[] {new GeneralName(GeneralName.dNSName, name)};
     try {
       var holder =
           new JcaX509v3CertificateBuilder(
@@ -56,10 +63,7 @@ public record TestCertificate(X509Certificate certificate, KeyPair key) {
                   key.getPublic())
               .addExtension(
                   Extension.authorityKeyIdentifier, false, new AuthorityKeyIdentifier(new byte[20]))
-              .addExtension(
-                  Extension.subjectAlternativeName,
-                  false,
-                  new GeneralNames(new GeneralName(type, name)))
+              .addExtension(Extension.subjectAlternativeName, false, new GeneralNames(names))
               .build(
                   new JcaContentSignerBuilder(algorithm)
                       .build((issuer == null ? key : issuer.key).getPrivate()));

@@ -15,6 +15,7 @@ import dev.skep.api.state.Samples;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.PayloadVersion;
 import dev.skep.server.cluster.store.ClusterAccess;
+import dev.skep.server.httpclient.HttpProxySettings;
 import dev.skep.server.leader.runtime.TestLeader;
 import dev.skep.testbed.ReservedPorts;
 import io.vertx.core.Vertx;
@@ -58,7 +59,8 @@ class NotificationTaskTest {
 
   private volatile InstantSource clock =
       () -> Instant.EPOCH.plus(Duration.ofHours(hours.incrementAndGet()));
-  private final NotificationTask task = new NotificationTask(vertx, () -> clock.instant());
+  private final NotificationTask task =
+      new NotificationTask(vertx, HttpProxySettings.NONE, () -> clock.instant());
   private final HttpServer receiver;
 
   NotificationTaskTest() throws IOException {

@@ -3,6 +3,7 @@ package dev.skep.server.leader.webhook;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpServer;
+import dev.skep.server.httpclient.HttpProxySettings;
 import io.vertx.core.Vertx;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -19,7 +20,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class WebhookClientTest {
   private final Vertx vertx = Vertx.vertx();
-  private final WebhookClient client = new WebhookClient(vertx);
+  private final WebhookClient client = new WebhookClient(vertx, HttpProxySettings.NONE);
   private final HttpServer receiver;
   private final String address;
 

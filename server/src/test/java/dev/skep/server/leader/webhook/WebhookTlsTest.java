@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.sun.net.httpserver.HttpExchange;
 import dev.skep.server.cluster.pki.ClusterCa;
 import dev.skep.server.cluster.pki.Pem;
+import dev.skep.server.httpclient.HttpProxySettings;
 import io.vertx.core.Vertx;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -48,7 +49,11 @@ class WebhookTlsTest {
   private DeliveryResult send(Optional<Path> hostBundle, Duration timeout, String url, String ca)
       throws Exception {
     try (WebhookClient client =
-        new WebhookClient(vertx, new TrustedCertificateAuthorities(hostBundle), timeout)) {
+        new WebhookClient(
+            vertx,
+            HttpProxySettings.NONE,
+            new TrustedCertificateAuthorities(hostBundle),
+            timeout)) {
       return client
           .send(new WebhookMessage("receiver", URI.create(url), Map.of(), "{}", ca))
           .toCompletableFuture()

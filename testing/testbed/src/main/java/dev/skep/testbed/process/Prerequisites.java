@@ -234,6 +234,11 @@ public final class Prerequisites {
     ensure("the terminal test", () -> findMissing(List.of(TERMINAL)));
   }
 
+  /** Installs Squid, which is the tests' HTTP proxy. */
+  public static void ensureForHttpProxy() {
+    ensure("the HTTP proxy tests", () -> findMissing(List.of(new Tool("squid", "squid"))));
+  }
+
   /** Installs {@code age}, the reference implementation of the format of backup files. */
   public static void ensureForBackups() {
     ensure("the backup format test", () -> findMissing(List.of(new Tool("age", "age"))));

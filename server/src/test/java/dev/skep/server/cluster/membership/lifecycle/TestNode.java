@@ -19,6 +19,7 @@ import dev.skep.server.cluster.membership.NodeAgent;
 import dev.skep.server.cluster.membership.NodeEnvironment;
 import dev.skep.server.cluster.membership.NodeInfo;
 import dev.skep.server.cluster.tunnel.UnreachableException;
+import dev.skep.server.httpclient.HttpProxySettings;
 import dev.skep.server.leader.StandardLeaderTasks;
 import dev.skep.server.leader.image.ImageConnector;
 import dev.skep.server.leader.image.LayerStore;
@@ -87,6 +88,7 @@ final class TestNode implements AutoCloseable {
                         new UnreachableException("nothing runs on " + data.getFileName())),
                 new StandardLeaderTasks(
                     vertx,
+                    HttpProxySettings.NONE,
                     _ -> {
                       throw new UnreachableException("test nodes have no volumes");
                     },
