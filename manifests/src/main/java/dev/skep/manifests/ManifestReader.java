@@ -8,7 +8,9 @@ import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.Mapping.Entry;
 import dev.skep.api.wire.json.Position;
 import dev.skep.api.wire.json.Tree;
+import dev.skep.manifests.composespec.AwaitedServices;
 import dev.skep.manifests.composespec.ComposeLoader;
+import dev.skep.manifests.composespec.DerivedNames;
 import dev.skep.manifests.composespec.JobSection;
 import dev.skep.manifests.composespec.PreStartJobs;
 import dev.skep.manifests.composespec.Profiles;
@@ -26,6 +28,7 @@ import dev.skep.manifests.input.Source;
 import dev.skep.manifests.interpolate.Interpolation;
 import dev.skep.manifests.normalize.BuildNormalizer;
 import dev.skep.manifests.normalize.CanonicalForm;
+import dev.skep.manifests.normalize.DuplicateItems;
 import dev.skep.manifests.normalize.InlineFiles;
 import dev.skep.manifests.normalize.ProjectMounts;
 import dev.skep.manifests.normalize.RequiredInputs;
@@ -177,15 +180,19 @@ public final class ManifestReader {
       return rejected();
     }
     Mapping withJobs = PreStartJobs.expand(JobSection.expand(declared.get(), problems), problems);
+    Mapping named =
+        dialect.convertsComposeForms()
+            ? new DerivedNames(new Namespace(options.stack()), problems).apply(withJobs)
+            : withJobs;
     Mapping file =
         dialect.followsDockerCompose()
             ? ProjectMounts.expand(
-                ServiceAliases.expand(withJobs, options.stack(), problems),
+                ServiceAliases.expand(named, options.stack(), problems),
                 options.stack(),
                 options.directory(),
                 files,
                 problems)
-            : withJobs;
+            : named;
     if (dialect.followsDockerCompose()) {
       ProjectMounts.warnAboutClientPaths(file, recorder.inputs().variables(), problems);
     }
@@ -213,13 +220,16 @@ public final class ManifestReader {
           .forEach((key, entry) ->
               definitions.put(
                   ReadResult.Accepted.definitionKey(
-                      kind, namespace.nameOf(key, section.within(key))),
+                      kind,
+                      kind.equals("service")
+                          ? namespace.serviceName(key, dialect)
+                          : namespace.nameOf(key, section.within(key))),
                   entry.key()));
     }
     disabledServices.forEach((key, entry) ->
         definitions.put(
             ReadResult.Accepted.definitionKey(
-                ReadResult.Accepted.DISABLED_SERVICE, namespace.scope(key)),
+                ReadResult.Accepted.DISABLED_SERVICE, namespace.serviceName(key, dialect)),
             entry.key()));
     return definitions;
   }
@@ -229,7 +239,7 @@ public final class ManifestReader {
     Map<String, Entry> services = new HashMap<>();
     file.mappingOrEmpty("services")
         .entries()
-        .forEach((name, service) -> services.put(namespace.scope(name), service));
+        .forEach((name, service) -> services.put(namespace.serviceName(name, dialect), service));
     return services;
   }
 
@@ -334,7 +344,8 @@ public final class ManifestReader {
 
     Mapping named =
         StackName.withStackName(
-            BuildNormalizer.withDefaultContexts(file, options.directory()),
+            BuildNormalizer.withDefaultContexts(
+                AwaitedServices.runOnce(DuplicateItems.remove(file)), options.directory()),
             options.stack(),
             problems);
     declareContent(named);

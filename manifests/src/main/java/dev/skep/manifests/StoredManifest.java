@@ -1,6 +1,7 @@
 package dev.skep.manifests;
 
 import dev.skep.api.model.Stack;
+import dev.skep.api.value.NameRules;
 import dev.skep.api.wire.compose.ManifestSpecs;
 import dev.skep.api.wire.json.JsonWriter;
 import dev.skep.api.wire.json.Mapping;
@@ -61,8 +62,10 @@ public final class StoredManifest {
         (key, config) ->
             config
                 .get(CONTENT)
-                .flatMap(
-                    _ -> contents.apply(namespace.nameOf(key, new Fields(config, new Problems()))))
+                .flatMap(_ ->
+                    contents.apply(
+                        NameRules.toFileName(
+                            namespace.nameOf(key, new Fields(config, new Problems())))))
                 .map(text -> config.with(CONTENT, Tree.of(text.replace("$", "$$"))))
                 .orElse(config));
   }

@@ -40,7 +40,7 @@ class ComposeOracleTest {
   @Nested
   class Probes extends Comparisons {
     Probes() {
-      super(ComposeOracle.PROBES, new Counts(168, 155, UNSUPPORTED_BY_MODEL.size(), 168));
+      super(ComposeOracle.PROBES, new Counts(168, 155, UNSUPPORTED_BY_MODEL.size(), 171));
     }
   }
 
@@ -48,7 +48,7 @@ class ComposeOracleTest {
   @Tag("corpus")
   class ThirdPartyFiles extends Comparisons {
     ThirdPartyFiles() {
-      super(ComposeOracle.thirdParty(), new Counts(241, 217, 0, 187));
+      super(ComposeOracle.thirdParty(), new Counts(241, 217, 0, 188));
     }
   }
 

@@ -1,6 +1,7 @@
 package dev.skep.api.value;
 
 import java.util.Optional;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** Validates user-specified names according to Swarm's rules. */
@@ -17,6 +18,7 @@ public final class NameRules {
   private static final Pattern OBJECT =
       Pattern.compile("[a-zA-Z0-9](?:[-_a-zA-Z0-9]*[a-zA-Z0-9])?");
   private static final Pattern FILE = Pattern.compile("[a-zA-Z0-9](?:[-_.a-zA-Z0-9]*[a-zA-Z0-9])?");
+  private static final Pattern COMPOSE = Pattern.compile("[-_.a-zA-Z0-9]+");
 
   private NameRules() {}
 
@@ -34,6 +36,20 @@ public final class NameRules {
    */
   public static Optional<String> validateFileName(String name) {
     return validate(name, FILE, MAX_FILE_NAME_LENGTH, "letters, digits, '-', '_' and '.'");
+  }
+
+  /**
+   * Converts a name that Docker Compose allows to that of a service or network. Dots become
+   * hyphens, and punctuation at either end is removed. A valid name is unchanged.
+   */
+  public static String toObjectName(String name) {
+    return toFileName(name).replace('.', '-');
+  }
+
+  /** Like {@link #toObjectName}, but for a secret or config, which keeps its inner dots. */
+  public static String toFileName(String name) {
+    Matcher valid = FILE.matcher(name);
+    return COMPOSE.matcher(name).matches() && valid.find() ? valid.group() : name;
   }
 
   private static Optional<String> validate(

@@ -113,7 +113,7 @@ public final class JobSection {
             .with("restart_policy", restart));
   }
 
-  private static boolean isJob(Tree service) {
+  static boolean isJob(Tree service) {
     return service instanceof Mapping mapping && mapping.get(TRIGGERS).isPresent();
   }
 

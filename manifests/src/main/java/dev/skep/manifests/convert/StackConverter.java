@@ -182,7 +182,7 @@ public final class StackConverter {
       Fields dependency = definition.within(name);
       dependencies.add(
           new Dependency(
-              namespace.scope(name),
+              namespace.serviceName(name, dialect),
               condition(dependency),
               dependency.flag("required").orElse(true),
               dependency.isSet("restart")));

@@ -12,6 +12,7 @@ import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -19,6 +20,10 @@ import java.util.Optional;
  * placement, resources and update policy.
  */
 final class DeployBody {
+  /** The restart conditions by their names in the {@code restart} key, where the two differ. */
+  private static final Map<String, String> CONDITIONS =
+      Map.of("no", "none", "always", "any", "unless-stopped", "any");
+
   private final Fields service;
   private final Fields deploy;
   private final Position at;
@@ -101,11 +106,21 @@ final class DeployBody {
     Fields policy = section.get();
     return Optional.of(
         BodyBuilder.at(policy.position())
-            .text("Condition", policy, "condition")
+            .setIfPresent("Condition", condition(policy))
             .durationIfPresent("Delay", policy, "delay")
             .numberIfPresent("MaxAttempts", policy, "max_attempts")
             .durationIfPresent("Window", policy, "window")
             .build());
+  }
+
+  /** Docker Compose accepts the values of {@code restart} and {@code condition} for both keys. */
+  private Optional<Scalar> condition(Fields policy) {
+    String written = policy.text("condition");
+    String condition =
+        dialect.convertsComposeForms() ? CONDITIONS.getOrDefault(written, written) : written;
+    return condition.isEmpty()
+        ? Optional.empty()
+        : Optional.of(Scalar.text(policy.at("condition"), condition));
   }
 
   private Optional<Mapping> fromRestartKey() {
@@ -118,6 +133,9 @@ final class DeployBody {
         || !attempts.matches("(?:[-+]?[0-9]{1,18})?")) {
       rejectRestart(restart);
       return Optional.empty();
+    }
+    if (dialect.convertsComposeForms() && CONDITIONS.containsValue(name)) {
+      return Optional.of(BodyBuilder.at(service.at("restart")).text("Condition", name).build());
     }
     return switch (name) {
       case "" -> Optional.empty();

@@ -1,6 +1,8 @@
 package dev.skep.manifests.docker;
 
 import dev.skep.api.model.Stack;
+import dev.skep.api.value.NameRules;
+import dev.skep.manifests.tree.Dialect;
 import dev.skep.manifests.tree.Fields;
 import java.util.Map;
 import java.util.TreeMap;
@@ -23,6 +25,11 @@ public record Namespace(String stack) {
   /** Prefixes a name from the file with the stack name to produce its name in the cluster. */
   public String scope(String name) {
     return stack + "_" + name;
+  }
+
+  /** Returns a service's name in the cluster. Its key in the file remains its DNS name. */
+  public String serviceName(String key, Dialect dialect) {
+    return dialect.convertsComposeForms() ? NameRules.toObjectName(scope(key)) : scope(key);
   }
 
   /**

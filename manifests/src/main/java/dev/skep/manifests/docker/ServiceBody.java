@@ -40,7 +40,7 @@ record ServiceBody(
             .setNumber("ForceUpdate", 0)
             .build();
     return BodyBuilder.at(at)
-        .setText("Name", namespace.scope(name))
+        .setText("Name", namespace.serviceName(name, dialect))
         .setStringMap("Labels", labels)
         .set("TaskTemplate", task)
         .set("Mode", deploy.mode())

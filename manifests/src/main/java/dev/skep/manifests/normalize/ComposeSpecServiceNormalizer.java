@@ -66,7 +66,7 @@ final class ComposeSpecServiceNormalizer {
     service = items(service, "configs", this::withOctalMode);
     service = items(service, "volumes", this::mount);
     service = items(service, "security_opt", files::securityOption);
-    return service.mapValue("env_file", files::envFiles);
+    return service.mapValue("env_file", list -> files.envFiles(DuplicateItems.distinct(list)));
   }
 
   /**

@@ -33,7 +33,6 @@ public record KeyHandling(String path, Kind kind, String noOpValue, String reaso
       List.of(
           ignored(SERVICE + "attach", "it applies only to the terminal output of docker compose"),
           ignored(SERVICE + "develop", "it applies only to docker compose watch"),
-          ignored(SERVICE + "expose", "services can reach each other's ports without it"),
           ignored(
               SERVICE + "external_links",
               "connections to the alias of a link fail; use the container's own name, and attach"

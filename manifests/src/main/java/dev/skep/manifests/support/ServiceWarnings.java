@@ -4,15 +4,12 @@ import dev.skep.api.engine.LogOptions;
 import dev.skep.api.engine.SpellingSuggester;
 import dev.skep.api.model.ContainerSpec.LogDriver;
 import dev.skep.api.model.ServiceSpec;
-import dev.skep.api.model.ServiceSpec.Dependency;
 import dev.skep.api.model.TaskSpec.Placement;
-import dev.skep.api.model.TaskSpec.RestartPolicy;
 import dev.skep.api.validation.rules.ConstraintSyntax;
 import dev.skep.api.wire.json.Position;
 import dev.skep.manifests.tree.Problems;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -29,27 +26,16 @@ public final class ServiceWarnings {
   private static final List<String> LABEL_PREFIXES = List.of("node.labels.", "engine.labels.");
   private static final List<String> ROLES = List.of("manager", "worker");
 
-  private final String prefix;
-  private final Map<String, ServiceSpec> services;
   private final SourceLocator locator;
   private final Problems problems;
 
-  /**
-   * Creates a checker for one service.
-   *
-   * @param stack the name of the service's stack
-   * @param services all services of the stack, keyed by their names in the cluster
-   */
-  ServiceWarnings(
-      String stack, Map<String, ServiceSpec> services, SourceLocator locator, Problems problems) {
-    prefix = stack + "_";
-    this.services = services;
+  /** Creates a checker for one service. */
+  ServiceWarnings(SourceLocator locator, Problems problems) {
     this.locator = locator;
     this.problems = problems;
   }
 
   void check(ServiceSpec spec) {
-    spec.dependencies().forEach(this::checkCompletionDependency);
     Placement placement = spec.task().placement();
     for (int i = 0; i < placement.constraints().size(); i++) {
       Position at = locator.positionOf("task.placement.constraints[" + i + "]");
@@ -68,24 +54,6 @@ public final class ServiceWarnings {
 
   private void warn(String path, Optional<String> warning) {
     warning.ifPresent(text -> problems.warning(locator.positionOf(path), text));
-  }
-
-  /**
-   * Warns if a service waits for the completion of a dependency that restarts after it completes,
-   * which is rarely intended.
-   */
-  private void checkCompletionDependency(Dependency dependency) {
-    ServiceSpec target = services.get(dependency.service());
-    if (dependency.condition() == Dependency.Condition.SERVICE_COMPLETED_SUCCESSFULLY
-        && target != null
-        && target.restart().condition() == RestartPolicy.Condition.ANY) {
-      String name = dependency.service().substring(prefix.length());
-      problems.warning(
-          locator.positionOf("dependencies[" + name + "].condition"),
-          ("'%s' restarts after it completes; set deploy.restart_policy.condition on that"
-                  + " service to none, or to on-failure to retry it")
-              .formatted(name));
-    }
   }
 
   private void checkSpread(String path, String label) {

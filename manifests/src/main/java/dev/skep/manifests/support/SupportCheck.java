@@ -2,16 +2,19 @@ package dev.skep.manifests.support;
 
 import dev.skep.api.intent.DesiredStack;
 import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.TaskSpec.RestartPolicy;
 import dev.skep.api.validation.rules.PortClaims;
 import dev.skep.api.validation.rules.ServiceRules;
 import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.Mapping.Entry;
 import dev.skep.api.wire.json.Position;
 import dev.skep.api.wire.json.Tree;
+import dev.skep.manifests.docker.Namespace;
 import dev.skep.manifests.tree.Dialect;
 import dev.skep.manifests.tree.Problems;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Optional;
 
 /** Checks a stack against the features and rules of the cluster. */
 public final class SupportCheck {
@@ -113,16 +116,36 @@ public final class SupportCheck {
       RouteCheck routes,
       String name,
       Entry service) {
-    ServiceSpec spec = converted.get(stack + "_" + name);
+    ServiceSpec spec = converted.get(new Namespace(stack).serviceName(name, dialect));
     if (spec == null || service.value().at("provider").isPresent()) {
       return;
     }
     PortOwner owner = new PortOwner(name, SourceLocator.ofService(file, service));
     owner.locator().report(ServiceRules.check(spec), problems);
-    new ServiceWarnings(stack, converted, owner.locator(), problems).check(spec);
+    new ServiceWarnings(owner.locator(), problems).check(spec);
+    service
+        .value()
+        .at("depends_on")
+        .fields()
+        .forEach((key, dependency) ->
+            Optional.ofNullable(converted.get(new Namespace(stack).serviceName(key, dialect)))
+                .ifPresent(target -> checkCompletion(key, target, dependency.at("condition"))));
     routes.check(name, spec, owner.locator());
     ports.add(owner, spec);
     ports.findConflicts(owner).forEach(this::reportConflict);
+  }
+
+  /** Warns if a service awaits the completion of one that restarts, which is rarely intended. */
+  private void checkCompletion(String name, ServiceSpec target, Tree condition) {
+    if (condition.text().equals("service_completed_successfully")
+        && target.restart().condition() == RestartPolicy.Condition.ANY) {
+      boolean hasPolicy =
+          file.at("services").at(name).at("deploy").at("restart_policy").isPresent();
+      problems.warning(
+          condition.position(),
+          "'%s' restarts after it completes; to run it once, set restart: \"no\" on that service%s"
+              .formatted(name, hasPolicy ? " in place of its 'restart_policy'" : ""));
+    }
   }
 
   /**

@@ -61,6 +61,14 @@ public enum Dialect {
   }
 
   /**
+   * Returns whether the names and restart conditions that only {@code docker compose} accepts are
+   * converted to those of a cluster.
+   */
+  public boolean convertsComposeForms() {
+    return this != DOCKER_STACK;
+  }
+
+  /**
    * Returns whether keys that the Docker CLI ignores, such as {@code privileged}, take effect, and
    * whether services are checked against the cluster's rules.
    */

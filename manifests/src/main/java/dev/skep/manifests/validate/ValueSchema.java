@@ -133,7 +133,7 @@ sealed interface ValueSchema {
    *
    * @param item the schema of each item
    * @param uniqueBefore the first minor version that allows duplicate items: 0 if all versions do,
-   *     or {@link #NEVER} if none does
+   *     or {@link #COMPOSE_SPEC} if only the default mode does
    */
   record ListSchema(ValueSchema item, int uniqueBefore) implements ValueSchema {}
 
@@ -287,9 +287,9 @@ sealed interface ValueSchema {
     return new ListSchema(item, 0);
   }
 
-  /** Returns a schema for a list of unique items. */
+  /** Returns a schema for a list whose items must be unique in strict mode. */
   static ValueSchema setOf(ValueSchema item) {
-    return new ListSchema(item, NEVER);
+    return new ListSchema(item, COMPOSE_SPEC);
   }
 
   /** Returns a schema that accepts any of the given alternatives. */

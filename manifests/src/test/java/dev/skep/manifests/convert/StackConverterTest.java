@@ -347,8 +347,8 @@ class StackConverterTest {
         "deploy: {mode: global, replicas: 2} | 4:38 remove 'replicas'",
         "deploy: {replicas: -1} | 4:24 must be an integer greater than or equal to 0",
         "deploy: {resources: {limits: {cpus: abc}}} | 4:41 invalid CPU count 'abc'",
-        "deploy: {restart_policy: {condition: no}} | 4:42 'condition' must be one of none,"
-            + " on-failure, any, not 'no'",
+        "deploy: {restart_policy: {condition: never}} | 4:42 'condition' must be one of none,"
+            + " on-failure, any, not 'never'",
         "deploy: {update_config: {failure_action: foo}} | 4:46 'failure_action' must be one of"
             + " pause, continue, rollback",
         "deploy: {endpoint_mode: foo} | 4:29 'endpoint_mode' must be one of vip, dnsrr",

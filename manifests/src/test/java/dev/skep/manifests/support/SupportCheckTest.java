@@ -90,8 +90,6 @@ class SupportCheckTest {
       value = {
         "mac_address: 02:00:00:00:00:01 | 4:5 'mac_address'",
         "external_links: [b] | 4:5 'external_links'",
-        "depends_on: {b: {condition: service_completed_successfully}} | 4:33 'b' restarts after it"
-            + " completes",
         "attach: false | 4:5 'attach' of 'a' is ignored",
         "volumes: [\"/x:/d:rox\"] | 4:15 mount option 'rox' is ignored; did you mean 'ro'?",
         "volumes: [\"vv:/d:ro,z\"] | 4:15 mount option 'z' is ignored",
@@ -102,7 +100,6 @@ class SupportCheckTest {
         "deploy: {placement: {preferences: [{spread: zone}]}} | 4:49 'zone' has no effect",
         "deploy: {mode: global-job, rollback_config: {order: start-first}} | 4:32 'rollback_config'"
             + " has no effect on a job",
-        "expose: [\"80\"] | 4:5 'expose'",
         "logging: {driver: local, options: {max-file: \"1\"}} | 4:39 the local log driver"
             + " compresses",
         "networks: {n: {ipv6_address: '2001:db8::5'}} | 4:20 'ipv6_address' of 'n' is ignored",
@@ -165,8 +162,8 @@ class SupportCheckTest {
             + " published: \"81\"}] | 4:68 port 90/tcp is already published, on line 4",
         "cap_add: [SYS_ADMIN, NET_ADMN] | 4:26 'NET_ADMN' is not a valid capability",
         "tmpfs: [/run, \"/run:size=1m\"] | 4:19 duplicate mount point /run, on line 4",
-        "configs: [{source: c}, {source: c}] | 4:37 duplicate config target",
-        "configs: [{source: c, target: t}, {source: c, target: t}] | 4:59 duplicate config target",
+        "configs: [{source: c}, {source: c, mode: 0400}] | 4:37 duplicate config target",
+        "configs: [{source: c, target: t}, {source: c, target: t, mode: 0400}] | 4:59 duplicate config target",
         "deploy: {placement: {constraints: [nonsense]}} | 4:40 invalid constraint 'nonsense': use",
         "deploy: {placement: {constraints: [\"a == b\"]}} | 4:40 invalid constraint key 'a'",
         "deploy: {placement: {constraints: [node.role ==]}} | 4:40 the constraint 'node.role ==' has",
@@ -269,10 +266,10 @@ class SupportCheckTest {
 
   @Test
   void rejectsInvalidServiceName() {
-    assertThat(TestManifests.errors(TestManifests.read("services:\n  a.b: {image: x}\n")))
+    assertThat(TestManifests.errors(TestManifests.read("services:\n  _: {image: x}\n")))
         .singleElement()
         .asString()
-        .startsWith("2:3 the service's name 's_a.b'");
+        .startsWith("2:3 name '_' must contain a letter or digit");
   }
 
   @Test

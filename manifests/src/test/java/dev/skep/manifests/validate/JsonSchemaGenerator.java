@@ -95,7 +95,7 @@ final class JsonSchemaGenerator {
         Map<String, Object> schema = new LinkedHashMap<>();
         schema.put("type", "array");
         schema.put("items", of(list.item()));
-        if (editor ? list.uniqueBefore() == ValueSchema.NEVER : version < list.uniqueBefore()) {
+        if (!editor && version < list.uniqueBefore()) {
           schema.put("uniqueItems", true);
         }
         yield schema;

@@ -45,7 +45,6 @@ class ValidatorTest {
         "command: null | 4:14 | 'command' must be a string or a list, not an empty value",
         "tty: \"true\" | 4:10 | 'tty' must be true or false, not the string 'true'",
         "ports: {a: b} | 4:12 | 'ports' must be a list, not a mapping",
-        "ports: [\"80:80\", \"80:80\"] | 4:22 | 'ports' contains a duplicate item",
         "ports: [\"http\"] | 4:13 | invalid port 'http'",
         "ports: [\"80800:80\"] | 4:13 | item of 'ports': port 80800 is out of range",
         "ports: [{target: \"80\"}] | 4:22 | 'target' must be an integer",

@@ -33,9 +33,6 @@ class ComposeApplicationsIT {
   @RegisterExtension
   static final RealClusterExtension CLUSTER = RealClusterExtension.of(3, Engines.MIXED_29);
 
-  /** The only warning that an application deserves. */
-  private static final String EXPOSE_WARNING = "'expose' of 'metrics' is ignored";
-
   private static RealCluster cluster;
   private static String token;
 
@@ -84,8 +81,7 @@ class ComposeApplicationsIT {
     placePrivilegedServices(project);
     ExecResult applied = laptop.run(project.apply()).orThrow();
 
-    assertThat(applied.stderr().lines().filter(line -> line.contains("warning: ")))
-        .allMatch(line -> line.contains(EXPOSE_WARNING));
+    assertThat(applied.stderr()).doesNotContain("warning: ");
   }
 
   /**
