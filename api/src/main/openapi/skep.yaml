@@ -6234,7 +6234,7 @@ components:
           type: string
           description: >-
             `peer-unreachable`, `mtu-too-large`, `firewall-broken`, `subnet-conflict`, `address-conflict`,
-            `network-failed`, or `proxy-failed`.
+            `network-failed`, `proxy-failed`, or `engine-setting`.
         message:
           type: string
           description: What is wrong and how to fix it.

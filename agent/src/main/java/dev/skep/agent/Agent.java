@@ -263,6 +263,8 @@ public final class Agent implements AutoCloseable {
     volumes.refresh();
     scheduler.schedulePeriodically(settings.resyncInterval(), volumes::retryIfFailed);
     scheduler.schedulePeriodically(settings.resyncInterval(), reconcilers::resync);
+    scheduler.schedulePeriodically(
+        settings.resyncInterval(), scheduler.coalescing(runtime::pollSettings)::request);
     scheduler.schedulePeriodically(LEASE_CHECK_INTERVAL, reconcilers::checkLeases);
     scheduler.schedulePeriodically(settings.resyncInterval(), networks::resync);
   }

@@ -310,7 +310,7 @@ final class TaskExecutor {
   Optional<Failure> create(AssignedTask task, String note, Consumer<ObservedContainer> onCreated)
       throws RuntimeFailure {
     try {
-      AssignedTask mounted = proxy.map(manager -> manager.withMounts(task)).orElse(task);
+      AssignedTask mounted = proxy.isPresent() ? proxy.get().withMounts(task) : task;
       onCreated.accept(runtime.create(mounted, payloads.payloadsFor(task)));
       return Optional.empty();
     } catch (RuntimeFailure.Rejected e) {

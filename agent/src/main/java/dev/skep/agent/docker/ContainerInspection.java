@@ -136,7 +136,7 @@ final class ContainerInspection {
   }
 
   private static String error(ContainerState state) {
-    return EngineErrors.redact(orEmpty(state.getError()));
+    return EngineErrors.explain(orEmpty(state.getError()));
   }
 
   private static Health health(@Nullable HealthState state) {

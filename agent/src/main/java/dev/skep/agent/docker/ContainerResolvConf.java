@@ -15,6 +15,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * Generates a custom {@code /etc/resolv.conf} (see resolv.conf(5)) for a container, which is
@@ -27,10 +28,16 @@ final class ContainerResolvConf {
 
   private ContainerResolvConf() {}
 
-  /** Returns whether the container needs this file instead of the one that the engine generates. */
-  static boolean isNeeded(Dns dns, Endpoints endpoints) {
+  /**
+   * Returns whether the container needs this file instead of the one that the engine generates. A
+   * file that the service mounts there takes precedence.
+   */
+  static boolean isNeeded(ContainerSpec container, Endpoints endpoints) {
     return !endpoints.isEmpty()
-        && dns.options().stream().anyMatch(option -> option.startsWith("ndots"));
+        && container.dns().options().stream().anyMatch(option -> option.startsWith("ndots"))
+        && container.mounts().stream().noneMatch(mount -> mount.target().equals(PATH))
+        && Stream.concat(container.configs().stream(), container.secrets().stream())
+            .noneMatch(file -> file.target().equals(PATH));
   }
 
   /** Returns a copy of the task with the file added to its configs. */

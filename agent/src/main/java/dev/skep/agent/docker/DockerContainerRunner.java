@@ -6,6 +6,7 @@ import static java.net.HttpURLConnection.HTTP_NOT_MODIFIED;
 
 import com.github.dockerjava.api.model.Frame;
 import com.github.dockerjava.api.model.HostConfig;
+import com.github.dockerjava.api.model.LogConfig;
 import com.github.dockerjava.api.model.Mount;
 import com.github.dockerjava.api.model.MountType;
 import com.github.dockerjava.api.model.StreamType;
@@ -105,6 +106,8 @@ record DockerContainerRunner(
     // Programs prefer HTTPS_PROXY to https_proxy, but the request's variable must take precedence.
     request.environment().keySet().forEach(it -> environment.remove(it.toUpperCase(Locale.ROOT)));
     environment.putAll(request.environment());
+    UserRemapping.of(EngineInfo.query(engine))
+        .ifPresent(root -> environment.put("SKEP_REMAPPED_ROOT", root.uid() + "." + root.gid()));
     remove(request.name());
     String container = start(request);
     try {
@@ -156,6 +159,10 @@ record DockerContainerRunner(
             new HostConfig()
                 .withAutoRemove(true)
                 .withNetworkMode("host")
+                // With userns-remap, the host's network requires the host's user namespace.
+                .withUsernsMode("host")
+                .withInit(false)
+                .withLogConfig(new LogConfig(LogConfig.LoggingType.NONE))
                 .withSecurityOpts(List.of("no-new-privileges", "label=disable"))
                 .withTmpFs(Map.of("/run/skep", "mode=700"))
                 .withMounts(request.mounts().stream().map(DockerContainerRunner::mount).toList()));

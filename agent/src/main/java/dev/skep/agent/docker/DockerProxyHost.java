@@ -2,8 +2,8 @@ package dev.skep.agent.docker;
 
 import dev.skep.agent.files.TaskFiles;
 import dev.skep.agent.runtime.ContainerHandle;
-import dev.skep.agent.runtime.ContainerRuntime;
 import dev.skep.agent.runtime.ContainerSummary;
+import dev.skep.agent.runtime.IdMapping;
 import dev.skep.agent.runtime.ProxyHost;
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.api.model.ProxyService;
@@ -24,14 +24,14 @@ final class DockerProxyHost implements ProxyHost {
 
   private static final int MAX_OUTPUT_BYTES = 64 << 10;
 
-  private final ContainerRuntime runtime;
+  private final DockerRuntime runtime;
   private final DockerEngine engine;
   private final TaskFiles files;
 
   /** The last exec whose end was not seen, or null. The engine cannot stop an exec. */
   private volatile @Nullable String unfinishedExec;
 
-  DockerProxyHost(ContainerRuntime runtime, DockerEngine engine, TaskFiles files) {
+  DockerProxyHost(DockerRuntime runtime, DockerEngine engine, TaskFiles files) {
     this.runtime = runtime;
     this.engine = engine;
     this.files = files;
@@ -45,6 +45,11 @@ final class DockerProxyHost implements ProxyHost {
   @Override
   public void prepareTmpfs() throws IOException {
     files.prepareRoot();
+  }
+
+  @Override
+  public IdMapping idMapping() throws RuntimeFailure {
+    return runtime.engineSettings().ids();
   }
 
   @Override

@@ -20,6 +20,7 @@ import dev.skep.agent.logs.LogArchive;
 import dev.skep.agent.runtime.ContainerHandle;
 import dev.skep.agent.runtime.ContainerRuntime;
 import dev.skep.agent.runtime.ContainerSummary;
+import dev.skep.agent.runtime.IdMapping;
 import dev.skep.agent.runtime.ImageStore;
 import dev.skep.agent.runtime.LogStore;
 import dev.skep.agent.runtime.NodeStorage;
@@ -49,6 +50,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -56,6 +58,9 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** A container runtime that runs tasks as containers on one Docker Engine. */
@@ -84,7 +89,15 @@ public final class DockerRuntime implements ContainerRuntime {
   private final WritableLayers layers;
   private final Optional<LogArchive> logs;
   private final String epoch;
+  private final Consumer<List<String>> nameServerListener;
+  private final AtomicReference<List<String>> legacyPlugins = new AtomicReference<>(List.of());
+  private volatile Runnable onSettingsChanged = () -> {};
+
+  /** The last description, or null if the engine's settings may have changed since. */
   private volatile Node.@Nullable Description host;
+
+  /** The settings at the last description, or null if the engine has never responded. */
+  private volatile @Nullable EngineSettings engineSettings;
 
   /**
    * Cached {@code /version} response of the current engine, or null if it has not been queried yet.
@@ -120,16 +133,22 @@ public final class DockerRuntime implements ContainerRuntime {
 
   /** Creates a runtime that does not archive logs. */
   public DockerRuntime(Settings settings, Bridges bridges) {
-    this(settings, bridges, Optional.empty());
+    this(settings, bridges, Optional.empty(), _ -> {});
   }
 
   /**
    * Creates a runtime. The engine does not have to be running yet.
    *
    * @param logs receives the log of each container before the container is removed
+   * @param nameServerListener receives the engine's {@code dns} setting whenever it has been read
    * @throws java.io.UncheckedIOException if the directory cannot be used
    */
-  public DockerRuntime(Settings settings, Bridges bridges, Optional<LogArchive> logs) {
+  public DockerRuntime(
+      Settings settings,
+      Bridges bridges,
+      Optional<LogArchive> logs,
+      Consumer<List<String>> nameServerListener) {
+    this.nameServerListener = nameServerListener;
     this.logs = logs;
     this.settings = settings;
     this.engine = new DockerEngine(settings.engine(), DockerEngine.Timeouts.defaults());
@@ -161,7 +180,13 @@ public final class DockerRuntime implements ContainerRuntime {
   @Override
   public Node.Description describe() throws RuntimeFailure {
     SystemInfo info = EngineInfo.query(engine);
-    Node.Description found = EngineInfo.describe(info, settings.skepVersion());
+    EngineSettings current = EngineSettings.read(engine, info, settings.procRoot(), engineSettings);
+    if (current.config().error().isEmpty()) {
+      nameServerListener.accept(current.nameServers());
+    }
+    engineSettings = current;
+    Node.Description found =
+        EngineInfo.describe(info, settings.skepVersion()).withPlugins(current.plugins());
     host = found;
     Path root = Path.of(orEmpty(info.getDockerRootDir()));
     directories =
@@ -171,6 +196,32 @@ public final class DockerRuntime implements ContainerRuntime {
             Content.VOLUMES, root.resolve("volumes"),
             Content.STATE, settings.directory());
     return found;
+  }
+
+  /** Returns the current settings, even if no event has reported the engine's restart yet. */
+  EngineSettings engineSettings() throws RuntimeFailure {
+    @Nullable EngineSettings known = engineSettings;
+    if (host == null || known == null || known.config().hasExited()) {
+      describe();
+    }
+    return Objects.requireNonNull(engineSettings);
+  }
+
+  @Override
+  public List<String> settingProblems(Supplier<Collection<AssignedTask>> tasks) {
+    @Nullable EngineSettings known = engineSettings;
+    return known == null ? List.of() : known.problemsFor(tasks);
+  }
+
+  @Override
+  public void pollSettings() {
+    @Nullable EngineSettings known = engineSettings;
+    if (known != null) {
+      List<String> found = EnginePlugins.legacy(known.config().root());
+      if (!found.equals(legacyPlugins.getAndSet(found))) {
+        onSettingsChanged.run();
+      }
+    }
   }
 
   @Override
@@ -355,8 +406,9 @@ public final class DockerRuntime implements ContainerRuntime {
   }
 
   @Override
-  public ObservedContainer create(AssignedTask task, Map<String, Bytes> payloads)
+  public ObservedContainer create(AssignedTask assigned, Map<String, Bytes> payloads)
       throws RuntimeFailure {
+    AssignedTask task = engineSettings().withDnsDefaults(assigned);
     previousIdentities.ensureRemoved();
     validator.validate(task, host(), this::version);
     Endpoints endpoints = Endpoints.of(task, networks.ensureForTask(task), networks::nameOf);
@@ -437,12 +489,14 @@ public final class DockerRuntime implements ContainerRuntime {
   private List<TaskFile> writeFiles(
       AssignedTask task, Map<String, Bytes> payloads, Endpoints endpoints) throws RuntimeFailure {
     ContainerSpec.Dns dns = task.spec().container().dns();
-    return ContainerResolvConf.isNeeded(dns, endpoints)
+    IdMapping ids = engineSettings().idsOf(task);
+    return ContainerResolvConf.isNeeded(task.spec().container(), endpoints)
         ? files.write(
             ContainerResolvConf.addTo(task),
             host(),
-            ContainerResolvConf.addTo(payloads, dns, endpoints))
-        : files.write(task, host(), payloads);
+            ContainerResolvConf.addTo(payloads, dns, endpoints),
+            ids)
+        : files.write(task, host(), payloads, ids);
   }
 
   private boolean canCreateWithAllNetworks(Endpoints endpoints) throws RuntimeFailure {
@@ -588,13 +642,12 @@ public final class DockerRuntime implements ContainerRuntime {
   @Override
   public Watch watch(Watcher watcher) {
     Watch tasks = EngineEvents.forTasks(engine, settings.node(), this::forgetSettings, watcher);
-    Watch reloads =
-        EngineEvents.forReloads(
-            engine,
-            () -> {
-              forgetSettings();
-              watcher.onEventsLost();
-            });
+    onSettingsChanged =
+        () -> {
+          forgetSettings();
+          watcher.onEventsLost();
+        };
+    Watch reloads = EngineEvents.forReloads(engine, onSettingsChanged);
     return () -> {
       tasks.close();
       reloads.close();
@@ -602,6 +655,7 @@ public final class DockerRuntime implements ContainerRuntime {
   }
 
   private void forgetSettings() {
+    host = null;
     version = null;
     liveRestore = null;
     logLimit.reset();

@@ -16,7 +16,7 @@ public final class EngineApiException extends IOException {
   private final int status;
 
   EngineApiException(int status, String body) {
-    super(EngineErrors.redact(message(body).orElse("Status " + status + ": " + body).strip()));
+    super(EngineErrors.explain(message(body).orElse("Status " + status + ": " + body).strip()));
     this.status = status;
   }
 

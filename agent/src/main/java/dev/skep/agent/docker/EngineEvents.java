@@ -110,12 +110,15 @@ final class EngineEvents implements Watch {
         });
   }
 
-  /** Subscribes to reloads of the engine's configuration, which can change its labels. */
+  /** Subscribes to reloads of the engine's configuration, and to changes of its plugins. */
   static EngineEvents forReloads(DockerEngine engine, Runnable onReloaded) {
     return new EngineEvents(
         engine,
-        events -> events.withEventTypeFilter(EventType.DAEMON).withEventFilter("reload"),
-        () -> {},
+        events ->
+            events
+                .withEventTypeFilter(EventType.DAEMON, EventType.PLUGIN)
+                .withEventFilter("reload", "enable", "disable", "remove"),
+        onReloaded,
         (_, _) -> onReloaded.run());
   }
 

@@ -12,7 +12,6 @@ import dev.skep.api.model.EngineFeature;
 import dev.skep.api.model.Node;
 import dev.skep.api.state.FeatureLevel;
 import dev.skep.api.wire.docker.ApiVersion;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -34,7 +33,7 @@ final class EngineInfo {
     return (SystemInfo) engine.query(DockerClient::infoCmd);
   }
 
-  /** Builds the node description from an {@code /info} response. */
+  /** Builds the node description from an {@code /info} response, without plugins. */
   static Node.Description describe(SystemInfo info, String skepVersion) {
     return new Node.Description(
         orEmpty(info.getName()),
@@ -45,7 +44,7 @@ final class EngineInfo {
         genericResources(info),
         orEmpty(info.getServerVersion()),
         labels(info),
-        plugins(info),
+        List.of(),
         "docker",
         skepVersion,
         "",
@@ -95,11 +94,9 @@ final class EngineInfo {
     return labels;
   }
 
-  private static List<String> plugins(SystemInfo info) {
-    List<String> plugins = new ArrayList<>();
-    orEmpty(info.getPlugins())
-        .forEach((type, names) -> orEmpty(names).forEach(name -> plugins.add(type + "/" + name)));
-    return plugins.stream().sorted().toList();
+  /** Returns whether the engine has a security feature, such as {@code userns}. */
+  static boolean hasSecurityOption(SystemInfo info, String name) {
+    return orEmpty(info.getSecurityOptions()).contains("name=" + name);
   }
 
   /** Sums the engine's {@code node-generic-resources}. Each named resource counts as one. */

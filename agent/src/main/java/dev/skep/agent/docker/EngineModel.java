@@ -71,6 +71,9 @@ final class EngineModel {
     @JsonProperty("Containerd")
     @Nullable Containerd containerd;
 
+    @JsonProperty("DefaultRuntime")
+    @Nullable String defaultRuntime;
+
     @JsonProperty("LiveRestoreEnabled")
     @Nullable Boolean liveRestore;
   }

@@ -3,6 +3,7 @@ package dev.skep.agent.docker;
 import static dev.skep.agent.docker.EngineModel.orEmpty;
 
 import dev.skep.agent.runtime.RuntimeFailure;
+import dev.skep.api.engine.PluginNames;
 import dev.skep.api.engine.VolumeOptions;
 import dev.skep.api.model.ContainerSpec.Mount;
 import dev.skep.api.model.Stack;
@@ -25,8 +26,6 @@ import java.util.stream.Stream;
  * @param stack the stack that created the volume, or empty if it is unknown
  */
 record ExistingVolume(String name, String driver, Map<String, String> options, String stack) {
-  private static final String LATEST = ":latest";
-
   /** Returns the volume with the given name, if it exists on the node. */
   static Optional<ExistingVolume> find(DockerEngine engine, String name) throws RuntimeFailure {
     return VolumeListing.Entry.find(engine, name)
@@ -53,7 +52,7 @@ record ExistingVolume(String name, String driver, Map<String, String> options, S
     }
     List<String> mismatched = new ArrayList<>();
     String desired = mount.volumeDriver().isEmpty() ? VolumeOptions.LOCAL : mount.volumeDriver();
-    if (!stripLatestTag(desired).equals(stripLatestTag(driver))) {
+    if (!PluginNames.areSame(desired, driver)) {
       mismatched.add("driver");
     }
     // The engine does not report the options of a plugin volume that was created through another
@@ -85,11 +84,5 @@ record ExistingVolume(String name, String driver, Map<String, String> options, S
     TreeSet<String> names = new TreeSet<>(desired.keySet());
     names.addAll(actual.keySet());
     return names.stream().filter(it -> !Objects.equals(desired.get(it), actual.get(it))).toList();
-  }
-
-  private static String stripLatestTag(String driver) {
-    return driver.endsWith(LATEST)
-        ? driver.substring(0, driver.length() - LATEST.length())
-        : driver;
   }
 }

@@ -50,6 +50,15 @@ final class OverlayNetworks {
 
   private static final String BRIDGE_NAME_OPTION = "com.docker.network.bridge.name";
 
+  /** The defaults that the data plane needs, and that {@code default-network-opts} could change. */
+  private static final Map<String, String> REQUIRED_OPTIONS =
+      Map.of(
+          "com.docker.network.bridge.enable_icc", "true",
+          "com.docker.network.bridge.gateway_mode_ipv4", "nat",
+          "com.docker.network.bridge.inhibit_ipv4", "false",
+          "com.docker.network.enable_ipv4", "true",
+          "com.docker.network.enable_ipv6", "false");
+
   private static final Pattern ENGINE_ID = Pattern.compile("\\b[0-9a-f]{64} ");
 
   private static final Logger LOG = LoggerFactory.getLogger(OverlayNetworks.class);
@@ -394,12 +403,9 @@ final class OverlayNetworks {
             .withSubnet(subnet.range().toString())
             .withIpRange(allocationRange(overlay))
             .withGateway(subnet.gateway().toString());
-    var options =
-        Map.of(
-            BRIDGE_NAME_OPTION,
-            DeviceNames.bridge(overlay.vni()),
-            OverlayOptions.MTU,
-            String.valueOf(bridges.mtu(overlay)));
+    Map<String, String> options = new HashMap<>(REQUIRED_OPTIONS);
+    options.put(BRIDGE_NAME_OPTION, DeviceNames.bridge(overlay.vni()));
+    options.put(OverlayOptions.MTU, String.valueOf(bridges.mtu(overlay)));
     var labels = Map.of(Labels.NODE, node.toString(), NETWORK_LABEL, overlay.id().toString());
     return command
         .withCheckDuplicate(true)

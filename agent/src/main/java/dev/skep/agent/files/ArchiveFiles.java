@@ -1,5 +1,6 @@
 package dev.skep.agent.files;
 
+import dev.skep.agent.runtime.IdMapping;
 import dev.skep.api.value.FileArchive;
 import java.io.IOException;
 import java.net.URI;
@@ -19,7 +20,7 @@ final class ArchiveFiles {
   private ArchiveFiles() {}
 
   /** Creates the archive's root, which is a file or a directory, at a path that does not exist. */
-  static void extract(FileArchive archive, Path root) throws IOException {
+  static void extract(FileArchive archive, Path root, IdMapping ids) throws IOException {
     for (FileArchive.Entry entry : archive.entries()) {
       Path path = resolve(root, entry.path());
       if (entry.content() == null) {
@@ -30,8 +31,7 @@ final class ArchiveFiles {
     }
     for (FileArchive.Entry entry : archive.entries().reversed()) {
       Path path = resolve(root, entry.path());
-      Files.setAttribute(path, "unix:uid", entry.uid());
-      Files.setAttribute(path, "unix:gid", entry.gid());
+      ids.setOwner(path, entry.uid(), entry.gid());
       Files.setAttribute(path, "unix:mode", entry.mode());
     }
   }

@@ -1,5 +1,6 @@
 package dev.skep.agent.files;
 
+import dev.skep.agent.runtime.IdMapping;
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.api.Bytes;
 import dev.skep.api.Id;
@@ -46,8 +47,13 @@ public final class TaskFiles {
     this.root = root;
   }
 
-  /** Writes a task's files, replacing any existing ones and expanding templates. */
-  public List<TaskFile> write(AssignedTask task, Node.Description host, Map<String, Bytes> contents)
+  /**
+   * Writes a task's files, replacing any existing ones and expanding templates.
+   *
+   * @param ids the ID mapping of the task's container
+   */
+  public List<TaskFile> write(
+      AssignedTask task, Node.Description host, Map<String, Bytes> contents, IdMapping ids)
       throws RuntimeFailure.Rejected {
     ContainerSpec container = task.spec().container();
     if (container.secrets().isEmpty() && container.configs().isEmpty()) {
@@ -62,10 +68,12 @@ public final class TaskFiles {
       createPrivateDirectory(directory);
       List<TaskFile> files = new ArrayList<>();
       for (FileReference secret : container.secrets()) {
-        files.add(write(directory, files.size(), "secret", SECRETS, secret, contents, templates));
+        files.add(
+            write(directory, files.size(), "secret", SECRETS, secret, contents, templates, ids));
       }
       for (FileReference config : container.configs()) {
-        files.add(write(directory, files.size(), "config", CONFIGS, config, contents, templates));
+        files.add(
+            write(directory, files.size(), "config", CONFIGS, config, contents, templates, ids));
       }
       createMountPoints(container, files);
       return files;
@@ -147,7 +155,8 @@ public final class TaskFiles {
       Path base,
       FileReference file,
       Map<String, Bytes> contents,
-      PayloadTemplates templates)
+      PayloadTemplates templates,
+      IdMapping ids)
       throws IOException, RuntimeFailure.Rejected {
     String description = kind + " " + file.name();
     Bytes content = contents.get(file.digest());
@@ -158,7 +167,7 @@ public final class TaskFiles {
     Path path = directory.resolve(String.valueOf(index));
     TaskFile written = new TaskFile(path, base.resolve(file.target()).normalize().toString());
     if (file.archive()) {
-      extract(description, content, path);
+      extract(description, content, path, ids);
       return written;
     }
     Bytes expanded = templates.expand(file, description, content);
@@ -166,21 +175,25 @@ public final class TaskFiles {
         path, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
     Files.write(path, expanded.toArray(), StandardOpenOption.WRITE);
     try {
-      Files.setAttribute(path, "unix:uid", number(description + ": uid", file.uid()));
-      Files.setAttribute(path, "unix:gid", number(description + ": gid", file.gid()));
+      ids.setOwner(
+          path,
+          number(description + ": uid", file.uid()),
+          number(description + ": gid", file.gid()));
       Files.setAttribute(path, "unix:mode", file.mode() & PERMISSION_BITS);
-    } catch (IOException e) {
+    } catch (FileSystemException e) {
       throw new RuntimeFailure.Rejected(
           description + ": cannot set the owner and mode; skepd must run as root: " + messageOf(e),
           e);
+    } catch (IOException e) {
+      throw new RuntimeFailure.Rejected(description + ": " + messageOf(e), e);
     }
     return written;
   }
 
-  private static void extract(String description, Bytes content, Path path)
+  private static void extract(String description, Bytes content, Path path, IdMapping ids)
       throws RuntimeFailure.Rejected {
     try {
-      ArchiveFiles.extract(FileArchive.decode(content), path);
+      ArchiveFiles.extract(FileArchive.decode(content), path, ids);
     } catch (IOException e) {
       // The message of a file system error has a file name, which is part of the secret.
       String reason =

@@ -1,6 +1,8 @@
 package dev.skep.agent.proxy;
 
+import dev.skep.agent.runtime.IdMapping;
 import dev.skep.agent.runtime.ProxyHost;
+import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.api.Bytes;
 import dev.skep.api.Id;
 import dev.skep.api.model.ProxyService;
@@ -63,7 +65,22 @@ final class ProxyDirectory {
     host.prepareTmpfs();
     for (Path directory : List.of(configDirectory(), runDirectory(task))) {
       Files.createDirectories(directory);
-      restrict(directory, "rwx------");
+      Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwx------"));
+    }
+  }
+
+  /**
+   * Gives a task's directories and files to the proxy's user, before its container is created. The
+   * user's ID on the host can change with each restart of the engine.
+   */
+  void setOwner(Id task) throws IOException, RuntimeFailure {
+    IdMapping ids = host.idMapping();
+    synchronized (this) {
+      ids.setOwner(runDirectory(task), ProxyService.UID, ProxyService.UID);
+      ids.setOwner(configDirectory(), ProxyService.UID, ProxyService.UID);
+      for (String name : list(configDirectory())) {
+        ids.setOwner(configDirectory().resolve(name), ProxyService.UID, ProxyService.UID);
+      }
     }
   }
 
@@ -87,16 +104,19 @@ final class ProxyDirectory {
     }
   }
 
-  /** Replaces a file atomically. */
-  void write(String name, Bytes content) throws IOException {
+  /** Replaces a file atomically. It gets the owner of its directory. */
+  synchronized void write(String name, Bytes content) throws IOException {
     Path temporary = root.resolve("next");
     Files.write(temporary, content.toArray());
-    restrict(temporary, "rw-------");
+    Files.setPosixFilePermissions(temporary, PosixFilePermissions.fromString("rw-------"));
+    for (String id : List.of("unix:uid", "unix:gid")) {
+      Files.setAttribute(temporary, id, Files.getAttribute(configDirectory(), id));
+    }
     Files.move(temporary, configDirectory().resolve(name), StandardCopyOption.ATOMIC_MOVE);
   }
 
   /** Deletes the files that the main file does not refer to, such as old private keys. */
-  void deleteUnreferenced() throws IOException {
+  synchronized void deleteUnreferenced() throws IOException {
     Set<String> needed = new HashSet<>(Set.of(ProxyService.CONFIG_FILE, ServerSync.OVERRIDES_FILE));
     for (String name : references(readConfig())) {
       if (needed.add(name) && name.endsWith(".list")) {
@@ -131,11 +151,5 @@ final class ProxyDirectory {
     try (Stream<Path> files = Files.list(directory)) {
       return files.map(file -> file.getFileName().toString()).sorted().toList();
     }
-  }
-
-  private static void restrict(Path path, String permissions) throws IOException {
-    Files.setPosixFilePermissions(path, PosixFilePermissions.fromString(permissions));
-    Files.setAttribute(path, "unix:uid", ProxyService.UID);
-    Files.setAttribute(path, "unix:gid", ProxyService.UID);
   }
 }

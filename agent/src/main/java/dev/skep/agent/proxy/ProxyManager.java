@@ -159,10 +159,18 @@ public final class ProxyManager implements AutoCloseable {
         : "the proxy configuration" + problem.map(text -> ": " + text).orElse("");
   }
 
-  /** Adds the proxy's directories to a proxy task, and returns other tasks unchanged. */
-  public AssignedTask withMounts(AssignedTask task) {
+  /**
+   * Gives the proxy's directories to the user of a proxy task, and returns the task with their
+   * mounts. Other tasks are returned unchanged. May block on the engine.
+   */
+  public AssignedTask withMounts(AssignedTask task) throws RuntimeFailure {
     if (!ProxyService.isProxy(task.serviceName())) {
       return task;
+    }
+    try {
+      directory.setOwner(task.id());
+    } catch (IOException e) {
+      throw new RuntimeFailure.Rejected("cannot set the owner of the proxy's files: " + e, e);
     }
     List<ContainerSpec.Mount> mounts =
         List.of(

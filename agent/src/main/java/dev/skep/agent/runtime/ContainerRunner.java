@@ -24,7 +24,8 @@ public interface ContainerRunner {
   /**
    * A command that runs as root in a new container on the host's network. The container removes
    * itself after the command or the timeout, even if the caller has crashed. It has a tmpfs at
-   * {@code /run/skep}.
+   * {@code /run/skep}. It uses the host's user IDs. If other containers do not, the variable {@code
+   * SKEP_REMAPPED_ROOT} has the host IDs of their root user, as {@code UID.GID}.
    *
    * @param name the container's name. An earlier container with this name is stopped first.
    * @param hostname the hostname in the container, of at most 64 characters

@@ -10,10 +10,12 @@ import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.wire.agent.AssignedTask;
 import dev.skep.api.wire.agent.NodeNetworks.Overlay;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Supplier;
 
 /** Runs containers for one node. Implementations are thread-safe, and calls may block. */
 public interface ContainerRuntime extends AutoCloseable {
@@ -138,6 +140,18 @@ public interface ContainerRuntime extends AutoCloseable {
   default Watch watchNetworks(Runnable onRemoved, Runnable onStatusChanged) {
     return () -> {};
   }
+
+  /**
+   * Returns a message for each setting of the runtime that skep cannot follow, without blocking.
+   *
+   * @param tasks returns the node's tasks, because some settings affect only certain tasks
+   */
+  default List<String> settingProblems(Supplier<Collection<AssignedTask>> tasks) {
+    return List.of();
+  }
+
+  /** Calls {@link Watcher#onEventsLost} if a setting has changed for which there is no event. */
+  default void pollSettings() {}
 
   /**
    * Returns the last known state of the cluster networks in the runtime, without blocking. The

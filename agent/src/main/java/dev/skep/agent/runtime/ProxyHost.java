@@ -13,6 +13,9 @@ public interface ProxyHost {
   /** Creates the parent of {@link #directory} on a tmpfs that only the agent can access. */
   void prepareTmpfs() throws IOException;
 
+  /** Returns the ID mapping that a new proxy container gets. */
+  IdMapping idMapping() throws RuntimeFailure;
+
   /** Returns the proxy containers that have not exited. */
   List<ContainerSummary> containers() throws RuntimeFailure;
 

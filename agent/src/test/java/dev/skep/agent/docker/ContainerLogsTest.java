@@ -106,7 +106,8 @@ class ContainerLogsTest {
             new DockerRuntime.Settings(
                 Tasks.NODE, fake.address(), directory, "test", Path.of("/proc"), socket),
             DockerRuntime::defaultMtu,
-            Optional.of(archive))) {
+            Optional.of(archive),
+            _ -> {})) {
       runtime.remove(ContainerHandle.of(TASK), "exit 7");
     }
     assertThat(fake.takePaths()).endsWith("/containers/" + TASK.name());

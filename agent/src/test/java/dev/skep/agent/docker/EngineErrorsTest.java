@@ -28,6 +28,16 @@ class EngineErrorsTest {
         .matches(ConfigErrorClassifier::isConfigError);
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "error looking up volume plugin nas: plugin nas:latest found but disabled, docker plugin",
+    "privileged mode is incompatible with user namespaces, userns_mode: host",
+    "authorization denied by plugin opa: request rejected, authorization-plugins"
+  })
+  void addsTheRemedyForASettingOfTheEngine(String error, String remedy) {
+    assertThat(new EngineApiException(500, error)).hasMessageContainingAll(error, remedy);
+  }
+
   @Test
   void hidesMountCredentials() {
     assertThat(new EngineApiException(500, "data: addr=nas,password=a"))

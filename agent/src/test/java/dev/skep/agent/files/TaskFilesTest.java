@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.skep.agent.Tasks;
 import dev.skep.agent.files.TaskFiles.TaskFile;
+import dev.skep.agent.runtime.IdMapping;
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.api.Bytes;
 import dev.skep.api.model.Node;
@@ -65,7 +66,8 @@ class TaskFilesTest {
             task,
             HOST,
             Map.of(
-                "digest-a", Bytes.utf8("1"), "digest-b", Bytes.utf8("2"), "digest-c", Bytes.EMPTY));
+                "digest-a", Bytes.utf8("1"), "digest-b", Bytes.utf8("2"), "digest-c", Bytes.EMPTY),
+            IdMapping.IDENTITY);
 
     assertThat(written)
         .extracting(TaskFile::target)
@@ -101,7 +103,8 @@ class TaskFilesTest {
             Map.of(
                 "digest-a", Bytes.utf8("s"),
                 "digest-b", Bytes.utf8(text),
-                "digest-c", Bytes.utf8(text)));
+                "digest-c", Bytes.utf8(text)),
+            IdMapping.IDENTITY);
 
     assertThat(Files.readString(written.get(1).source())).isEqualTo("host1 4 s");
     assertThat(Files.readString(written.get(2).source())).isEqualTo(text);
@@ -109,7 +112,7 @@ class TaskFilesTest {
 
   @Test
   void writesNothingForTaskWithoutFiles() throws Exception {
-    assertThat(files.write(Tasks.task(1), HOST, Map.of())).isEmpty();
+    assertThat(files.write(Tasks.task(1), HOST, Map.of(), IdMapping.IDENTITY)).isEmpty();
     assertThat(directory).isEmptyDirectory();
   }
 
@@ -127,7 +130,7 @@ class TaskFilesTest {
                         .map(target -> file("a", target, "0", "0", 0444).withArchive(true))
                         .toList()));
 
-    assertThatThrownBy(() -> files.write(task, HOST, contents))
+    assertThatThrownBy(() -> files.write(task, HOST, contents, IdMapping.IDENTITY))
         .isInstanceOf(RuntimeFailure.Rejected.class)
         .hasMessageContaining("more than 8 MiB of memory");
     assertThat(directory).isEmptyDirectory();
@@ -139,7 +142,8 @@ class TaskFilesTest {
         Tasks.task(
             1, container -> container.secrets(List.of(file("a", "name", "root", "0", 0440))));
 
-    assertThatThrownBy(() -> files.write(task, HOST, Map.of("digest-a", Bytes.utf8("1"))))
+    assertThatThrownBy(
+            () -> files.write(task, HOST, Map.of("digest-a", Bytes.utf8("1")), IdMapping.IDENTITY))
         .isInstanceOf(RuntimeFailure.Rejected.class)
         .hasMessage("secret a: uid must be a number, not \"root\"");
   }
@@ -149,7 +153,7 @@ class TaskFilesTest {
     AssignedTask task =
         Tasks.task(1, container -> container.configs(List.of(file("c", "/c", "0", "0", 0444))));
 
-    assertThatThrownBy(() -> files.write(task, HOST, Map.of()))
+    assertThatThrownBy(() -> files.write(task, HOST, Map.of(), IdMapping.IDENTITY))
         .isInstanceOf(RuntimeFailure.Rejected.class)
         .hasMessage("config c: the data has not been received from the managers");
   }

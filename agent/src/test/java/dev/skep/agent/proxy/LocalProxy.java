@@ -6,6 +6,7 @@ import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import dev.skep.agent.runtime.ContainerHandle;
 import dev.skep.agent.runtime.ContainerSummary;
+import dev.skep.agent.runtime.IdMapping;
 import dev.skep.agent.runtime.ProxyHost;
 import dev.skep.api.Id;
 import dev.skep.api.model.Ingress;
@@ -264,6 +265,11 @@ final class LocalProxy implements ProxyHost, ProxyTasks, AutoCloseable {
 
   @Override
   public void prepareTmpfs() {}
+
+  @Override
+  public IdMapping idMapping() {
+    return IdMapping.IDENTITY;
+  }
 
   @Override
   public List<ContainerSummary> containers() {

@@ -1,6 +1,7 @@
 package dev.skep.api.model;
 
 import dev.skep.api.Id;
+import dev.skep.api.SinceLevel;
 import dev.skep.api.Withers;
 import dev.skep.api.value.Cidr;
 import dev.skep.api.value.Immutable;
@@ -79,7 +80,7 @@ public record NodeNetworkStatus(
   }
 
   /**
-   * A networking problem that needs the operator's attention.
+   * A problem of the node's networking, proxy, or engine that needs the operator's attention.
    *
    * @param type the kind of problem
    * @param message what is wrong and how to fix it
@@ -103,7 +104,7 @@ public record NodeNetworkStatus(
           .toList();
     }
 
-    /** The kinds of networking problems. */
+    /** The kinds of problems. */
     public enum Type {
       /** Probes to other nodes get no response. */
       PEER_UNREACHABLE,
@@ -118,7 +119,10 @@ public record NodeNetworkStatus(
       /** A network cannot be configured on the node. */
       NETWORK_FAILED,
       /** The node's proxy cannot load or apply its configuration. */
-      PROXY_FAILED
+      PROXY_FAILED,
+      /** The engine has a setting that skep cannot follow. */
+      @SinceLevel(2)
+      ENGINE_SETTING
     }
   }
 

@@ -78,9 +78,9 @@ public enum ReasonCode {
       "nodes, resource",
       "[{nodes} ]{nodes|has|have} insufficient {resource}"),
   PLUGIN_MISSING(
-      "The node does not have a plugin that the task needs.",
+      "The node does not have a plugin that the task needs, or the plugin is disabled.",
       "nodes, plugin",
-      "[{nodes} ]{nodes|is|are} missing plugin {plugin}"),
+      "[{nodes} ]{nodes|is|are} missing plugin {plugin} (install or enable it with 'docker plugin')"),
   CONSTRAINT_MISMATCH(
       "The node does not satisfy a placement constraint.",
       "nodes, constraint",

@@ -92,14 +92,22 @@ final class NodeHealth {
           node.networkConditions().stream()
               .map(Condition::message)
               .collect(Collectors.joining("; "));
-      boolean onlyProxy =
-          node.networkConditions().stream()
-              .allMatch(condition -> condition.type() == Condition.Type.PROXY_FAILED);
-      return Optional.of(degraded(onlyProxy ? "ProxyFailed" : "NetworkProblem", message, since));
+      List<String> reasons =
+          node.networkConditions().stream().map(NodeHealth::reasonOf).distinct().toList();
+      return Optional.of(
+          degraded(reasons.size() == 1 ? reasons.getFirst() : "NetworkProblem", message, since));
     }
     return status.clockSkewed()
         ? Optional.of(degraded("ClockSkew", status.message(), since))
         : Optional.empty();
+  }
+
+  private static String reasonOf(Condition condition) {
+    return switch (condition.type()) {
+      case PROXY_FAILED -> "ProxyFailed";
+      case ENGINE_SETTING -> HealthView.ENGINE_SETTING;
+      default -> "NetworkProblem";
+    };
   }
 
   /** Returns a message suffix for a node that may be silent because it is locked. */

@@ -1,5 +1,9 @@
 package dev.skep.controllers.placement;
 
+import static dev.skep.api.engine.PluginNames.LOG;
+import static dev.skep.api.engine.PluginNames.VOLUME;
+
+import dev.skep.api.engine.PluginNames;
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.ServiceSpec;
@@ -12,18 +16,11 @@ import org.jspecify.annotations.Nullable;
  * Plugins are named {@code Type/name}, as nodes report them.
  */
 final class PluginFilter {
-  private static final String VOLUME = "Volume/";
-
-  private static final String LOG = "Log/";
-
   /** The built-in volume driver. Every engine has it, but older engines might not list it. */
   private static final String LOCAL = "local";
 
   /** The log driver that disables logging. */
   private static final String NO_LOG = "none";
-
-  /** The default tag, which an engine can append to a plugin name and Swarm treats as implicit. */
-  private static final String LATEST = ":latest";
 
   private PluginFilter() {}
 
@@ -58,7 +55,7 @@ final class PluginFilter {
       return null;
     }
     for (String plugin : required) {
-      boolean isInstalled = installed.contains(plugin) || installed.contains(plugin + LATEST);
+      boolean isInstalled = PluginNames.includes(installed, plugin);
       boolean notReported =
           plugin.startsWith(LOG) && installed.stream().noneMatch(name -> name.startsWith(LOG));
       if (!isInstalled && !notReported) {

@@ -49,7 +49,7 @@ class NodeFilterTest {
 
   /** Returns the part of the wait reason that follows the Swarm-compatible part. */
   private static String detail(ClusterFixture fixture) {
-    return waitReason(fixture).replaceFirst("no suitable node( \\(.*\\))?;? ?", "");
+    return waitReason(fixture).replaceFirst("no suitable node( \\(.*?\\))?;? ?", "");
   }
 
   private static String waitReason(ClusterFixture fixture) {
@@ -298,6 +298,9 @@ class NodeFilterTest {
   @CsvSource({
     "rexray, Volume/rexray,                 true",
     "rexray, Volume/rexray:latest,          true",
+    "rexray, Volume/rexray:2,               false",
+    "rexray, Legacy/rexray,                 true",
+    "docker.io/a/b, Volume/a/b:latest,      true",
     "rexray, Network/rexray,                false",
     "rexray, Volume/local,                  false",
     "local,  Network/bridge,                true",
@@ -318,7 +321,8 @@ class NodeFilterTest {
     assertThat(swarmReason(withPendingTask(fixture, volume("rexray"))))
         .isEqualTo("no suitable node (missing plugin on 2 nodes)");
     assertThat(detail(fixture))
-        .isEqualTo("0/2 nodes are available: 2 are missing plugin Volume/rexray");
+        .isEqualTo(
+            "0/2 nodes are available: 2 are missing plugin Volume/rexray (install or enable it with 'docker plugin')");
   }
 
   @ParameterizedTest(name = "{0} on an engine with {1}: {2}")

@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.net.Inet4Address;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.List;
@@ -67,15 +68,21 @@ public final class DnsServer implements AutoCloseable {
     private static final Duration UPSTREAM_TIMEOUT = Duration.ofMillis(1200);
 
     /**
-     * Returns settings that listen in this process's network namespace and forward to the host's
-     * DNS servers.
+     * Returns settings that listen in this process's network namespace and forward to the engine's
+     * DNS servers, or to the host's if the engine has none.
+     *
+     * @param engineServers an optional resolv.conf(5) file with the engine's {@code dns} setting
      */
-    public static Settings forLocalHost() {
+    public static Settings forLocalHost(Path engineServers) {
+      ResolvConf engine = new ResolvConf(engineServers);
       ResolvConf host = new ResolvConf(ResolvConf.HOST_PATH);
       return new Settings(
           new InetSocketAddress(
               InetAddress.ofLiteral(DnsEndpoint.ADDRESS.toString()), DnsEndpoint.PORT),
-          client -> host.get(),
+          _ -> {
+            List<InetSocketAddress> configured = engine.getIfExists();
+            return configured.isEmpty() ? host.get() : configured;
+          },
           UPSTREAM_TIMEOUT,
           new SecureRandom());
     }

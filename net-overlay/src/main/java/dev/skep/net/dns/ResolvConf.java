@@ -6,10 +6,12 @@ import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -43,6 +45,29 @@ public final class ResolvConf implements Supplier<List<InetSocketAddress>> {
   /** Creates a supplier that reads the file on first use. */
   public ResolvConf(Path file) {
     this.file = file;
+  }
+
+  /**
+   * Replaces a file with one that lists the given addresses, unless it already has that content.
+   * Only logs a failure.
+   */
+  public static synchronized void write(Path file, List<String> addresses) {
+    String content =
+        addresses.stream().map(it -> "nameserver " + it + "\n").collect(Collectors.joining());
+    try {
+      if (!content.equals(Files.exists(file) ? Files.readString(file) : "")) {
+        Files.createDirectories(file.toAbsolutePath().resolveSibling(""));
+        Path next = Files.writeString(file.resolveSibling(file.getFileName() + ".new"), content);
+        Files.move(next, file, StandardCopyOption.ATOMIC_MOVE);
+      }
+    } catch (IOException e) {
+      LOG.warn("cannot write the DNS servers {} to {}: {}", addresses, file, e.toString());
+    }
+  }
+
+  /** Returns the servers of a file that is optional, or none if it does not exist. */
+  public List<InetSocketAddress> getIfExists() {
+    return Files.exists(file) ? get() : List.of();
   }
 
   @Override

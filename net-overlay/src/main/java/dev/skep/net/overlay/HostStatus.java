@@ -59,7 +59,8 @@ record HostStatus(NamespaceState node, List<Routes.Route> routes, List<Ipv4> nam
           new Condition(
               Condition.Type.FIREWALL_BROKEN,
               "IP forwarding is disabled, so published ports and external networks are unreachable;"
-                  + " run 'sysctl -w net.ipv4.ip_forward=1' and make the setting permanent"));
+                  + " run 'sysctl -w net.ipv4.ip_forward=1' and make the setting permanent,"
+                  + " or enable the Docker Engine's setting 'ip-forward'"));
     }
     List<Cidr> used = usedRanges();
     for (Segment segment : segments) {

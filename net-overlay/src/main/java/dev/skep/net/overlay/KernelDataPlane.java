@@ -91,10 +91,15 @@ public final class KernelDataPlane implements DataPlane, Bridges {
    * @param mode the mode detected by {@link NetworkSupport#loadBalancerMode}. Configuration left by
    *     another mode is converted, and existing connections are preserved where the kernel allows
    *     it.
+   * @param nameServers returns the external DNS servers of containers
    */
   public KernelDataPlane(
-      NetworkNamespace node, Path namespaces, InetAddress local, LoadBalancerMode mode) {
-    this(node, namespaces, local, mode, new HostNameServers(), new Nftables());
+      NetworkNamespace node,
+      Path namespaces,
+      InetAddress local,
+      LoadBalancerMode mode,
+      Supplier<List<Ipv4>> nameServers) {
+    this(node, namespaces, local, mode, nameServers, new Nftables());
   }
 
   KernelDataPlane(

@@ -56,7 +56,8 @@ class DockerEngineIT {
               namespace(host),
               directory.resolve("balancers-" + host.name()),
               InetAddress.ofLiteral(host.address()),
-              NetworkSupport.loadBalancerMode());
+              NetworkSupport.loadBalancerMode(),
+              List::of);
       DATA_PLANES.add(dataPlane);
       dataPlane.create(networks(host).overlays().getFirst());
       createNetwork(host, dataPlane.mtu(networks(host).overlays().getFirst()));

@@ -13,6 +13,7 @@ import dev.skep.net.ServiceConnectionCount;
 import dev.skep.net.TunnelPath;
 import dev.skep.net.dns.DnsServer;
 import dev.skep.net.netlink.NetworkNamespace;
+import dev.skep.net.overlay.HostNameServers;
 import dev.skep.net.overlay.KernelDataPlane;
 import dev.skep.net.overlay.LoadBalancerMode;
 import dev.skep.net.overlay.NetworkSupport;
@@ -109,6 +110,14 @@ record HostNetwork(
     return sockets.resolve("dns");
   }
 
+  /**
+   * Returns the file with the engine's DNS servers, given the directory of the marker files. It
+   * keeps them available while the daemon or the engine restarts.
+   */
+  static Path engineNameServers(Path sockets) {
+    return sockets.resolveSibling("engine-resolv.conf");
+  }
+
   /** Opens the networking of this process's own host. */
   private record KernelFactory(
       Path namespaces, Path sockets, Optional<HostPort> metrics, LoadBalancerMode loadBalancerMode)
@@ -117,14 +126,19 @@ record HostNetwork(
     public HostNetwork open(String address) {
       KernelDataPlane kernel =
           new KernelDataPlane(
-              NetworkNamespace.CURRENT, namespaces, resolve(address), loadBalancerMode);
+              NetworkNamespace.CURRENT,
+              namespaces,
+              resolve(address),
+              loadBalancerMode,
+              new HostNameServers(engineNameServers(sockets)));
       PublishedPorts ports =
           new PublishedPorts(
               NetworkNamespace.CURRENT, new ListeningSockets(sockets.resolve("ports")), kernel);
       metrics.ifPresent(endpoint -> ports.reserve(new Node.Port(Protocol.TCP, endpoint.port())));
       DnsServer dnsServer =
           new DnsServer(
-              DnsServer.Settings.forLocalHost(), new ListeningSockets(dnsMarker(sockets)));
+              DnsServer.Settings.forLocalHost(engineNameServers(sockets)),
+              new ListeningSockets(dnsMarker(sockets)));
       return new HostNetwork(
           new DnsDataPlane(ports, dnsServer),
           kernel,
@@ -144,7 +158,8 @@ record HostNetwork(
               NetworkNamespace.CURRENT,
               namespaces,
               InetAddress.getLoopbackAddress(),
-              loadBalancerMode)) {
+              loadBalancerMode,
+              new HostNameServers(engineNameServers(sockets)))) {
         return Optional.of(kernel.status().withMtu(0));
       }
     }

@@ -17,6 +17,7 @@ import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.state.FeatureLevel;
 import dev.skep.api.value.SkepVersion;
 import dev.skep.api.wire.agent.AssignedVolume;
+import dev.skep.net.dns.ResolvConf;
 import dev.skep.server.cluster.membership.NodeAgent;
 import dev.skep.server.engineproxy.EngineAddress;
 import dev.skep.server.metrics.AgentMetrics;
@@ -144,7 +145,13 @@ record HostRuntime(
             Path.of("/proc"),
             settings.taskSocket()),
         network.bridges(),
-        logs);
+        logs,
+        servers -> {
+          if (network.enabled()) {
+            ResolvConf.write(
+                HostNetwork.engineNameServers(Daemon.socketMarkers(settings)), servers);
+          }
+        });
   }
 
   /** Simulates containers in memory. They disappear when the process exits. */

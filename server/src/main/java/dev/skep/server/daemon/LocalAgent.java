@@ -18,7 +18,9 @@ import dev.skep.agent.usage.UsageSource;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.NodeNetworkStatus;
+import dev.skep.api.model.NodeNetworkStatus.Condition;
 import dev.skep.api.model.Task;
+import dev.skep.api.state.FeatureLevel;
 import dev.skep.api.wire.agent.AssignedTask;
 import dev.skep.api.wire.agent.AssignedVolume;
 import dev.skep.api.wire.agent.SessionMessage;
@@ -82,6 +84,9 @@ final class LocalAgent implements NodeAgent {
    * disabled.
    */
   private volatile long ignoredNetworkRevision;
+
+  /** The cluster's feature level, or 0 before the first session. */
+  private volatile int featureLevel;
 
   private volatile boolean cachedTasksChecked;
   private final PeerProbingDataPlane dataPlane;
@@ -325,9 +330,27 @@ final class LocalAgent implements NodeAgent {
             Stream.of(
                     proxy.map(ProxyManager::conditions).orElse(List.of()),
                     kernel.conditions(),
-                    engine.conditions())
+                    engine.conditions(),
+                    settingConditions())
                 .flatMap(List::stream)
                 .toList());
+  }
+
+  private List<Condition> settingConditions() {
+    Condition.Type type =
+        featureLevel >= FeatureLevel.ENGINE_SETTINGS
+            ? Condition.Type.ENGINE_SETTING
+            : Condition.Type.NETWORK_FAILED;
+    return featureLevel == 0
+        ? List.of()
+        : runtime.settingProblems(agent::assigned).stream()
+            .map(it -> new Condition(type, it))
+            .toList();
+  }
+
+  @Override
+  public void onFeatureLevel(int level) {
+    featureLevel = level;
   }
 
   @Override

@@ -88,16 +88,17 @@ final class TemporaryDns {
   static void run(Path marker, Path assignments) {
     try (ListeningSockets sockets = ListeningSockets.borrow(marker)) {
       if (sockets.isHeld()) {
-        serve(sockets, assignments);
+        serve(sockets, HostNetwork.engineNameServers(marker.resolveSibling("")), assignments);
       }
     } catch (IOException | KernelException | InterruptedException e) {
       warn(e);
     }
   }
 
-  private static void serve(ListeningSockets sockets, Path assignments)
+  private static void serve(ListeningSockets sockets, Path engineServers, Path assignments)
       throws IOException, InterruptedException {
-    try (DnsServer server = new DnsServer(DnsServer.Settings.forLocalHost(), sockets)) {
+    try (DnsServer server =
+        new DnsServer(DnsServer.Settings.forLocalHost(engineServers), sockets)) {
       @Nullable FileTime loaded = null;
       while (sockets.isHeld()) {
         FileTime modified = Files.getLastModifiedTime(assignments);

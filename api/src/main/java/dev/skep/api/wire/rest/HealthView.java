@@ -22,6 +22,9 @@ public record HealthView(String state, String reason, String message, Instant si
   /** The object is failing, or cannot reach its desired state without intervention. */
   public static final String DEGRADED = "Degraded";
 
+  /** The reason of a node whose only problems are unsupported settings of its engine. */
+  public static final String ENGINE_SETTING = "EngineSetting";
+
   /** All states, worst first. */
   public static final List<String> STATES = List.of(DEGRADED, PROGRESSING, HEALTHY);
 

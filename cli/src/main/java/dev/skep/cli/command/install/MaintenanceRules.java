@@ -137,6 +137,8 @@ record MaintenanceRules(boolean allowDowntime, boolean allowQuorumLoss, Set<Stri
         .or(() ->
             problem("node", node.hostname(), node.health())
                 .filter(_ -> node.health().is(HealthView.DEGRADED))
+                // An owner may accept such a setting, and waiting does not change it.
+                .filter(_ -> !node.health().reason().equals(HealthView.ENGINE_SETTING))
                 .findFirst());
   }
 

@@ -50,6 +50,9 @@ final class ResticOutput {
   /** The exit code of a download that would fill the disk. It is the number of ENOSPC. */
   private static final int NO_SPACE = 28;
 
+  /** The exit code of a restore under another ID mapping. It is EX_CONFIG of sysexits(3). */
+  private static final int OTHER_OWNERS = 78;
+
   private ResticOutput() {}
 
   /** Returns the path under which a target is stored in a snapshot. */
@@ -222,6 +225,8 @@ final class ResticOutput {
     return switch (exit.code()) {
       case INCOMPLETE ->
           "the snapshot is incomplete; if files changed while they were read, add them to 'exclude', or set 'x-skep.backup.stop' on the service";
+      case OTHER_OWNERS ->
+          "the restored files would have other owners; choose a node whose engine has the userns-remap setting and subordinate IDs of the snapshot";
       case NO_SPACE ->
           "the disk has too little free space for the snapshot; free space, or choose another node";
       case ContainerRunner.Exit.TIMED_OUT ->

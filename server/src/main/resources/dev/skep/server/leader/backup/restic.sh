@@ -112,7 +112,7 @@ case $command in
       echo "the repository is on the volume's file system"
     fi
     skip_pids
-    restic backup --host "$SNAPSHOT_HOST" --tag "$SNAPSHOT_TAG" "$@"
+    restic backup --host "$SNAPSHOT_HOST" --tag "$SNAPSHOT_TAG" ${SKEP_REMAPPED_ROOT:+"--tag=root=$SKEP_REMAPPED_ROOT"} "$@"
     ;;
   mark)
     # A marker is a snapshot of its own, because `restic tag` fails while any other client has a lock. Each has its own
@@ -145,6 +145,13 @@ case $command in
     if [ -n "$(ls -A "$2")" ]; then
       echo "the staging volume is not empty" >&2
       exit 1
+    fi
+    # A snapshot has the IDs of its host, so its files would have other owners under another userns-remap setting.
+    snapshot=$(restic cat snapshot --no-lock "$1")
+    root=$(printf '%s\n' "$snapshot" | sed -n 's/.*"root=\([0-9.]*\)".*/\1/p')
+    if [ "$root" != "$SKEP_REMAPPED_ROOT" ]; then
+      echo "the root user of containers is ${root:-0.0} in the snapshot and ${SKEP_REMAPPED_ROOT:-0.0} on this node" >&2
+      exit 78
     fi
     # The size of a sparse file includes its holes, so only the distinct data is certain to need space.
     mode=restore-size

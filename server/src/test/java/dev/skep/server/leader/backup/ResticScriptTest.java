@@ -190,6 +190,21 @@ class ResticScriptTest {
     assertThat(root.resolve("volume/_data/previous")).isEmptyDirectory();
   }
 
+  @ParameterizedTest
+  @CsvSource({"root=7.8, 7.8, 0", "root=7.8, 9.9, 78", "root=7.8, '', 78", "restored, 7.8, 78"})
+  void restoreRequiresTheUserMappingOfTheSnapshot(String tag, String node, int exitCode) {
+    ExecResult result =
+        restore(
+            """
+            SKEP_REMAPPED_ROOT=%s
+            restic() { [ "$1" = cat ] && echo '{"tags": ["%s"]}' || echo "$1"; }
+            """
+                .formatted(node, tag));
+
+    assertThat(result.exitCode()).as(result.stderr()).isEqualTo(exitCode);
+    assertThat(result.stdout()).isEqualTo(exitCode == 0 ? "restore\n" : "");
+  }
+
   @Test
   void failedDownloadKeepsTheExitCodeOfRestic() {
     assertThat(restore("restic() { case $* in *--verify*) return 7 ;; esac; }\n").exitCode())

@@ -54,6 +54,9 @@ public interface SessionAgent {
    */
   void onSessionStart();
 
+  /** Receives the cluster's feature level, above which the agent must report nothing. */
+  default void onFeatureLevel(int level) {}
+
   /**
    * Applies task assignments.
    *

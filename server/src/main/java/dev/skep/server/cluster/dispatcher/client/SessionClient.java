@@ -317,6 +317,7 @@ public final class SessionClient implements AutoCloseable {
   private Duration serve(ActiveSession session, Welcome welcome, String address)
       throws IOException, InterruptedException {
     membership.onFeatureLevel(welcome.featureLevel());
+    agent.onFeatureLevel(welcome.featureLevel());
     managers.update(welcome.managers());
     pacing = new ReconnectPacing(welcome.reconnectWindowMillis());
     membership.onSessionEstablished();
@@ -481,6 +482,7 @@ public final class SessionClient implements AutoCloseable {
         case Managers(List<SessionMessage.ManagerAddress> addresses) -> managers.update(addresses);
         case Welcome changed -> {
           membership.onFeatureLevel(changed.featureLevel());
+          agent.onFeatureLevel(changed.featureLevel());
           if (changed.featureLevel() > FeatureLevel.supported()) {
             // The level was raised before the leader stored this node's downgrade.
             throw new IOException(SessionCloseCode.OUTDATED.description());
