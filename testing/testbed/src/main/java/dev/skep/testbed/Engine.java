@@ -110,7 +110,7 @@ final class Engine {
             bed.controlGroup(),
             host.name(),
             bed.addresses().registry(),
-            host.imitatesEngine29() ? ENGINE_29_SETTINGS : "",
+            (host.imitatesEngine29() ? ENGINE_29_SETTINGS : "") + host.engineSettings(),
             bed.spec().liveRestore());
   }
 

@@ -40,6 +40,8 @@ public final class Host {
   private final String address;
   private final HostDirectory files;
   private final Consumer<Host> service;
+  private volatile Map<String, String> commonEnvironment = Map.of();
+  private volatile String engineSettings = "";
 
   /**
    * Creates a simulated host. The service callback is invoked on every boot and must block until
@@ -152,9 +154,16 @@ public final class Host {
             files.outerProc().toString(),
             HostProcess.exitFile(record).toString()));
     command.addAll(spec.command());
+    Map<String, String> environment = new HashMap<>(commonEnvironment);
+    environment.putAll(spec.environment());
     DetachedProcess launch =
-        DetachedProcess.start(command, spec.environment(), DetachedProcess.Input.NONE, log);
+        DetachedProcess.start(command, environment, DetachedProcess.Input.NONE, log);
     return HostProcess.register(spec.name(), log, record, launch);
+  }
+
+  /** Sets variables for all processes that {@link #start} starts later, including the engine. */
+  public void setEnvironment(Map<String, String> variables) {
+    commonEnvironment = Map.copyOf(variables);
   }
 
   /** Returns the most recently started process with the given name, even if it has exited. */
@@ -247,6 +256,20 @@ public final class Host {
     Engine engine = new Engine(this);
     engine.stop();
     engine.start(bed);
+  }
+
+  /**
+   * Restarts the engine with additional settings, which replace those of an earlier call.
+   *
+   * @param settings members of daemon.json, each followed by a comma
+   */
+  public void configureEngine(String settings) {
+    engineSettings = settings;
+    restartEngine();
+  }
+
+  String engineSettings() {
+    return engineSettings;
   }
 
   /** Makes the engine read its configuration again, as {@code systemctl reload} does. */

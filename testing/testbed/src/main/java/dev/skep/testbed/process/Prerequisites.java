@@ -278,6 +278,18 @@ public final class Prerequisites {
                     new Tool("curl", "curl"))));
   }
 
+  /** Installs a name server, Git, and Python, in which the test plugins are written. */
+  public static void ensureForHardenedEngines() {
+    ensure(
+        "the test of hardened engines",
+        () ->
+            findMissing(
+                List.of(
+                    new Tool("dnsmasq", "dnsmasq-base"),
+                    new Tool("git", "git"),
+                    new Tool("/usr/bin/python3", "python3"))));
+  }
+
   /** Installs zsh and fish, and {@code tmux} to run them in a terminal. */
   public static void ensureForShells() {
     ensure(
