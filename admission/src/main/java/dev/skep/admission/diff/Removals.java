@@ -9,6 +9,7 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.api.volume.OwnedVolumes;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 
 /** Names the routes, published ports and volumes that a change takes away from a service. */
 public final class Removals {
@@ -49,9 +50,21 @@ public final class Removals {
     return all;
   }
 
+  /** Returns the named volumes of a service that keep their data when its stack is removed. */
+  public static Stream<String> keptVolumes(ClusterState state, ServiceSpec spec) {
+    return spec.task().container().mounts().stream()
+        .filter(mount -> mount.type() == Mount.Type.VOLUME && !mount.source().isEmpty())
+        .filter(mount -> !mayExpire(state, spec, mount))
+        .map(Mount::source);
+  }
+
+  private static boolean mayExpire(ClusterState state, ServiceSpec spec, Mount volume) {
+    return state.stackByName(Stack.nameIn(spec.labels())).map(Stack::expiry).isPresent()
+        && OwnedVolumes.findSharing(spec, volume).isEmpty();
+  }
+
   private static String fateOf(ClusterState state, ServiceSpec spec, Mount volume) {
-    boolean expires = state.stackByName(Stack.nameIn(spec.labels())).map(Stack::expiry).isPresent();
-    return expires && OwnedVolumes.findSharing(spec, volume).isEmpty()
+    return mayExpire(state, spec, volume)
         ? "the volume is deleted with the expiring stack, if that stack created it"
         : "the volume keeps its data";
   }

@@ -8,6 +8,7 @@ import dev.skep.admission.decision.ObjectChange;
 import dev.skep.admission.decision.RejectedException;
 import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.decision.Request;
+import dev.skep.admission.gitsync.DriftWarnings;
 import dev.skep.admission.images.BuiltImages;
 import dev.skep.admission.images.ImagePinning;
 import dev.skep.admission.images.ResolveImageMode;
@@ -291,12 +292,13 @@ record ApplyOperation(
       DesiredObjects desired,
       StagedPayloads contents,
       Predicate<String> isDisabled) {
+    AdmittedRequest applied = ApplySetAdmission.apply(state, request, desired, contents, options);
+    // A dry run is how a pipeline previews a commit.
+    boolean manual =
+        !dryRun && state.gitSources().noneMatch(source -> source.isActor(change.actor()));
     AdmittedRequest admitted =
         MissingVolumeWarnings.addTo(
-            state,
-            desired,
-            ApplySetAdmission.apply(state, request, desired, contents, options),
-            !followsSwarm);
+            state, desired, manual ? DriftWarnings.addTo(state, applied) : applied, !followsSwarm);
     if (followsSwarm) {
       return OpenedPortWarnings.addTo(
           state, admitted, "write the address in the file, and do not use --strict");

@@ -2,6 +2,7 @@ package dev.skep.server.ops;
 
 import dev.skep.admission.access.AccessReview;
 import dev.skep.admission.decision.AdmittedRequest;
+import dev.skep.admission.decision.ObjectChange.Action;
 import dev.skep.admission.decision.ObjectLookup;
 import dev.skep.admission.decision.PolicyViolation;
 import dev.skep.admission.decision.Rejection;
@@ -236,9 +237,12 @@ record ChangeRequest(
     List<ChangeReport.ObjectChange> changes =
         admitted.changes().stream()
             .filter(change ->
-                change.kind() != Kind.STACK && ManifestKind.declaring(change.kind()).isPresent())
+                change.kind() != Kind.STACK
+                    && (ManifestKind.declaring(change.kind()).isPresent()
+                        || change.action() == Action.KEPT))
             .sorted(
-                Comparator.comparing(change -> ManifestKind.declaring(change.kind()).orElseThrow()))
+                Comparator.comparing(
+                    change -> ManifestKind.declaring(change.kind()).orElse(ManifestKind.STACK)))
             .map(change -> toView(change, find(state, change)))
             .toList();
     return new ChangeReport(

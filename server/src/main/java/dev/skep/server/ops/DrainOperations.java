@@ -6,6 +6,7 @@ import dev.skep.admission.decision.ObjectLookup;
 import dev.skep.admission.decision.RejectedException;
 import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.decision.Request;
+import dev.skep.admission.gitsync.DriftWarnings;
 import dev.skep.admission.node.NodeAdmission;
 import dev.skep.admission.node.NodeUpdate;
 import dev.skep.api.Id;
@@ -218,8 +219,13 @@ public final class DrainOperations {
   }
 
   private static AdmittedRequest setToDrain(ClusterState state, Request request, Node node) {
-    return NodeAdmission.update(
-        state, request, node.id().toString(), NodeUpdate.availability(Node.Availability.DRAIN));
+    return DriftWarnings.addTo(
+        state,
+        NodeAdmission.update(
+            state,
+            request,
+            node.id().toString(),
+            NodeUpdate.availability(Node.Availability.DRAIN)));
   }
 
   /** Returns a warning for each running service that the last step would leave without a node. */

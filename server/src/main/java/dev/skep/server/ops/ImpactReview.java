@@ -3,6 +3,7 @@ package dev.skep.server.ops;
 import dev.skep.admission.decision.AdmissionWarning;
 import dev.skep.admission.decision.AdmittedRequest;
 import dev.skep.admission.decision.Rejection;
+import dev.skep.admission.gitsync.DriftWarnings;
 import dev.skep.admission.node.PinnedTaskWarnings;
 import dev.skep.api.model.LocalBuild;
 import dev.skep.api.model.ServiceRevision;
@@ -86,6 +87,11 @@ final class ImpactReview {
               .flatMap(warnings -> warnings)
               .toList());
     };
+  }
+
+  /** Returns an operation that also warns if a Git source will revert its changes. */
+  static AdmissionFunction withDriftCheck(AdmissionFunction admission) {
+    return (state, request) -> DriftWarnings.addTo(state, admission.evaluate(state, request));
   }
 
   static AdmissionWarning toWarning(EligibilityCheck.Finding finding) {

@@ -2,6 +2,7 @@ package dev.skep.server.ops;
 
 import dev.skep.admission.decision.ObjectLookup;
 import dev.skep.admission.decision.Rejection;
+import dev.skep.admission.gitsync.DriftWarnings;
 import dev.skep.admission.node.FeatureLevelAdmission;
 import dev.skep.admission.node.NodeAdmission;
 import dev.skep.admission.node.NodeUpdate;
@@ -37,7 +38,7 @@ public final class NodeOperations {
             dryRun,
             (state, request) -> {
               requireLabels(ObjectLookup.node(state, ref), update.labelsToRemove());
-              return NodeAdmission.update(state, request, ref, update);
+              return DriftWarnings.addTo(state, NodeAdmission.update(state, request, ref, update));
             },
             List.of());
   }

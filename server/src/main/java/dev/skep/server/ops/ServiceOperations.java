@@ -88,7 +88,8 @@ public final class ServiceOperations {
           return change.forManaged(
               Kind.SERVICE,
               ref,
-              (state, request) -> ServiceAdmission.update(state, request, ref, edit));
+              ImpactReview.withDriftCheck(
+                  (state, request) -> ServiceAdmission.update(state, request, ref, edit)));
         });
   }
 
@@ -158,7 +159,8 @@ public final class ServiceOperations {
             change.forManaged(
                 Kind.SERVICE,
                 ref,
-                (state, request) -> ServiceAdmission.scale(state, request, ref, replicas)))
+                ImpactReview.withDriftCheck(
+                    (state, request) -> ServiceAdmission.scale(state, request, ref, replicas))))
         .thenApply(result -> {
           Service service = ObjectLookup.service(result.committed().state(), ref);
           return new ServiceView.ScaleResponse(
@@ -181,7 +183,8 @@ public final class ServiceOperations {
     return imageCheck
         .addTo(
             change.cluster().store(),
-            (state, request) -> ServiceAdmission.rollback(state, request, ref))
+            ImpactReview.withDriftCheck(
+                (state, request) -> ServiceAdmission.rollback(state, request, ref)))
         .thenCompose(rollback -> change.commit(change.forManaged(Kind.SERVICE, ref, rollback)));
   }
 
@@ -203,7 +206,9 @@ public final class ServiceOperations {
   public CompletionStage<ChangeReport> remove(String ref) {
     return authorizer
         .changeStacks()
-        .commit((state, request) -> ServiceAdmission.remove(state, request, ref));
+        .commit(
+            ImpactReview.withDriftCheck(
+                (state, request) -> ServiceAdmission.remove(state, request, ref)));
   }
 
   /**

@@ -1,8 +1,11 @@
 package dev.skep.server.ops;
 
 import dev.skep.admission.applyset.ApplySetAdmission;
+import dev.skep.admission.decision.AdmittedRequest;
+import dev.skep.admission.decision.ObjectChange;
 import dev.skep.admission.decision.RejectedException;
 import dev.skep.admission.decision.Rejection;
+import dev.skep.admission.diff.Removals;
 import dev.skep.admission.stack.StackAdmission;
 import dev.skep.api.intent.ManifestKind;
 import dev.skep.api.intent.ObjectName;
@@ -13,6 +16,7 @@ import dev.skep.api.wire.rest.ApplySetDeleteRequest;
 import dev.skep.api.wire.rest.ChangeReport;
 import dev.skep.api.wire.rest.ManifestProblem;
 import dev.skep.api.wire.rest.StackView;
+import dev.skep.server.cluster.store.AdmissionFunction;
 import dev.skep.server.cluster.tunnel.UnreachableException;
 import dev.skep.server.ops.images.ImageLookup;
 import dev.skep.server.ops.logs.ClusterLogs;
@@ -77,12 +81,13 @@ public final class StackOperations {
   public CompletionStage<ChangeReport> remove(String stack, boolean purge) {
     ChangeRequest change = authorizer.changeStack(stack);
     if (!purge) {
-      return change.commit((state, request) -> StackAdmission.remove(state, request, stack));
+      return change.commit(
+          removal((state, request) -> StackAdmission.remove(state, request, stack)));
     }
     Supplier<CompletionStage<List<String>>> purgeLogs =
         () -> logs.purge(change.cluster().store().state(), stack);
     return change
-        .commit((state, request) -> StackAdmission.purge(state, request, stack))
+        .commit(removal((state, request) -> StackAdmission.purge(state, request, stack)))
         // Logs can outlast the stack's copy, for example on a node that missed an earlier purge.
         .exceptionallyCompose(failure ->
             isNotFound(failure) && !stack.isEmpty()
@@ -96,6 +101,24 @@ public final class StackOperations {
                 : CompletableFuture.failedStage(failure))
         .thenCompose(
             report -> purgeLogs.get().thenApply(warnings -> withWarnings(report, warnings)));
+  }
+
+  /** Returns an operation that also reports what remains after a removal. */
+  private static AdmissionFunction removal(AdmissionFunction admission) {
+    return ImpactReview.withDriftCheck((state, request) -> {
+      AdmittedRequest admitted = admission.evaluate(state, request);
+      Stream<ObjectChange> volumes =
+          admitted.changed().stream()
+              .filter(change -> change.kind() == Kind.SERVICE)
+              .flatMap(change -> state.serviceByName(change.name()).stream())
+              .flatMap(
+                  service -> Removals.keptVolumes(state, state.spec(service.id()).orElseThrow()))
+              .distinct()
+              .sorted()
+              .map(name ->
+                  new ObjectChange(Kind.VOLUME, name, ObjectChange.Action.KEPT, false, List.of()));
+      return admitted.withChanges(Stream.concat(admitted.changes().stream(), volumes).toList());
+    });
   }
 
   private static boolean isNotFound(Throwable failure) {
@@ -130,7 +153,8 @@ public final class StackOperations {
         .withForce(force)
         .commitOrPreview(
             body.dryRun(),
-            (state, request) -> ApplySetAdmission.remove(state, request, set, objects),
+            ImpactReview.withDriftCheck(
+                (state, request) -> ApplySetAdmission.remove(state, request, set, objects)),
             List.of());
   }
 

@@ -1,6 +1,7 @@
 import { get, path, post } from './api.js';
 import { ActionButtons, command, ErrorMessage } from './actions.js';
 import { Diff } from './diff.js';
+import { GitNotice } from './git-source.js';
 import { html, useEffect, useState } from './preact.js';
 
 const VARIABLE = /(?<!\$)(?:\$\$)*\$[A-Za-z_{]/;
@@ -63,6 +64,7 @@ export function ApplyView({ name }) {
     ${plan.error && html`<${ErrorMessage} error=${plan.error} />`}
     ${plan.changes && html`
       <${Diff} changes=${plan.changes} />
+      <${GitNotice} stack=${stack} />
       <${ActionButtons} label="Apply" cli=${cli} action=${(query) => send(false, query)} close=${() => (location.hash = `#/stack/${encodeURIComponent(stack)}`)} />
     `}
   `;

@@ -1,9 +1,9 @@
 // The list of Git sources and the page of one source. Anyone who can push to a repository controls its commit messages,
 // so they are rendered only as text, in <bdi> elements so that they cannot reorder the text around them.
 
-import { path, post } from './api.js';
+import { get, path, post } from './api.js';
 import { ActionButtons, command, DialogButton, ErrorMessage } from './actions.js';
-import { Age, Health, HealthNotice, Link, Loading, NotFound, Outcome, Properties, useObjects } from './components.js';
+import { Age, Health, HealthNotice, Link, Loading, NotFound, Outcome, Properties, useObjects, useRequest } from './components.js';
 import { Timeline } from './events.js';
 import { formatQuota } from './format.js';
 import { isAdmin } from './identity.js';
@@ -153,3 +153,18 @@ const Sync = ({ sync }) => html`<li>
   ${sync.problems.length > 0 && html`<p class=${sync.outcome === 'Rejected' ? 'error-message' : 'warning'}>${codeLines(sync.problems)}</p>`}
   ${sync.changes.length > 0 && html`<details><summary>Changes</summary>${codeLines(sync.changes)}</details>`}
 </li>`;
+
+/** Warns that a Git source will revert manual changes to a stack. */
+export function GitNotice({ stack }) {
+  const { value: source } = useRequest(() => findSource(stack), stack);
+  return source && html`<p class="warning" role="note">
+    Managed by Git source <${Link} kind="gitsource" name=${source.name} />. Its ${source.spec.selfHeal ? 'self-healing' : 'next commit'} reverts this change, unless you suspend it.
+  </p>`;
+}
+
+async function findSource(stack) {
+  const sources = (await get('/gitsources')).filter(({ spec }) => !spec.suspend);
+  const sets = sources.length > 0 ? await get('/sets') : [];
+  const owner = sets.find(({ members }) => members.some(({ kind, name }) => kind === 'stack' && name === stack));
+  return sources.find(({ spec }) => spec.set === owner?.name);
+}

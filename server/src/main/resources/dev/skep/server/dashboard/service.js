@@ -2,6 +2,7 @@ import { patch, path, post } from './api.js';
 import { ActionButtons, command, DialogButton } from './actions.js';
 import { Autoscale } from './autoscale.js';
 import { Timeline } from './events.js';
+import { GitNotice } from './git-source.js';
 import { manages } from './identity.js';
 import { JobRuns, RunButton } from './job.js';
 import { Logs, LogsOnRequest } from './logs.js';
@@ -74,6 +75,7 @@ function ScaleForm({ service, close }) {
   const [replicas, setReplicas] = useState(service.desired);
   return html`<form>
     <label>Replicas <input type="number" min="0" value=${replicas} autofocus onInput=${(event) => setReplicas(event.target.value)} /></label>
+    <${GitNotice} stack=${service.stack} />
     <${ActionButtons} label="Scale" cli=${command('service', 'scale', `${service.name}=${replicas}`)} ready=${/^\d+$/.test(replicas)} close=${close}
       action=${(query) => post(path`/services/${service.id}/scale` + query, { replicas: Number(replicas) })} />
   </form>`;
@@ -87,6 +89,7 @@ function UpdateImageForm({ service, close }) {
   const [name, setName] = useState(stripDigest(service.image));
   return html`<form>
     <label>Image <input value=${name} size="40" autofocus onInput=${(event) => setName(event.target.value.trim())} /></label>
+    <${GitNotice} stack=${service.stack} />
     <${ActionButtons} label="Update" cli=${command('service', 'update', '--image', name, service.name)} ready=${name !== ''} close=${close}
       action=${(query) => patch(path`/services/${service.id}` + query, { flags: { image: [name] } })} />
   </form>`;
@@ -111,6 +114,7 @@ const PromoteButton = ({ service }) => html`<${DialogButton} label="Promote" tit
 const RollbackButton = ({ service }) => html`<${DialogButton} label="Roll back" title=${`Roll back ${service.name}`}>
   ${(close) => html`
     <p>The service will be reverted to its previous configuration.</p>
+    <${GitNotice} stack=${service.stack} />
     <${ActionButtons} label="Roll back" cli=${command('service', 'rollback', service.name)} close=${close}
       action=${(query) => post(path`/services/${service.id}/rollback` + query)} />
   `}

@@ -1,9 +1,12 @@
 package dev.skep.server.rest;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.agent.logs.LogArchive;
 import dev.skep.api.Id;
+import dev.skep.cli.command.RootCommand;
+import dev.skep.cli.command.base.Invocation;
 import dev.skep.server.cluster.membership.InitRequest;
 import dev.skep.server.cluster.tunnel.UnreachableException;
 import dev.skep.server.engineproxy.EngineAddress;
@@ -15,7 +18,10 @@ import dev.skep.testbed.process.ExecResult;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
 import io.vertx.ext.web.Router;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.InstantSource;
@@ -113,6 +119,25 @@ final class CliFixture implements AutoCloseable {
             directory.toString());
     ExecResult result = manager.cli(directory, environment).run(arguments);
     return new CliResult(result.exitCode(), result.stdout(), result.stderr());
+  }
+
+  /** Runs a command on a terminal on which the user types a line. */
+  CliResult answering(String line, String... arguments) {
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    ByteArrayOutputStream err = new ByteArrayOutputStream();
+    Invocation terminal =
+        new Invocation(
+            new ByteArrayInputStream(line.getBytes(UTF_8)),
+            new PrintStream(out, true, UTF_8),
+            new PrintStream(err, true, UTF_8),
+            true,
+            Map.of("SKEP_SOCKET", socket().toString()),
+            directory,
+            InstantSource.system(),
+            Thread::sleep,
+            _ -> () -> {});
+    return new CliResult(
+        RootCommand.run(terminal, arguments), out.toString(UTF_8), err.toString(UTF_8));
   }
 
   /** Runs a command, asserts that it succeeds, and returns its standard output. */

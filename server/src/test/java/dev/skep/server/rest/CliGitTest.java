@@ -763,4 +763,62 @@ class CliGitTest {
     assertThat(result.code()).isEqualTo(1);
     assertThat(result.err()).contains("managed by Git source prod", "--force");
   }
+
+  @Test
+  void removalAsksOnATerminalAndSaysWhatRemains() throws IOException {
+    String file = STACK.formatted("web:1") + "    volumes: ['data:/d']\nvolumes: {data: {}}\n";
+    repository.write("shop/stack.yml", file).push("Deploy");
+    follow("prod");
+    cli.write("s.yml", "name: shop\n" + file);
+    for (String command :
+        List.of(
+            "stack rm shop", "service rm shop_web", "delete shop", "delete --set prod -f s.yml")) {
+      CliResult declined = cli.answering("\n", command.split(" "));
+      assertThat(declined.err()).contains("Git source prod manages", "[y/N]", "canceled");
+      assertThat(declined.code()).isEqualTo(1);
+    }
+
+    assertThat(cli.answering("y\n", "stack", "rm", "shop").out().lines())
+        .containsExactly(
+            "Removing service shop_web",
+            "Keeping volume shop_data",
+            "To restore the stack, run 'skep stack rollback shop'");
+    awaitStatus("prod", "Degraded (Drifted)");
+  }
+
+  @Test
+  void manualChangesWarnOnlyIfTheSourceRevertsThem() throws IOException {
+    repository.write(
+        "node.yml",
+        "{apiVersion: skep.dev/v1, kind: Node, metadata: {name: node-1, labels: {a: b}}}");
+    push("shop", "web:1");
+    follow("prod");
+    push("shop", "web:2");
+    assertThat(cli.runOk("git", "sync", "prod")).doesNotContain("managed by");
+    cli.write("s.yml", STACK.formatted("web:3"));
+    for (String command :
+        List.of(
+            "service update -d --force shop_web",
+            "node update --label-add c=d node-1",
+            "git suspend prod",
+            "service scale -d shop_web=3")) {
+      assertThat(cli.skep(command.split(" ")).err()).as(command).isEmpty();
+    }
+    cli.runOk("git", "resume", "prod");
+    cli.runOk("git", "sync", "prod");
+
+    for (String command :
+        List.of(
+            "node update --label-add a=c node-1",
+            "service scale -d shop_web=2",
+            "service update -d --env-add A=1 shop_web",
+            "service rollback -d shop_web",
+            "apply -f s.yml -s shop",
+            "service rm shop_web",
+            "stack rm shop")) {
+      CliResult result = cli.skep(command.split(" "));
+      assertThat(result.err()).as(command).containsOnlyOnce("is managed by Git source prod");
+      assertThat(result.code()).isZero();
+    }
+  }
 }

@@ -4,12 +4,17 @@ import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.progress.PlainDisplay;
 import dev.skep.cli.progress.ProgressDisplay;
 import dev.skep.cli.progress.TerminalDisplay;
+import java.io.BufferedReader;
+import java.io.IOException;
 import java.io.InputStream;
+import java.io.InputStreamReader;
 import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Map;
+import java.util.Objects;
 
 /**
  * The process context in which a command runs.
@@ -101,6 +106,25 @@ public record Invocation(
   public void printNotice(String line) {
     err.println(line);
     err.flush();
+  }
+
+  /**
+   * Prints a question to standard error, and returns the next line of input without surrounding
+   * whitespace. The result is empty at the end of the input.
+   *
+   * @throws CliException if the input cannot be read
+   */
+  public String prompt(String question) {
+    out.flush();
+    err.print(question);
+    err.flush();
+    try {
+      return Objects.requireNonNullElse(
+              new BufferedReader(new InputStreamReader(in, StandardCharsets.UTF_8)).readLine(), "")
+          .strip();
+    } catch (IOException e) {
+      throw CliException.failed("error reading from STDIN: " + e.getMessage());
+    }
   }
 
   /** Returns whether standard output is a terminal and {@code NO_COLOR} is empty or not set. */

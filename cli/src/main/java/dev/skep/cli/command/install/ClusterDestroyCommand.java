@@ -1,7 +1,5 @@
 package dev.skep.cli.command.install;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import dev.skep.api.wire.rest.ClusterView;
 import dev.skep.api.wire.rest.NodeView;
 import dev.skep.api.wire.rest.VolumeView;
@@ -12,15 +10,11 @@ import dev.skep.cli.command.base.ClientCommand;
 import dev.skep.cli.command.base.ContextStore;
 import dev.skep.cli.command.base.InteractiveTerminal;
 import dev.skep.cli.text.TextTable;
-import java.io.BufferedReader;
-import java.io.IOException;
-import java.io.InputStreamReader;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -263,15 +257,7 @@ final class ClusterDestroyCommand extends ClientCommand {
     if (invocation().in().equals(System.in) && !InteractiveTerminal.isStdinTerminal()) {
       throw CliException.usage("without a terminal, name the context with --confirm");
     }
-    invocation().err().print("To destroy the cluster, type '" + context.name() + "': ");
-    invocation().err().flush();
-    try {
-      return Objects.requireNonNullElse(
-              new BufferedReader(new InputStreamReader(invocation().in(), UTF_8)).readLine(), "")
-          .strip();
-    } catch (IOException e) {
-      throw CliException.failed("error reading from STDIN: " + e.getMessage());
-    }
+    return invocation().prompt("To destroy the cluster, type '" + context.name() + "': ");
   }
 
   private static void requireName(String answer, ContextStore.Context context) {

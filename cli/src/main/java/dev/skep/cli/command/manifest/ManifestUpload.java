@@ -268,6 +268,11 @@ public final class ManifestUpload {
     return RecordMapper.read(changes, ChangeReport.class);
   }
 
+  /** Returns the kind and name of each object in these manifests. */
+  public List<ApplySetDeleteRequest.Item> definedObjects() {
+    return objects(state);
+  }
+
   /** Returns the kind and name of each object that manifests define. */
   static List<ApplySetDeleteRequest.Item> objects(DesiredObjects state) {
     return state.names().stream()

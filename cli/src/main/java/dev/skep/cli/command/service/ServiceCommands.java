@@ -13,6 +13,7 @@ import dev.skep.cli.command.base.ClientCommand;
 import dev.skep.cli.command.base.CommandGroup;
 import dev.skep.cli.command.base.ForceOption;
 import dev.skep.cli.command.base.RebalanceCommand;
+import dev.skep.cli.command.base.RemovalPrompt;
 import dev.skep.cli.command.list.InspectCommand;
 import dev.skep.cli.command.logs.ServiceLogsCommand;
 import dev.skep.cli.command.manifest.ProblemFormatter;
@@ -210,12 +211,25 @@ public final class ServiceCommands extends CommandGroup {
 
   @Command(name = "rm", aliases = "remove", description = "Remove one or more services")
   static final class Rm extends ClientCommand {
+    @Mixin private RemovalPrompt prompt = new RemovalPrompt();
+
     @Parameters(paramLabel = "SERVICE", arity = "1..*", description = "Service name or ID")
     private List<String> services = new ArrayList<>();
 
     @Override
     public Integer call() {
-      return removeAll(services, DaemonClient::servicePath);
+      return forEachArgument(services, this::remove);
+    }
+
+    private void remove(String service) {
+      String path = DaemonClient.servicePath(service);
+      prompt.confirmStack(
+          this,
+          "service " + service,
+          () -> daemon().get(path, ServiceView.Detail.class).service().stack());
+      ProblemFormatter.printWarnings(
+          RecordMapper.read(daemon().delete(path), ChangeReport.class), invocation().err());
+      println(service);
     }
   }
 }

@@ -4,6 +4,7 @@ import dev.skep.api.wire.rest.ChangeReport;
 import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ClientCommand;
 import dev.skep.cli.command.base.ForceOption;
+import dev.skep.cli.command.base.RemovalPrompt;
 import dev.skep.cli.command.manifest.ChangeFormatter;
 import dev.skep.cli.command.manifest.ContextCheck;
 import dev.skep.cli.command.manifest.ManifestFiles;
@@ -19,6 +20,7 @@ import picocli.CommandLine.Parameters;
 @Command(name = "delete", description = "Delete stacks, or the resources that manifests define")
 public final class DeleteCommand extends ClientCommand {
   @Mixin private ManifestFiles manifest = new ManifestFiles();
+  @Mixin private RemovalPrompt prompt = new RemovalPrompt();
   @Mixin private ForceOption force = new ForceOption();
 
   @Option(names = "--dry-run", description = "Show what would be deleted (apply sets only)")
@@ -36,8 +38,11 @@ public final class DeleteCommand extends ClientCommand {
       ContextCheck.check(this, manifest);
     }
     if (!manifest.isEmpty() && manifest.isApplySet(invocation())) {
-      ChangeReport changes =
-          ManifestUpload.forDeletion(invocation(), manifest).remove(daemon(), dryRun, force);
+      ManifestUpload upload = ManifestUpload.forDeletion(invocation(), manifest);
+      if (!dryRun) {
+        prompt.confirm(this, "objects in these manifests", upload::definedObjects);
+      }
+      ChangeReport changes = upload.remove(daemon(), dryRun, force);
       print(ChangeFormatter.format(changes, dryRun));
       return ok();
     }
@@ -47,6 +52,6 @@ public final class DeleteCommand extends ClientCommand {
               + " of a stack");
     }
     List<String> names = stacks.isEmpty() ? List.of(manifest.stackName(invocation())) : stacks;
-    return forEachArgument(names, stack -> StackCommands.remove(this, stack, false));
+    return forEachArgument(names, stack -> StackCommands.remove(this, prompt, stack, false));
   }
 }

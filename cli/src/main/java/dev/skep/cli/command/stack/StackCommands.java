@@ -3,10 +3,12 @@ package dev.skep.cli.command.stack;
 import dev.skep.api.wire.json.RecordMapper;
 import dev.skep.api.wire.rest.ChangeReport;
 import dev.skep.api.wire.rest.ErrorResponse;
+import dev.skep.api.wire.rest.StackView;
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.client.DaemonException;
 import dev.skep.cli.command.base.ClientCommand;
 import dev.skep.cli.command.base.CommandGroup;
+import dev.skep.cli.command.base.RemovalPrompt;
 import dev.skep.cli.command.list.ListCommand;
 import dev.skep.cli.command.list.Listing;
 import dev.skep.cli.command.manifest.ChangeFormatter;
@@ -16,6 +18,7 @@ import dev.skep.cli.command.service.TaskListCommand;
 import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -38,7 +41,8 @@ public final class StackCommands extends CommandGroup {
    *
    * @param purge whether to prevent the stack from being restored
    */
-  static void remove(ClientCommand command, String stack, boolean purge) {
+  static void remove(ClientCommand command, RemovalPrompt prompt, String stack, boolean purge) {
+    prompt.confirmStack(command, "stack " + stack, () -> stack);
     try {
       ChangeReport changes =
           RecordMapper.read(
@@ -48,12 +52,24 @@ public final class StackCommands extends CommandGroup {
       command.print(ChangeFormatter.format(changes, false));
       if (purge) {
         command.println("Purging stack " + stack);
+      } else if (isRestorable(command, stack)) {
+        command.println("To restore the stack, run 'skep stack rollback " + stack + "'");
       }
     } catch (DaemonException e) {
       if (!e.hasCode(ErrorResponse.NOT_FOUND)) {
         throw e;
       }
       command.invocation().err().println("Nothing found in stack: " + stack);
+    }
+  }
+
+  private static boolean isRestorable(ClientCommand command, String stack) {
+    try {
+      return command.daemon().list("/removed-stacks?fresh=true", StackView.Removed.class).stream()
+          .anyMatch(removed -> removed.name().equals(stack));
+    } catch (DaemonException _) {
+      // The removal has succeeded, so a missing hint must not fail the command.
+      return false;
     }
   }
 
@@ -121,12 +137,14 @@ public final class StackCommands extends CommandGroup {
             "Keep no copy of the stack, its secrets, or its logs, or delete those of a removed stack")
     private boolean purge;
 
+    @Mixin private RemovalPrompt prompt = new RemovalPrompt();
+
     @Parameters(paramLabel = "STACK", arity = "1..*", description = "Stack name")
     private List<String> stacks = new ArrayList<>();
 
     @Override
     public Integer call() {
-      return forEachArgument(stacks, stack -> remove(this, stack, purge));
+      return forEachArgument(stacks, stack -> remove(this, prompt, stack, purge));
     }
   }
 }
