@@ -1,6 +1,7 @@
 package dev.skep.admission.decision;
 
 import dev.skep.api.Id;
+import dev.skep.api.engine.SpellingSuggester;
 import dev.skep.api.model.Config;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.Node;
@@ -94,7 +95,16 @@ public final class ObjectLookup {
     return Optional.of(reference)
         .filter(name -> name.length() != Id.TEXT_LENGTH)
         .flatMap(state::serviceByName)
-        .orElseGet(() -> require(state.activeServices().toList(), Kind.SERVICE, reference));
+        .or(() -> find(state.activeServices().toList(), Kind.SERVICE, reference))
+        .orElseThrow(() -> serviceNotFound(state, reference));
+  }
+
+  private static RejectedException serviceNotFound(ClusterState state, String reference) {
+    List<String> names = state.services().map(service -> service.meta().name()).toList();
+    return new RejectedException(
+        new Rejection.NotFound(
+            notFound(Kind.SERVICE, reference).rejection().message(),
+            SpellingSuggester.nameSuggestion(reference, names)));
   }
 
   /** Returns the stack with the given name. Stacks that are being removed are ignored. */

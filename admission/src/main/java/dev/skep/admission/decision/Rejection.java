@@ -23,8 +23,12 @@ public sealed interface Rejection {
     return "";
   }
 
-  /** No object has the given ID or name (HTTP 404). */
-  record NotFound(String message) implements Rejection {}
+  /** No object has the given ID or name (HTTP 404). The hint continues the message's sentence. */
+  record NotFound(String message, String hint) implements Rejection {
+    public NotFound(String message) {
+      this(message, "");
+    }
+  }
 
   /** More than one object matches the given name or ID prefix (HTTP 400). */
   record Ambiguous(String message, String hint) implements Rejection {}

@@ -121,7 +121,7 @@ class ServiceAdmissionTest {
   void cannotScaleOrRemoveUnknownOrRemovedService() {
     AdmissionFixture fixture = web(2);
     assertThat(fixture.rejection(scale("wed", 3)))
-        .isEqualTo(new Rejection.NotFound("service wed not found"));
+        .isEqualTo(new Rejection.NotFound("service wed not found", "; did you mean 'web'?"));
     fixture.request(REMOVE_WEB);
     Rejection notFound = new Rejection.NotFound("service web not found");
     assertThat(fixture.rejection(scale("web", 3))).isEqualTo(notFound);

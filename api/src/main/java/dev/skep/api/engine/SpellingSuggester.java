@@ -2,6 +2,7 @@ package dev.skep.api.engine;
 
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 
@@ -19,6 +20,9 @@ public final class SpellingSuggester {
    */
   private static final int MAX_LENGTH = 40;
 
+  /** Maximum number of suggested names, so that the message fits on a line. */
+  private static final int MAX_NAMES = 3;
+
   private SpellingSuggester() {}
 
   /**
@@ -27,6 +31,26 @@ public final class SpellingSuggester {
    */
   public static String suggestion(String word, Collection<String> known) {
     return findClosest(word, known).map(match -> "; did you mean '" + match + "'?").orElse("");
+  }
+
+  /**
+   * Like {@link #suggestion}, for the name of an object. It prefers the names that only add a
+   * stack's prefix, and suggests nothing if the name is known.
+   */
+  public static String nameSuggestion(String name, Collection<String> known) {
+    if (known.contains(name)) {
+      return "";
+    }
+    List<String> prefixed =
+        known.stream()
+            .filter(it -> it.endsWith("_" + name))
+            .distinct()
+            .sorted()
+            .limit(MAX_NAMES)
+            .toList();
+    return prefixed.isEmpty()
+        ? suggestion(name, known)
+        : "; did you mean '" + String.join("' or '", prefixed) + "'?";
   }
 
   /**

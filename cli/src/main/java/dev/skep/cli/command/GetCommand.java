@@ -13,6 +13,7 @@ import dev.skep.cli.command.list.ListCommand;
 import dev.skep.cli.command.list.Listing;
 import dev.skep.cli.command.list.ManifestExporter;
 import dev.skep.manifests.yaml.YamlWriter;
+import java.time.Instant;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -31,7 +32,7 @@ final class GetCommand extends ListCommand {
       index = "0",
       paramLabel = "KIND",
       completionCandidates = KindArgument.Listable.class,
-      description = "Kind of object: ${COMPLETION-CANDIDATES}, or all with -o yaml")
+      description = "Kind of object: ${COMPLETION-CANDIDATES}, event, or all with -o yaml")
   private String kind = "";
 
   @Parameters(
@@ -65,6 +66,10 @@ final class GetCommand extends ListCommand {
     if (!set.isEmpty()) {
       throw CliException.usage("--set requires 'all'; run 'skep get all -o yaml --set NAME'");
     }
+    if (kind.equals("events") || kind.equals("event")) {
+      printEvents();
+      return ok();
+    }
     Listing<?> listing = new KindArgument.Listable().parse(kind);
     String query = listing.equals(Listing.VOLUMES) && !listsOnlyNames() ? "?size=true" : "";
     boolean single = !name.isEmpty() || listing.isSingleton();
@@ -81,6 +86,19 @@ final class GetCommand extends ListCommand {
           listing, listing.hasObjectPath() ? read(listing.path(name) + query) : find(listing));
     }
     return ok();
+  }
+
+  private void printEvents() {
+    if (listsOnlyNames()) {
+      throw CliException.usage("events have no names; use -o json instead");
+    }
+    List<Tree> events = EventsCommand.history(daemon(), name, Instant.EPOCH, false, false);
+    switch (format()) {
+      case json -> println(JsonWriter.pretty(Tree.of(events)));
+      case yaml -> print(YamlWriter.write(Tree.of(events)));
+      case table, wide, name ->
+          events.forEach(event -> WatchCommand.print(this, WatchCommand.Format.text, event));
+    }
   }
 
   private void exportCluster() {

@@ -86,6 +86,7 @@ public final class RootCommand extends CommandGroup {
     add("status", StatusCommand::new);
     add("get", GetCommand::new);
     add("describe", DescribeCommand::new);
+    add("events", EventsCommand::new);
     add("watch", WatchCommand::new);
     add("logs", LogsCommand::new);
     add("top", TopCommand::new);

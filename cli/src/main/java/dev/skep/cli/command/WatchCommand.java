@@ -13,6 +13,7 @@ import dev.skep.cli.client.EventStream;
 import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ClientCommand;
 import dev.skep.cli.command.base.ExitCode;
+import dev.skep.cli.command.base.Invocation;
 import dev.skep.cli.command.base.Reconnector;
 import dev.skep.cli.command.logs.LogTimeParser;
 import dev.skep.cli.text.WatchFormatter;
@@ -191,20 +192,22 @@ final class WatchCommand extends ClientCommand {
       pending.add(event.data());
     }
     if (!event.id().isEmpty()) {
-      pending.forEach(this::print);
+      pending.forEach(entry -> print(this, format, entry));
       pending.clear();
       after = Long.valueOf(event.id());
       receivedEvent = true;
     }
   }
 
-  private void print(Tree entry) {
+  /** Prints a watch entry as one line. */
+  static void print(ClientCommand command, Format format, Tree entry) {
+    Invocation invocation = command.invocation();
     if (format == Format.json) {
-      println(JsonWriter.compact(entry));
+      command.println(JsonWriter.compact(entry));
     } else {
-      new WatchFormatter(now().atZone(ZoneId.systemDefault()), invocation().useColor())
+      new WatchFormatter(command.now().atZone(ZoneId.systemDefault()), invocation.useColor())
           .format(RecordMapper.read(entry, WatchEntry.class))
-          .ifPresent(line -> invocation().out().writeBytes((line + "\n").getBytes(UTF_8)));
+          .ifPresent(line -> invocation.out().writeBytes((line + "\n").getBytes(UTF_8)));
     }
   }
 }

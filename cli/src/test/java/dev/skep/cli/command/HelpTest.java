@@ -166,7 +166,7 @@ public class HelpTest {
           service scael web=2 | unknown command 'scael' for 'skep service'; did you mean 'scale'?
           dash                | unknown command 'dash' for 'skep'; did you mean 'dashboard'?
           deploy              | unknown command 'deploy' for 'skep'; did you mean 'skep apply' or 'skep stack deploy'?
-          events              | unknown command 'events' for 'skep'; did you mean 'skep watch --since 1h'?
+          event               | unknown command 'event' for 'skep'; did you mean 'events'?
           node cordon n       | unknown command 'cordon' for 'skep node'; did you mean 'skep node update --availability pause NODE'?
           service restart web | unknown command 'restart' for 'skep service'; did you mean 'skep service update --force SERVICE'?
           restart service web | unknown command 'restart' for 'skep'; did you mean 'skep service update --force SERVICE'?

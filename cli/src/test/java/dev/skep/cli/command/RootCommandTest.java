@@ -109,7 +109,7 @@ class RootCommandTest {
         "get planets | unknown kind 'planets'",
         "describe planets mars | unknown kind 'planets': use one of cluster, node,",
         "describe servce web | did you mean 'service'?",
-        "get events | did you mean 'skep watch --since 1h'?",
+        "describe events web | did you mean 'skep events'?",
         "describe networks | specify the name or ID of the network",
         "service ls --format {{.Name | template parsing error: at character 8: unclosed action",
         "service inspect --pretty --format {{.ID}} web | --format is incompatible with",

@@ -167,7 +167,10 @@ public final class OperationException extends RuntimeException {
           case Rejection.ForceRequired _ -> Reason.FORCE_REQUIRED;
           case Rejection.Unsupported _ -> Reason.UNSUPPORTED;
         };
-    String hint = rejection.hint().isEmpty() ? "" : "\n" + rejection.hint();
+    String hint =
+        rejection.hint().isEmpty() || rejection instanceof Rejection.NotFound
+            ? rejection.hint()
+            : "\n" + rejection.hint();
     return new OperationException(reason, rejection.message() + hint, rejection.message());
   }
 

@@ -18,22 +18,10 @@ final class NameSuggestions {
       return lookup.get();
     } catch (RejectedException e) {
       List<String> names = state.resources(kind).map(found -> found.meta().name()).toList();
-      // An object that is being removed still has its name, so the reference is not misspelled.
-      String hint = names.contains(ref) ? "" : hint(ref, names);
+      String hint = SpellingSuggester.nameSuggestion(ref, names);
       throw e.rejection() instanceof Rejection.NotFound && !hint.isEmpty()
           ? ApiException.notFound(e.getMessage() + hint)
           : e;
     }
-  }
-
-  /** Returns a suffix for an error message, or an empty string if no name is similar. */
-  static String hint(String ref, List<String> names) {
-    // A common mistake is to omit the stack name from a service name.
-    return names.stream()
-        .filter(name -> name.endsWith("_" + ref))
-        .min(String::compareTo)
-        .or(() -> SpellingSuggester.findClosest(ref, names))
-        .map(name -> "; did you mean '" + name + "'?")
-        .orElse("");
   }
 }

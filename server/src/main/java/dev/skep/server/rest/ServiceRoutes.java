@@ -9,7 +9,6 @@ import dev.skep.admission.decision.ObjectLookup;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.ClusterState;
-import dev.skep.api.value.Kind;
 import dev.skep.api.wire.rest.RebalanceView;
 import dev.skep.api.wire.rest.ServiceView;
 import dev.skep.server.ops.ClusterReader;
@@ -113,8 +112,7 @@ final class ServiceRoutes {
   }
 
   private static Service service(ClusterState state, RequestContext context) {
-    String ref = context.ref();
-    return NameSuggestions.lookUp(state, Kind.SERVICE, ref, () -> ObjectLookup.service(state, ref));
+    return ObjectLookup.service(state, context.ref());
   }
 
   private static Object list(ClusterState state, RequestContext context) {

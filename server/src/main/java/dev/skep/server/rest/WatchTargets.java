@@ -2,6 +2,7 @@ package dev.skep.server.rest;
 
 import dev.skep.admission.decision.ObjectLookup;
 import dev.skep.api.Id;
+import dev.skep.api.engine.SpellingSuggester;
 import dev.skep.api.intent.ManifestKind;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.EventScope;
@@ -136,7 +137,7 @@ final class WatchTargets {
 
   private static ApiException notFound(ClusterState state, List<Kind> kinds, String ref) {
     List<String> names = candidates(state, kinds).map(Candidate::name).distinct().toList();
-    String hint = NameSuggestions.hint(ref, names);
+    String hint = SpellingSuggester.nameSuggestion(ref, names);
     if (kinds.size() > 1 && ref.contains("/")) {
       String known = Kind.withEvents().map(Kind::argumentName).collect(Collectors.joining(", "));
       return ApiException.notFound("unknown kind in '%s': use one of %s".formatted(ref, known));

@@ -27,6 +27,8 @@ export class Logs extends Component {
 
   /** Incremented when a stream ends, so that its pending callbacks have no effect. */
   #generation = 0;
+  /** The IDs of the tasks that have had lines, by task name and node. */
+  #tasks = new Map();
 
   componentDidMount() {
     if (this.props.removed) this.#search('');
@@ -41,6 +43,7 @@ export class Logs extends Component {
   #clear() {
     this.#pending = [];
     this.#latestTime = '';
+    this.#tasks.clear();
     this.#list.replaceChildren();
   }
 
@@ -131,7 +134,16 @@ export class Logs extends Component {
     return false;
   }
 
+  /** Adds a separator before the first line of a task that has replaced another. */
+  #separate({ name, node, task }) {
+    const key = `${name}@${node}`;
+    const earlier = this.#tasks.get(key) ?? new Set();
+    if (earlier.size > 0 && !earlier.has(task)) this.#add(`${name}: new task ${task}`);
+    this.#tasks.set(key, earlier.add(task));
+  }
+
   #add(text, line) {
+    if (line) this.#separate(line);
     this.#pending.push({ text, line });
     if (this.#pending.length > 2 * MAX_LINES) this.#pending.splice(0, MAX_LINES);
     if (this.#flushScheduled) return;

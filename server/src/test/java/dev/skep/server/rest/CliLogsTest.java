@@ -124,4 +124,68 @@ class CliLogsTest {
     assertThat(waiting.code()).isZero();
     assertThat(waiting.err()).isEqualTo("warning: stuck.1 has not been scheduled yet\n");
   }
+
+  @Test
+  void separatesTheTasksOfASlot() {
+    cli.runOk(
+        "service",
+        "update",
+        "--force",
+        "--constraint-add",
+        "node.hostname==" + host("shop_db", 1),
+        "shop_db");
+    write("shop_db", 1, 1, 4, "again");
+    write("shop_db", 1, 1, 5, "done");
+    String name = "shop_db.1@" + host("shop_db", 1);
+
+    assertThat(cli.runOk("logs", "shop_db").lines())
+        .containsExactly(
+            name + " | ready",
+            "--- %s: new task %s ---".formatted(name, tasks("shop_db").getFirst().id()),
+            name + " | again",
+            name + " | done");
+    assertThat(cli.runOk("logs", "--raw", "shop_db")).isEqualTo("ready\nagain\ndone\n");
+  }
+
+  @Test
+  void commandsSuggestTheServiceNameWithItsStack() {
+    for (String command :
+        List.of(
+            "logs web",
+            "exec web true",
+            "cp web:/a a",
+            "port-forward web 80",
+            "describe web",
+            "wait web",
+            "events web",
+            "get service web",
+            "job run web",
+            "job logs web",
+            "service logs web",
+            "service ps web",
+            "service inspect web",
+            "service scale web=1",
+            "service update --force web",
+            "service rollback web",
+            "service promote web",
+            "service rebalance web",
+            "service rm web")) {
+      assertThat(cli.skep(command.split(" ")).err())
+          .as(command)
+          .containsOnlyOnce("; did you mean 'shop_web'?");
+    }
+  }
+
+  @Test
+  void eventsPrintsTheHistoryAndExits() {
+    assertThat(cli.runOk("events")).contains("shop_web", "shop_db");
+    assertThat(cli.runOk("get", "events", "shop_db"))
+        .contains("shop_db")
+        .doesNotContain("shop_web");
+    assertThat(cli.runOk("events", "shop", "-o", "json").lines())
+        .isNotEmpty()
+        .allMatch(line -> line.startsWith("{"));
+    assertThat(cli.runOk("events", "shop", "--warnings")).isEmpty();
+    assertThat(cli.runOk("events", "--since", "2999-01-01")).isEmpty();
+  }
 }

@@ -11,7 +11,6 @@ public final class CommandHints {
    */
   private static final String TABLE =
       """
-      skep | events event | skep watch --since 1h
       skep | up | skep apply
       skep | deploy | skep apply, skep stack deploy
       skep | down destroy | skep delete
@@ -52,7 +51,8 @@ public final class CommandHints {
       stack | logs | skep logs STACK
       stack | restart | skep service update --force SERVICE
       stack | restore | skep stack rollback STACK
-      stack service node | events watch | skep watch --since 1h NAME
+      stack service node | events | skep events NAME
+      stack service node | watch | skep watch NAME
       stack service node | wait | skep wait %s NAME
       stack job backup | describe inspect status show | skep describe %s NAME
       service node network secret config | describe status show | skep describe %s NAME

@@ -1,6 +1,8 @@
 package dev.skep.cli.command.base;
 
 import dev.skep.api.engine.SpellingSuggester;
+import dev.skep.cli.client.DaemonClient;
+import dev.skep.cli.client.DaemonException;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Supplier;
@@ -134,5 +136,22 @@ public final class Suggestions {
     return commands.isEmpty()
         ? ""
         : commands.stream().collect(Collectors.joining("' or '", "; did you mean '", "'?"));
+  }
+
+  /**
+   * Returns a suffix for an error about an unknown service, or an empty string if no name is
+   * similar.
+   */
+  public static String similarService(DaemonClient daemon, String name) {
+    try {
+      return SpellingSuggester.nameSuggestion(
+          name,
+          daemon.get("/services").items().stream()
+              .map(service -> service.at("name").text())
+              .toList());
+    } catch (DaemonException _) {
+      // This failure must not replace the caller's error.
+      return "";
+    }
   }
 }

@@ -5,6 +5,7 @@ import dev.skep.api.wire.rest.TaskView;
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.client.DaemonException;
 import dev.skep.cli.command.base.CliException;
+import dev.skep.cli.command.base.Suggestions;
 import java.io.PrintStream;
 import java.util.Comparator;
 import java.util.List;
@@ -56,9 +57,12 @@ final class RunningTaskResolver {
     try {
       task = daemon.get("/tasks/" + DaemonClient.encode(id), TaskView.class);
     } catch (DaemonException e) {
-      throw e.hasCode(ErrorResponse.NOT_FOUND)
-          ? CliException.failed("no such service or task: " + id + "; see 'skep service ls'")
-          : e;
+      if (!e.hasCode(ErrorResponse.NOT_FOUND)) {
+        throw e;
+      }
+      String hint = Suggestions.similarService(daemon, id);
+      throw CliException.failed(
+          "no such service or task: " + id + (hint.isEmpty() ? "; see 'skep service ls'" : hint));
     }
     if (!task.state().equals(RUNNING)) {
       throw noRunningTask(id, task.service(), List.of(task));

@@ -33,7 +33,7 @@ public abstract class KindArgument implements Iterable<String> {
     }
     String hint =
         switch (name) {
-          case "event", "events" -> "; did you mean 'skep watch --since 1h'?";
+          case "event", "events" -> "; did you mean 'skep events'?";
           case "context", "contexts" -> "; did you mean 'skep context ls'?";
           default ->
               found.isPresent()

@@ -78,7 +78,7 @@ public record ObjectReference(Listing<?> listing, String name) {
     Stream.of(Listing.STACKS, Listing.SERVICES, Listing.NODES)
         .forEach(it -> read.apply(it.path()).items().forEach(item -> known.add(it.nameOf(item))));
     List<String> names = searched.stream().map(Listing::kind).toList();
-    String suggestion = SpellingSuggester.suggestion(word, known);
+    String suggestion = SpellingSuggester.nameSuggestion(word, known);
     return CliException.failed(
         "no such %s or %s: %s%s"
             .formatted(

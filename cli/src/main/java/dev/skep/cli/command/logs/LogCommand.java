@@ -7,6 +7,7 @@ import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.client.DaemonException;
 import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ClientCommand;
+import dev.skep.cli.command.base.Suggestions;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -96,7 +97,13 @@ abstract class LogCommand extends ClientCommand {
     String others = String.join(", ", kinds.subList(0, kinds.size() - 1));
     String conjunction = kinds.size() > 2 ? ", or " : others.isEmpty() ? "" : " or ";
     throw CliException.failed(
-        "no such " + others + conjunction + kinds.getLast() + ": " + reference);
+        "no such "
+            + others
+            + conjunction
+            + kinds.getLast()
+            + ": "
+            + reference
+            + Suggestions.similarService(daemon, reference));
   }
 
   @Override

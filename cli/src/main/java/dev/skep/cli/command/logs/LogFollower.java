@@ -174,6 +174,7 @@ final class LogFollower {
     }
     lastLineTimes.put(line.task(), time);
     PrintStream out = separateStderr && line.isError() ? invocation.err() : invocation.out();
+    formatter.separator(line).ifPresent(text -> out.print(forDisplay(text, false)));
     out.writeBytes(forDisplay(formatter.format(line), line.partial()).getBytes(UTF_8));
     if (out.equals(invocation.err())) {
       out.flush();

@@ -3,8 +3,10 @@ package dev.skep.cli.command.logs;
 import com.google.re2j.Pattern;
 import dev.skep.api.wire.rest.TaskLogLine;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,6 +29,8 @@ final class LogFormatter {
   private @Nullable Pattern highlighted;
 
   private final Map<String, String> colors = new HashMap<>();
+  private final Set<String> tasks = new HashSet<>();
+  private final Set<String> names = new HashSet<>();
   private int width;
 
   /**
@@ -47,6 +51,17 @@ final class LogFormatter {
     this.showDetails = showDetails;
     this.colored = colored;
     this.filter = filter;
+  }
+
+  /** Returns a separator before the first line of a task that has the prefix of an earlier task. */
+  Optional<String> separator(TaskLogLine line) {
+    return prefixed && tasks.add(line.task()) && !names.add(nameOf(line))
+        ? Optional.of("--- %s: new task %s ---".formatted(nameOf(line), line.task()))
+        : Optional.empty();
+  }
+
+  private static String nameOf(TaskLogLine line) {
+    return line.name() + "@" + line.node();
   }
 
   /** Returns the formatted line without a line terminator. */
@@ -76,7 +91,7 @@ final class LogFormatter {
 
   /** Returns the line prefix, padded to the longest name seen so far. */
   private String prefix(TaskLogLine line) {
-    String name = line.name() + "@" + line.node();
+    String name = nameOf(line);
     width = Math.max(width, name.length());
     String padded = name + " ".repeat(width - name.length()) + " | ";
     if (!colored) {

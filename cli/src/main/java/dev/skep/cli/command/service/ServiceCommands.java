@@ -14,6 +14,7 @@ import dev.skep.cli.command.base.CommandGroup;
 import dev.skep.cli.command.base.ForceOption;
 import dev.skep.cli.command.base.RebalanceCommand;
 import dev.skep.cli.command.base.RemovalPrompt;
+import dev.skep.cli.command.base.Suggestions;
 import dev.skep.cli.command.list.InspectCommand;
 import dev.skep.cli.command.logs.ServiceLogsCommand;
 import dev.skep.cli.command.manifest.ProblemFormatter;
@@ -50,7 +51,10 @@ public final class ServiceCommands extends CommandGroup {
     try {
       return daemon.get(DaemonClient.servicePath(service) + subpath);
     } catch (DaemonException e) {
-      throw e.hasCode(ErrorResponse.NOT_FOUND) ? e.withMessage("no such service: " + service) : e;
+      throw e.hasCode(ErrorResponse.NOT_FOUND)
+          ? e.withMessage(
+              "no such service: " + service + Suggestions.similarService(daemon, service))
+          : e;
     }
   }
 
