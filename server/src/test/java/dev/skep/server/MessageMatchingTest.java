@@ -55,6 +55,8 @@ class MessageMatchingTest {
       Map.of(
           "removes control characters",
           List.of("BrowserTerminal", "RejectionLogger", "RsyncTransfer"),
+          "adds the age to timestamps",
+          List.of("HumanDuration"),
           "makes file paths relative",
           List.of("SourceManifests"),
           "masks IDs, names and times to recognize a repeated error",

@@ -187,12 +187,10 @@ public final class AbandonedVolumes {
         switch (use.scope()) {
           case SINGLE, SLOT -> "";
           case SHARED ->
-              "service %s would no longer be pinned to volume %s on node %s; keep one replica. To"
-                  + " share files such as uploads between replicas, use object storage or an NFS"
-                  + " volume. Only if each replica has its own data, put {{.Task.Slot}} in the"
-                  + " volume's name. See docs/guides/volumes.md#share-files-between-replicas. With"
-                  + " several replicas, the data is lost to the tasks on other nodes, and the tasks on"
-                  + " that node write to the same files";
+              "service %s would no longer be pinned to volume %s on node %s; keep one replica, or"
+                  + " share the files with object storage or NFS (see"
+                  + " docs/guides/volumes.md#share-files-between-replicas). Otherwise the data is lost to"
+                  + " the tasks on other nodes, and those on that node write to the same files";
           case UNPINNED ->
               "service %s would no longer be pinned to volume %s on node %s; to use another node, move"
                   + " the volume instead. Without pinning, the data is lost to a task that starts on"

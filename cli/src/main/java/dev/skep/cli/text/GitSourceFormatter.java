@@ -52,13 +52,18 @@ public final class GitSourceFormatter {
     return table;
   }
 
-  /** Returns the commit of a sync, followed by one indented line for each change and problem. */
+  /**
+   * Returns the commit of a sync, followed by one indented line for each change and problem, except
+   * the sync's own message.
+   */
   public static String details(GitSourceView.Sync sync) {
     String heading =
         "Commit "
             + GitCommit.abbreviate(sync.commit())
             + (sync.author().isEmpty() ? "" : " by " + sync.author() + ": " + sync.subject());
-    return Stream.concat(sync.changes().stream(), sync.problems().stream())
+    return Stream.concat(
+            sync.changes().stream(),
+            sync.problems().stream().filter(problem -> !problem.equals(sync.message())))
         .map(line -> "\n  " + ControlCharacters.escape(line))
         .collect(Collectors.joining("", ControlCharacters.escape(heading), ""));
   }
@@ -82,9 +87,7 @@ public final class GitSourceFormatter {
                   HumanDuration.since(sync.at(), now),
                   sync.selfHeal() ? " (self-heal)" : ""));
       out.add(details(sync).indent(2).stripTrailing());
-      out.addIf(
-          !sync.message().isEmpty() && !sync.problems().contains(sync.message()),
-          "    " + sync.message());
+      out.addIf(!sync.message().isEmpty(), "    " + sync.message());
     }
   }
 }

@@ -38,7 +38,7 @@ public final class HealthFormatter {
         .formatted(
             summary(health),
             HumanDuration.since(health.since(), now),
-            Strings.oneLine(health.message()));
+            HumanDuration.withAges(Strings.oneLine(health.message()), now));
   }
 
   /** Returns the message for a table cell, or an empty string if the object is healthy. */

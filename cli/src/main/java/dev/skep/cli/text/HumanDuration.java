@@ -2,7 +2,9 @@ package dev.skep.cli.text;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.time.format.DateTimeParseException;
 import java.util.Locale;
+import java.util.regex.Pattern;
 
 /** Formats durations in the human-readable style of the Docker CLI. */
 public final class HumanDuration {
@@ -13,7 +15,29 @@ public final class HumanDuration {
   private static final int MONTH = 30 * DAY;
   private static final int YEAR = 365 * DAY;
 
+  /** Matches a time that is not the value of an option, such as {@code --since}. */
+  private static final Pattern TIMESTAMP =
+      Pattern.compile("(?<=\\s(?:from|since|of|at) )\\d{4}-\\d\\d-\\d\\dT\\d\\d:\\d\\d:\\d\\dZ");
+
   private HumanDuration() {}
+
+  /**
+   * Adds its age to each past time in a message. The daemon cannot, because it stores its messages
+   * and an age keeps changing.
+   */
+  public static String withAges(String message, Instant now) {
+    return TIMESTAMP.matcher(message).replaceAll(match -> withAge(match.group(), now));
+  }
+
+  private static String withAge(String timestamp, Instant now) {
+    try {
+      Instant time = Instant.parse(timestamp);
+      return time.isAfter(now) ? timestamp : timestamp + " (" + since(time, now) + ")";
+    } catch (DateTimeParseException _) {
+      // A message can quote a container's output.
+      return timestamp;
+    }
+  }
 
   /**
    * Formats the time since an instant, for example {@code about a minute ago}. A time in the future

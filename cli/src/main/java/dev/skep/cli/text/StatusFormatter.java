@@ -50,7 +50,7 @@ public final class StatusFormatter {
                 ? "the fullest is %d%% full, on %s%s"
                     .formatted(fullest.usedPercent(), fullest.node(), unchecked)
                 : "not checked"));
-    warnings(status.warnings(), out);
+    warnings(status.warnings(), now, out);
     return out.text();
   }
 
@@ -71,18 +71,19 @@ public final class StatusFormatter {
                   HealthFormatter.summary(health),
                   HumanDuration.since(health.since(), now)));
       // The message is not truncated, because it ends with the remedy.
-      out.add("  " + HealthFormatter.problem(health, true));
+      out.add("  " + HumanDuration.withAges(HealthFormatter.problem(health, true), now));
     }
     int more = problems.size() + status.omittedProblems() - MAX_PROBLEMS;
     out.addIf(more > 0, "... and " + more + " more; for a longer list, run 'skep status -o json'");
     out.add("");
   }
 
-  private static void warnings(List<StatusView.Warning> warnings, LineBuilder out) {
+  private static void warnings(List<StatusView.Warning> warnings, Instant now, LineBuilder out) {
     out.addIf(!warnings.isEmpty(), "");
     warnings.stream()
         .limit(MAX_PROBLEMS)
-        .forEach(warning -> out.add("Warning: " + Strings.oneLine(warning.message())));
+        .forEach(warning ->
+            out.add("Warning: " + HumanDuration.withAges(Strings.oneLine(warning.message()), now)));
     int more = warnings.size() - MAX_PROBLEMS;
     out.addIf(more > 0, "... and " + more + " more; for a longer list, run 'skep status -o json'");
   }

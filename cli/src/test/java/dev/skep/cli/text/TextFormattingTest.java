@@ -244,4 +244,14 @@ class TextFormattingTest {
 
             """);
   }
+
+  @Test
+  void addsAgesToPastTimesOutsideCommands() {
+    Instant now = Instant.parse("2026-01-01T10:05:00Z");
+    assertThat(HumanDuration.withAges("the copy is from 2026-01-01T10:00:00Z", now))
+        .isEqualTo("the copy is from 2026-01-01T10:00:00Z (5 minutes ago)");
+    String others =
+        "run --since 2026-01-01T10:00:00Z at 2026-01-02T10:00:00Z or at 2026-13-01T10:00:00Z";
+    assertThat(HumanDuration.withAges(others, now)).isEqualTo(others);
+  }
 }

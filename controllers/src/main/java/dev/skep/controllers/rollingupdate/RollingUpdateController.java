@@ -133,7 +133,7 @@ public final class RollingUpdateController implements Controller<Id, RollingUpda
   public Plan plan(View view, Instant now) {
     ServiceSlots slots = view.slots();
     PlacementCheck placement = new PlacementCheck(view.state(), slots.service().id());
-    UpdateSteps steps = new UpdateSteps(slots, placement, now);
+    UpdateSteps steps = new UpdateSteps(view.state(), slots, placement, now);
     List<PlacedTask> reusable = reusableTasks(view);
     if (!reusable.isEmpty()) {
       return steps.keep(reusable);

@@ -10,6 +10,7 @@ import dev.skep.api.model.ServiceSpec.UpdatePolicy.Order;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.UpdateStatus;
 import dev.skep.api.model.UpdateStatus.Phase;
+import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.value.TaskState;
 import dev.skep.controllers.Plan;
@@ -43,10 +44,7 @@ final class UpdateSteps {
    */
   static final Duration PLACEMENT_RECHECK_INTERVAL = Duration.ofSeconds(2);
 
-  private static final String CANARY_SKIPPED =
-      "updating without a canary, because this is a stack rollback, a replica already has the new"
-          + " spec, or the old tasks cannot serve the routes next to a canary";
-
+  private final ClusterState state;
   private final ServiceSlots view;
   private final PlacementCheck placement;
   private final Service service;
@@ -54,7 +52,8 @@ final class UpdateSteps {
   private final SlotChanges changes;
   private Optional<Instant> requeueAt = Optional.empty();
 
-  UpdateSteps(ServiceSlots view, PlacementCheck placement, Instant now) {
+  UpdateSteps(ClusterState state, ServiceSlots view, PlacementCheck placement, Instant now) {
+    this.state = state;
     this.view = view;
     this.placement = placement;
     this.service = view.service();
@@ -86,7 +85,9 @@ final class UpdateSteps {
       return handleFailure(rollout, status, rejection.get());
     }
     if (service.update() == null && view.spec().canary().isPresent() && !status.hasCanary()) {
-      changes.event("CanarySkipped", CANARY_SKIPPED);
+      changes.event(
+          "CanarySkipped",
+          "updating without a canary, because " + Canaries.whySkipped(state, service));
     }
     if (rollout.policy().onFailure() != FailureAction.CONTINUE) {
       List<Id> failed =
@@ -144,7 +145,10 @@ final class UpdateSteps {
    */
   private Plan runCanary(UpdateStatus status) {
     if (view.stableRevision().isEmpty()) {
-      changes.event("CanarySkipped", "the service no longer has a canary or any replicas");
+      changes.event(
+          "CanarySkipped",
+          "the service no longer has "
+              + (view.spec().canary().isEmpty() ? "a canary" : "replicas"));
       return endCanary(status);
     }
     CanaryWait wait = CanaryWait.of(view, now);

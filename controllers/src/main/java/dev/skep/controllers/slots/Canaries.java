@@ -41,29 +41,64 @@ public final class Canaries {
         || (update == null ? Cause.isStackRollback(current.cause()) : !update.hasCanary())) {
       return Optional.empty();
     }
-    Set<Id> equivalent = RolloutAttempts.equivalentRevisions(state, service.id(), spec);
-    List<Slot> replicas =
-        Slot.all(state, service.id()).stream().filter(slot -> !slot.isCanary()).toList();
-    List<Id> proven = replicas.stream().flatMap(Slot::provenRevisions).distinct().toList();
-    Optional<ServiceRevision> newest =
-        proven.stream()
-            .filter(revision -> !equivalent.contains(revision))
-            .flatMap(revision -> state.serviceRevision(revision).stream())
-            .max(Comparator.comparingLong(ServiceRevision::number));
+    Proven proven = Proven.of(state, service, spec);
     if (update != null) {
       // The tasks of all replicas can be deleted with their nodes.
-      return newest.or(() -> state.serviceRevision(previous));
+      return proven.newestOld().or(() -> state.serviceRevision(previous));
     }
-    return newest
-        .filter(_ -> proven.stream().noneMatch(equivalent::contains))
-        .filter(stable -> canShareRoutes(stable.spec(), spec));
+    return proven.newestOld().filter(_ -> proven.findObstacle(spec).isEmpty());
   }
 
-  /** Returns whether tasks of the old spec can serve the new spec's routes with a canary. */
-  private static boolean canShareRoutes(ServiceSpec old, ServiceSpec spec) {
-    return old.task().isolation().lease() == null
-        && !VolumeUse.pinsVolumes(old)
-        && routedPorts(old).anyMatch(port -> routedPorts(spec).anyMatch(port::equals));
+  /** Returns why an update that is about to start has no canary although its spec defines one. */
+  public static String whySkipped(ClusterState state, Service service) {
+    ServiceRevision current = state.serviceRevision(service.revision()).orElseThrow();
+    return Cause.isStackRollback(current.cause())
+        ? "this is a stack rollback"
+        : Proven.of(state, service, current.spec())
+            .findObstacle(current.spec())
+            .orElse("no replica runs an earlier spec");
+  }
+
+  /**
+   * The revisions that the replicas have run successfully.
+   *
+   * @param newestOld the newest one that differs from the current spec
+   * @param includesNew whether one is equivalent to the current spec
+   */
+  private record Proven(Optional<ServiceRevision> newestOld, boolean includesNew) {
+    static Proven of(ClusterState state, Service service, ServiceSpec spec) {
+      Set<Id> equivalent = RolloutAttempts.equivalentRevisions(state, service.id(), spec);
+      List<Id> proven =
+          Slot.all(state, service.id()).stream()
+              .filter(slot -> !slot.isCanary())
+              .flatMap(Slot::provenRevisions)
+              .distinct()
+              .toList();
+      return new Proven(
+          proven.stream()
+              .filter(revision -> !equivalent.contains(revision))
+              .flatMap(revision -> state.serviceRevision(revision).stream())
+              .max(Comparator.comparingLong(ServiceRevision::number)),
+          proven.stream().anyMatch(equivalent::contains));
+    }
+
+    Optional<String> findObstacle(ServiceSpec spec) {
+      return includesNew
+          ? Optional.of("a replica already has the new spec")
+          : newestOld.flatMap(old -> findRouteObstacle(old.spec(), spec));
+    }
+  }
+
+  /** Returns why tasks of the old spec cannot serve the new spec's routes with a canary. */
+  private static Optional<String> findRouteObstacle(ServiceSpec old, ServiceSpec spec) {
+    if (old.task().isolation().lease() != null) {
+      return Optional.of("the old task is a singleton");
+    } else if (VolumeUse.pinsVolumes(old)) {
+      return Optional.of("the old tasks are pinned to volumes");
+    }
+    return routedPorts(old).anyMatch(port -> routedPorts(spec).anyMatch(port::equals))
+        ? Optional.empty()
+        : Optional.of("the old tasks serve none of the routed ports");
   }
 
   private static Stream<Integer> routedPorts(ServiceSpec spec) {

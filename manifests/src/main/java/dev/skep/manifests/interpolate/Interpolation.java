@@ -136,7 +136,7 @@ public final class Interpolation {
               variables,
               dialect,
               MAX_CHARACTERS - characters,
-              name -> warnUnset(scalar, name));
+              name -> problems.unsetVariable(scalar.position(), name, dialect));
     } catch (InvalidValueException e) {
       if (builds.contains(scalar.position())) {
         problems.buildWarning(scalar.position(), e.problem() + " (used only by 'build')");
@@ -167,19 +167,5 @@ public final class Interpolation {
               + cast.description());
     }
     return value.orElse(scalar);
-  }
-
-  private void warnUnset(Scalar scalar, String name) {
-    problems.warning(
-        scalar.position(),
-        ("variable %s is not set; defaulting to an empty string. %s, provide a default with"
-                + " ${%s:-default}, or use $$ for a literal dollar sign")
-            .formatted(
-                name,
-                dialect.followsDockerCompose()
-                    ? "Set it in a .env file next to the Compose file (or with --env-file, or with"
-                        + " --var for a Git source)"
-                    : "Set it in your environment (like docker stack, this command ignores .env)",
-                name));
   }
 }

@@ -23,6 +23,7 @@ public final class Problems {
   private final List<Problem> collected = new ArrayList<>();
   private final Set<Position> errorPositions = new HashSet<>();
   private final Set<String> reportedWarnings = new HashSet<>();
+  private final UnsetVariables unset = new UnsetVariables();
   private final boolean deploys;
   private boolean overflowed = false;
 
@@ -78,6 +79,11 @@ public final class Problems {
     if (reportedWarnings.add(message)) {
       warning(at, message);
     }
+  }
+
+  /** Records that a value refers to a variable that is not set. All of them become one problem. */
+  public void unsetVariable(Position at, String name, Dialect dialect) {
+    unset.add(at, name, dialect);
   }
 
   /** Adds problems that were collected separately. */
@@ -149,7 +155,7 @@ public final class Problems {
    * @param files the file names in the order in which to list them
    */
   public List<Problem> inSourceOrder(List<String> files) {
-    List<Problem> sorted = new ArrayList<>(collected);
+    List<Problem> sorted = unset.addTo(collected);
     sorted.sort(
         Comparator.comparingInt((Problem problem) -> rankOf(problem.file(), files))
             .thenComparing(Problem::file)

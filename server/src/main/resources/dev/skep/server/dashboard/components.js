@@ -33,6 +33,12 @@ export function useNow() {
 export const Age = ({ time }) =>
   html`<time datetime=${time} title=${new Date(time).toLocaleString()}>${formatAge(time, useNow())}</time>`;
 
+const TIMESTAMP = /(?<=\s(?:from|since|of|at) )(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ)/;
+
+/** Shows a text with the age of each past time in it. */
+export const WithAges = ({ text = '' }) =>
+  text.split(TIMESTAMP).map((part, i) => (i % 2 === 1 && Date.parse(part) <= Date.now() ? html`${part} (<${Age} time=${part} /> ago)` : part));
+
 /** Shows the time that remains until a deadline. */
 export const Remaining = ({ time }) =>
   html`<time datetime=${time} title=${new Date(time).toLocaleString()}>${formatAge(new Date(useNow()).toISOString(), Date.parse(time))}</time>`;
@@ -136,7 +142,7 @@ export const Health = ({ health }) => html`<span class=${`health ${healthClass(h
 export const HealthNotice = ({ health }) =>
   severity(health) > 0 &&
   html`<p class=${`warning ${healthClass(health)}`}>
-    <b>${health.reason}</b> ${health.message} <span class="muted">(for <${Age} time=${health.since} />)</span>
+    <b>${health.reason}</b> <${WithAges} text=${health.message} /> <span class="muted">(for <${Age} time=${health.since} />)</span>
   </p>`;
 
 export const TaskState = ({ task }) => html`<span class=${`state ${statusClass(task)}`}>${displayState(task)}</span>`;

@@ -1,6 +1,6 @@
 import { get } from './api.js';
 import { ErrorMessage } from './actions.js';
-import { Age, Health, Link, usePolling } from './components.js';
+import { Age, Health, Link, usePolling, WithAges } from './components.js';
 import { healthClass } from './model.js';
 import { html, useState } from './preact.js';
 
@@ -62,7 +62,7 @@ function Tile({ title, href, total, adjective, issues }) {
 
 const Warnings = ({ warnings }) => html`<section aria-label="Warnings">
   <header><h2>Warnings</h2></header>
-  ${warnings.map(({ message }) => html`<p key=${message} class="warning">${message}</p>`)}
+  ${warnings.map(({ message }) => html`<p key=${message} class="warning"><${WithAges} text=${message} /></p>`)}
 </section>`;
 
 /** The kinds of problems that concern a part of a node, and are identified by that node. */
@@ -78,7 +78,7 @@ function Problems({ problems, omitted }) {
         ({ kind, id, name, health }) => html`<li key=${`${kind} ${id} ${health.reason}`} class=${healthClass(health)}>
           <${Health} health=${health} />
           <span class="object"><span class="muted">${kind}</span> <${Link} kind=${NODE_PARTS.has(kind) ? 'node' : kind} id=${id} name=${name} /></span>
-          <span class="message"><b>${health.reason}</b> ${health.message}</span>
+          <span class="message"><b>${health.reason}</b> <${WithAges} text=${health.message} /></span>
           <span class="muted">for <${Age} time=${health.since} /></span>
         </li>`,
       )}

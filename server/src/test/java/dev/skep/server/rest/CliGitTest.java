@@ -821,4 +821,21 @@ class CliGitTest {
       assertThat(result.code()).isZero();
     }
   }
+
+  @Test
+  void missingDotEnvIsReportedOnce() {
+    repository
+        .write(
+            "shop/stack.yml",
+            "services: {web: {image: web, environment: [A=$A, B=$A$B], x-skep: {routes: ['${HOST}:80']}}}")
+        .push("Deploy");
+
+    CliResult result = add("prod", repository.httpUrl());
+
+    assertThat(result.out()).doesNotContain("stack.yml");
+    assertThat(result.err())
+        .hasLineCount(2)
+        .contains(
+            "variables A, B, HOST are not set", "without HOST", "prod will try the next commit");
+  }
 }

@@ -3,6 +3,7 @@ package dev.skep.cli.command.base;
 import dev.skep.api.value.AccessToken;
 import dev.skep.api.wire.rest.ErrorResponse;
 import dev.skep.cli.client.DaemonException;
+import dev.skep.cli.text.HumanDuration;
 import java.nio.file.InvalidPathException;
 import java.util.concurrent.Callable;
 import picocli.CommandLine;
@@ -20,7 +21,9 @@ public final class ErrorHandler {
         yield cliError.code().number();
       }
       case DaemonException daemonError -> {
-        print(invocation, daemonError.error().message());
+        print(
+            invocation,
+            HumanDuration.withAges(daemonError.error().message(), invocation.clock().instant()));
         yield exitCodeFor(daemonError).number();
       }
       case InvalidPathException invalid -> {

@@ -143,7 +143,7 @@ public final class SyncCheck implements WaitCheck<GitSourceView.Sync> {
   }
 
   private String retryHint() {
-    return "\nPush a fix, or run 'skep git sync %s' if the cause was outside the repository."
+    return "\nGit source %1$s will try the next commit. Push a fix, or run 'skep git sync %1$s' if the cause was outside the repository."
         .formatted(name);
   }
 

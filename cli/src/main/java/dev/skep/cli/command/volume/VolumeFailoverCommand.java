@@ -8,6 +8,7 @@ import dev.skep.cli.command.base.TimeoutOption;
 import dev.skep.cli.command.base.Waiter;
 import dev.skep.cli.command.list.Listing;
 import dev.skep.cli.progress.WaitStatus;
+import dev.skep.cli.text.HumanDuration;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -96,12 +97,13 @@ final class VolumeFailoverCommand extends ClientCommand {
   private void describe(FailoverView failover) {
     Instant time = failover.capturedAt().truncatedTo(ChronoUnit.SECONDS);
     println(
-        "The standby copy of %s %s on %s is from %s"
+        "The standby copy of %s %s on %s is from %s (%s)"
             .formatted(
                 failover.volumes().size() == 1 ? "volume" : "volumes",
                 String.join(", ", failover.volumes()),
                 failover.node(),
-                time));
+                time,
+                HumanDuration.since(time, now())));
     @Nullable Instant down = failover.downSince();
     println(
         "A failover loses the writes after that time"

@@ -130,9 +130,10 @@ public final class Checkout {
       walk.addTree(start.id());
       // Directories with equal content share one object, so a small commit can have many paths.
       while (walk.next()) {
-        if (++entriesListed > BoundedRepository.MAX_OBJECTS
-            || walk.getPathLength() > MAX_PATH_BYTES) {
-          throw new IOException("it contains too many files, or a path that is too long");
+        if (++entriesListed > BoundedRepository.MAX_OBJECTS) {
+          throw new IOException("it contains too many files");
+        } else if (walk.getPathLength() > MAX_PATH_BYTES) {
+          throw new IOException("it contains a path that is too long");
         } else if (walk.isSubtree() && walk.getDepth() < ManifestFilter.MAX_DEPTH - 1) {
           walk.enterSubtree();
         } else {
