@@ -46,14 +46,16 @@ final class UnsetVariables {
     boolean valid = consequences.isEmpty();
     Position at = valid ? values.firstEntry().getKey() : positionOf(consequences.getFirst());
     String message =
-        "%s not set, %s; set %s in %s, or write $$ for a literal dollar sign"
+        "%s not set, %s; set %s%s, or write $$ for a literal dollar sign"
             .formatted(
                 subject(),
                 valid
                     ? "so an empty string is used"
                     : "and this value is invalid without " + values.get(at),
                 names.size() == 1 ? "it" : "them",
-                followsDockerCompose ? ".env" : "your environment (this command ignores .env)");
+                followsDockerCompose
+                    ? ", for example in .env"
+                    : " in your environment (this command ignores .env)");
     all.add(
         new Problem(
             valid ? Problem.Severity.WARNING : Problem.Severity.ERROR,

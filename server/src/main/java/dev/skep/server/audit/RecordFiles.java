@@ -72,7 +72,7 @@ final class RecordFiles implements AutoCloseable {
     try {
       thread.execute(() -> write(record));
     } catch (RejectedExecutionException e) {
-      reportLoss(record, "the disk is too slow, or the daemon is stopping");
+      reportLoss(record, thread.isShutdown() ? "the daemon is stopping" : "the disk is too slow");
     }
   }
 

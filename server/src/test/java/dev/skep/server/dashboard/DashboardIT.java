@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Access;
+import dev.skep.api.model.ApplySet;
 import dev.skep.api.model.BackupSpec;
 import dev.skep.api.model.GitCommit;
 import dev.skep.api.model.GitSource;
@@ -549,6 +550,19 @@ class DashboardIT {
         .isEqualTo(Tree.of(0));
     assertThat(AccessibilityChecker.violations(browser)).isEmpty();
 
+    ApplySet set =
+        new ApplySet(
+            Metadata.of(new Id(9, 77), "prod", Map.of()),
+            List.of(ApplySet.Member.of(bed.state().stackByName("shop").orElseThrow())));
+    bed.commit(new Mutation.Put(set));
+    show("service/shop_db");
+    browser.click("Scale");
+    browser.awaitText("Its next commit reverts this change");
+    browser.click("Cancel");
+    bed.commit(new Mutation.Delete(Kind.SET, set.id()));
+
+    show("gitsource/prod");
+    browser.awaitText("anna: service scale");
     browser.click("Sync");
     browser.awaitText("skep git sync prod");
     browser.confirm();

@@ -201,6 +201,8 @@ class CliCanaryTest {
 
     cli.runOk("stack", "rollback", "shop");
     awaitTasks("web:1", "web:1");
+    assertThat(state().events().map(Event::message))
+        .contains("updating without a canary, because this is a stack rollback");
   }
 
   @Test

@@ -137,7 +137,10 @@ public final class SyncCheck implements WaitCheck<GitSourceView.Sync> {
     } else if (outcome != RolloutOutcome.PROGRESSING) {
       throw new CliException(
           outcome.isApplied() ? ExitCode.NOT_CONVERGED : ifRejected,
-          summary + ": " + sync.message() + (outcome.isOpen() ? retryHint() : ""));
+          summary
+              + ": "
+              + sync.message()
+              + (outcome.isOpen() || outcome == RolloutOutcome.REJECTED ? retryHint() : ""));
     }
     return outcome == RolloutOutcome.CONVERGED;
   }

@@ -53,9 +53,12 @@ final class LogFormatter {
     this.filter = filter;
   }
 
-  /** Returns a separator before the first line of a task that has the prefix of an earlier task. */
+  /**
+   * Returns a separator before the first line of a task that has the prefix of an earlier task. A
+   * search prints only matching lines.
+   */
   Optional<String> separator(TaskLogLine line) {
-    return prefixed && tasks.add(line.task()) && !names.add(nameOf(line))
+    return prefixed && filter.isEmpty() && tasks.add(line.task()) && !names.add(nameOf(line))
         ? Optional.of("--- %s: new task %s ---".formatted(nameOf(line), line.task()))
         : Optional.empty();
   }

@@ -45,7 +45,7 @@ class ScheduledJobsIT {
 
     assertThat(skep(other, "job", "run", "ops_broken", "--wait").stderr())
         .contains("non-zero exit (3)");
-    assertThat(skep(other, "job", "logs", "ops_broken").orThrow().stdout().lines())
+    assertThat(skep(other, "job", "logs", "--raw", "ops_broken").orThrow().stdout().lines())
         .hasSize(2)
         .allMatch(line -> line.endsWith("attempt"));
 

@@ -290,7 +290,7 @@ final class ClusterServer implements AutoCloseable {
           request,
           FORBIDDEN,
           Reason.NOT_MEMBER,
-          "this node has left the cluster or is not a manager; run the command on a manager");
+          "this node is not a manager of the cluster; run the command on a manager");
     }
   }
 
