@@ -540,7 +540,9 @@ paths:
       tags: [stacks]
       operationId: removeStack
       summary: Remove a stack
-      description: Removes the stack and all objects that belong to it. A rollback can restore it for 7 days.
+      description: >-
+        Removes the stack and all objects that belong to it. A rollback can restore it for 7 days. The report lists the
+        volumes that remain as `kept`.
       parameters:
         - $ref: "#/components/parameters/StackName"
         - name: purge
@@ -4472,7 +4474,7 @@ components:
             files but was not deleted.
         kind:
           type: string
-          description: The object's kind, which is `service` or a manifest kind other than `stack`, in lowercase.
+          description: The object's kind, which is `service`, `volume`, or a manifest kind other than `stack`, in lowercase.
         name:
           type: string
           description: The object's name.
