@@ -50,7 +50,7 @@ public record HostedPlugins(Host host) {
             "/dev/null"));
   }
 
-  /** Returns whether the log plugin has received a text. */
+  /** Returns whether the log plugin has received an entry that contains a string. */
   public boolean hasLogged(String text) {
     return host.exec("grep", "-qF", text, host.logs().resolve("plugin.out").toString()).succeeded();
   }
