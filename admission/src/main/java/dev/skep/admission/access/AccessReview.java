@@ -67,15 +67,16 @@ public final class AccessReview {
    * Returns the request if the requester may make every change in it. A deployer's rights are
    * recorded in the revisions that it writes, so that they also limit later automatic actions.
    *
-   * <p>This method also applies {@link CapacityLimits}, which limit administrators too, and cause
+   * <p>This method also applies {@link CapacityLimits} and {@link CredentialRules}, which limit administrators too, and cause
    * {@link Rejection.FailedPrecondition}.
    */
   public static AdmittedRequest of(ClusterState state, Access access, AdmittedRequest admitted) {
     if (!access.isAdmin()) {
       new AccessReview(state, access).check(admitted);
-      return withDeployer(withinCapacity(state, access, admitted), access);
-    }
-    return withinCapacity(state, access, admitted);
+      }
+CredentialRules.check(state, admitted.transaction().mutations());
+AdmittedRequest limited = withinCapacity(state, access, admitted);
+return access.isAdmin() ? limited : withDeployer(limited, access);
   }
 
   /** Returns the request if it exceeds neither the requester's quota nor the cluster's limits. */

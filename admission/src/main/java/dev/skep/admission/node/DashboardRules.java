@@ -61,7 +61,7 @@ public final class DashboardRules {
     }
   }
 
-  /** The deployers of a stack can read and replace its secrets, and remove them with the stack. */
+  
   private static void checkSecret(ClusterState state, TransactionBuilder tx, String name) {
     Resource secret =
         tx.find(state, Kind.SECRET, name)
@@ -69,13 +69,7 @@ public final class DashboardRules {
                 Rejection.failedPrecondition(
                     "the dashboard's secret %1$s does not exist; create it with 'skep secret create %1$s FILE'"
                         .formatted(name)));
-    String stack = Stack.nameIn(secret.meta().labels());
-    if (!stack.isEmpty()) {
-      throw Rejection.failedPrecondition(
-          ("the dashboard cannot use secret %s, because it belongs to stack %s; create a separate"
-                  + " secret with 'skep secret create'")
-              .formatted(name, stack));
-    }
+    
     if (tx.written(Kind.SECRET, name).isEmpty()) {
       tx.requireUnchanged(secret);
     }

@@ -1,5 +1,7 @@
 package dev.skep.admission.service;
 
+import java.util.function.Predicate;
+import java.util.TreeSet;
 import static dev.skep.admission.decision.RejectedException.attributeTo;
 
 import dev.skep.admission.decision.AdmissionWarning;
@@ -30,7 +32,10 @@ import java.util.stream.Stream;
 /** Checks routes against the other services, and protects the proxy service and its ports. */
 public final class RouteAdmission {
 
-  private final ClusterState state;
+  /** Keeps a warning about a wildcard with many hosts readable. */
+private static final int MAX_LISTED_NAMES = 10;
+
+private final ClusterState state;
   private final TransactionBuilder tx;
 
   private RouteAdmission(ClusterState state, TransactionBuilder tx) {
@@ -180,7 +185,7 @@ public final class RouteAdmission {
     if (existing.stream().anyMatch(other -> other.service().equals(revision.service()))) {
       return;
     }
-    String stack = Stack.nameIn(revision.spec().labels());
+    String stack = Stack.nameIn(revision.spec().labels()); warnAboutWildcard(revision.spec(), host, remaining);
     existing.stream()
         .filter(remaining::contains)
         .collect(
@@ -201,7 +206,39 @@ public final class RouteAdmission {
         });
   }
 
-  private void checkPorts(ServiceSpec spec, List<PublishedPort> proxyPorts) {
+  /** Names the hosts that a new wildcard does not get, and the wildcard that a new host leaves. */
+private void warnAboutWildcard(ServiceSpec spec, String host, Set<ServiceRoute> routes) {
+  Predicate<String> isCovered = other -> !other.equals(host) && Route.wildcardOf(other).equals(host);
+  Set<String> kept = new TreeSet<>();
+  Set<String> previous = new TreeSet<>();
+  for (ServiceRoute other : routes) {
+    String name = other.route().host();
+    if (Route.isWildcard(host) && isCovered.test(name)) {
+      otherStack(spec, other).ifPresent(stack -> kept.add(name + " (stack " + stack + ")"));
+    } else if (!Route.isWildcard(host) && Route.isWildcard(name) && name.equals(Route.wildcardOf(host)) && state.routes(host).isEmpty()) {
+      otherStack(spec, other).ifPresent(previous::add);
+    }
+  }
+  ReservedEndpoints.dashboardHosts(state, tx.settingsAfter(state)).stream().filter(isCovered).forEach(name -> kept.add(name + " (the dashboard)"));
+  if (!kept.isEmpty()) {
+    tx.warn(new AdmissionWarning("the route %s of service %s does not serve hosts that are already in use: %s; to review them, run 'skep route ls'".formatted(host, spec.name(), summarize(kept)), false));
+  }
+  if (!previous.isEmpty()) {
+    tx.warn(new AdmissionWarning("service %s takes all requests for %s from the route %s of stack %s".formatted(spec.name(), host, Route.wildcardOf(host), summarize(previous)), false));
+  }
+}
+
+private Optional<String> otherStack(ServiceSpec spec, ServiceRoute route) {
+  return tx.find(state, Kind.SERVICE, route.serviceName()).map(service -> Stack.nameIn(service.meta().labels()))
+     .filter(stack -> !stack.isEmpty() && !stack.equals(Stack.nameIn(spec.labels())));
+}
+
+private static String summarize(Set<String> names) {
+  return names.stream().limit(MAX_LISTED_NAMES).collect(Collectors.joining(", "))
+     + (names.size() > MAX_LISTED_NAMES ? ", and " + (names.size() - MAX_LISTED_NAMES) + " more" : "");
+}
+
+private void checkPorts(ServiceSpec spec, List<PublishedPort> proxyPorts) {
     Optional<String> conflict =
         findPort(spec, proxyPorts)
             .map(port ->

@@ -1,5 +1,7 @@
 package dev.skep.admission.node;
 
+import dev.skep.api.model.Access;
+import dev.skep.admission.access.AccessReview;
 import static dev.skep.admission.AdmissionFixture.inStack;
 import static dev.skep.admission.AdmissionFixture.services;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -33,8 +35,8 @@ class DashboardRulesTest {
 
   private static Operation set(DashboardSpec dashboard) {
     return (state, request) ->
-        ClusterAdmission.update(
-            state, request, cluster -> cluster.withSpec(cluster.spec().withDashboard(dashboard)));
+        AccessReview.of(state, Access.ADMIN, ClusterAdmission.update(
+            state, request, cluster -> cluster.withSpec(cluster.spec().withDashboard(dashboard))));
   }
 
   @ParameterizedTest

@@ -1,5 +1,6 @@
 package dev.skep.api.access;
 
+import dev.skep.api.model.DashboardSpec;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.Route;
 import dev.skep.api.model.ServiceSpec;
@@ -37,7 +38,7 @@ public final class ReservedEndpoints {
               .forEach(address -> {
                 int colon = address.lastIndexOf(':');
                 managerPorts.add(address.substring(colon + 1));
-                hosts.add(address.substring(0, Math.max(0, colon)).toLowerCase(Locale.ROOT));
+                hosts.add(hostOf(address));
               });
         });
   }
@@ -106,7 +107,21 @@ public final class ReservedEndpoints {
                 .formatted(spec.name(), route.host()));
   }
 
-  /** Returns whether a route is for a host, or would get a certificate for it from the cluster. */
+  /**
+ * Returns the names at which browsers open the dashboard, or none if it is off. No wildcard route
+ * serves them, because its service could imitate the sign-in page for a user who omits the port.
+ */
+public static List<String> dashboardHosts(ClusterState state, Cluster.Spec settings) {
+  DashboardSpec dashboard = settings.effectiveDashboard();
+  Stream<String> advertised = state.nodes().flatMap(node -> Stream.ofNullable(node.manager())).map(it -> hostOf(it.apiAddress()));
+  return dashboard.enabled() ? Stream.concat(dashboard.hosts().stream(), advertised).distinct().sorted().toList() : List.of();
+}
+
+private static String hostOf(String address) {
+  return address.substring(0, Math.max(0, address.lastIndexOf(':'))).toLowerCase(Locale.ROOT);
+}
+
+/** Returns whether a route is for a host, or would get a certificate for it from the cluster. */
   public static boolean covers(Route route, String host) {
     return route.host().equals(host)
         || (route.issuer() == Route.Issuer.CLUSTER_CA

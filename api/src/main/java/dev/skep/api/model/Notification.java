@@ -1,5 +1,7 @@
 package dev.skep.api.model;
 
+import java.util.stream.Stream;
+import dev.skep.api.value.WebhookTemplate;
 import dev.skep.api.Withers;
 import dev.skep.api.value.Immutable;
 import dev.skep.api.value.Kind;
@@ -59,7 +61,16 @@ public record Notification(Metadata meta, Spec spec, long lastSentEvent, String 
       ca = Immutable.string(ca);
     }
 
-    /** Returns whether an event matches this notification's filters. */
+    /** Returns the names of the signing key and of the secrets in the templates. */
+public List<String> secrets() {
+  Stream<String> expanded = Stream.concat(Stream.of(url, body), headers.values().stream())
+     .flatMap(WebhookTemplate::placeholders)
+     .filter(name -> name.startsWith(WebhookTemplate.SECRET_PREFIX))
+     .map(name -> name.substring(WebhookTemplate.SECRET_PREFIX.length()));
+  return Stream.concat(Stream.of(signingKey), expanded).filter(it -> !it.isEmpty()).toList();
+}
+
+/** Returns whether an event matches this notification's filters. */
     public boolean accepts(Event event) {
       return (kinds.isEmpty() || kinds.contains(event.kind()))
           && matches(names, event.name())

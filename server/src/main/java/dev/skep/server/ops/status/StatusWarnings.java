@@ -1,5 +1,6 @@
 package dev.skep.server.ops.status;
 
+import dev.skep.api.access.ClusterCredential;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
@@ -47,7 +48,7 @@ final class StatusWarnings {
             dnsCertificates(state),
             skippedRounds(health),
             unsuitableStandbyNodes(health.state()),
-            unfencedWriters(state),
+            unfencedWriters(state), sharedCredentials(state),
             checks.warnings().stream(),
             ChecklistWarnings.of(state),
             // These copies are protected, so they must not hide the data that is at risk.
@@ -244,7 +245,13 @@ final class StatusWarnings {
                                 .formatted(group.name(), obstacle.message()))));
   }
 
-  private static Stream<Warning> unfencedWriters(ClusterState state) {
+  private static Stream<Warning> sharedCredentials(ClusterState state) {
+ return ClusterCredential.all(state).filter(it -> !it.stack(state).isEmpty())
+  .map(it -> "%s uses secret %s, which the deployers of stack %s can read and replace; give it a separate secret from 'skep secret create'".formatted(it.user(), it.secret(), it.stack(state)))
+  .sorted().map(message -> new Warning("CredentialInStack", message));
+}
+
+private static Stream<Warning> unfencedWriters(ClusterState state) {
     return Standbys.groups(state).stream()
         .filter(group -> group.spec().failover() == StandbySpec.Failover.AUTOMATIC)
         .flatMap(group -> group.services().stream().flatMap(it -> unfencedWrites(state, group, it)))
