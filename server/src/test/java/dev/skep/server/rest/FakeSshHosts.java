@@ -1,5 +1,6 @@
 package dev.skep.server.rest;
 
+import dev.skep.cli.command.install.NodeAddCommand;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -46,7 +47,10 @@ final class FakeSshHosts {
     try (InputStream script = Objects.requireNonNull(getClass().getResourceAsStream("fake-ssh"))) {
       Files.copy(script, directory.resolve("ssh"));
     }
-    Files.setPosixFilePermissions(
+    try (InputStream script = Objects.requireNonNull(NodeAddCommand.class.getResourceAsStream("remote.sh"))) {
+Files.copy(script, directory.resolve("remote.sh"));
+}
+Files.setPosixFilePermissions(
         directory.resolve("ssh"), PosixFilePermissions.fromString("rwx------"));
     Files.createFile(directory.resolve("log"));
     String cluster = manager.store().state().cluster().orElseThrow().id().toString();

@@ -106,7 +106,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
   @SuppressWarnings("TimeInStaticInitializer") // The root is valid for years.
-  private static final ClusterCa CA = ClusterCa.create(Instant.now(), new SecureRandom());
+  static final ClusterCa CA = ClusterCa.create(Instant.now(), new SecureRandom());
 
   /** An image whose containers fail immediately. */
   static final String BROKEN_IMAGE = "broken:1";

@@ -1,5 +1,6 @@
 package dev.skep.cli.command.install;
 
+import java.util.stream.Stream;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.value.Cidr;
 import dev.skep.api.wire.json.JsonReader;
@@ -101,7 +102,7 @@ final class ClusterCreateCommand extends Subcommand implements Callable<Integer>
               files,
               preflight,
               host -> managerLogins.contains(host.facts().login()));
-      provisioner.check(encryptNetworks);
+      provisioner.check(encryptNetworks, identity(first, context));
       if (options.dryRun) {
         println(HostProblems.DRY_RUN_PASSED);
         return ok();
@@ -128,7 +129,15 @@ final class ClusterCreateCommand extends Subcommand implements Callable<Integer>
     }
   }
 
-  private int managerCount(int hosts) {
+  /** The first host defines the cluster, so a repeated command trusts it to verify the others. */
+private static HostIdentity identity(RemoteHost first, ContextStore.Context context) {
+ return new HostIdentity(
+  node -> Stream.concat(Stream.of(first.address()), Stream.ofNullable(context.nodes().get(node.hostname())).map(RemoteHost::parse)),
+  () -> List.of(first.run("skep", "swarm", "ca", "--quiet")),
+  () -> first.run("unlock_key"));
+}
+
+private int managerCount(int hosts) {
     if (managers == null) {
       return hosts < DEFAULT_MANAGERS ? 1 : DEFAULT_MANAGERS;
     }

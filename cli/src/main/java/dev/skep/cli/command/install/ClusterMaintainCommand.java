@@ -116,7 +116,7 @@ final class ClusterMaintainCommand extends ClientCommand {
 
   private void perform(NodeView node, NodeMaintenance maintenance) {
     DaemonHost.Ssh address = Objects.requireNonNull(remaining.remove(node.id()));
-    inventory.update(context -> context.withAddress(node.hostname(), address));
+    inventory.saveAddress(node, address, maintenance.steps().fetch(inventory::nodes));
     HostProblems problems = new HostProblems();
     problems.attempt(node.hostname(), () -> maintenance.perform(node, address));
     problems.requireNone(
@@ -132,11 +132,11 @@ final class ClusterMaintainCommand extends ClientCommand {
             : inventory.sshAddresses(selection, nodes);
     List<NodeView> selected = new ArrayList<>();
     try (RemoteHosts hosts = new RemoteHosts(addresses, invocation())) {
-      hosts.requireNodes(nodes);
+      Map<String, RemoteHost> verified = inventory.identify(hosts, selection, nodes);
       HostProblems problems = hosts.problems();
       for (NodeView node : MaintenanceRules.order(nodes)) {
         Optional<RemoteHost> host =
-            hosts.all().stream().filter(it -> it.facts().isHostOf(node)).findFirst();
+            Optional.ofNullable(verified.get(node.id()));
         options.operatorProblem(node).ifPresent(it -> problems.add(node.hostname(), it));
         selectionProblem(node, host.isPresent()).ifPresent(it -> problems.add(node.hostname(), it));
         if (host.isPresent()) {

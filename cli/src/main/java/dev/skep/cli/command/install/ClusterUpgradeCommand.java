@@ -108,7 +108,7 @@ final class ClusterUpgradeCommand extends ClientCommand {
         }
       }
       plan.forEach((node, host) -> {
-        inventory.update(context -> context.withAddress(node.hostname(), host.address()));
+        inventory.saveAddress(node, host.address(), nodes);
         hosts
             .problems()
             .attempt(
@@ -184,12 +184,10 @@ final class ClusterUpgradeCommand extends ClientCommand {
 
   /** Returns the nodes to upgrade with their hosts, in order. */
   private Map<NodeView, RemoteHost> plan(List<NodeView> nodes, RemoteHosts hosts, String version) {
-    hosts.requireNodes(nodes);
+    Map<String, RemoteHost> verified = inventory.identify(hosts, selection, nodes);
     Map<NodeView, RemoteHost> plan = new LinkedHashMap<>();
     for (NodeView node : UpgradeRules.order(nodes, version)) {
-      hosts.all().stream()
-          .filter(host -> needsUpgrade(node, version) && host.facts().isHostOf(node))
-          .findFirst()
+      Optional.ofNullable(verified.get(node.id())).filter(_ -> needsUpgrade(node, version))
           .ifPresent(host -> plan.put(node, host));
     }
     return plan;

@@ -1,5 +1,9 @@
 package dev.skep.cli.command.install;
 
+import dev.skep.api.pki.NodeIdentity;
+import dev.skep.api.pki.CertificateChains;
+import java.security.cert.X509Certificate;
+import java.security.cert.CertificateException;
 import dev.skep.api.wire.json.JsonReader;
 import dev.skep.api.wire.json.RecordMapper;
 import dev.skep.api.wire.rest.DaemonInfo;
@@ -149,14 +153,31 @@ record HostFacts(String login, Duration clockOffset, Map<String, List<String>> v
         || addresses().stream().anyMatch(address -> address.ip().equals(ip));
   }
 
-  /**
-   * Returns whether this is the node's host. Without a node ID, the name and address must match.
-   */
+  /** Returns the node certificate that the host presents, or empty if it has no valid one. */
+Optional<X509Certificate> certificate() {
+  return Optional.of(first("certificate")).filter(it -> !it.isEmpty()).flatMap(it -> CertificateChains.parse("-----BEGIN CERTIFICATE-----\n" + it + "\n-----END CERTIFICATE-----\n"));
+}
+
+/** Returns the node ID in the certificate, which a stopped or locked daemon does not report. */
+Optional<String> certifiedNode() {
+  return certificate().flatMap(certificate -> {
+    try {
+      return Optional.of(NodeIdentity.of(certificate).node().toString());
+    } catch (CertificateException _) {
+      return Optional.empty();
+    }
+  });
+}
+
+/**
+ * Returns whether the host claims to be a node, which detects mistakes. {@link HostIdentity}
+ * verifies the claim. Without a node ID, the name and address must match.
+ */
   boolean isHostOf(NodeView node) {
     return daemon()
         .map(DaemonInfo::nodeId)
         .filter(id -> !id.isEmpty())
-        .map(node.id()::equals)
+        .or(this::certifiedNode).map(node.id()::equals)
         .orElseGet(() -> hostname().equals(node.hostname()) && hasAddress(node.address()));
   }
 
@@ -164,7 +185,8 @@ record HostFacts(String login, Duration clockOffset, Map<String, List<String>> v
     return values.getOrDefault(key, List.of());
   }
 
-  private String first(String key) {
+  /** Returns the first value of a key, or an empty string. */
+String first(String key) {
     return all(key).stream().findFirst().orElse("");
   }
 }

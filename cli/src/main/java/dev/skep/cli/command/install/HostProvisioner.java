@@ -46,7 +46,12 @@ record HostProvisioner(
   private static final int MAX_NETWORK_TESTS = 3;
 
   /** Runs all checks and prints the plan, without changing a host. */
-  void check(boolean encrypted) {
+  void check(boolean encrypted, HostIdentity identity) {
+for (RemoteHost host : hosts.all()) {
+ nodeOf(host).flatMap(node -> NodeInventory.hasUniqueName(node, preflight.nodes()) ? identity.findProblem(host, node)
+   : Optional.of("several nodes are named " + node.hostname() + "; remove or rename all but one"))
+  .ifPresent(problem -> hosts.problems().add(host.facts().login(), problem));
+}
     hosts.inParallel(host -> {
       Consumer<String> report = problem -> hosts.problems().add(host.facts().login(), problem);
       preflight.problems(host.facts(), isManager.test(host)).forEach(report);
@@ -66,7 +71,7 @@ record HostProvisioner(
     for (RemoteHost host : hosts.all()) {
       host.report(
           host.facts().isMember()
-              ? "already a " + host.facts().daemon().orElseThrow().role() + " of this cluster"
+              ? "already a " + nodeOf(host).orElseThrow().role() + " of this cluster"
               : "will join as a %s with the address %s".formatted(role(host), address(host)));
       if (!host.facts().hasEngine() || host.facts().isEngineStopped()) {
         host.report(
@@ -273,15 +278,18 @@ record HostProvisioner(
     ContextStore.Context result = context;
     for (RemoteHost host : hosts.all()) {
       boolean manager =
-          host.facts().isMember()
-              ? host.facts().daemon().orElseThrow().role().equals("manager")
-              : isManager.test(host);
+          nodeOf(host).map(UpgradeRules::isManager).orElseGet(() -> isManager.test(host));
       result = result.withNode(host.facts().hostname(), host.address(), manager);
     }
     return result;
   }
 
-  private Stream<RemoteHost> newHosts() {
+  /** Returns the existing node that a host claims to be. */
+private Optional<NodeView> nodeOf(RemoteHost host) {
+ return preflight.nodes().stream().filter(node -> host.facts().isMember() && host.facts().isHostOf(node)).findFirst();
+}
+
+private Stream<RemoteHost> newHosts() {
     return hosts.all().stream().filter(host -> !host.facts().isMember());
   }
 

@@ -61,7 +61,7 @@ public final class NodeAddCommand extends ClientCommand {
               files,
               preflight,
               _ -> role.equals("manager"));
-      provisioner.check(cluster.encryptNetworks());
+      provisioner.check(cluster.encryptNetworks(), inventory.identity(preflight.nodes()));
       if (requestedRole == null) {
         preflight.roleHint().ifPresent(invocation()::printNotice);
       }

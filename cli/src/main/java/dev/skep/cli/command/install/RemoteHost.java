@@ -97,7 +97,12 @@ final class RemoteHost implements AutoCloseable {
     return new DaemonHost.Ssh(address.user(), address.host(), address.port(), facts.socket());
   }
 
-  /** Returns the state of the host at the time of the login. */
+  /** Returns whether an address has the host and port of this login, with any user. */
+boolean isAt(DaemonHost.Ssh other) {
+ return address.host().equals(other.host()) && address.port() == other.port();
+}
+
+/** Returns the state of the host at the time of the login. */
   HostFacts facts() {
     return facts;
   }

@@ -38,17 +38,6 @@ final class RemoteHosts implements AutoCloseable {
     return invocation.interrupts().register(() -> invocation.printNotice(INTERRUPTED));
   }
 
-  /** Records a problem for each host that is not one of the nodes. */
-  void requireNodes(List<NodeView> nodes) {
-    for (RemoteHost host : hosts) {
-      if (!host.facts().isMember() || nodes.stream().noneMatch(host.facts()::isHostOf)) {
-        problems.add(
-            host.facts().login(),
-            "the host is not a node of this cluster; specify the SSH addresses of the nodes");
-      }
-    }
-  }
-
   /** Returns the hosts whose login succeeded, in the given order. */
   List<RemoteHost> all() {
     return List.copyOf(hosts);

@@ -23,6 +23,20 @@ bound_ports() { # Prints the ports of the protocol $1 whose sockets have the sta
 
 configured_port() { setting "$1" '' | sed -n 's/.*:\([0-9][0-9]*\)$/\1/p' | grep . || echo "$2"; }
 
+node_certificate() { # Prints the node's certificate in Base64. A locked manager's is readable too.
+  sed -n '/BEGIN CERTIFICATE/,$p; /END CERTIFICATE/q' "$(setting data-dir /var/lib/skep)/member/node.pem" 2> /dev/null |
+    sed /-----/d | tr -d '\r\n'
+}
+
+unlock_key() { skep swarm unlock-key --quiet 2> /dev/null || true; } # Prints nothing unless this is an unlocked manager.
+
+# Responds to the challenge $1, as HostIdentity describes. It needs only files and commands that skep 0.1 has.
+prove_identity() {
+  echo "signature=$(printf %s "$1" |
+    openssl dgst -sha256 -sign "$(setting data-dir /var/lib/skep)/member/node.pem" 2> /dev/null | base64 | tr -d '\n')"
+  echo "key-digest=$(printf %s%s "$1" "$(unlock_key)" | sha256sum | cut -c -64)"
+}
+
 facts() { # Prints the KEY=VALUE lines that HostFacts reads. Changes nothing.
   check | sed 's/^/problem=/'
   usable_formats | sed 's/^/format=/'
@@ -43,6 +57,7 @@ facts() { # Prints the KEY=VALUE lines that HostFacts reads. Changes nothing.
   echo "destroyed-cluster=$(cat "$(setting data-dir /var/lib/skep)/member/destroyed" 2> /dev/null)"
   # A container has the boot ID of its host, so add the start time of its first process. See proc_pid_stat(5).
   echo "boot=$(cut -c -8 /proc/sys/kernel/random/boot_id)-$(sed 's/.*) //' /proc/1/stat | cut -d ' ' -f 20)"
+  echo "certificate=$(node_certificate)"
   echo "daemon=$(daemon_info)"
 }
 
