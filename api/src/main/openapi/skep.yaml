@@ -354,7 +354,7 @@ paths:
     post:
       tags: [swarm]
       operationId: reconnectSwarm
-      summary: Connect this node to a manager at a new address
+      summary: Reconnect this node after an address has changed
       description: The node keeps its ID and its containers. Nothing changes unless the manager accepts the node.
       requestBody:
         required: true
@@ -363,7 +363,7 @@ paths:
             schema: { $ref: "#/components/schemas/SwarmReconnectRequest" }
       responses:
         "200":
-          description: The node has a session with the leader.
+          description: The node has a session with the leader. The property `address` is its advertised address.
           content:
             application/json:
               schema: { type: object }
@@ -1181,6 +1181,23 @@ paths:
           content:
             application/json:
               schema: { $ref: "#/components/schemas/DrainView" }
+        default: { $ref: "#/components/responses/Error" }
+  /nodes/{ref}/rename:
+    post:
+      tags: [nodes]
+      operationId: renameNode
+      summary: Rename a node
+      description: Requires `force` if a constraint or a mount of a service depends on the name.
+      parameters:
+        - $ref: "#/components/parameters/NodeRef"
+        - $ref: "#/components/parameters/Force"
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: { $ref: "#/components/schemas/NodeViewRenameRequest" }
+      responses:
+        "200": { $ref: "#/components/responses/Changes" }
         default: { $ref: "#/components/responses/Error" }
   /nodes/{ref}/planned-restart:
     post:
@@ -3793,6 +3810,12 @@ components:
             - $ref: "#/components/schemas/DashboardView"
             - type: "null"
           description: The status of the dashboard, or null unless this node is to serve it.
+        hostname:
+          type: string
+          description: The host's own name, which can differ from the name of the node.
+        addressProblem:
+          type: string
+          description: The advertised address that the host has lost and the remedy, or empty.
     DashboardView:
       description: The status of the dashboard on one manager.
       type: object
@@ -4217,16 +4240,21 @@ components:
             manages, its `grants`, such as `BIND_MOUNTS`, the `domains` to which its routes are limited, and its
             `quota` if one is set.
     SwarmReconnectRequest:
-      description: A request to connect this node to a manager whose address it does not know.
+      description: A request to reconnect this node after its own address or that of the managers has changed.
       type: object
-      required: [address]
       properties:
         address:
           type: string
-          description: The manager's address, as `host` or `host:port`.
+          description: The manager's address, as `host` or `host:port`, or empty to keep the known managers.
         force:
           type: boolean
           description: Whether to continue if this node is a manager, which deletes its cluster state.
+        advertiseAddress:
+          type: string
+          description: This node's new advertised address, or empty to keep it.
+        dataPathAddress:
+          type: string
+          description: This node's new address for container traffic, or empty.
     RestoreView:
       description: The result of restoring a cluster from a backup.
       type: object
@@ -6280,6 +6308,14 @@ components:
           type: array
           items: { type: string }
           description: The reasons why removing the node after a drain would abandon data, and therefore requires `force`.
+    NodeViewRenameRequest:
+      description: A request to give a node another name.
+      type: object
+      required: [name]
+      properties:
+        name:
+          type: string
+          description: The new name, which no other node may have.
     NodeViewPatch:
       description: A partial update of a node.
       type: object

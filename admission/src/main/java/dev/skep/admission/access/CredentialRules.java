@@ -1,18 +1,19 @@
 package dev.skep.admission.access;
 
-import dev.skep.api.state.Mutation;
-import java.util.Map;
-import dev.skep.api.Id;
-import dev.skep.api.model.Resource;
-import java.util.TreeMap;
-import java.util.HashMap;
-import dev.skep.api.model.Stack;
 import dev.skep.admission.decision.Rejection;
+import dev.skep.api.Id;
 import dev.skep.api.access.ClusterCredential;
-import java.util.List;
-import dev.skep.api.state.ClusterState;
+import dev.skep.api.model.Resource;
 import dev.skep.api.model.Secret;
+import dev.skep.api.model.Stack;
+import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.Mutation;
 import dev.skep.api.value.Kind;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
 /** Keeps each {@link ClusterCredential} out of the stacks, whichever of the two is written last. */
 final class CredentialRules {
   private CredentialRules() {}
@@ -27,13 +28,15 @@ final class CredentialRules {
     Map<String, String> writtenStacks = new HashMap<>();
     for (Mutation mutation : mutations) {
       switch (mutation) {
-        case Mutation.Put(Secret secret) -> writtenStacks.put(secret.meta().name(), Stack.nameIn(secret.meta().labels()));
+        case Mutation.Put(Secret secret) ->
+            writtenStacks.put(secret.meta().name(), Stack.nameIn(secret.meta().labels()));
         case Mutation.Put(Resource object) -> users.put(object.id(), object);
         case Mutation.Delete(Kind _, Id id) -> users.remove(id);
         default -> {}
       }
     }
-    for (ClusterCredential credential : users.values().stream().flatMap(ClusterCredential::of).toList()) {
+    for (ClusterCredential credential :
+        users.values().stream().flatMap(ClusterCredential::of).toList()) {
       String before = credential.stack(state);
       String after = writtenStacks.getOrDefault(credential.secret(), before);
       if (after.isEmpty()) {

@@ -7,7 +7,6 @@ import dev.skep.api.model.DashboardSpec;
 import dev.skep.api.model.ProxyService;
 import dev.skep.api.model.Resource;
 import dev.skep.api.model.ServiceSpec;
-import dev.skep.api.model.Stack;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.Protocol;
@@ -61,7 +60,6 @@ public final class DashboardRules {
     }
   }
 
-  
   private static void checkSecret(ClusterState state, TransactionBuilder tx, String name) {
     Resource secret =
         tx.find(state, Kind.SECRET, name)
@@ -69,7 +67,7 @@ public final class DashboardRules {
                 Rejection.failedPrecondition(
                     "the dashboard's secret %1$s does not exist; create it with 'skep secret create %1$s FILE'"
                         .formatted(name)));
-    
+
     if (tx.written(Kind.SECRET, name).isEmpty()) {
       tx.requireUnchanged(secret);
     }

@@ -87,11 +87,11 @@ public final class ManagerAddressRules {
   }
 
   /**
-   * Returns a hint for fixing the address. An existing node can change its advertised address only
-   * by rejoining.
+   * Returns a hint for fixing the address. A worker registers the addresses for its promotion only
+   * when it joins.
    */
   private static String hint(ClusterState state, Node node) {
-    return (state.node(node.id()).isPresent()
+    return (state.node(node.id()).filter(it -> it.manager() == null).isPresent()
             ? "leave the swarm on that node, join again, and "
             : "")
         + "use --advertise-addr to set an address at which the other managers can reach "
@@ -157,7 +157,7 @@ public final class ManagerAddressRules {
                         endpoint.text(), describe(other), node.meta().name(), hint(state, node)))
             .orElseGet(() ->
                 ("manager %s advertises the loopback address %s, which other hosts cannot reach:"
-                        + " recreate the swarm with 'skep swarm init --advertise-addr' and a routable"
+                        + " on that manager, run 'skep swarm reconnect --advertise-addr' with a routable"
                         + " address")
                     .formatted(describe(other), otherLoopback.map(HostAndPort::text).orElse(""))));
   }

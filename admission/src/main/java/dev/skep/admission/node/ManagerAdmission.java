@@ -163,7 +163,7 @@ public final class ManagerAdmission {
     return tx.build();
   }
 
-  /** Records the manager addresses that a promoted node reports. */
+  /** Records the manager addresses that a promoted node or a manager with a new address reports. */
   public static AdmittedRequest registerAddresses(
       ClusterState state, Request request, Id id, Node.Manager addresses) {
     Node node =

@@ -1,7 +1,5 @@
 package dev.skep.admission.service;
 
-import java.util.function.Predicate;
-import java.util.TreeSet;
 import static dev.skep.admission.decision.RejectedException.attributeTo;
 
 import dev.skep.admission.decision.AdmissionWarning;
@@ -26,6 +24,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -33,9 +33,9 @@ import java.util.stream.Stream;
 public final class RouteAdmission {
 
   /** Keeps a warning about a wildcard with many hosts readable. */
-private static final int MAX_LISTED_NAMES = 10;
+  private static final int MAX_LISTED_NAMES = 10;
 
-private final ClusterState state;
+  private final ClusterState state;
   private final TransactionBuilder tx;
 
   private RouteAdmission(ClusterState state, TransactionBuilder tx) {
@@ -185,7 +185,8 @@ private final ClusterState state;
     if (existing.stream().anyMatch(other -> other.service().equals(revision.service()))) {
       return;
     }
-    String stack = Stack.nameIn(revision.spec().labels()); warnAboutWildcard(revision.spec(), host, remaining);
+    String stack = Stack.nameIn(revision.spec().labels());
+    warnAboutWildcard(revision.spec(), host, remaining);
     existing.stream()
         .filter(remaining::contains)
         .collect(
@@ -207,38 +208,55 @@ private final ClusterState state;
   }
 
   /** Names the hosts that a new wildcard does not get, and the wildcard that a new host leaves. */
-private void warnAboutWildcard(ServiceSpec spec, String host, Set<ServiceRoute> routes) {
-  Predicate<String> isCovered = other -> !other.equals(host) && Route.wildcardOf(other).equals(host);
-  Set<String> kept = new TreeSet<>();
-  Set<String> previous = new TreeSet<>();
-  for (ServiceRoute other : routes) {
-    String name = other.route().host();
-    if (Route.isWildcard(host) && isCovered.test(name)) {
-      otherStack(spec, other).ifPresent(stack -> kept.add(name + " (stack " + stack + ")"));
-    } else if (!Route.isWildcard(host) && Route.isWildcard(name) && name.equals(Route.wildcardOf(host)) && state.routes(host).isEmpty()) {
-      otherStack(spec, other).ifPresent(previous::add);
+  private void warnAboutWildcard(ServiceSpec spec, String host, Set<ServiceRoute> routes) {
+    Predicate<String> isCovered =
+        other -> !other.equals(host) && Route.wildcardOf(other).equals(host);
+    Set<String> kept = new TreeSet<>();
+    Set<String> previous = new TreeSet<>();
+    for (ServiceRoute other : routes) {
+      String name = other.route().host();
+      if (Route.isWildcard(host) && isCovered.test(name)) {
+        otherStack(spec, other).ifPresent(stack -> kept.add(name + " (stack " + stack + ")"));
+      } else if (!Route.isWildcard(host)
+          && Route.isWildcard(name)
+          && name.equals(Route.wildcardOf(host))
+          && state.routes(host).isEmpty()) {
+        otherStack(spec, other).ifPresent(previous::add);
+      }
+    }
+    ReservedEndpoints.dashboardHosts(state, tx.settingsAfter(state)).stream()
+        .filter(isCovered)
+        .forEach(name -> kept.add(name + " (the dashboard)"));
+    if (!kept.isEmpty()) {
+      tx.warn(
+          new AdmissionWarning(
+              "the route %s of service %s does not serve hosts that are already in use: %s; to review them, run 'skep route ls'"
+                  .formatted(host, spec.name(), summarize(kept)),
+              false));
+    }
+    if (!previous.isEmpty()) {
+      tx.warn(
+          new AdmissionWarning(
+              "service %s takes all requests for %s from the route %s of stack %s"
+                  .formatted(spec.name(), host, Route.wildcardOf(host), summarize(previous)),
+              false));
     }
   }
-  ReservedEndpoints.dashboardHosts(state, tx.settingsAfter(state)).stream().filter(isCovered).forEach(name -> kept.add(name + " (the dashboard)"));
-  if (!kept.isEmpty()) {
-    tx.warn(new AdmissionWarning("the route %s of service %s does not serve hosts that are already in use: %s; to review them, run 'skep route ls'".formatted(host, spec.name(), summarize(kept)), false));
+
+  private Optional<String> otherStack(ServiceSpec spec, ServiceRoute route) {
+    return tx.find(state, Kind.SERVICE, route.serviceName())
+        .map(service -> Stack.nameIn(service.meta().labels()))
+        .filter(stack -> !stack.isEmpty() && !stack.equals(Stack.nameIn(spec.labels())));
   }
-  if (!previous.isEmpty()) {
-    tx.warn(new AdmissionWarning("service %s takes all requests for %s from the route %s of stack %s".formatted(spec.name(), host, Route.wildcardOf(host), summarize(previous)), false));
+
+  private static String summarize(Set<String> names) {
+    return names.stream().limit(MAX_LISTED_NAMES).collect(Collectors.joining(", "))
+        + (names.size() > MAX_LISTED_NAMES
+            ? ", and " + (names.size() - MAX_LISTED_NAMES) + " more"
+            : "");
   }
-}
 
-private Optional<String> otherStack(ServiceSpec spec, ServiceRoute route) {
-  return tx.find(state, Kind.SERVICE, route.serviceName()).map(service -> Stack.nameIn(service.meta().labels()))
-     .filter(stack -> !stack.isEmpty() && !stack.equals(Stack.nameIn(spec.labels())));
-}
-
-private static String summarize(Set<String> names) {
-  return names.stream().limit(MAX_LISTED_NAMES).collect(Collectors.joining(", "))
-     + (names.size() > MAX_LISTED_NAMES ? ", and " + (names.size() - MAX_LISTED_NAMES) + " more" : "");
-}
-
-private void checkPorts(ServiceSpec spec, List<PublishedPort> proxyPorts) {
+  private void checkPorts(ServiceSpec spec, List<PublishedPort> proxyPorts) {
     Optional<String> conflict =
         findPort(spec, proxyPorts)
             .map(port ->

@@ -1,14 +1,14 @@
 package dev.skep.admission.node;
 
-import dev.skep.api.model.Access;
-import dev.skep.admission.access.AccessReview;
 import static dev.skep.admission.AdmissionFixture.inStack;
 import static dev.skep.admission.AdmissionFixture.services;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.admission.AdmissionFixture;
 import dev.skep.admission.AdmissionFixture.Operation;
+import dev.skep.admission.access.AccessReview;
 import dev.skep.api.intent.DesiredStack;
+import dev.skep.api.model.Access;
 import dev.skep.api.model.DashboardSpec;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Route;
@@ -35,8 +35,13 @@ class DashboardRulesTest {
 
   private static Operation set(DashboardSpec dashboard) {
     return (state, request) ->
-        AccessReview.of(state, Access.ADMIN, ClusterAdmission.update(
-            state, request, cluster -> cluster.withSpec(cluster.spec().withDashboard(dashboard))));
+        AccessReview.of(
+            state,
+            Access.ADMIN,
+            ClusterAdmission.update(
+                state,
+                request,
+                cluster -> cluster.withSpec(cluster.spec().withDashboard(dashboard))));
   }
 
   @ParameterizedTest

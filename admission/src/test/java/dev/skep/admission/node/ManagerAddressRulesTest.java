@@ -108,7 +108,7 @@ class ManagerAddressRulesTest {
                 + ") advertises the loopback address "
                 + loopback
                 + ":2377")
-        .contains("swarm init --advertise-addr");
+        .contains("swarm reconnect --advertise-addr");
   }
 
   @Test

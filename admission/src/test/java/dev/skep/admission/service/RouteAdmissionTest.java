@@ -224,17 +224,26 @@ class RouteAdmissionTest {
     return new Access(Access.Role.DEPLOYER, List.of("shop"), Set.of(), List.of(domains));
   }
 
-@Test void newWildcardNamesTheHostsThatOtherStacksKeep() {
-fixture.request(createInOtherStack(routed("other_web", SHOP)));
-ServiceSpec wildcard = routed("shop_web", BLOG, SHOP.withHost("*.example.com"));
+  @Test
+  void newWildcardNamesTheHostsThatOtherStacksKeep() {
+    fixture.request(createInOtherStack(routed("other_web", SHOP)));
+    ServiceSpec wildcard = routed("shop_web", BLOG, SHOP.withHost("*.example.com"));
 
-assertThat(fixture.apply(services(wildcard)).warnings()).singleElement().asString().contains("shop.example.com (stack other)").doesNotContain("blog");
-assertThat(fixture.apply(services(wildcard)).warnings()).isEmpty();
-}
+    assertThat(fixture.apply(services(wildcard)).warnings())
+        .singleElement()
+        .asString()
+        .contains("shop.example.com (stack other)")
+        .doesNotContain("blog");
+    assertThat(fixture.apply(services(wildcard)).warnings()).isEmpty();
+  }
 
-@Test void newHostNamesTheWildcardOfAnotherStack() {
-fixture.request(createInOtherStack(routed("other_web", SHOP.withHost("*.example.com"))));
+  @Test
+  void newHostNamesTheWildcardOfAnotherStack() {
+    fixture.request(createInOtherStack(routed("other_web", SHOP.withHost("*.example.com"))));
 
-assertThat(fixture.apply(services(routed("shop_web", SHOP))).warnings()).singleElement().asString().contains("from the route *.example.com of stack other");
-}
+    assertThat(fixture.apply(services(routed("shop_web", SHOP))).warnings())
+        .singleElement()
+        .asString()
+        .contains("from the route *.example.com of stack other");
+  }
 }

@@ -41,13 +41,14 @@ record TaskValidator(DockerEngine engine, LocalVolumes localVolumes, Id nodeId) 
       throw e.asConfigError();
     }
     for (ContainerSpec.Mount volume : volumes) {
-      localVolumes.requireComplete(volume.source(), node.hostname());
+      localVolumes.requireComplete(volume.source(), task.placeholders(node).host().hostname());
       if (!volume.declaresVolume()) {
         continue;
       }
       Optional<String> problem =
           ExistingVolume.find(engine, volume.source())
-              .flatMap(existing -> existing.findMismatch(volume, node.hostname()));
+              .flatMap(existing ->
+                  existing.findMismatch(volume, task.placeholders(node).host().hostname()));
       if (problem.isPresent()) {
         throw new RuntimeFailure.Rejected(problem.get()).asConfigError();
       }

@@ -99,16 +99,7 @@ public final class PlaceholderExpander {
   }
 
   public PlaceholderExpander(AssignedTask task, Node.Description host) {
-    context =
-        new PlaceholderContext(
-            task.service(),
-            task.serviceName(),
-            task.serviceLabels(),
-            task.node(),
-            host,
-            task.id(),
-            task.name(),
-            task.slot());
+    context = task.placeholders(host);
   }
 
   /**

@@ -132,16 +132,7 @@ public final class SimulatedRuntime implements ContainerRuntime {
   }
 
   private void createVolumes(AssignedTask task) {
-    PlaceholderContext context =
-        new PlaceholderContext(
-            task.service(),
-            task.serviceName(),
-            task.serviceLabels(),
-            task.node(),
-            description,
-            task.id(),
-            task.name(),
-            task.slot());
+    PlaceholderContext context = task.placeholders(description);
     for (Mount mount : task.spec().container().mounts()) {
       String name = context.expand(mount.source()).orElse("");
       boolean local = VolumeOptions.storesDataOnNode(mount.volumeDriver(), mount.volumeOptions());

@@ -41,7 +41,8 @@ class WildcardHostsIT {
               List.of(
                   host("", entry(plain), entry(plain.withPath("/api").withStripPrefix(true))),
                   host("", entry(plain.withHost("exact.plain.test").withPath("/only"))),
-                  new VirtualHost("dashboard.plain.test", Route.Issuer.NONE, "", List.of()),host(wildcard.digest(), entry(secure)),
+                  new VirtualHost("dashboard.plain.test", Route.Issuer.NONE, "", List.of()),
+                  host(wildcard.digest(), entry(secure)),
                   host(wildcard.digest(), entry(secure.withHost("shared.tls.test"))),
                   host("", entry(secure.withHost("pending.tls.test")))));
       // The exclusions of these hosts exceed the limit of a line in the certificate list.
@@ -57,7 +58,8 @@ class WildcardHostsIT {
       assertThat(get(proxy, "a.plain.test", "/api/x").header("uri")).isEqualTo("/x");
       assertThat(get(proxy, "exact.plain.test", "/only").status()).isEqualTo(200);
       assertThat(get(proxy, "exact.plain.test", "/api").status()).isEqualTo(404);
-      assertThat(get(proxy, "dashboard.plain.test", "/").status()).isEqualTo(404);for (String other :
+      assertThat(get(proxy, "dashboard.plain.test", "/").status()).isEqualTo(404);
+      for (String other :
           List.of("plain.test", "a.b.plain.test", ".plain.test", "*.plain.test", "a/.plain.test")) {
         assertThat(get(proxy, other, "/").status()).as(other).isIn(400, 404);
       }

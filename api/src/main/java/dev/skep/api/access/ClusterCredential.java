@@ -1,16 +1,17 @@
 package dev.skep.api.access;
 
 import dev.skep.api.model.Cluster;
-import java.util.stream.Stream;
-import java.util.Collection;
-import dev.skep.api.model.Resource;
-import dev.skep.api.model.Ingress;
-import dev.skep.api.model.Stack;
 import dev.skep.api.model.GitSource;
+import dev.skep.api.model.Ingress;
 import dev.skep.api.model.Notification;
+import dev.skep.api.model.Resource;
+import dev.skep.api.model.ScheduledBackup;
+import dev.skep.api.model.Stack;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.Kind;
-import dev.skep.api.model.ScheduledBackup;
+import java.util.Collection;
+import java.util.stream.Stream;
+
 /**
  * A reference from a cluster-level object to a secret. Such a secret must not belong to a stack,
  * because the stack's deployers can read and replace it.
@@ -26,7 +27,8 @@ public record ClusterCredential(String user, String secret) {
 
   /** Returns the objects that can refer to secrets by name. */
   public static Stream<Resource> users(ClusterState state) {
-    return Stream.of(Kind.CLUSTER, Kind.INGRESS, Kind.BACKUP, Kind.GITSOURCE, Kind.NOTIFICATION).flatMap(state::resources);
+    return Stream.of(Kind.CLUSTER, Kind.INGRESS, Kind.BACKUP, Kind.GITSOURCE, Kind.NOTIFICATION)
+        .flatMap(state::resources);
   }
 
   /** Returns the references of an object. Services have none, because they use secrets by ID. */
@@ -48,6 +50,10 @@ public record ClusterCredential(String user, String secret) {
 
   /** Returns the stack to which the secret belongs, or an empty string if there is none. */
   public String stack(ClusterState state) {
-    return state.idByName(Kind.SECRET, secret).flatMap(state::secret).map(it -> Stack.nameIn(it.meta().labels())).orElse("");
+    return state
+        .idByName(Kind.SECRET, secret)
+        .flatMap(state::secret)
+        .map(it -> Stack.nameIn(it.meta().labels()))
+        .orElse("");
   }
 }

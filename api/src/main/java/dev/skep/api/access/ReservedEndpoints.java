@@ -1,7 +1,7 @@
 package dev.skep.api.access;
 
-import dev.skep.api.model.DashboardSpec;
 import dev.skep.api.model.Cluster;
+import dev.skep.api.model.DashboardSpec;
 import dev.skep.api.model.Route;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.PublishedPort;
@@ -108,20 +108,26 @@ public final class ReservedEndpoints {
   }
 
   /**
- * Returns the names at which browsers open the dashboard, or none if it is off. No wildcard route
- * serves them, because its service could imitate the sign-in page for a user who omits the port.
- */
-public static List<String> dashboardHosts(ClusterState state, Cluster.Spec settings) {
-  DashboardSpec dashboard = settings.effectiveDashboard();
-  Stream<String> advertised = state.nodes().flatMap(node -> Stream.ofNullable(node.manager())).map(it -> hostOf(it.apiAddress()));
-  return dashboard.enabled() ? Stream.concat(dashboard.hosts().stream(), advertised).distinct().sorted().toList() : List.of();
-}
+   * Returns the names at which browsers open the dashboard, or none if it is off. No wildcard route
+   * serves them, because its service could imitate the sign-in page for a user who omits the port.
+   */
+  public static List<String> dashboardHosts(ClusterState state, Cluster.Spec settings) {
+    DashboardSpec dashboard = settings.effectiveDashboard();
+    Stream<String> advertised =
+        state
+            .nodes()
+            .flatMap(node -> Stream.ofNullable(node.manager()))
+            .map(it -> hostOf(it.apiAddress()));
+    return dashboard.enabled()
+        ? Stream.concat(dashboard.hosts().stream(), advertised).distinct().sorted().toList()
+        : List.of();
+  }
 
-private static String hostOf(String address) {
-  return address.substring(0, Math.max(0, address.lastIndexOf(':'))).toLowerCase(Locale.ROOT);
-}
+  private static String hostOf(String address) {
+    return address.substring(0, Math.max(0, address.lastIndexOf(':'))).toLowerCase(Locale.ROOT);
+  }
 
-/** Returns whether a route is for a host, or would get a certificate for it from the cluster. */
+  /** Returns whether a route is for a host, or would get a certificate for it from the cluster. */
   public static boolean covers(Route route, String host) {
     return route.host().equals(host)
         || (route.issuer() == Route.Issuer.CLUSTER_CA

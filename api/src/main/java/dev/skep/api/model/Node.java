@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * A host that is a member of the cluster.
  *
- * @param meta the metadata; the name is the hostname, and the labels are the node labels that
- *     placement constraints match
+ * @param meta the metadata; the name is the hostname at the join or the result of a rename, and the
+ *     labels are the node labels that placement constraints match
  * @param role the desired role
  * @param availability whether the node accepts tasks
  * @param description the host description reported by the agent
@@ -330,7 +330,9 @@ public record Node(
   /**
    * A host description, as reported by the agent.
    *
-   * @param hostname the hostname reported by the engine or the kernel
+   * @param hostname the hostname reported by the engine or the kernel. In the cluster state, it is
+   *     the value for templates, which differs from the node's name only if the host was renamed
+   *     under skep 0.1
    * @param os the operating system, for example {@code linux}
    * @param architecture the CPU architecture, for example {@code x86_64}
    * @param nanoCpus the CPU capacity, in billionths of a CPU

@@ -1,13 +1,13 @@
 package dev.skep.api.model;
 
-import java.util.stream.Stream;
-import dev.skep.api.value.WebhookTemplate;
 import dev.skep.api.Withers;
 import dev.skep.api.value.Immutable;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.Strings;
+import dev.skep.api.value.WebhookTemplate;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /**
  * A webhook that delivers cluster events to an external HTTP endpoint.
@@ -62,15 +62,16 @@ public record Notification(Metadata meta, Spec spec, long lastSentEvent, String 
     }
 
     /** Returns the names of the signing key and of the secrets in the templates. */
-public List<String> secrets() {
-  Stream<String> expanded = Stream.concat(Stream.of(url, body), headers.values().stream())
-     .flatMap(WebhookTemplate::placeholders)
-     .filter(name -> name.startsWith(WebhookTemplate.SECRET_PREFIX))
-     .map(name -> name.substring(WebhookTemplate.SECRET_PREFIX.length()));
-  return Stream.concat(Stream.of(signingKey), expanded).filter(it -> !it.isEmpty()).toList();
-}
+    public List<String> secrets() {
+      Stream<String> expanded =
+          Stream.concat(Stream.of(url, body), headers.values().stream())
+              .flatMap(WebhookTemplate::placeholders)
+              .filter(name -> name.startsWith(WebhookTemplate.SECRET_PREFIX))
+              .map(name -> name.substring(WebhookTemplate.SECRET_PREFIX.length()));
+      return Stream.concat(Stream.of(signingKey), expanded).filter(it -> !it.isEmpty()).toList();
+    }
 
-/** Returns whether an event matches this notification's filters. */
+    /** Returns whether an event matches this notification's filters. */
     public boolean accepts(Event event) {
       return (kinds.isEmpty() || kinds.contains(event.kind()))
           && matches(names, event.name())

@@ -7,6 +7,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -82,6 +83,15 @@ public record Standby(
   public Stream<Copy> copies() {
     Stream<Round> all = Stream.concat(rounds(), Stream.ofNullable(inherited));
     return Stream.concat(Stream.ofNullable(target), all.map(Round::copy)).distinct();
+  }
+
+  /** Returns a standby in which a function has replaced each copy. */
+  public Standby mapCopies(UnaryOperator<Copy> mapper) {
+    UnaryOperator<Round> inRound = round -> round.withCopy(mapper.apply(round.copy()));
+    return withTarget(target == null ? null : mapper.apply(target))
+        .withLatest(latest == null ? null : inRound.apply(latest))
+        .withRetained(retained.stream().map(inRound).toList())
+        .withInherited(inherited == null ? null : inRound.apply(inherited));
   }
 
   /** Returns the problem, unless it is only a wait for other rounds. */

@@ -310,11 +310,17 @@ final class Commit {
   private @Nullable String describe(Mutation.DescribeNode describe) {
     draft
         .findNode(describe.node())
-        .filter(node -> !node.description().equals(describe.description()))
         .ifPresent(node -> {
-          Node described = node.withDescription(describe.description());
-          draft.replace(node, described);
-          new VolumeRules(draft).afterInventory(node, described);
+          // A description that was planned before a rename must not undo it.
+          Node described =
+              node.withDescription(
+                  draft.featureLevel() >= FeatureLevel.NODE_RENAME
+                      ? describe.description().withHostname(node.description().hostname())
+                      : describe.description());
+          if (!described.equals(node)) {
+            draft.replace(node, described);
+            new VolumeRules(draft).afterInventory(node, described);
+          }
         });
     return null;
   }

@@ -52,9 +52,7 @@ record CommitStamp(
     Instant created = existing.map(r -> r.meta().createdAt()).orElse(time);
     Metadata meta = requested.meta().committed(revision.value(), created, time);
     return switch (requested.with(meta)) {
-      case Node node when existing.isPresent() ->
-          node.withStatus(((Node) existing.get()).status())
-              .withDescription(((Node) existing.get()).description());
+      case Node node when existing.isPresent() -> node(node, (Node) existing.get());
       case Task task -> initialize(task);
       case Cluster cluster ->
           cluster
@@ -74,6 +72,15 @@ record CommitStamp(
       case Volume volume when existing.isPresent() -> volume(volume, (Volume) existing.get());
       case Resource other -> other;
     };
+  }
+
+  /** Keeps the fields that controllers write. Feature level 1 has no change of a node's name. */
+  private static Node node(Node requested, Node existing) {
+    String name = requested.meta().name();
+    Node.Description stored = existing.description();
+    return requested
+        .withStatus(existing.status())
+        .withDescription(name.equals(existing.meta().name()) ? stored : stored.withHostname(name));
   }
 
   /**

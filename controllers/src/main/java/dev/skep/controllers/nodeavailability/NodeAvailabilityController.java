@@ -339,10 +339,15 @@ public final class NodeAvailabilityController
     return Plan.of(mutations).withRequeueAt(Optional.of(next));
   }
 
-  /** Keeps the stored volumes and network status until the agent has reported them again. */
+  /**
+   * Keeps the stored volumes and network status until the agent has reported them again. The
+   * hostname is always kept, because it selects volumes, and a worker could claim that of another
+   * node.
+   */
   private static Node.Description withLastKnownReports(Node.Description observed, Node node) {
     Node.Description stored = node.description();
     return observed
+        .withHostname(stored.hostname())
         .withVolumes(observed.volumes() == null ? stored.volumes() : observed.volumes())
         .withNetwork(observed.network() == null ? stored.network() : observed.network());
   }

@@ -115,6 +115,7 @@ public final class ConstraintEnforcementController
   /** Returns whether a node changed in a way that can require an eviction. */
   static boolean affectsPlacement(Node before, Node after) {
     return !before.meta().labels().equals(after.meta().labels())
+        || !before.meta().name().equals(after.meta().name())
         || before.role() != after.role()
         || before.availability() != after.availability()
         || before.isDown() != after.isDown()

@@ -223,7 +223,7 @@ class NodeAvailabilityControllerTest {
   }
 
   @Test
-  void storesChangedNodeDescriptionAndAddress() {
+  void storesChangedNodeDescriptionAndAddressButKeepsTheHostname() {
     Node.Description description =
         Node.Description.unknown("renamed").withVolumes(VolumeInventory.EMPTY);
     ClusterFixture fixture = withNewLeader();
@@ -234,7 +234,8 @@ class NodeAvailabilityControllerTest {
     Node.Status moved = new Node.Status(Node.State.READY, "", "10.0.0.9");
     assertThat(plan.mutations())
         .containsExactly(
-            new Mutation.DescribeNode(NODE_A, description), new Mutation.ReportNode(NODE_A, moved));
+            new Mutation.DescribeNode(NODE_A, description.withHostname("a")),
+            new Mutation.ReportNode(NODE_A, moved));
     fixture.commit(plan).assertSettled(AVAILABILITY, NODE_A);
   }
 

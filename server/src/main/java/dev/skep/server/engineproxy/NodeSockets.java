@@ -70,7 +70,7 @@ public final class NodeSockets implements EngineAddressResolver, AutoCloseable {
           state.node(node).orElseThrow(() -> new UnreachableException("no such node: " + node));
       if (target.status().state() == Node.State.DOWN) {
         throw new UnreachableException(
-            "node " + target.description().hostname() + " is down; see skep node ls");
+            "node " + target.meta().name() + " is down; see skep node ls");
       }
       return socket(state, target).address();
     } catch (RuntimeException e) {
@@ -93,7 +93,7 @@ public final class NodeSockets implements EngineAddressResolver, AutoCloseable {
       EngineSocket created =
           EngineSocket.open(
               directory.resolve(node.id().toString()),
-              node.description().hostname(),
+              node.meta().name(),
               () -> opener.open(lifecycle.tunnels(), node.id()),
               loops);
       sockets.put(node.id(), created);
@@ -102,7 +102,7 @@ public final class NodeSockets implements EngineAddressResolver, AutoCloseable {
     } catch (IOException e) {
       throw new UnreachableException(
           "cannot create a socket for node %s in %s: %s"
-              .formatted(node.description().hostname(), directory, e.getMessage()));
+              .formatted(node.meta().name(), directory, e.getMessage()));
     }
   }
 

@@ -5,6 +5,7 @@ import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.gitsync.DriftWarnings;
 import dev.skep.admission.node.FeatureLevelAdmission;
 import dev.skep.admission.node.NodeAdmission;
+import dev.skep.admission.node.NodeRename;
 import dev.skep.admission.node.NodeUpdate;
 import dev.skep.api.model.Node;
 import dev.skep.api.wire.rest.ChangeReport;
@@ -79,6 +80,14 @@ public final class NodeOperations {
               node.id().toString(),
               new NodeUpdate(Optional.of(role), Optional.of(availability), labels, removed));
         });
+  }
+
+  /** Renames a node. Without {@code force}, no service may depend on either name. */
+  public CompletionStage<ChangeReport> rename(String ref, String name, boolean force) {
+    return authorizer
+        .change()
+        .withForce(force)
+        .commit((state, request) -> NodeRename.admit(state, request, ref, name));
   }
 
   /** Removes a node. Without {@code force}, the node must be down. */

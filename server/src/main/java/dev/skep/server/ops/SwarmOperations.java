@@ -11,6 +11,7 @@ import dev.skep.api.wire.rest.DaemonInfo;
 import dev.skep.api.wire.rest.IdentityView;
 import dev.skep.api.wire.rest.JoinToken;
 import dev.skep.api.wire.rest.RestoreView;
+import dev.skep.api.wire.rest.SwarmReconnectRequest;
 import dev.skep.server.cluster.membership.InitRequest;
 import dev.skep.server.cluster.membership.JoinRequest;
 import dev.skep.server.cluster.membership.LifecycleException;
@@ -146,9 +147,9 @@ public final class SwarmOperations {
     return authorizer.node(Permission.NODE_WRITE).startPinnedTasks();
   }
 
-  /** Connects this node to a manager whose address it does not know. */
-  public CompletionStage<Void> reconnect(String address, boolean force) {
-    return authorizer.node(Permission.NODE_WRITE).reconnect(address, force);
+  /** Reconnects this node after its address or that of the managers has changed. */
+  public CompletionStage<Void> reconnect(SwarmReconnectRequest request) {
+    return authorizer.node(Permission.NODE_WRITE).reconnect(request);
   }
 
   /** Returns the join token for a role, after replacing it if {@code rotate} is set. */

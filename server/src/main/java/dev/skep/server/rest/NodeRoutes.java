@@ -40,6 +40,17 @@ final class NodeRoutes {
         new Command(POST, "/nodes/{ref}/drain", NodeRoutes::drain),
         new Command(
             POST,
+            "/nodes/{ref}/rename",
+            context ->
+                context
+                    .ops()
+                    .nodes()
+                    .rename(
+                        nodeRef(context),
+                        context.body(NodeView.RenameRequest.class).name(),
+                        context.force())),
+        new Command(
+            POST,
             "/nodes/{ref}/planned-restart",
             context -> context.ops().nodes().setRestarting(nodeRef(context), true)),
         new Command(

@@ -198,7 +198,11 @@ final class SwarmRoutes {
 
   private static CompletionStage<?> reconnect(RequestContext context) {
     SwarmReconnectRequest body = context.body(SwarmReconnectRequest.class);
-    return context.ops().swarm().reconnect(body.address(), body.force()).thenApply(_ -> Map.of());
+    return context
+        .ops()
+        .swarm()
+        .reconnect(body)
+        .thenApply(_ -> Map.of("address", context.ops().swarm().status().address()));
   }
 
   private static CompletionStage<JoinToken> token(

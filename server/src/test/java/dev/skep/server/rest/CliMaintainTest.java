@@ -1,25 +1,25 @@
 package dev.skep.server.rest;
 
-import dev.skep.server.cluster.pki.EcKeys;
-import java.time.Instant;
-import dev.skep.server.cluster.pki.Pem;
-import java.security.KeyPair;
-import dev.skep.cli.command.base.ContextStore;
-import dev.skep.api.Id;
-import java.security.SecureRandom;
-import dev.skep.server.cluster.pki.ClusterCa;
-import java.util.List;
-import dev.skep.api.pki.NodeIdentity;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.skep.api.Id;
 import dev.skep.api.model.Event;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Node.Availability;
 import dev.skep.api.model.Task;
+import dev.skep.api.pki.NodeIdentity;
+import dev.skep.cli.command.base.ContextStore;
+import dev.skep.server.cluster.pki.ClusterCa;
+import dev.skep.server.cluster.pki.EcKeys;
+import dev.skep.server.cluster.pki.Pem;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.KeyPair;
+import java.security.SecureRandom;
 import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -280,61 +280,76 @@ class CliMaintainTest {
     assertThat(hosts.changes()).containsExactly("node-2 run");
   }
 
-@Test void workerThatClaimsToBeAManagerIsRejected() throws IOException {
-writeRelease();
-hosts.run(0, "swarm update --autolock");
-Files.writeString(hosts.file("node-2", "id"), node("node-1").id().toString());
-Files.createFile(hosts.file("node-2", "locked"));
-ContextStore.Context before = hosts.contexts().get("prod");
+  @Test
+  void workerThatClaimsToBeAManagerIsRejected() throws IOException {
+    writeRelease();
+    hosts.run(0, "swarm update --autolock");
+    Files.writeString(hosts.file("node-2", "id"), node("node-1").id().toString());
+    Files.createFile(hosts.file("node-2", "locked"));
+    ContextStore.Context before = hosts.contexts().get("prod");
 
-for (String command : List.of("cluster maintain --run true --allow-quorum-loss", "cluster upgrade")) {
- for (String selection : List.of(" node-2", " ann@node-2", "")) {
-  assertThat(hosts.run(1, command + selection)).contains("claims to be node node-1");
- }
-}
-assertThat(hosts.run(1, "node add ann@node-2")).contains("claims to be node node-1");
+    for (String command :
+        List.of("cluster maintain --run true --allow-quorum-loss", "cluster upgrade")) {
+      for (String selection : List.of(" node-2", " ann@node-2", "")) {
+        assertThat(hosts.run(1, command + selection)).contains("claims to be node node-1");
+      }
+    }
+    assertThat(hosts.run(1, "node add ann@node-2")).contains("claims to be node node-1");
 
-assertThat(hosts.changes()).isEmpty();
-assertThat(hosts.contexts().get("prod")).isEqualTo(before);
-assertInService();
-}
+    assertThat(hosts.changes()).isEmpty();
+    assertThat(hosts.contexts().get("prod")).isEqualTo(before);
+    assertInService();
+  }
 
-@Test void managerAtANewAddressMustAlreadyHaveTheUnlockKey() throws IOException {
-Files.move(directory.resolve("node-1"), directory.resolve("moved"));
-String maintain = "cluster maintain --allow-quorum-loss moved --run";
-assertThat(hosts.run(1, maintain, "true")).contains("cannot prove");
-hosts.run(0, "swarm update --autolock");
-Files.writeString(hosts.file("moved", "unlock-key"), "wrong");
-assertThat(hosts.run(1, maintain, "true")).contains("cannot prove");
+  @Test
+  void managerAtANewAddressMustAlreadyHaveTheUnlockKey() throws IOException {
+    Files.move(directory.resolve("node-1"), directory.resolve("moved"));
+    String maintain = "cluster maintain --allow-quorum-loss moved --run";
+    assertThat(hosts.run(1, maintain, "true")).contains("cannot prove");
+    hosts.run(0, "swarm update --autolock");
+    Files.writeString(hosts.file("moved", "unlock-key"), "wrong");
+    assertThat(hosts.run(1, maintain, "true")).contains("cannot prove");
 
-Files.writeString(hosts.file("moved", "unlock-key"), hosts.run(0, "swarm unlock-key -q"));
-hosts.run(0, maintain, "touch locked");
+    Files.writeString(hosts.file("moved", "unlock-key"), hosts.run(0, "swarm unlock-key -q"));
+    hosts.run(0, maintain, "touch locked");
 
-assertThat(hosts.changes()).containsExactly("moved run", "moved unlock");
-}
+    assertThat(hosts.changes()).containsExactly("moved run", "moved unlock");
+  }
 
-@Test void hostAtANewAddressMustHaveTheKeyOfItsCertificate() throws IOException {
-Files.move(directory.resolve("node-2"), directory.resolve("moved"));
-Path file = Files.createDirectory(hosts.file("moved", "member")).resolve("node.pem");
-KeyPair pair = EcKeys.generate();
-String key = Pem.of(pair.getPrivate());
-String genuine = certificate(InMemoryManager.CA, pair, "node-2");
-String maintain = "cluster maintain --run true moved";
+  @Test
+  void hostAtANewAddressMustHaveTheKeyOfItsCertificate() throws IOException {
+    Files.move(directory.resolve("node-2"), directory.resolve("moved"));
+    Path file = Files.createDirectory(hosts.file("moved", "member")).resolve("node.pem");
+    KeyPair pair = EcKeys.generate();
+    String key = Pem.of(pair.getPrivate());
+    String genuine = certificate(InMemoryManager.CA, pair, "node-2");
+    String maintain = "cluster maintain --run true moved";
 
-for (String credentials : List.of(Pem.of(EcKeys.generate().getPrivate()) + genuine,
-   key + certificate(InMemoryManager.CA, pair, "node-3"),
-   key + certificate(ClusterCa.create(Instant.now(), new SecureRandom()), pair, "node-2"))) {
- Files.writeString(file, credentials);
- assertThat(hosts.run(1, maintain)).contains("cannot prove");
-}
-Files.writeString(file, key + genuine + certificate(InMemoryManager.CA, pair, "node-3"));
-hosts.run(0, maintain);
+    for (String credentials :
+        List.of(
+            Pem.of(EcKeys.generate().getPrivate()) + genuine,
+            key + certificate(InMemoryManager.CA, pair, "node-3"),
+            key
+                + certificate(
+                    ClusterCa.create(Instant.now(), new SecureRandom()), pair, "node-2"))) {
+      Files.writeString(file, credentials);
+      assertThat(hosts.run(1, maintain)).contains("cannot prove");
+    }
+    Files.writeString(file, key + genuine + certificate(InMemoryManager.CA, pair, "node-3"));
+    hosts.run(0, maintain);
 
-assertThat(hosts.contexts().get("prod").nodes().get("node-2")).startsWith("ssh://moved");
-}
+    assertThat(hosts.contexts().get("prod").nodes().get("node-2")).startsWith("ssh://moved");
+  }
 
-private String certificate(ClusterCa ca, KeyPair pair, String name) {
-Id cluster = cli.manager().store().state().cluster().orElseThrow().id();
-return Pem.of(ca.issueCertificate(pair.getPublic(), new NodeIdentity(node(name).id(), cluster, Node.Role.WORKER), List.of(), Instant.now(), Duration.ofDays(1), new SecureRandom()));
-}
+  private String certificate(ClusterCa ca, KeyPair pair, String name) {
+    Id cluster = cli.manager().store().state().cluster().orElseThrow().id();
+    return Pem.of(
+        ca.issueCertificate(
+            pair.getPublic(),
+            new NodeIdentity(node(name).id(), cluster, Node.Role.WORKER),
+            List.of(),
+            Instant.now(),
+            Duration.ofDays(1),
+            new SecureRandom()));
+  }
 }

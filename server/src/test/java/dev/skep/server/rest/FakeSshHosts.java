@@ -1,6 +1,5 @@
 package dev.skep.server.rest;
 
-import dev.skep.cli.command.install.NodeAddCommand;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -9,6 +8,7 @@ import dev.skep.cli.client.DaemonHost;
 import dev.skep.cli.command.RootCommand;
 import dev.skep.cli.command.base.ContextStore;
 import dev.skep.cli.command.base.Invocation;
+import dev.skep.cli.command.install.NodeAddCommand;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -47,10 +47,11 @@ final class FakeSshHosts {
     try (InputStream script = Objects.requireNonNull(getClass().getResourceAsStream("fake-ssh"))) {
       Files.copy(script, directory.resolve("ssh"));
     }
-    try (InputStream script = Objects.requireNonNull(NodeAddCommand.class.getResourceAsStream("remote.sh"))) {
-Files.copy(script, directory.resolve("remote.sh"));
-}
-Files.setPosixFilePermissions(
+    try (InputStream script =
+        Objects.requireNonNull(NodeAddCommand.class.getResourceAsStream("remote.sh"))) {
+      Files.copy(script, directory.resolve("remote.sh"));
+    }
+    Files.setPosixFilePermissions(
         directory.resolve("ssh"), PosixFilePermissions.fromString("rwx------"));
     Files.createFile(directory.resolve("log"));
     String cluster = manager.store().state().cluster().orElseThrow().id().toString();

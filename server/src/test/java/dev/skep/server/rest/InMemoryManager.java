@@ -33,6 +33,7 @@ import dev.skep.api.wire.rest.AutoscaleView;
 import dev.skep.api.wire.rest.DiskUsageView;
 import dev.skep.api.wire.rest.NetworkProbeView;
 import dev.skep.api.wire.rest.NodeStatusView;
+import dev.skep.api.wire.rest.SwarmReconnectRequest;
 import dev.skep.api.wire.rest.VolumeView;
 import dev.skep.controllers.Observations;
 import dev.skep.controllers.runtime.ControllerDriver;
@@ -747,7 +748,7 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
   }
 
   @Override
-  public CompletionStage<Void> reconnect(String address, boolean force) {
+  public CompletionStage<Void> reconnect(SwarmReconnectRequest request) {
     return CompletableFuture.completedStage(null);
   }
 
@@ -791,7 +792,9 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
             new NodeStatusView.Certificate(
                 selfHostname, "node", now, now.plus(Duration.ofDays(90)))),
         null,
-        null);
+        null,
+        "",
+        "");
   }
 
   @Override

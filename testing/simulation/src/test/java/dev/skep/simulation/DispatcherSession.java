@@ -66,7 +66,7 @@ final class DispatcherSession {
   void welcome(Cluster.Spec spec) {
     connection.send(
         new SessionMessage.Welcome(
-            spec.heartbeatPeriod(), spec.lease(), List.of(), null, 0, FeatureLevel.INITIAL));
+            spec.heartbeatPeriod(), spec.lease(), List.of(), null, 0, FeatureLevel.INITIAL, ""));
     sendAllIfDue();
   }
 

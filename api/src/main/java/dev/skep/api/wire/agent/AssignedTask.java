@@ -42,6 +42,7 @@ import java.util.stream.Stream;
  *     sets one, or 0 for no limit
  * @param stackGroup names the stacks of the deployer that wrote the spec, such as {@code team-*},
  *     or is empty if an administrator wrote it
+ * @param nodeName the node's hostname for templates, or empty if the leader runs skep 0.1
  */
 @Withers
 public record AssignedTask(
@@ -60,7 +61,8 @@ public record AssignedTask(
     boolean pinned,
     boolean started,
     long logLimitBytes,
-    String stackGroup)
+    String stackGroup,
+    String nodeName)
     implements AssignedTaskBuilder.With {
   public AssignedTask {
     serviceLabels = Map.copyOf(serviceLabels);
@@ -68,9 +70,10 @@ public record AssignedTask(
     addresses = List.copyOf(addresses);
     logins = Immutable.list(logins);
     stackGroup = Objects.requireNonNullElse(stackGroup, "");
+    nodeName = Immutable.string(nodeName);
   }
 
-  /** Creates an assignment without a default log limit and a stack group. */
+  /** Creates an assignment without a default log limit, a stack group, and a node name. */
   public AssignedTask(
       Id id,
       Id service,
@@ -102,6 +105,7 @@ public record AssignedTask(
         pinned,
         started,
         0,
+        "",
         "");
   }
 
@@ -153,18 +157,22 @@ public record AssignedTask(
     return volumeNames(mount -> !mount.readOnly()).anyMatch(mounted::contains);
   }
 
+  /** Returns the values of the task's templates. They do not change with the host's own name. */
+  public PlaceholderContext placeholders(Node.Description host) {
+    return new PlaceholderContext(
+        service,
+        serviceName,
+        serviceLabels,
+        node,
+        nodeName.isEmpty() ? host : host.withHostname(nodeName),
+        id,
+        name(),
+        slot);
+  }
+
   /** Both tasks have the same host, so its description does not affect a comparison. */
   private Stream<String> volumeNames(Predicate<ContainerSpec.Mount> filter) {
-    PlaceholderContext context =
-        new PlaceholderContext(
-            service,
-            serviceName,
-            serviceLabels,
-            node,
-            Node.Description.unknown("host"),
-            id,
-            name(),
-            slot);
+    PlaceholderContext context = withNodeName("").placeholders(Node.Description.unknown("host"));
     return spec.container().mounts().stream()
         .filter(mount -> mount.type() == ContainerSpec.Mount.Type.VOLUME && filter.test(mount))
         .flatMap(mount -> context.expand(mount.source()).stream())

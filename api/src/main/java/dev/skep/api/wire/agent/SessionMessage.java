@@ -213,6 +213,8 @@ public sealed interface SessionMessage {
    * @param reconnectWindowMillis the period over which the nodes spread their reconnections after
    *     they lose the leader, or 0 if they reconnect immediately
    * @param featureLevel the cluster's feature level
+   * @param nodeName the name of the receiving node, or empty if it is unchanged or the leader runs
+   *     skep 0.1
    */
   record Welcome(
       Duration heartbeatPeriod,
@@ -220,7 +222,8 @@ public sealed interface SessionMessage {
       List<ManagerAddress> managers,
       @Nullable Instant time,
       long reconnectWindowMillis,
-      int featureLevel)
+      int featureLevel,
+      String nodeName)
       implements SessionMessage {
     public Welcome {
       managers = List.copyOf(managers);

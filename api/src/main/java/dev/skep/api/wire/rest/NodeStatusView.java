@@ -12,15 +12,21 @@ import org.jspecify.annotations.Nullable;
  * @param certificates the node certificate and the root CA certificate
  * @param imageSpace the space for further images, or null if it is unknown or not limited
  * @param dashboard the status of the dashboard, or null unless this node is to serve it
+ * @param hostname the host's own name, which can differ from the node's; empty in skep 0.1
+ * @param addressProblem the advertised address that the host has lost and the remedy, or empty
  */
 public record NodeStatusView(
     List<Disk> disks,
     List<Certificate> certificates,
     @Nullable ImageSpaceView imageSpace,
-    @Nullable DashboardView dashboard) {
+    @Nullable DashboardView dashboard,
+    String hostname,
+    String addressProblem) {
   public NodeStatusView {
     disks = Immutable.list(disks);
     certificates = Immutable.list(certificates);
+    hostname = Immutable.string(hostname);
+    addressProblem = Immutable.string(addressProblem);
   }
 
   /**

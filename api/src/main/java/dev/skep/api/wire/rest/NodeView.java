@@ -122,4 +122,11 @@ public record NodeView(
       labelsRemove = Immutable.list(labelsRemove);
     }
   }
+
+  /** A request to give a node another name. */
+  public record RenameRequest(String name) {
+    public RenameRequest {
+      name = Immutable.string(name);
+    }
+  }
 }

@@ -16,6 +16,7 @@ import dev.skep.cli.command.base.KeyValues;
 import dev.skep.cli.command.base.RebalanceCommand;
 import dev.skep.cli.command.install.NodeAddCommand;
 import dev.skep.cli.command.install.NodeRemoveCommand;
+import dev.skep.cli.command.install.NodeRenameCommand;
 import dev.skep.cli.command.list.Filters;
 import dev.skep.cli.command.list.InspectCommand;
 import dev.skep.cli.command.list.ListCommand;
@@ -44,6 +45,7 @@ public final class NodeCommands extends CommandGroup {
     commands.put("inspect", Inspect::new);
     commands.put("ps", Ps::new);
     commands.put("update", Update::new);
+    commands.put("rename", NodeRenameCommand::new);
     commands.put("drain", NodeDrainCommand::new);
     commands.put("promote", Promote::new);
     commands.put("demote", Demote::new);

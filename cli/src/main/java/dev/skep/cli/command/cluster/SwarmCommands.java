@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.wire.json.RecordMapper;
 import dev.skep.api.wire.rest.ClusterView;
+import dev.skep.api.wire.rest.DaemonInfo;
 import dev.skep.api.wire.rest.DashboardView;
 import dev.skep.api.wire.rest.JoinToken;
 import dev.skep.api.wire.rest.NodeView;
@@ -263,20 +264,52 @@ public final class SwarmCommands extends CommandGroup {
 
   @Command(
       name = "reconnect",
-      description = "Connect this node to a manager at a new address, keeping its containers")
+      description = "Reconnect this node after its address or a manager's has changed")
   static final class Reconnect extends ClientCommand {
     @Option(
         names = {"-f", "--force"},
         description = "Turn this manager into a worker and delete its copy of the cluster state")
     private boolean force;
 
-    @Parameters(paramLabel = "HOST[:PORT]", description = "Manager address")
+    @Option(
+        names = "--advertise-addr",
+        paramLabel = "ADDRESS",
+        description = "New address of this node (format: <ip|interface|hostname>)")
+    private String advertise = "";
+
+    @Option(
+        names = "--data-path-addr",
+        paramLabel = "ADDRESS",
+        description = "New address or interface of this node for container traffic")
+    private String dataPath = "";
+
+    @Parameters(
+        paramLabel = "HOST[:PORT]",
+        arity = "0..1",
+        description = "New address of a manager")
     private String address = "";
 
     @Override
     public Integer call() {
-      nodeClient().post("/swarm/reconnect", new SwarmReconnectRequest(address, force));
+      SwarmReconnectRequest request =
+          new SwarmReconnectRequest(address, force, advertise, dataPath);
+      if (address.isEmpty() && (force || !request.changesAddresses())) {
+        throw CliException.usage(
+            "specify a manager's address"
+                + (force ? "" : ", --advertise-addr, or --data-path-addr"));
+      }
+      String advertised =
+          nodeClient().withLongTimeout().post("/swarm/reconnect", request).at("address").text();
+      if (request.changesAddresses() && advertised.isEmpty()) {
+        throw CliException.failed("this node's skepd cannot change its address; upgrade it first");
+      }
       println("This node reconnected to the swarm.");
+      if (!advertise.isEmpty()
+          && nodeClient().get("/info", DaemonInfo.class).role().equals("manager")) {
+        println(
+            "If it is the only manager, run 'skep swarm reconnect %s' on each worker."
+                .formatted(advertised));
+      }
       return ok();
     }
   }

@@ -1,6 +1,5 @@
 package dev.skep.cli.command.install;
 
-import java.util.stream.Stream;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.value.Cidr;
 import dev.skep.api.wire.json.JsonReader;
@@ -23,6 +22,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -130,14 +130,17 @@ final class ClusterCreateCommand extends Subcommand implements Callable<Integer>
   }
 
   /** The first host defines the cluster, so a repeated command trusts it to verify the others. */
-private static HostIdentity identity(RemoteHost first, ContextStore.Context context) {
- return new HostIdentity(
-  node -> Stream.concat(Stream.of(first.address()), Stream.ofNullable(context.nodes().get(node.hostname())).map(RemoteHost::parse)),
-  () -> List.of(first.run("skep", "swarm", "ca", "--quiet")),
-  () -> first.run("unlock_key"));
-}
+  private static HostIdentity identity(RemoteHost first, ContextStore.Context context) {
+    return new HostIdentity(
+        node ->
+            Stream.concat(
+                Stream.of(first.address()),
+                Stream.ofNullable(context.nodes().get(node.hostname())).map(RemoteHost::parse)),
+        () -> List.of(first.run("skep", "swarm", "ca", "--quiet")),
+        () -> first.run("unlock_key"));
+  }
 
-private int managerCount(int hosts) {
+  private int managerCount(int hosts) {
     if (managers == null) {
       return hosts < DEFAULT_MANAGERS ? 1 : DEFAULT_MANAGERS;
     }

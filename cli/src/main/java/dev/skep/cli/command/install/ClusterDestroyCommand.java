@@ -206,7 +206,9 @@ final class ClusterDestroyCommand extends ClientCommand {
    */
   static Optional<String> hostProblem(
       HostFacts host, String name, String clusterId, Optional<NodeView> node) {
-    if (!host.hostname().equals(name) && node.filter(host::isHostOf).isEmpty()) {
+    if (!host.hostname().equals(name)
+        && node.filter(host::isHostOf).isEmpty()
+        && !host.destroyedCluster().equals(clusterId)) {
       return Optional.of(host.login() + " is another host, named " + host.hostname());
     } else if (!host.isMember()) {
       return Optional.empty();

@@ -135,8 +135,7 @@ final class ClusterMaintainCommand extends ClientCommand {
       Map<String, RemoteHost> verified = inventory.identify(hosts, selection, nodes);
       HostProblems problems = hosts.problems();
       for (NodeView node : MaintenanceRules.order(nodes)) {
-        Optional<RemoteHost> host =
-            Optional.ofNullable(verified.get(node.id()));
+        Optional<RemoteHost> host = Optional.ofNullable(verified.get(node.id()));
         options.operatorProblem(node).ifPresent(it -> problems.add(node.hostname(), it));
         selectionProblem(node, host.isPresent()).ifPresent(it -> problems.add(node.hostname(), it));
         if (host.isPresent()) {

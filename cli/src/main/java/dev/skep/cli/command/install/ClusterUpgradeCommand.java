@@ -187,7 +187,8 @@ final class ClusterUpgradeCommand extends ClientCommand {
     Map<String, RemoteHost> verified = inventory.identify(hosts, selection, nodes);
     Map<NodeView, RemoteHost> plan = new LinkedHashMap<>();
     for (NodeView node : UpgradeRules.order(nodes, version)) {
-      Optional.ofNullable(verified.get(node.id())).filter(_ -> needsUpgrade(node, version))
+      Optional.ofNullable(verified.get(node.id()))
+          .filter(_ -> needsUpgrade(node, version))
           .ifPresent(host -> plan.put(node, host));
     }
     return plan;

@@ -1,13 +1,13 @@
 package dev.skep.cli.command.install;
 
-import dev.skep.api.pki.NodeIdentity;
 import dev.skep.api.pki.CertificateChains;
-import java.security.cert.X509Certificate;
-import java.security.cert.CertificateException;
+import dev.skep.api.pki.NodeIdentity;
 import dev.skep.api.wire.json.JsonReader;
 import dev.skep.api.wire.json.RecordMapper;
 import dev.skep.api.wire.rest.DaemonInfo;
 import dev.skep.api.wire.rest.NodeView;
+import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -154,30 +154,36 @@ record HostFacts(String login, Duration clockOffset, Map<String, List<String>> v
   }
 
   /** Returns the node certificate that the host presents, or empty if it has no valid one. */
-Optional<X509Certificate> certificate() {
-  return Optional.of(first("certificate")).filter(it -> !it.isEmpty()).flatMap(it -> CertificateChains.parse("-----BEGIN CERTIFICATE-----\n" + it + "\n-----END CERTIFICATE-----\n"));
-}
+  Optional<X509Certificate> certificate() {
+    return Optional.of(first("certificate"))
+        .filter(it -> !it.isEmpty())
+        .flatMap(it ->
+            CertificateChains.parse(
+                "-----BEGIN CERTIFICATE-----\n" + it + "\n-----END CERTIFICATE-----\n"));
+  }
 
-/** Returns the node ID in the certificate, which a stopped or locked daemon does not report. */
-Optional<String> certifiedNode() {
-  return certificate().flatMap(certificate -> {
-    try {
-      return Optional.of(NodeIdentity.of(certificate).node().toString());
-    } catch (CertificateException _) {
-      return Optional.empty();
-    }
-  });
-}
+  /** Returns the node ID in the certificate, which a stopped or locked daemon does not report. */
+  Optional<String> certifiedNode() {
+    return certificate()
+        .flatMap(certificate -> {
+          try {
+            return Optional.of(NodeIdentity.of(certificate).node().toString());
+          } catch (CertificateException _) {
+            return Optional.empty();
+          }
+        });
+  }
 
-/**
- * Returns whether the host claims to be a node, which detects mistakes. {@link HostIdentity}
- * verifies the claim. Without a node ID, the name and address must match.
- */
+  /**
+   * Returns whether the host claims to be a node, which detects mistakes. {@link HostIdentity}
+   * verifies the claim. Without a node ID, the name and address must match.
+   */
   boolean isHostOf(NodeView node) {
     return daemon()
         .map(DaemonInfo::nodeId)
         .filter(id -> !id.isEmpty())
-        .or(this::certifiedNode).map(node.id()::equals)
+        .or(this::certifiedNode)
+        .map(node.id()::equals)
         .orElseGet(() -> hostname().equals(node.hostname()) && hasAddress(node.address()));
   }
 
@@ -186,7 +192,7 @@ Optional<String> certifiedNode() {
   }
 
   /** Returns the first value of a key, or an empty string. */
-String first(String key) {
+  String first(String key) {
     return all(key).stream().findFirst().orElse("");
   }
 }

@@ -47,11 +47,17 @@ record HostProvisioner(
 
   /** Runs all checks and prints the plan, without changing a host. */
   void check(boolean encrypted, HostIdentity identity) {
-for (RemoteHost host : hosts.all()) {
- nodeOf(host).flatMap(node -> NodeInventory.hasUniqueName(node, preflight.nodes()) ? identity.findProblem(host, node)
-   : Optional.of("several nodes are named " + node.hostname() + "; remove or rename all but one"))
-  .ifPresent(problem -> hosts.problems().add(host.facts().login(), problem));
-}
+    for (RemoteHost host : hosts.all()) {
+      nodeOf(host)
+          .flatMap(node ->
+              NodeInventory.hasUniqueName(node, preflight.nodes())
+                  ? identity.findProblem(host, node)
+                  : Optional.of(
+                      "several nodes are named "
+                          + node.hostname()
+                          + "; remove or rename all but one"))
+          .ifPresent(problem -> hosts.problems().add(host.facts().login(), problem));
+    }
     hosts.inParallel(host -> {
       Consumer<String> report = problem -> hosts.problems().add(host.facts().login(), problem);
       preflight.problems(host.facts(), isManager.test(host)).forEach(report);
@@ -285,11 +291,13 @@ for (RemoteHost host : hosts.all()) {
   }
 
   /** Returns the existing node that a host claims to be. */
-private Optional<NodeView> nodeOf(RemoteHost host) {
- return preflight.nodes().stream().filter(node -> host.facts().isMember() && host.facts().isHostOf(node)).findFirst();
-}
+  private Optional<NodeView> nodeOf(RemoteHost host) {
+    return preflight.nodes().stream()
+        .filter(node -> host.facts().isMember() && host.facts().isHostOf(node))
+        .findFirst();
+  }
 
-private Stream<RemoteHost> newHosts() {
+  private Stream<RemoteHost> newHosts() {
     return hosts.all().stream().filter(host -> !host.facts().isMember());
   }
 

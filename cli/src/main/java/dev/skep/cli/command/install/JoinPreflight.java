@@ -69,8 +69,15 @@ record JoinPreflight(
           "the host belongs to another skep cluster; remove it from that cluster, or " + reset);
     } else if (nodes.stream()
         .noneMatch(node -> host.isHostOf(node) && node.hostname().equals(host.hostname()))) {
-      return Optional.of(
-          "the host was removed from this cluster, or is a clone of a node; " + reset);
+      return nodes.stream()
+          .filter(node -> host.isHostOf(node) && host.hasAddress(node.address()))
+          .findFirst()
+          .map(node ->
+              "the host is already node %s, but has another hostname; see 'skep node rename --help'"
+                  .formatted(node.hostname()))
+          .or(() ->
+              Optional.of(
+                  "the host was removed from this cluster, or is a clone of a node; " + reset));
     }
     return Optional.empty();
   }

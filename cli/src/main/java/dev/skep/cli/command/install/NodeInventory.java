@@ -1,18 +1,18 @@
 package dev.skep.cli.command.install;
 
-import java.util.Map;
 import dev.skep.api.wire.rest.CaView;
-import java.util.stream.Stream;
-import dev.skep.api.wire.rest.UnlockKeyView;
-import java.util.HashMap;
-import dev.skep.cli.command.base.CliException;
 import dev.skep.api.wire.rest.NodeView;
+import dev.skep.api.wire.rest.UnlockKeyView;
 import dev.skep.cli.client.DaemonHost;
+import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ClientCommand;
 import dev.skep.cli.command.base.ContextStore;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 
 /** The nodes of a command's cluster, and their SSH addresses in the command's context. */
 record NodeInventory(ClientCommand command) {
@@ -28,87 +28,121 @@ record NodeInventory(ClientCommand command) {
    * Returns the saved address, or else the node's IP address with the command's SSH user and port.
    */
   DaemonHost.Ssh sshAddress(NodeView node) {
-  return savedAddress(node).orElseGet(() -> withSshDefaults(node.address().isEmpty() ? node.hostname() : node.address()));
-}
-
-private Optional<DaemonHost.Ssh> savedAddress(NodeView node) {
-  return context().map(context -> context.nodes().get(node.hostname())).map(RemoteHost::parse);
-}
-
-private DaemonHost.Ssh withSshDefaults(String host) {
-  // The cluster is not trusted to choose the arguments of ssh.
-  DaemonHost.Ssh plain = RemoteHost.parse(host.matches("[0-9a-f]*(:[0-9a-f]*){2,}") ? "[" + host + "]" : host);
-  return command.daemon().hosts().getFirst() instanceof DaemonHost.Ssh manager
-      ? new DaemonHost.Ssh(manager.user(), plain.host(), manager.port(), plain.socket()) : plain;
-}
-
-/** Resolves arguments that are node names, node IDs or SSH addresses. */
-List<DaemonHost.Ssh> sshAddresses(List<String> arguments, List<NodeView> nodes) {
-  return arguments.stream().map(argument -> find(argument, nodes).map(this::sshAddress).orElseGet(() -> RemoteHost.parse(argument))).distinct().toList();
-}
-
-private static Optional<NodeView> find(String argument, List<NodeView> nodes) {
-  return nodes.stream().filter(node -> node.id().equals(argument)).findFirst().or(() -> {
-    Optional<NodeView> named = nodes.stream().filter(node -> node.hostname().equals(argument)).findFirst();
-    if (named.isPresent() && !hasUniqueName(named.get(), nodes)) {
-      throw CliException.failed("several nodes are named " + argument + "; use an ID from 'skep node ls'");
-    }
-    return named;
-  });
-}
-
-/** A joining host chooses its name, and must not share the saved address of another node. */
-static boolean hasUniqueName(NodeView node, List<NodeView> nodes) {
-  return nodes.stream().filter(other -> other.hostname().equals(node.hostname())).count() == 1;
-}
-
-/** Returns the check of the hosts that claim to be one of the nodes. */
-HostIdentity identity(List<NodeView> nodes) {
-  return new HostIdentity(
-    node -> Stream.concat(savedAddress(node).filter(_ -> hasUniqueName(node, nodes)).stream(), clusterAddresses(node).map(this::withSshDefaults)),
-    () -> {
-      CaView ca = command.daemon().get("/swarm/ca", CaView.class);
-      return List.of(ca.certificate(), ca.desiredCertificate());
-    },
-    () -> command.daemon().get("/swarm/unlock-key", UnlockKeyView.class).key());
-}
-
-/** Behind NAT, the source address of a manager's session can lead to a worker. */
-private static Stream<String> clusterAddresses(NodeView node) {
-  return Stream.of(node.manager() == null ? node.address() : node.manager().address().replaceFirst(":\\d+$", "")).filter(address -> !address.isEmpty());
-}
-
-/**
- * Returns the verified hosts by node ID, and records a problem for each other host.
- *
- * @param arguments the user's selection, in which a named node matches only itself
- */
-Map<String, RemoteHost> identify(RemoteHosts hosts, List<String> arguments, List<NodeView> nodes) {
-  Map<String, RemoteHost> verified = new HashMap<>();
-  for (RemoteHost host : hosts.all()) {
-    Optional<NodeView> claimed = nodes.stream().filter(node -> host.facts().isMember() && host.facts().isHostOf(node)).findFirst();
-    if (claimed.isEmpty()) {
-      hosts.problems().add(host.facts().login(), "the host is not a node of this cluster; specify the SSH addresses of the nodes");
-      continue;
-    }
-    NodeView node = claimed.get();
-    arguments.stream().flatMap(argument -> find(argument, nodes).stream())
-      .filter(named -> !named.id().equals(node.id()) && host.isAt(sshAddress(named))).findFirst()
-      .map(named -> "the host at the address of node %s claims to be node %s; specify the right SSH address, or treat the host as compromised".formatted(named.hostname(), node.hostname()))
-      .or(() -> identity(nodes).findProblem(host, node))
-      .ifPresentOrElse(problem -> hosts.problems().add(host.facts().login(), problem), () -> verified.putIfAbsent(node.id(), host));
+    return savedAddress(node)
+        .orElseGet(
+            () -> withSshDefaults(node.address().isEmpty() ? node.hostname() : node.address()));
   }
-  return verified;
-}
 
-/** Saves the SSH address of a verified host, unless another node has the same name. */
-void saveAddress(NodeView node, DaemonHost.Ssh address, List<NodeView> nodes) {
-  if (hasUniqueName(node, nodes)) {
-    update(context -> context.withAddress(node.hostname(), address));
+  private Optional<DaemonHost.Ssh> savedAddress(NodeView node) {
+    return context().map(context -> context.nodes().get(node.hostname())).map(RemoteHost::parse);
   }
-}
 
-/** Changes the command's context, if it uses a stored one, and reports changed hosts. */
+  private DaemonHost.Ssh withSshDefaults(String host) {
+    // The cluster is not trusted to choose the arguments of ssh.
+    DaemonHost.Ssh plain =
+        RemoteHost.parse(host.matches("[0-9a-f]*(:[0-9a-f]*){2,}") ? "[" + host + "]" : host);
+    return command.daemon().hosts().getFirst() instanceof DaemonHost.Ssh manager
+        ? new DaemonHost.Ssh(manager.user(), plain.host(), manager.port(), plain.socket())
+        : plain;
+  }
+
+  /** Resolves arguments that are node names, node IDs or SSH addresses. */
+  List<DaemonHost.Ssh> sshAddresses(List<String> arguments, List<NodeView> nodes) {
+    return arguments.stream()
+        .map(argument ->
+            find(argument, nodes).map(this::sshAddress).orElseGet(() -> RemoteHost.parse(argument)))
+        .distinct()
+        .toList();
+  }
+
+  private static Optional<NodeView> find(String argument, List<NodeView> nodes) {
+    return nodes.stream()
+        .filter(node -> node.id().equals(argument))
+        .findFirst()
+        .or(() -> {
+          Optional<NodeView> named =
+              nodes.stream().filter(node -> node.hostname().equals(argument)).findFirst();
+          if (named.isPresent() && !hasUniqueName(named.get(), nodes)) {
+            throw CliException.failed(
+                "several nodes are named " + argument + "; use an ID from 'skep node ls'");
+          }
+          return named;
+        });
+  }
+
+  /** A joining host chooses its name, and must not share the saved address of another node. */
+  static boolean hasUniqueName(NodeView node, List<NodeView> nodes) {
+    return nodes.stream().filter(other -> other.hostname().equals(node.hostname())).count() == 1;
+  }
+
+  /** Returns the check of the hosts that claim to be one of the nodes. */
+  HostIdentity identity(List<NodeView> nodes) {
+    return new HostIdentity(
+        node ->
+            Stream.concat(
+                savedAddress(node).filter(_ -> hasUniqueName(node, nodes)).stream(),
+                clusterAddresses(node).map(this::withSshDefaults)),
+        () -> {
+          CaView ca = command.daemon().get("/swarm/ca", CaView.class);
+          return List.of(ca.certificate(), ca.desiredCertificate());
+        },
+        () -> command.daemon().get("/swarm/unlock-key", UnlockKeyView.class).key());
+  }
+
+  /** Behind NAT, the source address of a manager's session can lead to a worker. */
+  private static Stream<String> clusterAddresses(NodeView node) {
+    return Stream.of(
+            node.manager() == null
+                ? node.address()
+                : node.manager().address().replaceFirst(":\\d+$", ""))
+        .filter(address -> !address.isEmpty());
+  }
+
+  /**
+   * Returns the verified hosts by node ID, and records a problem for each other host.
+   *
+   * @param arguments the user's selection, in which a named node matches only itself
+   */
+  Map<String, RemoteHost> identify(
+      RemoteHosts hosts, List<String> arguments, List<NodeView> nodes) {
+    Map<String, RemoteHost> verified = new HashMap<>();
+    for (RemoteHost host : hosts.all()) {
+      Optional<NodeView> claimed =
+          nodes.stream()
+              .filter(node -> host.facts().isMember() && host.facts().isHostOf(node))
+              .findFirst();
+      if (claimed.isEmpty()) {
+        hosts
+            .problems()
+            .add(
+                host.facts().login(),
+                "the host is not a node of this cluster; specify the SSH addresses of the nodes");
+        continue;
+      }
+      NodeView node = claimed.get();
+      arguments.stream()
+          .flatMap(argument -> find(argument, nodes).stream())
+          .filter(named -> !named.id().equals(node.id()) && host.isAt(sshAddress(named)))
+          .findFirst()
+          .map(named ->
+              "the host at the address of node %s claims to be node %s; specify the right SSH address, or treat the host as compromised"
+                  .formatted(named.hostname(), node.hostname()))
+          .or(() -> identity(nodes).findProblem(host, node))
+          .ifPresentOrElse(
+              problem -> hosts.problems().add(host.facts().login(), problem),
+              () -> verified.putIfAbsent(node.id(), host));
+    }
+    return verified;
+  }
+
+  /** Saves the SSH address of a verified host, unless another node has the same name. */
+  void saveAddress(NodeView node, DaemonHost.Ssh address, List<NodeView> nodes) {
+    if (hasUniqueName(node, nodes)) {
+      update(context -> context.withAddress(node.hostname(), address));
+    }
+  }
+
+  /** Changes the command's context, if it uses a stored one, and reports changed hosts. */
   void update(UnaryOperator<ContextStore.Context> change) {
     context()
         .ifPresent(before -> {

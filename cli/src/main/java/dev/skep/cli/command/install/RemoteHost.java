@@ -98,11 +98,11 @@ final class RemoteHost implements AutoCloseable {
   }
 
   /** Returns whether an address has the host and port of this login, with any user. */
-boolean isAt(DaemonHost.Ssh other) {
- return address.host().equals(other.host()) && address.port() == other.port();
-}
+  boolean isAt(DaemonHost.Ssh other) {
+    return address.host().equals(other.host()) && address.port() == other.port();
+  }
 
-/** Returns the state of the host at the time of the login. */
+  /** Returns the state of the host at the time of the login. */
   HostFacts facts() {
     return facts;
   }

@@ -1,6 +1,5 @@
 package dev.skep.cli.command.install;
 
-import dev.skep.api.wire.rest.NodeView;
 import dev.skep.cli.client.DaemonHost;
 import dev.skep.cli.command.base.Invocation;
 import java.util.ArrayList;

@@ -90,7 +90,8 @@ final class AssignmentView {
               VolumeUse.isPinned(state, task),
               task.state() == TaskState.RUNNING,
               state.settings().effectiveLogLimitBytes(),
-              stackGroup(revision));
+              stackGroup(revision),
+              state.node(node).map(it -> it.description().hostname()).orElse(""));
         });
   }
 
@@ -182,7 +183,8 @@ final class AssignmentView {
         false,
         false,
         0,
-        stackGroup(state.serviceRevision(service.revision()).orElseThrow()));
+        stackGroup(state.serviceRevision(service.revision()).orElseThrow()),
+        state.node(node).map(it -> it.description().hostname()).orElse(""));
   }
 
   /** Returns the registry logins to try for pulling the image of a service's task. */

@@ -268,7 +268,7 @@ public final class Dispatcher implements AutoCloseable {
       }
       case Change.Deleted(Node node) -> onNodeChange(Optional.of(node), Optional.empty(), state);
       case Change.Updated(Cluster before, Cluster after) when !before.spec().equals(after.spec()) ->
-          sessions.broadcast(InitialMessages.welcome(state, clock.instant()));
+          sessions.broadcast(InitialMessages.welcome(state, clock.instant(), ""));
       default -> {
         // Other changes do not affect assignments.
       }
@@ -298,9 +298,20 @@ public final class Dispatcher implements AutoCloseable {
     if (!before.map(Dispatcher::tlsOf).equals(after.map(Dispatcher::tlsOf))) {
       before.ifPresent(node -> renewals.onRootsChanged(node.id()));
     }
+    if (before.isPresent()
+        && after.isPresent()
+        && !before.get().meta().name().equals(after.get().meta().name())) {
+      executor.execute(
+          () -> sessions.find(after.get().id()).ifPresent(it -> welcome(it, store.state())));
+    }
     if (after.isEmpty()) {
       before.ifPresent(node -> remove(node.id()));
     }
+  }
+
+  private void welcome(SessionConnection connection, ClusterState state) {
+    String name = state.node(connection.node()).map(node -> node.meta().name()).orElse("");
+    connection.channel().send(InitialMessages.welcome(state, clock.instant(), name));
   }
 
   private static Node.@Nullable Tls tlsOf(Node node) {
@@ -369,7 +380,7 @@ public final class Dispatcher implements AutoCloseable {
     if (!window.equals(announcedReconnectWindow) || state.featureLevel() != announcedFeatureLevel) {
       announcedFeatureLevel = state.featureLevel();
       announcedReconnectWindow = window;
-      sessions.broadcast(InitialMessages.welcome(state, clock.instant()));
+      sessions.broadcast(InitialMessages.welcome(state, clock.instant(), ""));
     }
   }
 
@@ -470,7 +481,7 @@ public final class Dispatcher implements AutoCloseable {
             this::effectiveAssignment,
             decryptor::decrypt,
             proxy));
-    connection.channel().send(InitialMessages.welcome(state, clock.instant()));
+    welcome(connection, state);
     if (!announcedLagging.nodes().isEmpty()) {
       connection.channel().send(announcedLagging);
     }

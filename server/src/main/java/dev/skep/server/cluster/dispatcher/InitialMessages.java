@@ -21,7 +21,7 @@ public final class InitialMessages {
 
   private InitialMessages() {}
 
-  static Welcome welcome(ClusterState state, Instant now) {
+  static Welcome welcome(ClusterState state, Instant now, String nodeName) {
     Cluster.Spec spec = state.settings();
     return new Welcome(
         spec.heartbeatPeriod(),
@@ -29,7 +29,8 @@ public final class InitialMessages {
         managers(state),
         now,
         reconnectWindow(state).toMillis(),
-        state.featureLevel());
+        state.featureLevel(),
+        nodeName);
   }
 
   static Duration reconnectWindow(ClusterState state) {

@@ -1,12 +1,11 @@
 package dev.skep.server.cluster.dispatcher;
 
-import dev.skep.api.model.Cluster;
-import dev.skep.api.model.Node;
-import java.util.Comparator;
-import dev.skep.api.access.ReservedEndpoints;
 import dev.skep.api.Bytes;
+import dev.skep.api.access.ReservedEndpoints;
 import dev.skep.api.model.AcmeAccount;
+import dev.skep.api.model.Cluster;
 import dev.skep.api.model.Ingress;
+import dev.skep.api.model.Node;
 import dev.skep.api.model.Route;
 import dev.skep.api.model.RouteCertificate;
 import dev.skep.api.model.Service;
@@ -25,6 +24,7 @@ import dev.skep.server.cluster.store.Decryptor;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.List;
@@ -82,11 +82,11 @@ record ProxySnapshot(long revision, ProxyConfig config, Map<String, Bytes> certi
               routes.stream().map(entry -> route(state, entry, decryptor)).toList()));
     });
     // A host without routes gets neither the routes nor the certificate of its wildcard.
-ReservedEndpoints.dashboardHosts(state, state.settings()).stream()
-  .filter(host -> !byHost.containsKey(host) && byHost.containsKey(Route.wildcardOf(host)))
-  .forEach(host -> hosts.add(new VirtualHost(host, Route.Issuer.NONE, "", List.of())));
-hosts.sort(Comparator.comparing(VirtualHost::name));
-Ingress.Spec ingress = state.ingress();
+    ReservedEndpoints.dashboardHosts(state, state.settings()).stream()
+        .filter(host -> !byHost.containsKey(host) && byHost.containsKey(Route.wildcardOf(host)))
+        .forEach(host -> hosts.add(new VirtualHost(host, Route.Issuer.NONE, "", List.of())));
+    hosts.sort(Comparator.comparing(VirtualHost::name));
+    Ingress.Spec ingress = state.ingress();
     return new ProxySnapshot(
         state.revision().value(),
         new ProxyConfig(
@@ -107,8 +107,10 @@ Ingress.Spec ingress = state.ingress();
           !before.revision().equals(after.revision()) || before.isRemoving() != after.isRemoving();
       case Change.Updated(RouteCertificate before, RouteCertificate after) ->
           !Objects.equals(before.issued(), after.issued());
-case Change.Updated(Cluster before, Cluster after) -> !Objects.equals(before.spec().dashboard(), after.spec().dashboard());
-case Change.Updated(Node before, Node after) -> !Objects.equals(before.manager(), after.manager());
+      case Change.Updated(Cluster before, Cluster after) ->
+          !Objects.equals(before.spec().dashboard(), after.spec().dashboard());
+      case Change.Updated(Node before, Node after) ->
+          !Objects.equals(before.manager(), after.manager());
       default ->
           switch (change.resource()) {
             case Service _, Ingress _, RouteCertificate _, AcmeAccount _ -> true;

@@ -11,6 +11,7 @@ import dev.skep.api.wire.rest.AutoscaleView;
 import dev.skep.api.wire.rest.DiskUsageView;
 import dev.skep.api.wire.rest.NetworkProbeView;
 import dev.skep.api.wire.rest.NodeStatusView;
+import dev.skep.api.wire.rest.SwarmReconnectRequest;
 import dev.skep.api.wire.rest.VolumeView;
 import dev.skep.server.audit.AuditLog;
 import dev.skep.server.cluster.store.ClusterAccess;
@@ -68,12 +69,10 @@ public interface NodeLifecycle {
   CompletionStage<Id> restore(Backup backup, RestoreRequest request);
 
   /**
-   * Replaces the manager addresses that this node knows with those of the manager at an address.
-   * Tasks keep running. Nothing changes unless that manager accepts this node.
-   *
-   * @param force whether to continue if this node is a manager, which deletes its store
+   * Replaces this node's addresses, the manager addresses that it knows, or both. Tasks keep
+   * running. Nothing changes unless a manager accepts this node.
    */
-  CompletionStage<Void> reconnect(String address, boolean force);
+  CompletionStage<Void> reconnect(SwarmReconnectRequest request);
 
   /** Returns the names of the pinned tasks that wait for a leader after a reboot of this host. */
   default List<String> waitingPinnedTasks() {

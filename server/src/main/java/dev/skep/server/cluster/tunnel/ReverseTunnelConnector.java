@@ -67,13 +67,19 @@ public final class ReverseTunnelConnector implements AutoCloseable {
 
   /** Opens a tunnel that the leader has requested. */
   public void connect(TunnelCommand order) {
+    connect(order, order.manager().address());
+  }
+
+  /** Like {@link #connect(TunnelCommand)}, but reaches the manager at the given host:port. */
+  public void connect(TunnelCommand order, String address) {
+    ManagerAddress manager = new ManagerAddress(order.manager().node(), address);
     EventLoop loop = loops.next();
     connectToTarget(order, loop)
         .whenComplete((channel, failure) -> {
           ReverseTunnelHandshake handshake =
               new ReverseTunnelHandshake(order.token(), channel, failure);
           // Use a separate thread because the DNS lookup may block.
-          Thread.startVirtualThread(() -> dial(loop, order.manager(), handshake));
+          Thread.startVirtualThread(() -> dial(loop, manager, handshake));
         });
   }
 

@@ -1,5 +1,6 @@
 package dev.skep.server.ops.status;
 
+import dev.skep.admission.node.NodeRename;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.Node;
 import dev.skep.api.wire.rest.HealthView;
@@ -49,7 +50,10 @@ public record NodeChecks(
 
   /** Returns a copy that also has the findings about pushed images. */
   public NodeChecks withImages(LostImageChecker.Findings images) {
-    return new NodeChecks(reports, plus(images.problems()).problems(), images.warnings());
+    return new NodeChecks(
+        reports,
+        plus(images.problems()).problems(),
+        Stream.concat(warnings.stream(), images.warnings().stream()).toList());
   }
 
   /**
@@ -59,7 +63,17 @@ public record NodeChecks(
    */
   static NodeChecks of(Map<Node, NodeStatusView> latest, Instant now) {
     List<Problem> found = new ArrayList<>();
+    List<Warning> renamed = new ArrayList<>();
     latest.forEach((node, report) -> {
+      hostnameWarning(node, report).ifPresent(renamed::add);
+      if (!report.addressProblem().isEmpty()) {
+        found.add(
+            new Problem(
+                "node",
+                node.id().toString(),
+                node.meta().name(),
+                HealthView.degraded("AddressLost", report.addressProblem(), now)));
+      }
       report.certificates().stream()
           .filter(certificate -> !now.isBefore(warningTime(certificate)))
           .map(certificate -> expiring(node, certificate))
@@ -71,7 +85,19 @@ public record NodeChecks(
           .filter(problem -> !problem.health().is(HealthView.HEALTHY) && !found.contains(problem))
           .forEach(found::add);
     });
-    return new NodeChecks(List.copyOf(latest.values()), found, List.of());
+    return new NodeChecks(List.copyOf(latest.values()), found, renamed);
+  }
+
+  /** A node chooses the reported name, so the suggested command contains only a valid one. */
+  private static Optional<Warning> hostnameWarning(Node node, NodeStatusView report) {
+    return Stream.of(report.hostname(), node.description().hostname())
+        .filter(host -> NodeRename.isValidName(host) && !host.equals(node.meta().name()))
+        .findFirst()
+        .map(host ->
+            new Warning(
+                "HostnameChanged",
+                "node %1$s has the hostname %2$s; to give the node that name, run 'skep node rename %1$s %2$s'"
+                    .formatted(node.meta().name(), host)));
   }
 
   private static Problem expiring(Node node, Certificate certificate) {

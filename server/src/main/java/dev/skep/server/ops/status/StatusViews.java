@@ -122,7 +122,7 @@ public final class StatusViews {
     return new StatusView(
         problems.isEmpty() ? HealthView.HEALTHY : problems.getFirst().health().state(),
         quorum,
-        count(nodes.stream().map(Problem::health)),
+        count(withFindings(nodes, checks)),
         count(stacks),
         count(withFindings(services, checks)),
         problems.subList(0, listed),
@@ -133,11 +133,13 @@ public final class StatusViews {
         Math.max(0, nodes.size() - checks.reports().size()));
   }
 
-  /** Returns the condition of each service, or the problem that a check found with it. */
-  private static Stream<HealthView> withFindings(List<Problem> services, NodeChecks checks) {
+  /** Returns the condition of each object, or the problem that a check found with it. */
+  private static Stream<HealthView> withFindings(List<Problem> objects, NodeChecks checks) {
     Map<String, HealthView> findings = new HashMap<>();
-    checks.problems().forEach(problem -> findings.put(problem.id(), problem.health()));
-    return services.stream().map(service -> findings.getOrDefault(service.id(), service.health()));
+    checks
+        .problems()
+        .forEach(problem -> findings.put(problem.kind() + problem.id(), problem.health()));
+    return objects.stream().map(it -> findings.getOrDefault(it.kind() + it.id(), it.health()));
   }
 
   /** Returns a problem that a check found with one of each stack's services, by stack name. */

@@ -48,7 +48,8 @@ final class StatusWarnings {
             dnsCertificates(state),
             skippedRounds(health),
             unsuitableStandbyNodes(health.state()),
-            unfencedWriters(state), sharedCredentials(state),
+            unfencedWriters(state),
+            sharedCredentials(state),
             checks.warnings().stream(),
             ChecklistWarnings.of(state),
             // These copies are protected, so they must not hide the data that is at risk.
@@ -246,12 +247,16 @@ final class StatusWarnings {
   }
 
   private static Stream<Warning> sharedCredentials(ClusterState state) {
- return ClusterCredential.all(state).filter(it -> !it.stack(state).isEmpty())
-  .map(it -> "%s uses secret %s, which the deployers of stack %s can read and replace; give it a separate secret from 'skep secret create'".formatted(it.user(), it.secret(), it.stack(state)))
-  .sorted().map(message -> new Warning("CredentialInStack", message));
-}
+    return ClusterCredential.all(state)
+        .filter(it -> !it.stack(state).isEmpty())
+        .map(it ->
+            "%s uses secret %s, which the deployers of stack %s can read and replace; give it a separate secret from 'skep secret create'"
+                .formatted(it.user(), it.secret(), it.stack(state)))
+        .sorted()
+        .map(message -> new Warning("CredentialInStack", message));
+  }
 
-private static Stream<Warning> unfencedWriters(ClusterState state) {
+  private static Stream<Warning> unfencedWriters(ClusterState state) {
     return Standbys.groups(state).stream()
         .filter(group -> group.spec().failover() == StandbySpec.Failover.AUTOMATIC)
         .flatMap(group -> group.services().stream().flatMap(it -> unfencedWrites(state, group, it)))

@@ -87,8 +87,7 @@ public final class ClusterUsage {
 
   private static UsageView.UnresponsiveNode missing(Node node, Throwable failure) {
     String reason = String.valueOf(Futures.unwrap(failure).getMessage());
-    return new UsageView.UnresponsiveNode(
-        node.id().toString(), node.description().hostname(), reason);
+    return new UsageView.UnresponsiveNode(node.id().toString(), node.meta().name(), reason);
   }
 
   /**

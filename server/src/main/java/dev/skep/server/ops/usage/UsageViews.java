@@ -66,7 +66,7 @@ public final class UsageViews {
         state.tasksOnNode(node.id()).map(task -> task.id().toString()).collect(Collectors.toSet());
     return reported
         .withNode(node.id().toString())
-        .withName(node.description().hostname())
+        .withName(node.meta().name())
         .withTasks(reported.tasks().stream().filter(task -> tasks.contains(task.task())).toList());
   }
 

@@ -60,7 +60,7 @@ public final class InfoViews {
   private static ClusterVersionView.NodeVersion version(Node node) {
     Node.Description host = node.description();
     return new ClusterVersionView.NodeVersion(
-        node.id().toString(), host.hostname(), host.skepVersion(), host.featureLevel());
+        node.id().toString(), node.meta().name(), host.skepVersion(), host.featureLevel());
   }
 
   private static DaemonInfo.Alarm alarm(ManagerAlarm alarm) {

@@ -84,7 +84,7 @@ public final class NodeViews {
         manager(state, node, alarms),
         node.meta().labels(),
         ManifestSpecs.of(node),
-        host(node.description()),
+        host(node.description().withHostname(node.meta().name())),
         state.reservations(node.id()).activeTasks(),
         node.meta().version(),
         node.meta().createdAt(),

@@ -118,10 +118,20 @@ class StatusViewsTest {
         Map.of(
             Samples.node("a"),
                 new NodeStatusView(
-                    List.of(new Disk("a", "state", 89, 0)), List.of(overdue, root), null, null),
+                    List.of(new Disk("a", "state", 89, 0)),
+                    List.of(overdue, root),
+                    null,
+                    null,
+                    "",
+                    ""),
             Samples.node("b"),
                 new NodeStatusView(
-                    List.of(new Disk("b", "images", 95, 0)), List.of(valid, root), null, null));
+                    List.of(new Disk("b", "images", 95, 0)),
+                    List.of(valid, root),
+                    null,
+                    null,
+                    "",
+                    ""));
 
     StatusView status = status(true, NodeChecks.of(reports, NOW));
 

@@ -76,6 +76,7 @@ public final class SessionClient implements AutoCloseable {
   private final Thread thread;
   private volatile boolean established;
   private volatile boolean closed;
+  private volatile @Nullable ManagerLink obsolete;
   private volatile @Nullable DepartureAnnouncer departure;
   private int redirects;
   private int slowAttempts;
@@ -111,6 +112,9 @@ public final class SessionClient implements AutoCloseable {
 
     /** Called with the cluster's feature level when a session starts and when it is raised. */
     default void onFeatureLevel(int level) {}
+
+    /** Called with the node's name in the cluster, or with an empty string if it is unchanged. */
+    default void onName(String name) {}
 
     /** Called when this version of skepd does not support the cluster's feature level. */
     default void onOutdated() {}
@@ -150,6 +154,12 @@ public final class SessionClient implements AutoCloseable {
   /** Starts the session thread. */
   public void start() {
     thread.start();
+  }
+
+  /** Replaces the current connection, if there is one. Non-blocking and thread-safe. */
+  public void reconnect() {
+    obsolete = current.get();
+    reportsAvailable();
   }
 
   /** Signals that the agent has reports to send. Non-blocking and thread-safe. */
@@ -318,6 +328,7 @@ public final class SessionClient implements AutoCloseable {
       throws IOException, InterruptedException {
     membership.onFeatureLevel(welcome.featureLevel());
     agent.onFeatureLevel(welcome.featureLevel());
+    membership.onName(welcome.nodeName());
     managers.update(welcome.managers());
     pacing = new ReconnectPacing(welcome.reconnectWindowMillis());
     membership.onSessionEstablished();
@@ -408,6 +419,9 @@ public final class SessionClient implements AutoCloseable {
     /** Sends any pending messages and waits for the next event. */
     Event next() throws IOException, InterruptedException {
       while (true) {
+        if (link.equals(obsolete)) {
+          throw new IOException("the addresses of this host have changed");
+        }
         sendReports();
         long now = System.nanoTime();
         boolean due = now - nextHeartbeatNanos >= 0;
@@ -483,6 +497,7 @@ public final class SessionClient implements AutoCloseable {
         case Welcome changed -> {
           membership.onFeatureLevel(changed.featureLevel());
           agent.onFeatureLevel(changed.featureLevel());
+          membership.onName(changed.nodeName());
           if (changed.featureLevel() > FeatureLevel.supported()) {
             // The level was raised before the leader stored this node's downgrade.
             throw new IOException(SessionCloseCode.OUTDATED.description());

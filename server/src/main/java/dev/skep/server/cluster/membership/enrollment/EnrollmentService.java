@@ -125,7 +125,8 @@ public final class EnrollmentService {
   }
 
   /**
-   * Issues a new certificate to a member, with the member's current desired role.
+   * Issues a new certificate to a member, with the member's current desired role. A manager's
+   * request also updates its addresses.
    *
    * @param presented the member's certificate, which may have expired during a recovery
    */
@@ -151,6 +152,10 @@ public final class EnrollmentService {
         return EnrollmentProtocol.Response.requireProbe(member, leader());
       }
       promote(node, request);
+    } else if (peer.isManager()
+        && node.manager() != null
+        && !node.manager().hasSameAddresses(request.manager())) {
+      registerAddresses(node, request.manager());
     }
     return issueCertificate(member, signingRequest(request), request.address());
   }
@@ -168,16 +173,7 @@ public final class EnrollmentService {
       throw new LifecycleException(Reason.CANNOT_SERVE, outdated.get());
     }
     try {
-      checkAddresses(
-          new NewNode(
-              node.id(),
-              node.role(),
-              node.availability(),
-              node.description(),
-              Optional.of(request.manager())));
-      submit((state, admissionRequest) ->
-          ManagerAdmission.registerAddresses(
-              state, admissionRequest, node.id(), request.manager()));
+      registerAddresses(node, request.manager());
     } catch (LifecycleException e) {
       if (e.reason() == Reason.BAD_ADDRESS) {
         revertPromotion(node, String.valueOf(e.getMessage()));
@@ -214,6 +210,19 @@ public final class EnrollmentService {
     newNode
         .manager()
         .ifPresent(addresses -> ReachabilityProbe.check(state, newNode.id(), addresses));
+  }
+
+  /** Stores a manager's addresses, provided that the manager responds at them. */
+  private void registerAddresses(Node node, Node.Manager addresses) {
+    checkAddresses(
+        new NewNode(
+            node.id(),
+            node.role(),
+            node.availability(),
+            node.description(),
+            Optional.of(addresses)));
+    submit((state, request) ->
+        ManagerAdmission.registerAddresses(state, request, node.id(), addresses));
   }
 
   private void submit(AdmissionFunction admission) {

@@ -39,22 +39,24 @@ public final class ManagerAddressCheck {
 
   /**
    * Returns an error message if this host has lost the address that the other managers use. Returns
-   * empty if it still has the address or is the only manager.
+   * empty if it still has the address or is the only manager and can listen without it.
    */
   public static Optional<String> detectAddressChange(MemberRecord record, Id self) {
     boolean onlyManager = record.peers().stream().allMatch(peer -> peer.node().equals(self));
-    if (onlyManager
-        || !Boolean.TRUE.equals(record.ownAddress())
-        || isLocalAddress(record.advertiseHost())) {
-      return Optional.empty();
-    }
-    return Optional.of(
-        "this host no longer has the address "
-            + record.advertiseHost()
-            + ", which the other managers use to reach it. Restore the address, or run 'skep swarm"
-            + " leave --force' on this host and 'skep node demote "
-            + self
-            + "' on another manager, and then rejoin.");
+    boolean canListen =
+        !HostPort.parse(record.listenAddress(), 0).host().equals(record.advertiseHost());
+    return onlyManager && canListen ? Optional.empty() : findLostAddress(record);
+  }
+
+  /**
+   * Returns the problem and its remedy if this host had its advertised address, and has lost it.
+   */
+  public static Optional<String> findLostAddress(MemberRecord record) {
+    return !Boolean.TRUE.equals(record.ownAddress()) || isLocalAddress(record.advertiseHost())
+        ? Optional.empty()
+        : Optional.of(
+            "the host no longer has its advertised address %s; restore it, or run 'skep swarm reconnect --advertise-addr ADDRESS' on that host"
+                .formatted(record.advertiseHost()));
   }
 
   /**

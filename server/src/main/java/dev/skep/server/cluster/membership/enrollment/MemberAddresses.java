@@ -1,12 +1,15 @@
 package dev.skep.server.cluster.membership.enrollment;
 
 import dev.skep.server.cluster.dispatcher.HostPort;
+import dev.skep.server.cluster.membership.LifecycleException;
 import dev.skep.server.cluster.membership.MemberRecord;
 import dev.skep.server.cluster.membership.NodeEnvironment;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.util.List;
+import java.util.function.UnaryOperator;
 
 /** Derives a member's addresses from an init or join request. */
 public final class MemberAddresses {
@@ -36,6 +39,73 @@ public final class MemberAddresses {
         List.of(),
         List.of(),
         ManagerAddressCheck.isLocalAddress(advertised.host()));
+  }
+
+  /**
+   * Returns a member's record with other addresses. The listen and data path addresses follow the
+   * advertised address if they were equal to it.
+   *
+   * @param advertise the new IP address, interface, or hostname, or empty to keep the current one
+   * @param dataPath the new IP address or interface for container traffic, or empty
+   * @throws LifecycleException if other nodes could not use an address
+   */
+  public static MemberRecord change(MemberRecord current, String advertise, String dataPath) {
+    AdvertiseAddressSelector selector = AdvertiseAddressSelector.forLocalHost();
+    MemberRecord changed = current;
+    if (!advertise.isBlank()) {
+      HostPort api =
+          selector.advertiseAddress(advertise, HostPort.parse(current.apiAddress(), 0).port());
+      requireUsable(current, api.host());
+      UnaryOperator<String> follow =
+          host -> host.equals(current.advertiseHost()) ? api.host() : host;
+      HostPort listen = HostPort.parse(current.listenAddress(), 0);
+      changed =
+          current
+              .withAdvertiseHost(api.host())
+              .withApiAddress(api.toString())
+              .withRaftAddress(
+                  new HostPort(api.host(), HostPort.parse(current.raftAddress(), 0).port())
+                      .toString())
+              .withListenAddress(
+                  new HostPort(follow.apply(listen.host()), listen.port()).toString())
+              .withDataPathAddress(
+                  current.dataPathAddress().isEmpty()
+                      ? api.host()
+                      : follow.apply(current.dataPathAddress()))
+              .withOwnAddress(ManagerAddressCheck.isLocalAddress(api.host()));
+    }
+    if (!dataPath.isBlank()) {
+      changed = changed.withDataPathAddress(selector.dataPathAddress(dataPath));
+      requireUsable(current, changed.dataPathAddress());
+    }
+    if (changed.dataPath().address().contains(":") != current.dataPath().address().contains(":")) {
+      throw new LifecycleException(
+          LifecycleException.Reason.BAD_ADDRESS,
+          "container traffic cannot change between IPv4 and IPv6; set --data-path-addr to an address of the same family as "
+              + current.dataPath().address());
+    }
+    return changed;
+  }
+
+  /** Only a node that joined from behind NAT may use an address that its host does not have. */
+  private static void requireUsable(MemberRecord current, String host) {
+    if ((isLoopback(host) && !isLoopback(current.advertiseHost()))
+        || (Boolean.TRUE.equals(current.ownAddress())
+            && !ManagerAddressCheck.isLocalAddress(host))) {
+      throw new LifecycleException(
+          LifecycleException.Reason.BAD_ADDRESS,
+          "%s is not an external address of this host; use one of these: %s"
+              .formatted(host, String.join(", ", AdvertiseAddressSelector.forLocalHost().all())));
+    }
+  }
+
+  private static boolean isLoopback(String host) {
+    try {
+      return InetAddress.ofLiteral(host).isLoopbackAddress();
+    } catch (IllegalArgumentException _) {
+      // A host's own name often resolves to the loopback interface, but only on that host.
+      return host.equals("localhost");
+    }
   }
 
   /**

@@ -17,6 +17,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.function.UnaryOperator;
 
 /** Asks a manager that a member does not know yet for the addresses of all managers. */
 record ManagerDiscovery(NodeEnvironment environment, MemberFiles files) {
@@ -40,7 +41,7 @@ record ManagerDiscovery(NodeEnvironment environment, MemberFiles files) {
       throw new LifecycleException(
           Reason.LEAVE_REJECTED,
           "this node is a manager. Reconnecting makes it a worker and deletes its cluster state,"
-              + " which may be newer than the backup; add --force to continue");
+              + " which may be newer than the backup; add --force to continue. To change its own address, specify only --advertise-addr");
     }
     EnrollmentProtocol.Response response = request(credentials, parse(address));
     if (isManager && !response.clusterKey().isEmpty()) {
@@ -68,7 +69,8 @@ record ManagerDiscovery(NodeEnvironment environment, MemberFiles files) {
             environment,
             new MemberRecordFile(files),
             new KnownManagers(List.of(target), _ -> {}, environment.random()),
-            new ClusterTls(() -> credentials));
+            new ClusterTls(() -> credentials),
+            UnaryOperator.identity());
     try {
       return client.request(credentials, EcKeys.generate(), TIMEOUT);
     } catch (IOException e) {

@@ -9,11 +9,13 @@ import dev.skep.api.wire.agent.SessionMessage.TunnelCommand;
 import dev.skep.api.wire.agent.SessionMessage.TunnelRejected;
 import dev.skep.api.wire.agent.SessionMessage.TunnelRequest;
 import dev.skep.api.wire.rest.NodeStatusView;
+import dev.skep.server.cluster.dispatcher.HostPort;
 import dev.skep.server.cluster.dispatcher.SessionCloseCode;
 import dev.skep.server.cluster.dispatcher.client.KnownManagers;
 import dev.skep.server.cluster.dispatcher.client.SessionClient;
 import dev.skep.server.cluster.dispatcher.client.TunnelRequestListener;
 import dev.skep.server.cluster.dispatcher.client.WebSocketConnector;
+import dev.skep.server.cluster.membership.Await;
 import dev.skep.server.cluster.membership.LifecycleException;
 import dev.skep.server.cluster.membership.MemberFiles;
 import dev.skep.server.cluster.membership.MemberRecord;
@@ -75,6 +77,9 @@ public final class Member implements AutoCloseable {
    */
   private static final Duration ROLE_REFRESH_TIMEOUT = Duration.ofSeconds(5);
 
+  /** Well below the time after which a leader marks a node down whose host is reachable. */
+  private static final Duration ADDRESS_CHECK_INTERVAL = Duration.ofSeconds(3);
+
   private static final Logger LOG = LoggerFactory.getLogger(Member.class);
 
   private final NodeEnvironment environment;
@@ -98,10 +103,12 @@ public final class Member implements AutoCloseable {
       Executors.newSingleThreadScheduledExecutor(
           Thread.ofVirtual().name("skep-member-maintenance").factory());
   private volatile String error = "";
+  private volatile String name = "";
   private volatile String expiredRenewalRejection = "";
   private volatile boolean closed;
   private volatile Optional<String> cloneError;
   private volatile boolean started;
+  private volatile boolean addressLost;
 
   /**
    * Loads the membership from its files.
@@ -122,7 +129,7 @@ public final class Member implements AutoCloseable {
     this.renewalFraction = environment.random().nextDouble();
     this.managers =
         new KnownManagers(record.get().managers(), this::onManagersChanged, environment.random());
-    this.renewalClient = new RenewalClient(environment, record, managers, tls);
+    this.renewalClient = new RenewalClient(environment, record, managers, tls, this::route);
     this.tunnels = new NodeTunnels(this::sendToLeader, environment.random());
     this.reverseTunnels =
         new ReverseTunnelConnector(
@@ -150,7 +157,7 @@ public final class Member implements AutoCloseable {
             identity().node(),
             agent,
             managers,
-            connector,
+            (address, timeout) -> connector.open(route(address), timeout),
             new MembershipHandler(),
             new TunnelRequestHandler(),
             environment.clock(),
@@ -165,7 +172,13 @@ public final class Member implements AutoCloseable {
    * reported by {@link #error}.
    */
   void start() {
+    checkAddress();
     tryStart();
+    maintenanceExecutor.scheduleWithFixedDelay(
+        this::checkAddress,
+        ADDRESS_CHECK_INTERVAL.toMillis(),
+        ADDRESS_CHECK_INTERVAL.toMillis(),
+        TimeUnit.MILLISECONDS);
     maintenanceExecutor.scheduleWithFixedDelay(
         this::runMaintenance,
         MAINTENANCE_INTERVAL.toMillis(),
@@ -246,6 +259,73 @@ public final class Member implements AutoCloseable {
     return true;
   }
 
+  /** Reacts when a manager's host loses its advertised address, or gets it back. */
+  private void checkAddress() {
+    String problem = identity().isManager() ? addressProblem() : "";
+    if (addressLost == !problem.isEmpty()) {
+      return;
+    }
+    addressLost = !problem.isEmpty();
+    if (addressLost) {
+      LOG.warn("{}", problem);
+      role.stopIfAddressChanged(node());
+    } else if (started) {
+      startManager();
+    }
+    // The cluster takes the node's address from its session.
+    session.reconnect();
+  }
+
+  /** A worker that has no configured address needs none, because its session provides it. */
+  private String addressProblem() {
+    MemberRecord current = record.get();
+    return identity().isManager() || current.dataPathAddress().equals(current.advertiseHost())
+        ? ManagerAddressCheck.findLostAddress(current).orElse("")
+        : "";
+  }
+
+  /**
+   * Returns where to connect for a manager's address, which can be outdated for this node's own.
+   */
+  private String route(String address) {
+    if (!managers.all().contains(new ManagerAddress(node(), address))) {
+      return address;
+    }
+    if (!addressLost) {
+      return record.get().apiAddress();
+    }
+    HostPort listen = HostPort.parse(record.get().listenAddress(), 0);
+    boolean wildcard = listen.host().matches("[0.:]+");
+    return new HostPort(wildcard ? "127.0.0.1" : listen.host(), listen.port()).toString();
+  }
+
+  /**
+   * Sends this node's addresses to the leader, and renews the certificate of a manager. This method
+   * blocks.
+   *
+   * @throws IOException if the leader rejects the addresses, or none responds within the timeout
+   */
+  void announceAddresses(Duration timeout) throws IOException {
+    if (identity().isManager() && manager().isEmpty()) {
+      throw new IOException(error());
+    }
+    try {
+      Await.on(sessionEstablished, timeout);
+    } catch (LifecycleException e) {
+      throw new IOException(
+          identity().isManager()
+              ? "no leader responded; if half of the managers or more have new addresses, run 'skep swarm init --force-new-cluster --advertise-addr ADDRESS' on one of them"
+              : "no leader responded; if the managers have new addresses too, also specify one of them",
+          e);
+    }
+    if (identity().isManager()
+        && !renew(timeout)
+            .managers()
+            .contains(new ManagerAddress(node(), record.get().apiAddress()))) {
+      throw new IOException("the leader did not store it; upgrade all managers first");
+    }
+  }
+
   private Optional<String> detectClone() {
     return identity().isManager()
         ? ManagerAddressCheck.detectClone(record.get(), identity().node())
@@ -271,7 +351,7 @@ public final class Member implements AutoCloseable {
 
   /** Returns this node's disk usage and certificates. */
   NodeStatusView localStatus() {
-    String host = environment.host().description().hostname();
+    String host = name();
     List<NodeStatusView.Disk> disks = new ArrayList<>();
     DiskUsage.of(environment.data())
         .ifPresent(
@@ -287,7 +367,9 @@ public final class Member implements AutoCloseable {
         List.of(
             validity(host, "node", current.certificate()), validity(host, "root", current.root())),
         agent.imageSpace().orElse(null),
-        role.manager().flatMap(manager -> manager.dashboard().status()).orElse(null));
+        role.manager().flatMap(manager -> manager.dashboard().status()).orElse(null),
+        environment.host().description().hostname(),
+        addressProblem());
   }
 
   private static NodeStatusView.Certificate validity(
@@ -299,6 +381,11 @@ public final class Member implements AutoCloseable {
   /** Returns this manager's tunnels to other nodes. */
   NodeTunnels tunnels() {
     return tunnels;
+  }
+
+  /** Returns the node's name, or the hostname until the first session. */
+  String name() {
+    return name.isEmpty() ? environment.host().description().hostname() : name;
   }
 
   NodeIdentity identity() {
@@ -430,7 +517,7 @@ public final class Member implements AutoCloseable {
    *
    * @param timeout the time after which no more managers are tried
    */
-  private void renew(Duration timeout) throws IOException {
+  private EnrollmentProtocol.Response renew(Duration timeout) throws IOException {
     renewalLock.lock();
     try {
       KeyPair pair = EcKeys.generate();
@@ -462,6 +549,7 @@ public final class Member implements AutoCloseable {
         role.stopAndDeleteStore();
         files.deleteManagerFiles();
       }
+      return response;
     } catch (CertificateException | IllegalArgumentException e) {
       throw new IOException("invalid certificate renewal response: " + e.getMessage(), e);
     } finally {
@@ -539,6 +627,13 @@ public final class Member implements AutoCloseable {
     }
 
     @Override
+    public void onName(String current) {
+      if (!current.isEmpty()) {
+        name = current;
+      }
+    }
+
+    @Override
     public void onOutdated() {
       if (error.isEmpty()) {
         LOG.warn("{}; upgrade skepd on this host", SessionCloseCode.OUTDATED.description());
@@ -551,7 +646,7 @@ public final class Member implements AutoCloseable {
   private final class TunnelRequestHandler implements TunnelRequestListener {
     @Override
     public void connectBack(TunnelCommand order) {
-      reverseTunnels.connect(order);
+      reverseTunnels.connect(order, route(order.manager().address()));
     }
 
     @Override

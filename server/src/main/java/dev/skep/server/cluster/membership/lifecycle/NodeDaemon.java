@@ -8,6 +8,7 @@ import dev.skep.api.model.Node;
 import dev.skep.api.pki.NodeIdentity;
 import dev.skep.api.state.Backup;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.store.ManagerAlarm;
 import dev.skep.api.util.Futures;
 import dev.skep.api.value.UnlockKey;
 import dev.skep.api.wire.agent.SessionMessage.ManagerAddress;
@@ -15,6 +16,7 @@ import dev.skep.api.wire.rest.AutoscaleView;
 import dev.skep.api.wire.rest.DiskUsageView;
 import dev.skep.api.wire.rest.NetworkProbeView;
 import dev.skep.api.wire.rest.NodeStatusView;
+import dev.skep.api.wire.rest.SwarmReconnectRequest;
 import dev.skep.api.wire.rest.VolumeView;
 import dev.skep.server.audit.AuditLog;
 import dev.skep.server.cluster.membership.Await;
@@ -24,6 +26,7 @@ import dev.skep.server.cluster.membership.JoinRequest;
 import dev.skep.server.cluster.membership.LifecycleException;
 import dev.skep.server.cluster.membership.LifecycleException.Reason;
 import dev.skep.server.cluster.membership.MemberFiles;
+import dev.skep.server.cluster.membership.MemberRecord;
 import dev.skep.server.cluster.membership.NodeAgent;
 import dev.skep.server.cluster.membership.NodeEnvironment;
 import dev.skep.server.cluster.membership.NodeInfo;
@@ -32,6 +35,8 @@ import dev.skep.server.cluster.membership.RestoreRequest;
 import dev.skep.server.cluster.membership.enrollment.ClusterBootstrap;
 import dev.skep.server.cluster.membership.enrollment.ClusterJoiner;
 import dev.skep.server.cluster.membership.enrollment.JoinTokens;
+import dev.skep.server.cluster.membership.enrollment.ManagerAddressCheck;
+import dev.skep.server.cluster.membership.enrollment.MemberAddresses;
 import dev.skep.server.cluster.membership.manager.ForceNewCluster;
 import dev.skep.server.cluster.membership.manager.RunningManager;
 import dev.skep.server.cluster.store.ClusterAccess;
@@ -159,10 +164,23 @@ public final class NodeDaemon implements NodeLifecycle, AutoCloseable {
         currentMember.error(),
         currentMember.error(),
         currentMember.managers(),
-        environment.host().description(),
+        environment.host().description().withHostname(currentMember.name()),
         environment.host().engineError(),
         currentMember.caCertificate(),
-        manager.map(runningManager -> runningManager.alarms().all()).orElse(List.of()));
+        manager.map(NodeDaemon::alarms).orElse(List.of()));
+  }
+
+  /** Returns the alarms with the names of their nodes, because the store knows only hostnames. */
+  private static List<ManagerAlarm> alarms(RunningManager manager) {
+    return manager.alarms().all().stream()
+        .map(alarm ->
+            manager
+                .store()
+                .state()
+                .node(alarm.manager())
+                .map(node -> new ManagerAlarm(node.id(), node.meta().name(), alarm.message()))
+                .orElse(alarm))
+        .toList();
   }
 
   private static NodeInfo.State state(Member currentMember) {
@@ -179,7 +197,18 @@ public final class NodeDaemon implements NodeLifecycle, AutoCloseable {
     return transition(() -> {
       @Nullable Member currentMember = member;
       if (request.forceNewCluster() && currentMember != null) {
-        return forceNewCluster(currentMember);
+        MemberRecord changed = changedRecord(request.advertiseAddress(), request.dataPathAddress());
+        boolean moves =
+            !changed.apiAddress().equals(currentMember.record().apiAddress())
+                || !changed
+                    .dataPath()
+                    .address()
+                    .equals(currentMember.record().dataPath().address());
+        Id node = forceNewCluster(currentMember, moves ? changed : currentMember.record());
+        if (moves) {
+          currentMember().announceAddresses(JOIN_TIMEOUT);
+        }
+        return node;
       }
       if (request.forceNewCluster()) {
         requireUnlocked();
@@ -202,7 +231,7 @@ public final class NodeDaemon implements NodeLifecycle, AutoCloseable {
     }
   }
 
-  private Id forceNewCluster(Member currentMember) throws IOException {
+  private Id forceNewCluster(Member currentMember, MemberRecord record) throws IOException {
     if (!currentMember.identity().isManager()) {
       throw LifecycleException.notManager();
     }
@@ -214,6 +243,7 @@ public final class NodeDaemon implements NodeLifecycle, AutoCloseable {
     member = null;
     try {
       ForceNewCluster.begin(files, node);
+      files.save(record);
     } finally {
       Member restarted = startMember();
       currentMember.remainingRecovery().ifPresent(restarted::acceptExpiredCertificates);
@@ -246,24 +276,59 @@ public final class NodeDaemon implements NodeLifecycle, AutoCloseable {
   }
 
   @Override
-  public CompletionStage<Void> reconnect(String address, boolean force) {
+  public CompletionStage<Void> reconnect(SwarmReconnectRequest request) {
     return transition(
             () -> {
-              Member previous = currentMember();
-              List<ManagerAddress> managers =
-                  new ManagerDiscovery(environment, files).discover(address, force);
-              // Close the member first, because its session could overwrite the new addresses.
-              previous.close();
-              try {
-                files.save(files.record().withManagers(managers));
-              } finally {
-                startMember();
+              MemberRecord changed =
+                  changedRecord(request.advertiseAddress(), request.dataPathAddress());
+              if (request.address().isEmpty() && request.changesAddresses()) {
+                changeAddresses(changed);
+              } else {
+                List<ManagerAddress> managers =
+                    new ManagerDiscovery(environment, files)
+                        .discover(request.address(), request.force());
+                restartMember(changed.withManagers(managers));
+                currentMember().renewIfManagerOrExpired();
               }
-              currentMember().renewIfManagerOrExpired();
               return currentMember();
             })
         .thenAcceptAsync(
             restarted -> Await.on(restarted.sessionEstablished(), JOIN_TIMEOUT), executor);
+  }
+
+  /** Returns the member's record with new addresses. A clone must not replace its original. */
+  private MemberRecord changedRecord(String advertise, String dataPath) {
+    Member current = currentMember();
+    if (!advertise.isBlank() && Boolean.TRUE.equals(current.record().ownAddress())) {
+      ManagerAddressCheck.detectClone(current.record(), current.node())
+          .ifPresent(problem -> {
+            throw new LifecycleException(Reason.BAD_ADDRESS, problem);
+          });
+    }
+    return MemberAddresses.change(current.record(), advertise, dataPath);
+  }
+
+  /** Restarts the member with new addresses, and goes back unless the leader accepts them. */
+  private void changeAddresses(MemberRecord changed) throws IOException {
+    MemberRecord previous = currentMember().record();
+    try {
+      restartMember(changed);
+      currentMember().announceAddresses(JOIN_TIMEOUT);
+    } catch (IOException e) {
+      restartMember(previous);
+      throw new LifecycleException(
+          Reason.BAD_ADDRESS, "cannot change the address: " + e.getMessage());
+    }
+  }
+
+  private void restartMember(MemberRecord record) throws IOException {
+    // Close the member first, because its session could overwrite the new addresses.
+    currentMember().close();
+    try {
+      files.save(record);
+    } finally {
+      startMember();
+    }
   }
 
   @Override

@@ -20,6 +20,7 @@ import java.io.IOException;
 import java.security.KeyPair;
 import java.time.Duration;
 import java.util.List;
+import java.util.function.UnaryOperator;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -31,12 +32,15 @@ final class RenewalClient {
   private final MemberRecordFile record;
   private final KnownManagers managers;
   private final ClusterTls tls;
+  private final UnaryOperator<String> route;
 
   RenewalClient(
       NodeEnvironment environment,
       MemberRecordFile record,
       KnownManagers managers,
-      ClusterTls tls) {
+      ClusterTls tls,
+      UnaryOperator<String> route) {
+    this.route = route;
     this.environment = environment;
     this.record = record;
     this.managers = managers;
@@ -63,14 +67,15 @@ final class RenewalClient {
       }
       try {
         return client.renew(
-            HostPort.parse(manager.address(), 0),
+            HostPort.parse(route.apply(manager.address()), 0),
             tls,
             request,
             leader -> openProbeListener(credentials, leader));
       } catch (LifecycleException e) {
         lastError = new IOException(e.getMessage(), e);
       } catch (IOException e) {
-        lastError = e;
+        // A manager's rejection explains more than a failed connection to another manager.
+        lastError = lastError.getCause() instanceof LifecycleException ? lastError : e;
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
         throw new IOException("interrupted", e);
@@ -94,7 +99,7 @@ final class RenewalClient {
         return;
       }
       try {
-        client.checkLeave(HostPort.parse(manager.address(), 0), tls, newRequest(""));
+        client.checkLeave(HostPort.parse(route.apply(manager.address()), 0), tls, newRequest(""));
         return;
       } catch (LifecycleException | IOException e) {
         if (e instanceof LifecycleException rejection

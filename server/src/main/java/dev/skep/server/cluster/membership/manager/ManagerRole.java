@@ -1,5 +1,6 @@
 package dev.skep.server.cluster.membership.manager;
 
+import dev.skep.api.Id;
 import dev.skep.api.pki.NodeIdentity;
 import dev.skep.api.state.Backup;
 import dev.skep.api.store.Store;
@@ -25,6 +26,7 @@ import dev.skep.server.metrics.ControllerMetrics;
 import dev.skep.server.metrics.StoreMetrics;
 import dev.skep.store.atomix.AtomixStore;
 import dev.skep.store.atomix.MemberListener;
+import dev.skep.store.atomix.StoreRebuild;
 import dev.skep.store.atomix.StoreSettings;
 import dev.skep.store.atomix.transport.PeerTransport;
 import java.io.IOException;
@@ -121,7 +123,7 @@ public final class ManagerRole implements AutoCloseable {
     }
     Optional<String> addressError =
         ManagerAddressCheck.detectAddressChange(record.get(), identity.node());
-    if (addressError.isPresent()) {
+    if (addressError.isPresent() && !StoreRebuild.isPending(files.store())) {
       failed(new IOException(addressError.get()));
       return;
     }
@@ -131,6 +133,19 @@ public final class ManagerRole implements AutoCloseable {
       closeAll();
       failed(e);
     }
+  }
+
+  /**
+   * Stops a manager that has lost its address. It could otherwise remain the leader through its
+   * outgoing connections, while no node can open a session with it.
+   */
+  public synchronized void stopIfAddressChanged(Id self) {
+    ManagerAddressCheck.detectAddressChange(record.get(), self)
+        .filter(_ -> manager.isPresent())
+        .ifPresent(problem -> {
+          closeAll();
+          failed(new IOException(problem));
+        });
   }
 
   /**
@@ -295,6 +310,9 @@ public final class ManagerRole implements AutoCloseable {
    */
   public synchronized void stopAndDeleteStore() {
     closeAll();
+    if (!failedPermanently) {
+      error = "";
+    }
     try {
       files.deleteStore();
     } catch (IOException e) {

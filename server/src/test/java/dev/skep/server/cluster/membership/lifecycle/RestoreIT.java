@@ -18,6 +18,7 @@ import dev.skep.api.value.SealedValue;
 import dev.skep.api.value.UnlockKey;
 import dev.skep.api.wire.agent.SessionMessage.ManagerAddress;
 import dev.skep.api.wire.codec.StoreCodec;
+import dev.skep.api.wire.rest.SwarmReconnectRequest;
 import dev.skep.server.cluster.membership.InitRequest;
 import dev.skep.server.cluster.membership.LifecycleException;
 import dev.skep.server.cluster.membership.MemberFiles;
@@ -305,7 +306,8 @@ class RestoreIT {
   }
 
   private static void reconnect(TestNode node, TestNode manager, boolean force) {
-    await(node.daemon.reconnect(manager.listen.toString(), force));
+    await(
+        node.daemon.reconnect(new SwarmReconnectRequest(manager.listen.toString(), force, "", "")));
   }
 
   private static Node nodeOf(TestNode manager, TestNode node) {

@@ -1,0 +1,54 @@
+package dev.skep.cli.command.install;
+
+import dev.skep.api.wire.rest.ChangeReport;
+import dev.skep.api.wire.rest.NodeView;
+import dev.skep.cli.client.DaemonClient;
+import dev.skep.cli.command.base.ClientCommand;
+import dev.skep.cli.command.base.ContextStore;
+import dev.skep.cli.command.base.ForceOption;
+import dev.skep.cli.command.manifest.ProblemFormatter;
+import java.util.HashMap;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Parameters;
+
+/** Implements {@code skep node rename}, which also renames the node's saved SSH address. */
+@Command(name = "rename", description = "Rename a node")
+public final class NodeRenameCommand extends ClientCommand {
+  @Mixin private ForceOption force = new ForceOption();
+
+  @Parameters(index = "0", paramLabel = "NODE", description = "Node name or ID")
+  private String reference = "";
+
+  @Parameters(index = "1", paramLabel = "NAME", description = "New name")
+  private String name = "";
+
+  @Override
+  public Integer call() {
+    NodeInventory inventory = new NodeInventory(this);
+    NodeView node =
+        daemon()
+            .get("/nodes/" + DaemonClient.encode(reference) + "?fresh=true", NodeView.Detail.class)
+            .node();
+    boolean ownsAddress = NodeInventory.hasUniqueName(node, inventory.nodes());
+    ChangeReport report =
+        daemon()
+            .post(
+                force.addTo("/nodes/" + node.id() + "/rename"),
+                new NodeView.RenameRequest(name),
+                ChangeReport.class);
+    ProblemFormatter.printWarnings(report, invocation().err());
+    inventory.update(context -> {
+      Map<String, String> addresses = new HashMap<>(context.nodes());
+      @Nullable String address = addresses.remove(node.hostname());
+      // An address under the new name belongs to a former node.
+      addresses.compute(name, (_, _) -> ownsAddress ? address : null);
+      return new ContextStore.Context(
+          context.name(), context.hosts(), context.token(), addresses, context.cluster());
+    });
+    println(name);
+    return ok();
+  }
+}
