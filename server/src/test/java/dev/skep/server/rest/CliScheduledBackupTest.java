@@ -77,6 +77,14 @@ class CliScheduledBackupTest {
     return cli.skep("apply", "--set", "ops", "--prune", "--force", "-f", "backup.yml");
   }
 
+  /** Makes the backup use a secret of a stack, which only skep 0.1 admitted. */
+  private void applyStackWithThePassword() throws IOException {
+    ScheduledBackup original = backup();
+    assertThat(apply(MANIFEST.replace("password: pw", "password: other")).code()).isZero();
+    cli.runOk("apply", "-f", "stack.yml");
+    store(original);
+  }
+
   private ScheduledBackup backup() {
     return cli.manager().store().state().backups().findFirst().orElseThrow();
   }
@@ -186,7 +194,7 @@ class CliScheduledBackupTest {
     cli.write(
         "stack.yml",
         "name: s\nservices: {a: {image: a, secrets: [pw]}}\nsecrets: {pw: {name: pw, file: old.txt}}");
-    cli.runOk("apply", "-f", "stack.yml");
+    applyStackWithThePassword();
 
     cli.runOk("stack", "rm", "s");
 
@@ -218,7 +226,7 @@ class CliScheduledBackupTest {
         "name: s\nservices: {a: {image: a, secrets: [pw]}}\nsecrets: {pw: {name: pw, file: pw.txt}}");
     for (String password : List.of("old", "new")) {
       cli.write("pw.txt", password);
-      cli.runOk("apply", "-f", "stack.yml");
+      applyStackWithThePassword();
     }
     store(backup().addLastSnapshot(new SavedSnapshot("db_data", "1", NODE, Instant.EPOCH, false)));
 

@@ -109,7 +109,7 @@ class HostChangesIT {
   void leaderOfThreeManagersGetsANewAddress() {
     Host leader = cluster.host(1);
     Host other = cluster.host(3);
-    run(leader, "node promote shop-7 node-3");
+    run(leader, "node promote " + names(leader, " --filter role=worker"));
     cluster.await("three managers", () -> countNodes(other, "Reachable") == 2);
 
     String address = readdress(leader);
@@ -173,21 +173,19 @@ class HostChangesIT {
   /** Waits until all nodes are ready, and their containers reach each other. */
   private static void awaitRecovery(Host manager) {
     cluster.await("all nodes", () -> countNodes(manager, "Ready") == 3);
+    String script =
+        "for name in %s; do ping -c1 -W1 task-$name; done".formatted(names(manager, ""));
     for (Host host : cluster.bed().hosts()) {
       cluster.await(
           "container traffic from " + host,
           () ->
               RealCluster.containers(host, "app").stream()
-                  .anyMatch(id ->
-                      host.docker(
-                                  "exec",
-                                  id,
-                                  "sh",
-                                  "-ec",
-                                  "for name in node-1 shop-7 node-3; do ping -c1 -W1 task-$name; done")
-                              .exitCode()
-                          == 0));
+                  .anyMatch(id -> host.docker("exec", id, "sh", "-ec", script).exitCode() == 0));
     }
+  }
+
+  private static String names(Host manager, String filter) {
+    return run(manager, "node ls --format {{.Hostname}}" + filter).replace('\n', ' ');
   }
 
   private static String run(Host host, String line) {
