@@ -4353,6 +4353,9 @@ components:
           items:
             type: string
           description: The profiles to enable in addition to services without a profile; `*` enables all profiles.
+        relativeMounts:
+          type: string
+          description: With `volume`, each writable relative bind mount becomes a volume that is filled once.
         resolveImage:
           type: string
           description: >-

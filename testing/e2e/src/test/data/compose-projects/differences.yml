@@ -19,6 +19,10 @@ Volume or network in several files:
   - "warning: this definition of 'merged' drops 'name' .*"
 Project files, secrets, and configs:
   - '\S+ mount \S+ (ro|none) => tmpfs ro,.*'
+Writable project directories:
+  - '(directories|forge|photos)/\S+ source \S+ (/\S+ rprivate|none) => \1_[a-z-]+-[0-9a-f]{8}'
+Names with dots:
+  - 'names/\S+ networks: names_back\.end => names_back-end'
 Modes of secrets and configs:
   - '\S+ mode /run/secrets/\S+ -rw-r--r-- 0:0 => -r--r--r-- 0:0'
   - '\S+/files: mode /etc/settings.conf: -rw-r--r-- 0:0 => -r-------- 1000:1001'

@@ -169,9 +169,10 @@ public final class ManifestReader {
   }
 
   private Mapping withRelativeMounts(Mapping file) {
+    Mapping withMode = ProjectMounts.withMode(file, options.relativeMounts());
     return dialect.followsDockerCompose()
-        ? ProjectMounts.relativize(file, options.directory())
-        : file;
+        ? ProjectMounts.relativize(withMode, options.directory())
+        : withMode;
   }
 
   private ReadResult read() {

@@ -18,6 +18,7 @@ import java.util.Set;
  *     profile; {@code *} activates all profiles
  * @param includesManifest whether to produce the resolved manifest that is stored with the stack.
  *     If false, reading is faster and the manifest is empty.
+ * @param relativeMounts overrides the top-level {@code x-skep.relative_mounts} unless it is empty
  */
 public record ReadOptions(
     String stack,
@@ -25,7 +26,8 @@ public record ReadOptions(
     FeatureCheck features,
     Dialect dialect,
     Set<String> profiles,
-    boolean includesManifest) {
+    boolean includesManifest,
+    String relativeMounts) {
   public ReadOptions {
     profiles = Set.copyOf(profiles);
   }
@@ -37,7 +39,7 @@ public record ReadOptions(
       FeatureCheck features,
       Dialect dialect,
       Set<String> profiles) {
-    this(stack, directory, features, dialect, profiles, true);
+    this(stack, directory, features, dialect, profiles, true, "");
   }
 
   /** Creates options that use the default dialect and no profiles. */
@@ -50,12 +52,18 @@ public record ReadOptions(
    * directory.
    */
   public ReadOptions forStack(String name, String directory) {
-    return new ReadOptions(name, directory, features, dialect, profiles, includesManifest);
+    return new ReadOptions(
+        name, directory, features, dialect, profiles, includesManifest, relativeMounts);
   }
 
   /** Returns a copy of these options that skips producing the resolved manifest. */
   public ReadOptions withoutManifest() {
-    return new ReadOptions(stack, directory, features, dialect, profiles, false);
+    return new ReadOptions(stack, directory, features, dialect, profiles, false, relativeMounts);
+  }
+
+  /** Returns a copy of these options with another value of {@link #relativeMounts}. */
+  public ReadOptions withRelativeMounts(String mode) {
+    return new ReadOptions(stack, directory, features, dialect, profiles, includesManifest, mode);
   }
 
   /** Returns options that use the default dialect and reject unsupported features. */

@@ -32,15 +32,18 @@ public final class StoredManifest {
    * manifest again produces the same stack, and needs only the files and variables that provide
    * secrets and configs.
    *
-   * <p>Top-level extension fields are omitted because they hold YAML anchors, which may contain
-   * secret data.
+   * <p>Top-level extension fields other than {@code x-skep} are omitted because they hold YAML
+   * anchors, which may contain secret data.
    */
   static String write(Mapping file, InlineFiles files) {
     LinkedHashMap<String, Entry> entries =
         new LinkedHashMap<>(files.restoreInlineSources(file).entries());
     entries
         .keySet()
-        .removeIf(key -> key.startsWith("x-") || key.equals("version") || key.equals("name"));
+        .removeIf(key ->
+            (key.startsWith("x-") && !key.equals("x-skep"))
+                || key.equals("version")
+                || key.equals("name"));
     entries.putFirst("version", new Entry(file.position(), VERSION));
     return JsonWriter.compact(Interpolation.escaped(new Mapping(file.position(), entries)));
   }

@@ -108,7 +108,11 @@ final class ComposeFields {
 
   /** Adds a project's files as the mount that the user wrote, instead of as a secret. */
   private void addArchive(FileReference file) {
-    put("volumes[" + file.target() + "].content", ComposeValues.digest(file.digest()));
+    put(
+        "volumes["
+            + file.target()
+            + (file.fillsVolume().isEmpty() ? "].content" : "].initial_content"),
+        ComposeValues.digest(file.digest()));
   }
 
   /** Adds a route's port or redirect, and those of its other keys that differ from the default. */

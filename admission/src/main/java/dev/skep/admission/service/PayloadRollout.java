@@ -42,6 +42,7 @@ public final class PayloadRollout {
   public static void warnAboutEarlierSecrets(ClusterState state, TransactionBuilder tx) {
     for (ServiceRevision next : tx.written(ServiceRevision.class).toList()) {
       next.spec().secrets().stream()
+          .filter(file -> file.fillsVolume().isEmpty())
           .filter(file ->
               tx.find(state, Kind.SECRET, file.name()).orElse(null) instanceof Payload secret
                   && !secret.versions().getLast().digest().equals(file.digest()))

@@ -116,7 +116,7 @@ public final class StackTransition {
     List<ServiceSpec> specs = desired.services().stream().map(references::resolve).toList();
     Map<String, Id> applied = stack.before().map(Stack.Revision::services).orElse(Map.of());
     StackServices services = new StackServices(state, tx, desired.name(), applied, prune, retry);
-    services.apply(specs);
+    services.apply(new FilledVolumes(state, tx).keepContent(specs));
     return services.revisions();
   }
 

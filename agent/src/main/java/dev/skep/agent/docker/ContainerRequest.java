@@ -180,7 +180,12 @@ final class ContainerRequest {
     Mounts.checkDistinct(container.mounts());
     List<Mount> mounts = new ArrayList<>();
     for (ContainerSpec.Mount mount : container.mounts()) {
-      Mount mountSpec = Mounts.of(mount);
+      // If a prune has just deleted the filled volume, the engine must not create an empty one.
+      Mount mountSpec =
+          Mounts.of(
+              VolumeFiller.fills(container, mount)
+                  ? mount.withVolumeOptions(Mounts.MUST_EXIST)
+                  : mount);
       if (Mounts.isStructured(mount)) {
         mounts.add(mountSpec);
       }

@@ -84,6 +84,7 @@ public final class DockerRuntime implements ContainerRuntime {
   private final PreviousIdentityCleaner previousIdentities;
   private final LocalVolumes localVolumes;
   private final TaskValidator validator;
+  private final VolumeFiller filler;
   private final VolumeGuard guard;
   private final DefaultLogLimit logLimit;
   private final WritableLayers layers;
@@ -157,6 +158,7 @@ public final class DockerRuntime implements ContainerRuntime {
     this.files = new TaskFiles(settings.directory().resolve(TASK_FILES));
     this.localVolumes = new LocalVolumes(engine);
     this.validator = new TaskValidator(engine, localVolumes, settings.node());
+    this.filler = new VolumeFiller(engine);
     this.guard = new VolumeGuard(engine);
     this.directories = Map.of(Content.STATE, settings.directory());
     this.logLimit = new DefaultLogLimit(engine);
@@ -412,6 +414,7 @@ public final class DockerRuntime implements ContainerRuntime {
     previousIdentities.ensureRemoved();
     validator.validate(task, host(), this::version);
     Endpoints endpoints = Endpoints.of(task, networks.ensureForTask(task), networks::nameOf);
+    filler.fill(task.spec().container(), payloads, engineSettings().idsOf(task));
     List<TaskFile> written = writeFiles(task, payloads, endpoints);
     int initialCount = canCreateWithAllNetworks(endpoints) ? endpoints.count() : 1;
     AssignedTask limited = logLimit.apply(task);

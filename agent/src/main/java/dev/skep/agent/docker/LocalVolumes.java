@@ -36,6 +36,9 @@ final class LocalVolumes {
   /** The names of the incomplete copies in the latest listing. */
   private volatile Set<String> incomplete = Set.of();
 
+  /** The names of the volumes in the latest listing that {@link VolumeFiller} has yet to fill. */
+  private volatile Set<String> unfilled = Set.of();
+
   /** The IDs of the complete copies in the latest listing, which are on disk. */
   private volatile Set<String> flushed = Set.of();
 
@@ -53,6 +56,7 @@ final class LocalVolumes {
     List<String> nonLocal = new ArrayList<>();
     Set<String> unfinished = listing.incomplete();
     Map<String, String> unfinishedIds = new HashMap<>();
+    Set<String> pending = new HashSet<>();
     Set<String> copies = new HashSet<>();
     Map<String, VolumeStamp> stamps = new HashMap<>();
     Map<String, String> digests = new HashMap<>();
@@ -62,6 +66,9 @@ final class LocalVolumes {
           .ifPresent(owner -> owners.put(volume.name(), owner));
       if (unfinished.contains(volume.name())) {
         unfinishedIds.put(volume.name(), volume.copy());
+        continue;
+      } else if (VolumeFiller.isPending(volume)) {
+        pending.add(volume.name());
         continue;
       }
       (volume.isLocal() ? local : nonLocal).add(volume.name());
@@ -76,6 +83,7 @@ final class LocalVolumes {
     }
     listing.orphanedMarkers().forEach(this::removeMarker);
     incomplete = unfinished;
+    unfilled = pending;
     flushed = copies;
     return VolumeInventory.of(local, nonLocal)
         .withStamps(stamps)
@@ -99,7 +107,9 @@ final class LocalVolumes {
   /** Returns an inventory that lists one volume if it is local and complete. */
   VolumeInventory inventoryOf(String name) throws RuntimeFailure {
     Optional<Entry> volume = Entry.find(engine, name).filter(Entry::isLocal);
-    if (volume.isEmpty() || volume.get().isIncomplete(engine)) {
+    if (volume.isEmpty()
+        || volume.get().isIncomplete(engine)
+        || VolumeFiller.isPending(volume.get())) {
       return VolumeInventory.EMPTY;
     }
     return VolumeInventory.of(List.of(name), List.of())
@@ -144,6 +154,16 @@ final class LocalVolumes {
           ("volume %s on %s is a standby copy, or an incomplete copy from a move or restore, which no"
                   + " task can use; run 'skep volume inspect --pretty %s' to see its status")
               .formatted(name, host, name));
+    }
+  }
+
+  /** Rejects the use of a volume whose fill was interrupted, by a task that cannot complete it. */
+  void requireFilled(String name, String host) throws RuntimeFailure {
+    if (unfilled.contains(name)
+        && Entry.find(engine, name).filter(VolumeFiller::isPending).isPresent()) {
+      throw new RuntimeFailure.Rejected(
+          "volume %1$s on %2$s has not been filled from its project; start the service with the relative mount, or run 'docker volume rm %1$s' on that node"
+              .formatted(name, host));
     }
   }
 }

@@ -35,6 +35,9 @@ final class Mounts {
           Map.entry("slave", BindPropagation.SLAVE),
           Map.entry("rslave", BindPropagation.R_SLAVE));
 
+  /** The driver options of a mount that must not create its volume. See {@link #ofExisting}. */
+  static final Map<String, String> MUST_EXIST = Map.of("volume-must-exist", "true");
+
   private Mounts() {}
 
   /**
@@ -89,7 +92,7 @@ final class Mounts {
    * effect.
    */
   static Mount ofExisting(String volume, String target, boolean writable) {
-    Driver driver = new Driver().withName("local").withOptions(Map.of("volume-must-exist", "true"));
+    Driver driver = new Driver().withName("local").withOptions(MUST_EXIST);
     return new Mount()
         .withType(MountType.VOLUME)
         .withSource(volume)

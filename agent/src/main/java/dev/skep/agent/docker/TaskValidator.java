@@ -42,6 +42,9 @@ record TaskValidator(DockerEngine engine, LocalVolumes localVolumes, Id nodeId) 
     }
     for (ContainerSpec.Mount volume : volumes) {
       localVolumes.requireComplete(volume.source(), task.placeholders(node).host().hostname());
+      if (!VolumeFiller.fills(container, volume)) {
+        localVolumes.requireFilled(volume.source(), task.placeholders(node).host().hostname());
+      }
       if (!volume.declaresVolume()) {
         continue;
       }

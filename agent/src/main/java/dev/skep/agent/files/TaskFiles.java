@@ -55,7 +55,10 @@ public final class TaskFiles {
   public List<TaskFile> write(
       AssignedTask task, Node.Description host, Map<String, Bytes> contents, IdMapping ids)
       throws RuntimeFailure.Rejected {
-    ContainerSpec container = task.spec().container();
+    ContainerSpec declared = task.spec().container();
+    ContainerSpec container =
+        declared.withSecrets(
+            declared.secrets().stream().filter(file -> file.fillsVolume().isEmpty()).toList());
     if (container.secrets().isEmpty() && container.configs().isEmpty()) {
       return List.of();
     }

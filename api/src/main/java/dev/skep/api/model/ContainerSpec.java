@@ -1,6 +1,7 @@
 package dev.skep.api.model;
 
 import dev.skep.api.Id;
+import dev.skep.api.SinceLevel;
 import dev.skep.api.Withers;
 import dev.skep.api.value.Immutable;
 import java.time.Duration;
@@ -255,6 +256,9 @@ public record ContainerSpec(
    *     task, or empty if the content is not a template
    * @param archive whether the content is a {@link dev.skep.api.value.FileArchive}, which the node
    *     extracts and mounts at the target. The archive determines the owners and modes.
+   * @param fillsVolume the name of a mounted volume that the node fills with the archive when it
+   *     creates the volume, or empty to mount the content. A {@code uid} other than 0 then owns all
+   *     files.
    */
   @Withers
   public record FileReference(
@@ -266,14 +270,19 @@ public record ContainerSpec(
       String gid,
       int mode,
       String templateDriver,
-      boolean archive)
+      boolean archive,
+      @SinceLevel(2) String fillsVolume)
       implements ContainerSpecFileReferenceBuilder.With {
     /** Name of the only supported template driver. */
     public static final String GOLANG = "golang";
 
+    /** The mode with which a filled volume gives root's files to the container's user. */
+    public static final int USER_WRITABLE = 0644;
+
     public FileReference {
       digest = Immutable.string(digest);
       templateDriver = Immutable.string(templateDriver);
+      fillsVolume = Immutable.string(fillsVolume);
     }
 
     /** Creates a reference to content that is mounted as one file. */
@@ -286,7 +295,7 @@ public record ContainerSpec(
         String gid,
         int mode,
         String templateDriver) {
-      this(name, object, digest, target, uid, gid, mode, templateDriver, false);
+      this(name, object, digest, target, uid, gid, mode, templateDriver, false, "");
     }
 
     /** Returns whether the content is a template. */

@@ -1,5 +1,6 @@
 package dev.skep.api.model;
 
+import dev.skep.api.SinceLevel;
 import dev.skep.api.Withers;
 import dev.skep.api.value.Immutable;
 import java.time.Duration;
@@ -21,6 +22,7 @@ import java.util.stream.Stream;
  * @param set the name of the apply set that tracks the source's objects
  * @param variables the only variables that the manifests can use; they are not confidential
  * @param profiles the Compose profiles to enable
+ * @param relativeMounts the value of {@code x-skep.relative_mounts} for all stacks, or empty
  * @param resolveImage when to resolve image tags: {@code changed}, {@code always} or {@code never}
  * @param access the rights with which commits are applied
  * @param credentials authenticates the cluster and the server to each other
@@ -42,6 +44,7 @@ public record GitSourceSpec(
     String set,
     Map<String, String> variables,
     List<String> profiles,
+    @SinceLevel(2) String relativeMounts,
     String resolveImage,
     Access access,
     Credentials credentials,
@@ -61,6 +64,7 @@ public record GitSourceSpec(
     path = Immutable.string(path);
     variables = Immutable.map(variables);
     profiles = Immutable.list(profiles);
+    relativeMounts = Immutable.string(relativeMounts);
     allowedSigners = Immutable.list(allowedSigners);
     webhookSecret = Immutable.string(webhookSecret);
   }
@@ -79,6 +83,7 @@ public record GitSourceSpec(
         set,
         Map.of(),
         List.of(),
+        "",
         "changed",
         Access.ADMIN,
         new Credentials("", "", "", "", ""),

@@ -13,13 +13,15 @@ import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.UnaryOperator;
 import java.util.zip.DeflaterOutputStream;
 import java.util.zip.InflaterInputStream;
 import java.util.zip.ZipException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A project's file or directory that is stored in a secret and mounted read-only in containers.
+ * A project's file or directory that is stored in a secret. A node mounts it read-only in
+ * containers, or fills a new volume with it.
  *
  * <p>An archive contains only regular files and directories, and its paths cannot leave its root.
  * It has no timestamps, so equal files have equal encodings. Not thread-safe.
@@ -60,7 +62,7 @@ public final class FileArchive {
   private static final int READ_AND_EXECUTE = 05;
   private static final int DIRECTORY = -1;
   private static final String TOO_LARGE =
-      "; mount only the files that the container needs, or copy them into the image";
+      "; mount only the files that the container needs, or copy them into the image or a named volume";
 
   private final SortedMap<String, Entry> entries = new TreeMap<>();
   private int bytes;
@@ -75,15 +77,48 @@ public final class FileArchive {
    * @param content the content of a file, or null for a directory
    */
   public record Entry(String path, int mode, int uid, int gid, @Nullable Bytes content) {
+    public Entry {
+      mode &= PERMISSIONS;
+    }
+
+    /** Returns a copy with another owner and group. */
+    public Entry withOwner(int user, int group) {
+      return new Entry(path, mode, user, group, content);
+    }
+
     /**
      * Replaces the owner and group with root unless they can read or execute more than others. The
      * same files then have the same archive for each user who deploys them.
      */
-    public Entry {
-      mode &= PERMISSIONS;
-      if (((mode >> 6 | mode >> 3) & ~mode & READ_AND_EXECUTE) == 0) {
-        uid = 0;
-        gid = 0;
+    public Entry forReadOnlyMount() {
+      return ((mode >> 6 | mode >> 3) & ~mode & READ_AND_EXECUTE) == 0 ? withOwner(0, 0) : this;
+    }
+  }
+
+  /**
+   * Returns a copy in which each entry is replaced.
+   *
+   * @throws IOException if a new entry is invalid
+   */
+  public FileArchive map(UnaryOperator<Entry> mapper) throws IOException {
+    FileArchive mapped = new FileArchive();
+    for (Entry entry : entries.values()) {
+      mapped.add(mapper.apply(entry));
+    }
+    return mapped;
+  }
+
+  /**
+   * Adds a directory and its parents unless they exist, as the engine does for a bind mount.
+   *
+   * @throws IOException if the path is invalid or a limit is exceeded
+   */
+  public void addDirectories(String path) throws IOException {
+    String current = "";
+    for (String name : List.of(("/" + path).split("/", -1))) {
+      current = child(current, name);
+      if (!entries.containsKey(current)) {
+        add(new Entry(current, 0755, 0, 0, null));
       }
     }
   }

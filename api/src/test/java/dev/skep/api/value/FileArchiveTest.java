@@ -53,7 +53,7 @@ class FileArchiveTest {
   @ParameterizedTest
   @CsvSource({"644,644,0", "775,775,0", "4755,755,0", "600,600,7", "640,640,7", "744,744,7"})
   void ownerIsKeptOnlyIfItAffectsAccess(String mode, String kept, int owner) {
-    Entry entry = new Entry("", Integer.parseInt(mode, 8), 7, 7, null);
+    Entry entry = new Entry("", Integer.parseInt(mode, 8), 7, 7, null).forReadOnlyMount();
 
     assertThat(List.of(entry.mode(), entry.uid(), entry.gid()))
         .containsExactly(Integer.parseInt(kept, 8), owner, owner);

@@ -155,7 +155,10 @@ public record PreStartJobs(Mapping file, Problems problems) {
         !deploy.at("mode").text().startsWith("global")
             && List.of("", "0", "1").contains(deploy.at("replicas").text());
     if (mount.text("type").equals("bind")) {
-      return singleTask && deploy.at("placement").at("constraints").isPresent();
+      // A writable relative path becomes a pinned volume, or is rejected.
+      return singleTask
+          && (mount.text("source").startsWith(".")
+              || deploy.at("placement").at("constraints").isPresent());
     }
     // The job and a single task are both placed on the node to which a local volume is pinned.
     boolean pinned = singleTask && !volume.at("x-skep").at("pin").text().equals("false");

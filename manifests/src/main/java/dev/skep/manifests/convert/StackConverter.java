@@ -118,7 +118,9 @@ public final class StackConverter {
             .configs(withTemplateDrivers(task.container().configs(), configTemplates))
             .build();
     ServiceSpec spec =
-        decoded.withTask(task.withContainer(container)).withDependencies(dependencies(definition));
+        decoded
+            .withTask(task.withContainer(withFilledVolumes(container)))
+            .withDependencies(dependencies(definition));
     Fields extension = definition.within("x-skep");
     return dialect.appliesAllKeys()
         ? spec.withTask(spec.task().withIsolation(new IsolationConverter(extension).convert()))
@@ -167,6 +169,21 @@ public final class StackConverter {
 
   private List<FileReference> withArchives(List<FileReference> secrets) {
     return secrets.stream().map(file -> file.withArchive(archives.contains(file.name()))).toList();
+  }
+
+  /** An archive that has the same target as a volume is the initial content of that volume. */
+  private static ContainerSpec withFilledVolumes(ContainerSpec container) {
+    Map<String, String> volumes = new HashMap<>();
+    container.mounts().stream()
+        .filter(mount -> mount.type() == ContainerSpec.Mount.Type.VOLUME)
+        .forEach(mount -> volumes.put(mount.target(), mount.source()));
+    return container.withSecrets(
+        container.secrets().stream()
+            .map(file ->
+                file.archive()
+                    ? file.withFillsVolume(volumes.getOrDefault(file.target(), ""))
+                    : file)
+            .toList());
   }
 
   private static void requireTarget(Fields port) {

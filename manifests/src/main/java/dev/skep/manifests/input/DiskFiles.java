@@ -74,7 +74,13 @@ record DiskFiles(FileSystem files) implements ReferencedFiles {
     } else if (Files.isDirectory(real)) {
       archive.add(entry(name, real, null));
       for (Path child : children(real)) {
-        add(archive, FileArchive.child(name, nameOf(child)), child, project);
+        try {
+          add(archive, FileArchive.child(name, nameOf(child)), child, project);
+        } catch (NoSuchFileException e) {
+          // The caller would conclude that the whole directory is missing.
+          throw new IOException(
+              child + " was deleted while it was read; stop the program that writes there", e);
+        }
       }
     } else {
       throw new IOException(

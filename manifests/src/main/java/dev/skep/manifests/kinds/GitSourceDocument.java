@@ -74,6 +74,7 @@ record GitSourceDocument(Fields spec) {
         spec.text("set", name),
         spec.pairs("variables"),
         spec.texts("profiles"),
+        spec.text("relativeMounts"),
         spec.text("resolveImage", defaults.resolveImage()),
         access(),
         credentials(defaults),

@@ -60,6 +60,7 @@ final class StackCollector {
   private final List<Source> included = new ArrayList<>();
   private final Set<String> includedPaths = new HashSet<>();
   private final Set<ManifestFile> unlisted = new HashSet<>();
+  private final SharedDirectoryCheck sharedDirectories = new SharedDirectoryCheck();
   private final List<DesiredStack> stacks = new ArrayList<>();
   private final Map<String, Entry> services = new HashMap<>();
   private final Map<String, Position> definitions = new HashMap<>();
@@ -286,6 +287,7 @@ final class StackCollector {
     problems.addAll(reading.problems());
     if (reading instanceof ReadResult.Accepted accepted) {
       stacks.add(accepted.stack());
+      sharedDirectories.add(accepted, directory, problems);
       services.putAll(accepted.services());
       accepted.definitions().forEach(definitions::putIfAbsent);
     }

@@ -3,6 +3,7 @@ package dev.skep.manifests.normalize;
 import dev.skep.api.Bytes;
 import dev.skep.api.engine.Placeholder;
 import dev.skep.api.engine.VolumeOptions;
+import dev.skep.api.model.ContainerSpec.FileReference;
 import dev.skep.api.value.FileArchive;
 import dev.skep.api.value.NameRules;
 import dev.skep.api.wire.json.Mapping;
@@ -13,21 +14,31 @@ import dev.skep.api.wire.json.Sequence;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.manifests.input.UnixPath;
 import dev.skep.manifests.tree.Problems;
+import dev.skep.manifests.validate.Fingerprint;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import java.util.zip.CRC32;
 
 /**
  * Replaces the bind mounts of relative paths, which do not exist on the nodes, with secrets. Each
  * source becomes one secret of the stack that contains a {@link FileArchive}.
+ *
+ * <p>With {@code relative_mounts: volume}, a directory that any service writes to also becomes a
+ * volume. Each of its mounts then refers to the volume, and the secret is the initial content.
  */
 public final class ProjectMounts {
   /** Maximum number of different sources in a stack. This limits the cost of compressing them. */
@@ -38,6 +49,10 @@ public final class ProjectMounts {
   private static final String SECRETS = "secrets";
   private static final String SOURCE = "source";
   private static final String TARGET = "target";
+  private static final String EXTENSION = "x-skep";
+  private static final String MODE = "relative_mounts";
+  private static final String VOLUME = "volume";
+  private static final Pattern NUMERIC_USER = Pattern.compile("(\\d{1,9})(?::(\\d{1,9}))?");
 
   private final Mapping file;
   private final String stack;
@@ -45,9 +60,21 @@ public final class ProjectMounts {
   private final InlineFiles files;
   private final Problems problems;
   private final LinkedHashMap<String, Entry> secrets;
+  private final LinkedHashMap<String, Entry> volumes;
+
+  /**
+   * The {@code user} values of the services that write to each source, for writable sources only.
+   */
+  private final Map<String, Set<String>> writers = new HashMap<>();
+
+  /** The settings that determine the users of all containers that mount each source. */
+  private final Map<String, Set<List<String>>> identities = new HashMap<>();
 
   /** The key of each source's secret, or empty if the source cannot be read. */
-  private final Map<String, Optional<String>> keys = new HashMap<>();
+  private final Map<String, Optional<String>> keys = new TreeMap<>();
+
+  /** Caches the absolute path of each source, because each mount is compared with all sources. */
+  private final Map<String, String> paths = new HashMap<>();
 
   /** The memory that a copy of each source occupies on a node, in bytes. */
   private final Map<String, Long> memory = new HashMap<>();
@@ -60,6 +87,30 @@ public final class ProjectMounts {
     this.files = files;
     this.problems = problems;
     secrets = new LinkedHashMap<>(file.mappingOrEmpty(SECRETS).entries());
+    volumes = new LinkedHashMap<>(file.mappingOrEmpty(VOLUMES).entries());
+    for (Tree service : file.at(SERVICES).fields().values()) {
+      List<String> identity =
+          Stream.of("image", "build", "user").map(key -> Fingerprint.of(service.at(key))).toList();
+      for (Tree mount :
+          service.at(VOLUMES).items().stream().filter(ProjectMounts::isRelative).toList()) {
+        String source = mount.at(SOURCE).text();
+        identities.computeIfAbsent(source, _ -> new HashSet<>()).add(identity);
+        if (isWritable(mount)) {
+          writers.computeIfAbsent(source, _ -> new HashSet<>()).add(service.at("user").text());
+        }
+      }
+    }
+  }
+
+  /**
+   * Returns the file with the given top-level {@code x-skep.relative_mounts}, unless that is empty.
+   */
+  public static Mapping withMode(Mapping file, String mode) {
+    return mode.isEmpty()
+        ? file
+        : file.with(
+            EXTENSION,
+            file.mappingOrEmpty(EXTENSION).with(MODE, Scalar.text(file.position(), mode)));
   }
 
   /**
@@ -111,8 +162,8 @@ public final class ProjectMounts {
   }
 
   /**
-   * Returns the file with a secret in place of each relative bind mount. Reports an error for a
-   * mount that is writable or whose source cannot be sent.
+   * Returns the file with a secret or volume in place of each relative bind mount. Reports an error
+   * for a mount that would lose its meaning or whose source cannot be sent.
    *
    * @param file a {@linkplain #relativize relativized} file whose jobs are services
    * @param directory the absolute project directory
@@ -122,10 +173,29 @@ public final class ProjectMounts {
       Mapping file, String stack, String directory, InlineFiles files, Problems problems) {
     ProjectMounts mounts = new ProjectMounts(file, stack, directory, files, problems);
     file.mappingOrEmpty(VOLUMES).fields().values().forEach(mounts::checkDevice);
-    Mapping expanded = file.mapValues(SERVICES, (_, service) -> mounts.expandService(service));
+    Mapping expanded =
+        mounts.withoutMode().mapValues(SERVICES, (_, service) -> mounts.expandService(service));
+    file.at(SERVICES).fields().values().forEach(mounts::checkNesting);
     return mounts.keys.isEmpty()
         ? expanded
-        : expanded.with(SECRETS, new Mapping(file.positionOf(SECRETS), mounts.secrets));
+        : expanded
+            .with(SECRETS, new Mapping(file.positionOf(SECRETS), mounts.secrets))
+            .with(VOLUMES, new Mapping(file.positionOf(VOLUMES), mounts.volumes));
+  }
+
+  private Mapping withoutMode() {
+    Mapping extension = file.mappingOrEmpty(EXTENSION);
+    if (extension.get(MODE).isEmpty()) {
+      return file;
+    } else if (!createsVolumes()) {
+      problems.error(extension.positionOf(MODE), "'" + MODE + "' must be volume");
+    }
+    Mapping rest = extension.without(MODE);
+    return rest.isPresent() ? file.with(EXTENSION, rest) : file.without(EXTENSION);
+  }
+
+  private boolean createsVolumes() {
+    return file.at(EXTENSION).at(MODE).text().equals(VOLUME);
   }
 
   /**
@@ -179,6 +249,10 @@ public final class ProjectMounts {
     return isBind(mount) && mount.at(SOURCE).text().startsWith(".");
   }
 
+  private static boolean isWritable(Tree mount) {
+    return !mount.at("read_only").text().equals("true");
+  }
+
   private Mapping expandService(Mapping service) {
     if (service.at(VOLUMES).items().stream().noneMatch(ProjectMounts::isRelative)) {
       return service;
@@ -190,14 +264,15 @@ public final class ProjectMounts {
       if (!isRelative(mount)) {
         others.add(mount);
       } else if (isValid(service, mount)) {
-        Position at = mount.position();
-        keys.computeIfAbsent(mount.text(SOURCE), _ -> addSecret(mount))
-            .ifPresent(key ->
-                references.add(
-                    Mapping.empty(at)
-                        .with(SOURCE, Scalar.text(at, key))
-                        .with(TARGET, Scalar.text(at, targetOf(mount)))));
-        total += memory.getOrDefault(mount.text(SOURCE), 0L);
+        String source = mount.text(SOURCE);
+        keys.computeIfAbsent(source, _ -> addSecret(mount))
+            .ifPresent(key -> {
+              references.add(secretReference(key, mount));
+              if (writers.containsKey(source)) {
+                others.add(volumeMount(mount));
+              }
+            });
+        total += memory.getOrDefault(source, 0L);
       }
     }
     Position at = service.positionOf(VOLUMES);
@@ -205,6 +280,72 @@ public final class ProjectMounts {
     return service
         .with(VOLUMES, new Sequence(at, others))
         .with(SECRETS, new Sequence(at, references));
+  }
+
+  /** Any task can be the one that fills a volume, so all references select the same owners. */
+  private Mapping secretReference(String key, Mapping mount) {
+    Position at = mount.position();
+    Mapping reference =
+        Mapping.empty(at)
+            .with(SOURCE, Scalar.text(at, key))
+            .with(TARGET, Scalar.text(at, targetOf(mount)));
+    Set<String> users = writers.getOrDefault(mount.text(SOURCE), Set.of());
+    if (!users.isEmpty() && identities.getOrDefault(mount.text(SOURCE), Set.of()).size() == 1) {
+      reference = reference.with("mode", Scalar.integer(at, FileReference.USER_WRITABLE));
+    }
+    Matcher user = NUMERIC_USER.matcher(users.size() == 1 ? users.iterator().next() : "");
+    return user.matches()
+        ? reference
+            .with("uid", Scalar.text(at, user.group(1)))
+            .with("gid", Scalar.text(at, Objects.requireNonNullElse(user.group(2), "0")))
+        : reference;
+  }
+
+  /** Like the bind mount that it replaces, the volume hides the image's files. */
+  private Mapping volumeMount(Mapping bind) {
+    Position at = bind.position();
+    return bind.without("bind")
+        .with("type", Scalar.text(at, VOLUME))
+        .with(SOURCE, Scalar.text(at, keyOf("", bind.text(SOURCE))))
+        .with(TARGET, Scalar.text(at, targetOf(bind)))
+        .with(VOLUME, Mapping.empty(at).with("nocopy", Scalar.bool(at, true)));
+  }
+
+  /**
+   * Nested sources become separate copies. If either is writable, that keeps their meaning only
+   * where a mount of the inner source hides the same path in the outer one.
+   */
+  private void checkNesting(Tree service) {
+    if (writers.isEmpty() || problems.hasErrors()) {
+      return;
+    }
+    List<Tree> mounts =
+        service.at(VOLUMES).items().stream().filter(ProjectMounts::isRelative).toList();
+    Map<String, String> sources = new HashMap<>();
+    mounts.forEach(mount -> sources.put(targetOf(mount), mount.at(SOURCE).text()));
+    for (Tree mount : mounts) {
+      String outer = mount.at(SOURCE).text();
+      keys.keySet().stream()
+          .filter(inner -> writers.containsKey(outer) || writers.containsKey(inner))
+          .filter(inner ->
+              subpath(outer, inner)
+                  .filter(path -> !inner.equals(sources.get(targetOf(mount) + "/" + path)))
+                  .isPresent())
+          .findFirst()
+          .ifPresent(inner ->
+              problems.error(
+                  mount.position(),
+                  "%1$s contains %2$s, which is mounted separately, so the two would not share changes; mount %1$s in both places, or move %2$s out of it"
+                      .formatted(outer, inner)));
+    }
+  }
+
+  /** Returns the path of one source below another one, or empty if it is not below it. */
+  private Optional<String> subpath(String outer, String inner) {
+    String prefix = pathOf(outer).equals("/") ? "/" : pathOf(outer) + "/";
+    return Optional.of(pathOf(inner))
+        .filter(path -> path.startsWith(prefix) && !path.equals(prefix))
+        .map(path -> path.substring(prefix.length()));
   }
 
   private static String targetOf(Tree mount) {
@@ -223,12 +364,38 @@ public final class ProjectMounts {
     } else if (targets(service).stream().filter(targetOf(mount)::equals).count() > 1) {
       problems.error(
           mount.position(), "duplicate mount target '" + target + "'; remove one of the mounts");
-    } else if (!mount.text("read_only").equals("true")) {
-      problems.error(mount.position(), describeWritable(mount));
     } else {
-      return true;
+      return !writers.containsKey(mount.text(SOURCE)) || canBeVolume(service, mount);
     }
     return false;
+  }
+
+  private boolean canBeVolume(Mapping service, Mapping mount) {
+    String source = writtenSource(mount);
+    boolean isFile = files.isFile(pathOf(mount.text(SOURCE)));
+    if (isFile || !createsVolumes()) {
+      if (isWritable(mount)) {
+        problems.error(
+            mount.position(),
+            isFile
+                ? "%1$s is a writable file, but only a directory can become a volume; write '- %1$s:%2$s:ro', or mount a directory that contains it"
+                    .formatted(source, mount.text(TARGET))
+                : "%s is writable, but the project is not on the nodes; add ':ro', or store it in a volume with --relative-mounts volume or a top-level 'x-skep: {relative_mounts: volume}'"
+                    .formatted(source));
+      }
+      return false;
+    }
+    Tree deploy = service.at("deploy");
+    if (deploy.at("mode").text().startsWith("global")
+        || !Set.of("", "0", "1").contains(deploy.at("replicas").text())
+        || service.at(EXTENSION).at("autoscale").isPresent()) {
+      problems.error(
+          mount.position(),
+          source
+              + " becomes a volume on one node, which replicas cannot share; use one replica, or a network volume");
+      return false;
+    }
+    return true;
   }
 
   /** Returns the paths of a service's mounts, except for secrets, which are checked later. */
@@ -242,31 +409,8 @@ public final class ProjectMounts {
     return targets;
   }
 
-  private String describeWritable(Mapping mount) {
-    String source = writtenSource(mount);
-    String alternative =
-        files.isFile(pathOf(mount))
-            ? "configure the application to keep the file in a directory, and mount a named volume"
-                + " at that directory. A volume cannot replace a single file"
-            : suggestVolume(mount, "");
-    return ("the relative bind mount %s is writable, but the project directory is not on the nodes."
-            + " If the container only reads it, write '- %s:%s:ro' to send it with the stack. If"
-            + " the container stores data there, %s")
-        .formatted(source, source, mount.text(TARGET), alternative);
-  }
-
-  private String pathOf(Mapping mount) {
-    return UnixPath.clean(directory + "/" + mount.text(SOURCE));
-  }
-
-  private String suggestVolume(Mapping mount, String options) {
-    String name = slug(mount.text(SOURCE));
-    while (name.length() < 2 || file.mappingOrEmpty(VOLUMES).get(name).isPresent()) {
-      name = name.isEmpty() ? "data" : name + "-data";
-    }
-    return ("write '- %s:%s%s' and add '%s:' to the top-level 'volumes'. A new volume does not"
-            + " have the files of %s")
-        .formatted(name, mount.text(TARGET), options, name, writtenSource(mount));
+  private String pathOf(String source) {
+    return paths.computeIfAbsent(source, _ -> UnixPath.clean(directory + "/" + source));
   }
 
   /** Returns the source as it is in its own file, in a form that the short syntax accepts. */
@@ -282,9 +426,9 @@ public final class ProjectMounts {
   private Optional<String> addSecret(Mapping mount) {
     Position at = mount.position();
     String source = mount.text(SOURCE);
-    String key = keyOf(source);
+    String key = keyOf("files", source);
     String failure = "cannot send " + writtenSource(mount) + " with the stack: ";
-    String path = pathOf(mount);
+    String path = pathOf(source);
     try {
       if (keys.size() >= MAX_SOURCES) {
         throw new IOException(
@@ -293,8 +437,8 @@ public final class ProjectMounts {
       } else if (secrets.containsKey(key)) {
         throw new IOException("the name of its secret, '" + key + "', is in use; rename the path");
       }
-      Bytes archive = files.archive(path, UnixPath.commonAncestor(directory, path));
-      memory.put(source, FileArchive.decode(archive).memoryBytes());
+      Bytes archive =
+          (writers.containsKey(source) ? addVolume(mount) : readOnlyArchive(source)).encode();
       Scalar content = Scalar.text(at, "(archive of " + source + ")");
       files.put(
           content.text(), new InlineFiles.InlineContent("file", content, Optional.of(archive)));
@@ -303,24 +447,58 @@ public final class ProjectMounts {
           key, new Entry(at, Mapping.empty(at).with("file", content).with("labels", labels)));
       return Optional.of(key);
     } catch (NoSuchFileException e) {
-      problems.error(
-          at,
-          "%s%s does not exist; create it or correct the path. If another container stores data there, %s"
-              .formatted(failure, path, suggestVolume(mount, ":ro")));
+      problems.error(at, failure + path + " does not exist; create it or correct the path");
     } catch (IOException e) {
       problems.error(at, failure + e.getMessage());
     }
     return Optional.empty();
   }
 
+  private FileArchive archive(String source) throws IOException {
+    String path = pathOf(source);
+    return FileArchive.decode(files.archive(path, UnixPath.commonAncestor(directory, path)));
+  }
+
+  private FileArchive readOnlyArchive(String source) throws IOException {
+    FileArchive archive = archive(source).map(FileArchive.Entry::forReadOnlyMount);
+    memory.put(source, archive.memoryBytes());
+    return archive;
+  }
+
+  /** Declares the volume of a source, and returns its initial content. */
+  private FileArchive addVolume(Mapping mount) throws IOException {
+    String source = mount.text(SOURCE);
+    FileArchive archive;
+    try {
+      archive = archive(source);
+    } catch (NoSuchFileException e) {
+      if (mount.at("bind").at("create_host_path").text().equals("false")) {
+        throw e;
+      }
+      archive = new FileArchive();
+      archive.addDirectories("");
+    }
+    // The engine cannot create the mount point of a nested volume in a read-only mount.
+    for (String path :
+        writers.keySet().stream().flatMap(inner -> subpath(source, inner).stream()).toList()) {
+      archive.addDirectories(path);
+    }
+    String key = keyOf("", source);
+    if (volumes.putIfAbsent(key, new Entry(mount.position(), Mapping.empty(mount.position())))
+        != null) {
+      throw new IOException("the name of its volume, '" + key + "', is in use; rename the path");
+    }
+    return archive;
+  }
+
   /**
    * Returns a key such as {@code files-nginx-conf-5d41402a}. It depends only on the relative path,
-   * so each copy of the project updates the same secret. A long key keeps its end.
+   * so each copy of the project uses the same secret and volume. A long key keeps its end.
    */
-  private String keyOf(String source) {
+  private String keyOf(String prefix, String source) {
     CRC32 checksum = new CRC32();
     checksum.update(source.getBytes(StandardCharsets.UTF_8));
-    String key = slug("files/%s/%08x".formatted(source, checksum.getValue()));
+    String key = slug("%s/%s/%08x".formatted(prefix, source, checksum.getValue()));
     int excess = stack.length() + 1 + key.length() - NameRules.MAX_FILE_NAME_LENGTH;
     return key.substring(Math.clamp(excess, 0, key.length() - 1));
   }

@@ -60,7 +60,7 @@ public final class SupportCheck {
             problems.error(
                 entry.key(),
                 "'x-skep' is not supported at the top level of a file, except for 'env_file_format'"
-                    + " outside strict mode; set it on each service that it applies to"));
+                    + " outside strict mode and 'relative_mounts' with 'skep apply'; set other keys on each service"));
     file.at("networks").fields().values().forEach(this::checkNetworkExtension);
     file.at("secrets").fields().values().forEach(this::checkTemplateDriver);
     file.at("configs").fields().values().forEach(this::checkTemplateDriver);

@@ -8,6 +8,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.skep.api.Bytes;
 import dev.skep.api.intent.DesiredPayload;
 import dev.skep.api.intent.DesiredStack;
+import dev.skep.api.model.ContainerSpec;
+import dev.skep.api.model.ContainerSpec.FileReference;
 import dev.skep.api.value.FileArchive;
 import dev.skep.api.wire.json.JsonWriter;
 import dev.skep.manifests.ManifestReader;
@@ -40,6 +42,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 class ProjectMountsTest {
   private static final String CONF = "./conf:/c:ro";
+  private static final String VOLUMES = "x-skep: {relative_mounts: volume}\n";
 
   @TempDir private Path root;
   private Path project;
@@ -194,11 +197,10 @@ class ProjectMountsTest {
       quoteCharacter = '`',
       textBlock =
           """
-          ./conf:/c                                   | write '- ./conf:/c:ro' to send it
-          ./db/pg:/d:rw                               | '- db-pg:/d' and add 'db-pg:' to the top-level
-          ./conf/app.conf:/a                          | A volume cannot replace a single file
-          .:/app                                      | write '- data:/app'
-          {type: bind, source: conf, target: /c}      | write '- ./conf:/c:ro'
+          ./conf:/c                                   | add ':ro', or store it in a volume with --relative-mounts volume
+          ./db/pg:/d:rw, ./db/pg:/e:ro                | 'x-skep: {relative_mounts: volume}'
+          ./conf/app.conf:/a                          | write '- ./conf/app.conf:/a:ro', or mount a directory
+          {type: bind, source: conf, target: /c}      | ./conf is writable
           ./none:/n:ro                                | /none does not exist
           ./conf:conf:ro                              | must be an absolute path
           './conf:/{{.Task.Slot}}:ro'                 | cannot have placeholders
@@ -293,5 +295,72 @@ class ProjectMountsTest {
         .singleElement()
         .satisfies(error -> assertThat(error).startsWith("5:").contains("relative path ./data"));
     assertThat(errors(read(text.formatted("/data")))).isEmpty();
+  }
+
+  @Test
+  void writableDirectoryIsOneVolumeForAllOfItsMounts() throws IOException {
+    String text =
+        """
+        services:
+          a: {image: a, user: "7:8", volumes: ["./conf:/c/", "./none:/n"], pre_start: [{command: x}]}
+          b: {image: b, volumes: ["./conf/:/c:ro"]}
+        """;
+    ReadResult result = read(VOLUMES + text);
+
+    DesiredStack stack = stack(result);
+    assertThat(result.problems()).isEmpty();
+    assertThat(stack.services())
+        .hasSize(3)
+        .allSatisfy(service -> {
+          ContainerSpec.Mount mount = service.task().container().mounts().getFirst();
+          FileReference content = service.secrets().getFirst();
+          // A different name would separate existing stacks from their data.
+          assertThat(mount.source()).isEqualTo("s_conf-fa422b84").isEqualTo(content.fillsVolume());
+          assertThat(mount.noCopy()).isTrue();
+          assertThat(mount.readOnly()).isEqualTo(service.name().equals("s_b"));
+          assertThat(content.uid() + ":" + content.gid()).isEqualTo("7:8");
+          assertThat(content.mode())
+              .as("with different images")
+              .isNotEqualTo(FileReference.USER_WRITABLE);
+        });
+    assertThat(FileArchive.decode(stack.secrets().getLast().content()).entries()).hasSize(1);
+    Inputs inputs = result.inputs();
+    DesiredStack withOption =
+        stack(
+            ManifestReader.read(
+                sources(text), inputs, inputs, options().withRelativeMounts("volume")));
+    assertThat(withOption.services()).isEqualTo(stack.services());
+    assertThat(stack(read(withOption.manifest()))).isEqualTo(withOption);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '`',
+      textBlock =
+          """
+          ./conf:/c                     | volumes: [./conf/sub:/s]                      | ./conf contains ./conf/sub
+          ./conf:/c                     | volumes: [./conf/app.conf:/s:ro]              | ./conf contains ./conf/app.conf
+          .:/c:ro                       | volumes: [./conf:/s]                          | . contains ./conf
+          ./conf:/c, ./conf/a/b:/c/a/b  | volumes: [./conf:/c:ro]                       | ./conf contains ./conf/a/b
+          ./conf:/c, ./conf/a/b:/c/a/b  | volumes: [./conf/a/b:/s]                      |
+          .:/c:ro, ./conf:/c/conf       | volumes: [../conf2:/s]                        |
+          ./a/b:/c, ./a-b:/d            | volumes: [./a/bc:/s]                          |
+          ./conf:/c                     | volumes: [./conf:/c:ro], scale: 2             | replicas cannot share
+          ./conf:/c                     | volumes: [./conf:/c], deploy: {mode: global}  | replicas cannot share
+          ./conf/app.conf:/c            | volumes: []                                   | only a directory can become a volume
+          {type: bind, source: none, target: /n, bind: {create_host_path: false}} | volumes: [] | does not exist
+          """)
+  void volumesKeepTheMeaningOfTheMountsOrAreRejected(String mounts, String other, String error) {
+    List<String> errors =
+        errors(read(VOLUMES + service(mounts) + "  b: {image: b, " + other + "}"));
+
+    assertThat(errors).hasSize(error == null ? 0 : 1).allMatch(it -> it.contains(error));
+  }
+
+  @Test
+  void rejectsUnknownMode() {
+    assertThat(errors(read("x-skep: {relative_mounts: copy}")))
+        .containsExactly("1:27 'relative_mounts' must be volume");
   }
 }

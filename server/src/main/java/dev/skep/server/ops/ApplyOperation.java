@@ -224,7 +224,8 @@ record ApplyOperation(
               .toList();
       ReadOptions options =
           new ReadOptions(
-              applyRequest.stack(), "", FeatureCheck.ENABLED, Dialect.COMPOSE_SPEC, profiles);
+                  applyRequest.stack(), "", FeatureCheck.ENABLED, Dialect.COMPOSE_SPEC, profiles)
+              .withRelativeMounts(applyRequest.relativeMounts());
       return ApplySetReader.read(files, inputs, inputs, options);
     }
     List<Source> sources =
@@ -232,7 +233,8 @@ record ApplyOperation(
     Dialect mode = Dialect.of(applyRequest.strict(), applyRequest.stackDeploy());
     ReadOptions options =
         new ReadOptions(
-            change.stack(), applyRequest.directory(), FeatureCheck.ENABLED, mode, profiles);
+                change.stack(), applyRequest.directory(), FeatureCheck.ENABLED, mode, profiles)
+            .withRelativeMounts(applyRequest.relativeMounts());
     return ManifestReader.read(sources, inputs, inputs, options);
   }
 

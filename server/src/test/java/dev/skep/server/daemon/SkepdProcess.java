@@ -177,6 +177,7 @@ final class SkepdProcess implements AutoCloseable {
             List.of(),
             List.of(),
             "",
+            "",
             List.of(),
             Map.of(),
             0),

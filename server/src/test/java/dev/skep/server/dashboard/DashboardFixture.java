@@ -328,6 +328,7 @@ final class DashboardFixture implements AutoCloseable {
                 List.of(),
                 List.of(),
                 "",
+                "",
                 List.of(),
                 Map.of(),
                 0));

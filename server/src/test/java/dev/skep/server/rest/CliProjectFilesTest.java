@@ -138,7 +138,7 @@ class CliProjectFilesTest {
     CliResult result = cli.skep("apply", "-f", FILE);
 
     assertThat(result.code()).isEqualTo(1);
-    assertThat(result.err()).contains(FILE + ":1:44: error", "'- ./conf:/etc/app:ro'");
+    assertThat(result.err()).contains(FILE + ":1:44: error", "add ':ro'");
     assertThat(web()).isEqualTo(before);
   }
 
@@ -160,5 +160,31 @@ class CliProjectFilesTest {
         .containsOnlyOnce("can write to the host path")
         .contains(FILE + ":2:45: warning: service shop_db can write to the host path /srv/db");
     assertThat(cli.skep("stack", "deploy", "-c", FILE, "shop").err()).doesNotContain("host path");
+  }
+
+  @Test
+  void optionTurnsAWritableDirectoryIntoAVolumeThatUpdatesKeep() throws IOException {
+    cli.write(FILE, "services: {web: {image: web, volumes: ['./conf:/etc/app']}}");
+    assertThat(cli.skep("apply", "-f", FILE).err()).contains("--relative-mounts volume");
+    assertThat(cli.runOk("render", "-f", FILE, "--relative-mounts=volume"))
+        .contains("relative_mounts: volume");
+
+    cli.runOk("apply", "-f", FILE, "--relative-mounts=volume");
+    cli.runOk("service", "update", "-d", "--env-add", "A=1", "shop_web");
+
+    assertThat(files().fillsVolume()).startsWith("shop_conf-");
+    ServiceSpec swarm = ReferenceResolver.toSwarm(state(), web());
+    assertThat(ReferenceResolver.toModel(state(), swarm, Optional.of(web()))).isEqualTo(web());
+  }
+
+  @Test
+  void stacksOfADirectoryCannotShareAWritableDirectory() throws IOException {
+    cli.write(FILE, "services: {web: {image: web, volumes: ['./conf:/etc/app']}}");
+    cli.runOk("apply", "-R", "-f", "shop", "--relative-mounts=volume");
+    cli.write(
+        "shop/other.yml", "name: other\nservices: {a: {image: a, volumes: ['./conf:/c:ro']}}");
+
+    assertThat(cli.skep("apply", "-R", "-f", "shop", "--relative-mounts=volume").err())
+        .contains("also mounts files of ./conf");
   }
 }

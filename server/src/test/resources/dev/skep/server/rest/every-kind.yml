@@ -124,6 +124,7 @@ spec:
   set: production
   variables: {TAG: "1.10", EMPTY: ""}
   profiles: [debug]
+  relativeMounts: volume
   resolveImage: never
   role: deployer
   stacks: ["blog*"]

@@ -29,6 +29,7 @@ public final class GitSourceSpecs {
         .put("set", Tree.of(spec.set()))
         .putIfNotEmpty("variables", Tree.ofStringMap(spec.variables()))
         .putIfNotEmpty("profiles", Tree.ofStrings(spec.profiles()))
+        .putIfNotEmpty("relativeMounts", Tree.of(spec.relativeMounts()))
         .put("resolveImage", Tree.of(spec.resolveImage()))
         .put("role", Tree.of(access.role().wireName()))
         .putIfNotEmpty("stacks", Tree.ofStrings(access.stacks()))

@@ -183,6 +183,7 @@ final class ContainerCodec {
         gid,
         mode,
         codec.text("TemplateDriver", value.templateDriver()),
-        codec.bool("Archive", value.archive()));
+        codec.bool("Archive", value.archive()),
+        codec.text("FillsVolume", value.fillsVolume()));
   }
 }

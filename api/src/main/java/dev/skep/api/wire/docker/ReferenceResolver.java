@@ -41,7 +41,8 @@ public final class ReferenceResolver {
 
   private static List<FileReference> withoutVersions(List<FileReference> files) {
     return files.stream()
-        .map(file -> file.withDigest("").withTemplateDriver("").withArchive(false))
+        .map(file ->
+            file.withDigest("").withTemplateDriver("").withArchive(false).withFillsVolume(""))
         .toList();
   }
 
@@ -95,6 +96,7 @@ public final class ReferenceResolver {
     return file.withObject(existing.map(FileReference::object).orElse(null))
         .withDigest(existing.map(FileReference::digest).orElse(""))
         .withArchive(existing.map(FileReference::archive).orElse(file.archive()))
+        .withFillsVolume(existing.map(FileReference::fillsVolume).orElse(file.fillsVolume()))
         .withTemplateDriver(
             existing.map(FileReference::templateDriver).orElse(file.templateDriver()));
   }

@@ -30,6 +30,7 @@ import java.util.Map;
  * @param envFiles the names of the files that provided variables, for the stack history
  * @param profiles the profiles to enable in addition to services without a profile; {@code *}
  *     enables all profiles
+ * @param relativeMounts the value of {@code x-skep.relative_mounts} for all stacks, or empty
  * @param resolveImage when to resolve image tags to digests: {@code always} (the default if empty),
  *     {@code changed} (only for new services and changed tags), or {@code never}
  * @param logins registry credentials; each service stores the credentials for its image's registry
@@ -51,6 +52,7 @@ public record ApplyRequest(
     boolean stackDeploy,
     List<String> envFiles,
     List<String> profiles,
+    String relativeMounts,
     String resolveImage,
     List<RegistryView.Login> logins,
     Map<String, String> builtImages,
@@ -63,6 +65,7 @@ public record ApplyRequest(
     referenced = Immutable.list(referenced);
     envFiles = Immutable.list(envFiles);
     profiles = Immutable.list(profiles);
+    relativeMounts = Immutable.string(relativeMounts);
     resolveImage = Immutable.string(resolveImage);
     logins = Immutable.list(logins);
     builtImages = WireDefaults.map(builtImages);

@@ -83,6 +83,13 @@ final class GitAddCommand extends ClientCommand {
   private List<String> profiles = new ArrayList<>();
 
   @Option(
+      names = "--relative-mounts",
+      paramLabel = "MODE",
+      description =
+          "With 'volume', store each writable relative directory in a volume that is filled once")
+  private String relativeMounts = "";
+
+  @Option(
       names = "--stack",
       paramLabel = "PATTERN",
       description = "Limit the source to the deployer role for these stacks (repeatable)")
@@ -208,6 +215,7 @@ final class GitAddCommand extends ClientCommand {
         .putIfNotEmpty("set", Tree.of(set))
         .putIfNotEmpty("variables", Tree.ofStringMap(KeyValues.parse(variables)))
         .putIfNotEmpty("profiles", Tree.ofStrings(profiles))
+        .putIfNotEmpty("relativeMounts", Tree.of(relativeMounts))
         .putIfNotEmpty("stacks", Tree.ofStrings(stacks))
         .putIfNotEmpty("grants", Tree.ofStrings(grants))
         .putIfNotEmpty("domains", Tree.ofStrings(domains))

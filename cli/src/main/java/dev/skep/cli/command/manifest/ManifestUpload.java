@@ -244,6 +244,7 @@ public final class ManifestUpload {
         options.stackDeploy,
         manifest.variableFiles(invocation),
         options.profiles,
+        options.relativeMounts,
         images.resolveMode(),
         images.sendsRegistryAuth()
             ? new DockerCredentialStore(invocation.environment())

@@ -31,6 +31,13 @@ public final class ParseOptions {
       description = "Enable the services of a profile (can be repeated; '*' enables all)")
   List<String> profiles = new ArrayList<>();
 
+  @Option(
+      names = "--relative-mounts",
+      paramLabel = "MODE",
+      description =
+          "With 'volume', store each writable relative directory in a volume that is filled once")
+  String relativeMounts = "";
+
   @Option(names = "--warnings-as-errors", description = "Treat warnings as errors")
   boolean warningsAsErrors;
 
@@ -61,11 +68,21 @@ public final class ParseOptions {
   /** Returns the options for reading a stack's files. */
   public ReadOptions toReadOptions(ManifestFiles.LoadedStack loaded, FeatureCheck features) {
     return new ReadOptions(
-        loaded.stack(),
-        ClientPaths.toUnix(loaded.directory()),
-        features,
-        dialect(),
-        Set.copyOf(profiles));
+            loaded.stack(),
+            ClientPaths.toUnix(loaded.directory()),
+            features,
+            dialect(),
+            Set.copyOf(profiles))
+        .withRelativeMounts(relativeMounts());
+  }
+
+  private String relativeMounts() {
+    if (!relativeMounts.isEmpty() && !relativeMounts.equals("volume")) {
+      throw CliException.usage("--relative-mounts must be 'volume', not '" + relativeMounts + "'");
+    } else if (!relativeMounts.isEmpty() && strict) {
+      throw CliException.usage("--relative-mounts cannot be combined with --strict");
+    }
+    return relativeMounts;
   }
 
   /** Reads the files of a stack or an apply set, using the local environment and filesystem. */
@@ -100,6 +117,7 @@ public final class ParseOptions {
         manifest.environment(invocation),
         ReferencedFiles.onDisk(invocation.directory().getFileSystem()),
         new ReadOptions(manifest.stack(), "", features, Dialect.COMPOSE_SPEC, Set.copyOf(profiles))
+            .withRelativeMounts(relativeMounts())
             .withoutManifest());
   }
 }

@@ -121,7 +121,8 @@ public record SourceManifests(GitSourceSpec spec, Checkout checkout) {
 
   private ReadOptions options() {
     return new ReadOptions(
-        "", "", FeatureCheck.ENABLED, Dialect.COMPOSE_SPEC, Set.copyOf(spec.profiles()));
+            "", "", FeatureCheck.ENABLED, Dialect.COMPOSE_SPEC, Set.copyOf(spec.profiles()))
+        .withRelativeMounts(spec.relativeMounts());
   }
 
   private void verifySignature() throws InvalidValueException {

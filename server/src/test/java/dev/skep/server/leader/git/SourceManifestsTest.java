@@ -365,4 +365,22 @@ class SourceManifestsTest {
     assertThat(withCommit(SourceManifests::names))
         .contains(Set.of(new ObjectName(Kind.STACK, "a")));
   }
+
+  @Test
+  void sourceCanTurnWritableDirectoriesIntoVolumes() throws IOException {
+    files.put(
+        "prod/shop/stack.yml", "services: {web: {image: web, volumes: [./conf:/c, ./ignored:/d]}}");
+    files.put("prod/shop/conf/app.conf", "a");
+    assertProblem("./conf is writable");
+
+    ReadResult result =
+        withCommit(source ->
+            new SourceManifests(source.spec().withRelativeMounts("volume"), source.checkout())
+                .read(true, Set.of()));
+
+    assertThat(result.problems()).isEmpty();
+    assertThat(((ReadResult.Accepted) result).stack().services().getFirst().secrets())
+        .hasSize(2)
+        .noneMatch(file -> file.fillsVolume().isEmpty());
+  }
 }

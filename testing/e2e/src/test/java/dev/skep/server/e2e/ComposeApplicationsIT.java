@@ -73,7 +73,7 @@ class ComposeApplicationsIT {
       assertThat(rejected.stderr()).containsOnlyOnce("error: ");
       project.edits().stream()
           .flatMap(edit -> edit.added().lines())
-          .map(line -> line.strip().replaceFirst("^volumes:$", "volumes"))
+          .map(String::strip)
           .forEach(line -> assertThat(rejected.stderr()).contains("'" + line + "'"));
       project.edit();
     }

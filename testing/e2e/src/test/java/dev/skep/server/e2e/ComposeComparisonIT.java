@@ -30,6 +30,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Starts each project with {@code docker compose up}, and then with {@code skep apply} on the same
@@ -48,7 +49,7 @@ class ComposeComparisonIT {
 
   /** The projects that have not been compared. Only a complete run can detect a stale row. */
   private static final Set<String> REMAINING =
-      new HashSet<>(Set.of("containers", "services", "exits", "failures"));
+      new HashSet<>(Set.of("containers", "services", "exits", "failures", "names", "directories"));
 
   private static ComposeDifferences differences;
   private static RealCluster cluster;
@@ -131,9 +132,28 @@ class ComposeComparisonIT {
     assertNoUnlistedDifference();
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"names", "duplicates", "selection", "directories"})
+  void formThatDockerStackRejectsRunsInTheSameWay(String name) throws IOException {
+    open("forms/" + name);
+    Map<String, String> expected = observeCompose();
+    // The containers may have written to the project.
+    project =
+        ComposeProject.copy(
+            "forms/" + name, Files.createDirectory(directory.resolve("second")), cluster);
+    compare(name, expected, observeSkep("--warnings-as-errors"));
+    assertNoUnlistedDifference();
+  }
+
   @Test
-  void sameContainersAndJobsRunAgainAfterAnExit() throws IOException {
-    open("keys/exits");
+  void formsOfRestartSettingsHaveTheSameEffect() throws IOException {
+    open("forms/restarts");
+    compareRuns();
+    assertNoUnlistedDifference();
+  }
+
+  /** Compares how often the services run, and returns the result of Docker Compose. */
+  private Map<String, String> compareRuns() {
     compose("up", "--detach").orThrow();
     Map<String, String> expected =
         observeRuns(service -> {
@@ -144,6 +164,13 @@ class ComposeComparisonIT {
     removeProject();
     apply();
     compare(project.name(), expected, observeRuns(this::hasFinished));
+    return expected;
+  }
+
+  @Test
+  void sameContainersAndJobsRunAgainAfterAnExit() throws IOException {
+    open("keys/exits");
+    Map<String, String> expected = compareRuns();
 
     runAsJobs();
     expected.keySet().removeIf(aspect -> !services.containsKey(aspect.split(":")[0]));
@@ -335,7 +362,7 @@ class ComposeComparisonIT {
   }
 
   private String nameOf(String service) {
-    return project.name() + "_" + service;
+    return project.name() + "_" + service.replace('.', '-');
   }
 
   private boolean hasTask(String service, String state) {

@@ -87,10 +87,7 @@ record ComposeProject(Path directory, Map<String, String> variables) {
 
   /** Returns the arguments of {@code skep apply} for the files that Docker Compose reads. */
   String[] apply(String... options) {
-    List<String> arguments = new ArrayList<>(List.of("apply", "-f", "compose.yml"));
-    if (Files.exists(directory.resolve("compose.override.yml"))) {
-      arguments.addAll(List.of("-f", "compose.override.yml"));
-    }
+    List<String> arguments = new ArrayList<>(List.of("apply"));
     arguments.addAll(List.of(options));
     return arguments.toArray(String[]::new);
   }

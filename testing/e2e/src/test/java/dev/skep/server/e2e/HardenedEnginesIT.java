@@ -64,7 +64,9 @@ class HardenedEnginesIT {
           secrets: [{source: password, uid: "999", gid: "998", mode: 0400}]
         site:
           image: IMAGE
-          volumes: ["./site:/site:ro"]
+          volumes: ["./site:/site:ro", "./uploads:/uploads"]
+          deploy: {placement: {constraints: [node.hostname == node-1]}}
+      x-skep: {relative_mounts: volume}
       volumes: {data: {}}
       secrets: {password: {external: true}}
       """;
@@ -118,6 +120,8 @@ class HardenedEnginesIT {
     skepWithInput("example", cluster.host(1), "secret", "create", "password", "-").orThrow();
     Files.createDirectory(cluster.host(1).directory().resolve("site"));
     routes.write("site/index.html", "site");
+    Path uploads = Files.createDirectory(cluster.host(1).directory().resolve("uploads"));
+    Files.setAttribute(Files.createFile(uploads.resolve("logo")), "unix:uid", 999);
     run("node update --label-add notes=yes node-1");
     apply("notes", NOTES, "--wait");
     run("node update --label-add notes=yes node-2");
@@ -213,6 +217,7 @@ class HardenedEnginesIT {
       assertThat(exec(service, "stat -c %u:%g /run/secrets/password")).isEqualTo("999:998");
     }
     assertThat(exec("notes_site", "stat -c %u:%g /site /site/index.html")).isEqualTo("0:0\n0:0");
+    assertThat(exec("notes_site", "stat -c %u:%g /uploads /uploads/logo")).isEqualTo("0:0\n999:0");
 
     run("cp " + routes.write("copied", "text") + " notes_db:/copied");
     assertThat(exec("notes_db", "stat -c %u:%g /copied")).isEqualTo("0:0");

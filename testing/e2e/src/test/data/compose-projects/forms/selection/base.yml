@@ -1,0 +1,2 @@
+services:
+  app: {image: "${IMAGES}/pause:1", environment: {FILE: base, BASE: "1"}}

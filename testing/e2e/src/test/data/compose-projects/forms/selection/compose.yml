@@ -1,0 +1,3 @@
+# COMPOSE_FILE takes precedence over this file.
+services:
+  app: {image: "${IMAGES}/pause:1", environment: {FILE: default}}

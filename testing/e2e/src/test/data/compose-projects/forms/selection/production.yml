@@ -1,0 +1,2 @@
+services:
+  app: {environment: {FILE: production}}
