@@ -1020,6 +1020,21 @@ paths:
         "200":
           description: The terminal was resized.
         default: { $ref: "#/components/responses/Error" }
+  /tasks/{ref}/kill:
+    post:
+      tags: [containers]
+      operationId: killTask
+      summary: Kill a task that is stopping
+      description: Skips the rest of the stop grace period. The request fails if the task is meant to run.
+      parameters:
+        - $ref: "#/components/parameters/TaskId"
+      responses:
+        "200":
+          description: The container has exited. The response has the task's previous status.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/TaskView" }
+        default: { $ref: "#/components/responses/Error" }
   /tasks/{ref}/forward:
     get:
       tags: [containers]

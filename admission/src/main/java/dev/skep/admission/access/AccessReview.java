@@ -19,6 +19,7 @@ import dev.skep.api.model.Access.Grant;
 import dev.skep.api.model.ApplySet;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.Payload;
+import dev.skep.api.model.Quota;
 import dev.skep.api.model.RemovedStack;
 import dev.skep.api.model.Resource;
 import dev.skep.api.model.Service;
@@ -34,6 +35,7 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Transaction;
 import dev.skep.api.value.Kind;
+import java.time.Duration;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -334,6 +336,7 @@ public final class AccessReview {
     ServiceRevision revision = revision(service.revision()).orElseThrow();
     checkObject(revision);
     checkSpec("service ", revision.spec());
+    checkGracePeriod(service, revision.spec());
     // A deployer can make an update fail on purpose. The rollback must not bring back a spec that
     // an administrator has already replaced.
     @Nullable Id target = service.previousRevision();
@@ -345,6 +348,21 @@ public final class AccessReview {
             checkObject(previous);
             checkSpec("the rollback target of service ", previous.spec());
           });
+    }
+  }
+
+  /** A service can keep a longer period that it already has, such as one from an administrator. */
+  private void checkGracePeriod(Service service, ServiceSpec spec) {
+    Duration requested = spec.task().container().effectiveStopGracePeriod();
+    Duration current =
+        state
+            .spec(service.id())
+            .map(old -> old.task().container().effectiveStopGracePeriod())
+            .orElse(Duration.ZERO);
+    if (requested.compareTo(Quota.MAX_STOP_GRACE_PERIOD) > 0 && requested.compareTo(current) > 0) {
+      throw Rejection.denied(
+          "service %s: a deployer can set a stop_grace_period of at most %dm; shorten it, or ask an administrator to set it"
+              .formatted(spec.name(), Quota.MAX_STOP_GRACE_PERIOD.toMinutes()));
     }
   }
 

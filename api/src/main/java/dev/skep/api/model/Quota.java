@@ -1,6 +1,7 @@
 package dev.skep.api.model;
 
 import dev.skep.api.value.Quantities;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -17,6 +18,12 @@ import java.util.Optional;
 public record Quota(long tasks, long nanoCpus, long memoryBytes, long storedBytes) {
   /** The quota in which every limit has its default. */
   public static final Quota DEFAULT = new Quota(0, 0, 0, 0);
+
+  /**
+   * The longest stop grace period that a deployer can set. It limits how long a container outlives
+   * its stack and its token, and is enough for a database to shut down.
+   */
+  public static final Duration MAX_STOP_GRACE_PERIOD = Duration.ofMinutes(10);
 
   /** Returns why this quota is invalid, or empty if it is valid. */
   public Optional<String> findProblem() {

@@ -724,6 +724,10 @@ public enum ReasonCode {
       "until, error",
       "back-off until {until} because the engine rejected the service's configuration: "
           + "{error}"),
+  QUOTA_IN_USE(
+      "Tasks that have not stopped yet fill the quota of the task's deployer.",
+      "",
+      "waiting for earlier tasks to stop, because they still count toward the quota"),
   SINGLETON_RUNNING(
       "Another task of the singleton service is still meant to run.",
       "",

@@ -85,6 +85,7 @@ public final class CapacityLimits {
             checkQuota(own, Measure.TASKS, quota.tasks(), "run fewer tasks"),
             checkQuota(own, Measure.NANO_CPUS, quota.nanoCpus(), "reserve less"),
             checkQuota(own, Measure.MEMORY_BYTES, quota.memoryBytes(), "reserve less"),
+            checkOutdatedTasks(own, quota),
             checkQuota(own, Measure.STORED_BYTES, quota.storedBytes(), STORED_REMEDY)
                 .filter(_ -> !change.isReduction()),
             checkBlobs(own, quota.storedBytes(), 2, "quota exceeded: your stacks"),
@@ -102,6 +103,27 @@ public final class CapacityLimits {
                     describe(measure, amount),
                     format(measure, limit),
                     remedy));
+  }
+
+  private Optional<String> checkOutdatedTasks(Usage own, Quota quota) {
+    List<Measure> raised =
+        QuotaUsage.MEASURES.stream()
+            .filter(measure ->
+                QuotaUsage.limit(quota, measure) > 0 && change.raisesForAnyService(measure))
+            .toList();
+    Usage held = raised.isEmpty() ? Usage.NONE : change.heldByOutdatedTasks(access);
+    Usage total = own.plus(change.delta()).plus(held);
+    return raised.stream()
+        .filter(measure ->
+            held.get(measure, nodes) > 0
+                && total.get(measure, nodes) > QuotaUsage.limit(quota, measure))
+        .findFirst()
+        .map(measure ->
+            "quota exceeded: your stacks (%s) would %s, including the tasks that an update has not replaced yet, and the quota is %s; wait for the update, or roll it back"
+                .formatted(
+                    String.join(", ", access.stacks()),
+                    describe(measure, total.get(measure, nodes)),
+                    format(measure, QuotaUsage.limit(quota, measure))));
   }
 
   private Optional<String> checkCluster() {

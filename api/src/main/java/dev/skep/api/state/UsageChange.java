@@ -1,6 +1,7 @@
 package dev.skep.api.state;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.Access;
 import dev.skep.api.model.Resource;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
@@ -19,7 +20,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The effect of a transaction on the usage. The cost depends only on the transaction's objects.
+ * The effect of a transaction on the usage. Creating it reads only the transaction's objects.
  *
  * <p>Even a change that frees space first adds a revision or a manifest. This class therefore also
  * compares the current definitions before and after the change, without their history.
@@ -62,6 +63,34 @@ final class UsageChange {
 
   Usage delta() {
     return delta;
+  }
+
+  /** Returns whether any service needs more of an amount, even if another one then needs less. */
+  boolean raisesForAnyService(Measure measure) {
+    return written.values().stream()
+        .filter(Service.class::isInstance)
+        .anyMatch(after ->
+            amount(after, measure)
+                > state.service(after.id()).map(before -> amount(before, measure)).orElse(0L));
+  }
+
+  /**
+   * Returns what a deployer's outdated tasks use beyond their services' specs. An update that is
+   * paused or blocked keeps such tasks indefinitely.
+   */
+  Usage heldByOutdatedTasks(Access deployer) {
+    Usage held = Usage.NONE;
+    for (Service before : QuotaUsage.servicesOf(state, deployer).toList()) {
+      Service after = (Service) written.getOrDefault(before.id(), before);
+      Usage outdated = after.isRemoving() ? Usage.NONE : QuotaUsage.ofOutdated(state, before);
+      if (!outdated.equals(Usage.NONE)) {
+        for (Measure measure : QuotaUsage.MEASURES) {
+          long charged = Math.max(amount(before, measure), amount(after, measure));
+          held = held.plus(measure, Math.max(0, outdated.get(measure, nodes) - charged));
+        }
+      }
+    }
+    return held;
   }
 
   /** Returns whether the current definitions become larger. */
@@ -152,7 +181,11 @@ final class UsageChange {
   }
 
   private long storedBytes(Resource resource) {
-    return ObjectUsage.of(resource, this::spec).get(Measure.STORED_BYTES, nodes);
+    return amount(resource, Measure.STORED_BYTES);
+  }
+
+  private long amount(Resource resource, Measure measure) {
+    return ObjectUsage.of(resource, this::spec).get(measure, nodes);
   }
 
   private ServiceSpec spec(Id revision) {

@@ -145,6 +145,7 @@ record DrainProgress(String task, State state, String detail) {
   }
 
   private static boolean isUnschedulable(TaskView task) {
-    return task.node().isEmpty() && !task.waitingOn().isEmpty();
+    boolean awaitsStop = task.waitReason() != null && task.waitReason().is(ReasonCode.QUOTA_IN_USE);
+    return task.node().isEmpty() && !task.waitingOn().isEmpty() && !awaitsStop;
   }
 }

@@ -61,12 +61,16 @@ record SlotProgress(ClusterState state, List<Task> tasks, Task latest) {
     return newest().state() == TaskState.RUNNING || isWaiting() || isRejected() || hasEnded();
   }
 
-  /** A move, backup or restore does not block the slot, because it ends without an operator. */
+  /**
+   * A move, backup, restore or stopping task does not block the slot, because it ends without an
+   * operator.
+   */
   private boolean isWaiting() {
     return newest().state() != TaskState.RUNNING
         && state
             .waitReason(newest().id())
             .filter(reason -> !reason.is(ReasonCode.Category.VOLUME_BUSY))
+            .filter(reason -> !reason.is(ReasonCode.QUOTA_IN_USE))
             .isPresent();
   }
 

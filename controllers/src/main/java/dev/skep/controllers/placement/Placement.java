@@ -3,7 +3,9 @@ package dev.skep.controllers.placement;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Reason;
+import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Service;
+import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.Volume;
@@ -71,7 +73,9 @@ public record Placement(
     /** The task cannot run where its volume is, or the volume's location is unclear. */
     VOLUME_UNAVAILABLE,
     /** The task's predecessor still uses its volume, which is normal during an update. */
-    VOLUME_IN_USE
+    VOLUME_IN_USE,
+    /** Tasks that are still stopping fill the quota, which is normal during an update. */
+    QUOTA_IN_USE
   }
 
   /**
@@ -95,6 +99,7 @@ public record Placement(
     private final Instant failuresSince;
     private final int limit;
     private final VolumePlacement volumes;
+    private final QuotaPlacement quotas;
     private final Map<Id, CandidateNode> candidates = new LinkedHashMap<>();
     private final List<Assignment> assignments = new ArrayList<>();
     private final List<Unschedulable> unschedulable = new ArrayList<>();
@@ -104,6 +109,7 @@ public record Placement(
       this.failuresSince = now.minus(FAILURE_WINDOW);
       this.limit = limit;
       this.volumes = new VolumePlacement(state);
+      this.quotas = new QuotaPlacement(state);
     }
 
     Placement place() {
@@ -171,7 +177,7 @@ public record Placement(
       for (Map.Entry<Id, List<Task>> group : byRevision.entrySet()) {
         countFailures(existing, group.getKey());
         SchedulingSpec.of(state, service, group.getKey())
-            .ifPresent(spec -> placeGroup(group.getValue(), spec));
+            .ifPresent(spec -> placeWithinQuota(group.getValue(), spec));
       }
     }
 
@@ -199,6 +205,21 @@ public record Placement(
 
     private @Nullable CandidateNode candidateOf(Task task) {
       return task.node() == null ? null : candidates.get(task.node());
+    }
+
+    private void placeWithinQuota(List<Task> group, ServiceSpec spec) {
+      ServiceRevision revision = state.serviceRevision(group.getFirst().revision()).orElseThrow();
+      int permitted = (int) Math.min(group.size(), quotas.capacityFor(revision));
+      int before = assignments.size();
+      placeGroup(group.subList(0, permitted), spec);
+      quotas.recordAssignments(revision, assignments.size() - before);
+      if (permitted < group.size()) {
+        unschedulable.add(
+            new Unschedulable(
+                group.subList(permitted, group.size()),
+                ReasonCode.QUOTA_IN_USE.of(),
+                Obstacle.QUOTA_IN_USE));
+      }
     }
 
     private void placeGroup(List<Task> group, ServiceSpec spec) {

@@ -203,6 +203,7 @@ public final class SchedulerController
   /** Returns whether a wait is part of normal operation, so that it needs no warning event. */
   private static boolean isRoutineWait(Unschedulable group) {
     return group.obstacle() == Obstacle.VOLUME_IN_USE
+        || group.obstacle() == Obstacle.QUOTA_IN_USE
         || group.reason().has(ReasonCode.NODE_CONNECTING);
   }
 

@@ -1,9 +1,14 @@
 package dev.skep.server.ops;
 
+import dev.skep.admission.decision.ObjectLookup;
+import dev.skep.admission.decision.Rejection;
 import dev.skep.api.Id;
+import dev.skep.api.model.Task;
+import dev.skep.api.state.ClusterState;
 import dev.skep.api.wire.agent.SessionMessage.ContainerPort;
 import dev.skep.api.wire.rest.ExecRequest;
 import dev.skep.api.wire.rest.ExecView;
+import dev.skep.api.wire.rest.TaskView;
 import dev.skep.server.audit.AuditRules;
 import dev.skep.server.cluster.tunnel.PendingTunnel;
 import dev.skep.server.cluster.tunnel.UnreachableException;
@@ -11,6 +16,7 @@ import dev.skep.server.engineproxy.EngineAddress;
 import dev.skep.server.ops.containers.EngineExecClient;
 import dev.skep.server.ops.containers.TaskContainer;
 import dev.skep.server.ops.containers.TerminalHangup;
+import dev.skep.server.ops.view.TaskViews;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
@@ -87,6 +93,21 @@ public final class ContainerOperations {
               "%s on node %s: %s"
                   .formatted(container.name(), container.hostname(), failure.getMessage()));
         });
+  }
+
+  /** Kills the container of a task that is stopping, without waiting for its grace period. */
+  public CompletionStage<TaskView> kill(String task) {
+    TaskContainer container = audited(task, "kill");
+    ClusterState state = authorizer.cluster(Permission.CLUSTER_EXEC).store().state();
+    Task found = ObjectLookup.task(state, task);
+    if (found.shouldRun()) {
+      throw Rejection.failedPrecondition(
+          "task %s is not stopping; scale down or remove its service first"
+              .formatted(container.name()));
+    }
+    return engineOf(container)
+        .thenCompose(engine -> EngineExecClient.kill(engine, container.id()))
+        .thenApply(_ -> new TaskViews(state).of(found));
   }
 
   /** Returns whether the client may send its own requests to a Docker Engine. */

@@ -54,6 +54,8 @@ final class ContainerRoutes {
         new Stream(POST, "/tasks/{ref}/exec/{exec}/resize", ContainerRoutes::resizeExec),
         new Stream(GET, "/tasks/{ref}/exec/{exec}/terminal", ContainerRoutes::openTerminal),
         new Stream(POST, "/node/exec/{exec}/start", ContainerRoutes::startLocalExec),
+        new Command(
+            POST, "/tasks/{ref}/kill", context -> context.ops().containers().kill(context.ref())),
         new Stream(GET, "/tasks/{ref}/forward", ContainerRoutes::checkForwarding),
         new Stream(POST, "/tasks/{ref}/forward", MAX_COMMAND_BYTES, ContainerRoutes::forwardPort),
         new Stream(HEAD, "/tasks/{ref}/archive", ContainerRoutes::copyFiles),

@@ -21,7 +21,7 @@ import java.util.function.Function;
 
 /**
  * Computes what one object uses. A service is charged in advance for everything that controllers
- * can create for it, so that no controller has to check a limit.
+ * can create for it, so that the controllers that create tasks do not have to check a limit.
  */
 public final class ObjectUsage {
   /** Size in bytes of an object's index entries and status. */
@@ -93,12 +93,8 @@ public final class ObjectUsage {
   private static Usage ofTasks(ServiceSpec spec) {
     boolean global = spec.mode() instanceof Mode.Global || spec.mode() instanceof Mode.GlobalJob;
     long tasks = maxTasks(spec) + canaryTasks(spec);
-    TaskSpec.Amount reserved = spec.task().resources().reservations();
     Usage usage =
-        Usage.NONE
-            .plus(Measure.TASKS, 1, tasks, global)
-            .plus(Measure.NANO_CPUS, reserved.nanoCpus(), tasks, global)
-            .plus(Measure.MEMORY_BYTES, reserved.memoryBytes(), tasks, global)
+        ofReservations(spec, tasks, global)
             .plus(Measure.STORED_BYTES, bytesPerTask(spec), tasks, global)
             .plus(
                 Measure.STORED_BYTES,
@@ -114,6 +110,15 @@ public final class ObjectUsage {
         : usage;
   }
 
+  /** Returns a number of tasks with the CPU and memory that they reserve. */
+  public static Usage ofReservations(ServiceSpec spec, long tasks, boolean onEachNode) {
+    TaskSpec.Amount reserved = spec.task().resources().reservations();
+    return Usage.NONE
+        .plus(Measure.TASKS, 1, tasks, onEachNode)
+        .plus(Measure.NANO_CPUS, reserved.nanoCpus(), tasks, onEachNode)
+        .plus(Measure.MEMORY_BYTES, reserved.memoryBytes(), tasks, onEachNode);
+  }
+
   /** Returns the most tasks that run at the same time, on each node for a global service. */
   private static long maxTasks(ServiceSpec spec) {
     return switch (spec.mode()) {
@@ -122,7 +127,8 @@ public final class ObjectUsage {
           spec.autoscale() == null || replicated.replicas() == 0
               ? replicated.replicas()
               : Math.max(replicated.replicas(), spec.autoscale().max());
-      case Mode.ReplicatedJob job -> Math.min(job.maxConcurrent(), job.totalCompletions());
+      case Mode.ReplicatedJob job ->
+          spec.isTriggeredJob() ? 1 : Math.min(job.maxConcurrent(), job.totalCompletions());
       case Mode.Global _, Mode.GlobalJob _ -> 1;
     };
   }

@@ -74,4 +74,9 @@ public record TaskView(
   public boolean awaitsHealthCheck() {
     return waitReason != null && waitReason.is(ReasonCode.HEALTH_CHECK_PENDING);
   }
+
+  /** Returns whether the desired state is {@code shutdown} or {@code remove}. */
+  public boolean shouldStop() {
+    return desired.equals("shutdown") || desired.equals("remove");
+  }
 }

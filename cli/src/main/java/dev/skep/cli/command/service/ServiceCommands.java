@@ -6,6 +6,7 @@ import dev.skep.api.wire.json.Tree;
 import dev.skep.api.wire.rest.ChangeReport;
 import dev.skep.api.wire.rest.ErrorResponse;
 import dev.skep.api.wire.rest.ServiceView;
+import dev.skep.api.wire.rest.TaskView;
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.client.DaemonException;
 import dev.skep.cli.command.base.CliException;
@@ -40,6 +41,7 @@ public final class ServiceCommands extends CommandGroup {
     commands.put("promote", Promote::new);
     commands.put("rollback", Rollback::new);
     commands.put("rebalance", Rebalance::new);
+    commands.put("kill", Kill::new);
     commands.put("rm", Rm::new);
   }
 
@@ -210,6 +212,44 @@ public final class ServiceCommands extends CommandGroup {
       int code =
           forEachArgument(services, name -> start(DaemonClient.servicePath(name) + "/rebalance"));
       return Math.max(code, awaitOutcomes());
+    }
+  }
+
+  @Command(name = "kill", description = "Kill the tasks of a service that are slow to stop")
+  static final class Kill extends ClientCommand {
+    @Parameters(
+        paramLabel = "SERVICE",
+        arity = "1..*",
+        description = "Service name or ID, which can be that of a removed service")
+    private List<String> services = new ArrayList<>();
+
+    @Override
+    public Integer call() {
+      List<TaskView> stopping =
+          daemon().list("/tasks?fresh=true", TaskView.class).stream()
+              .filter(task ->
+                  task.shouldStop() && List.of("starting", "running").contains(task.state()))
+              .toList();
+      List<String> tasks = new ArrayList<>();
+      int exitCode = forEachArgument(services, service -> tasks.addAll(idsOf(service, stopping)));
+      return Math.max(
+          exitCode,
+          forEachArgument(
+              tasks, task -> println(daemon().post("/tasks/" + task + "/kill").at("name").text())));
+    }
+
+    private static List<String> idsOf(String service, List<TaskView> stopping) {
+      List<String> ids =
+          stopping.stream()
+              .filter(task -> task.service().equals(service) || task.serviceId().equals(service))
+              .map(TaskView::id)
+              .toList();
+      if (ids.isEmpty()) {
+        throw CliException.failed(
+            "no task of service %s is stopping; scale down or remove the service first"
+                .formatted(service));
+      }
+      return ids;
     }
   }
 

@@ -1,6 +1,8 @@
 package dev.skep.server.ops.containers;
 
 import static java.lang.Boolean.TRUE;
+import static java.net.HttpURLConnection.HTTP_CONFLICT;
+import static java.net.HttpURLConnection.HTTP_NOT_FOUND;
 import static java.net.HttpURLConnection.HTTP_UNAVAILABLE;
 
 import com.github.dockerjava.api.DockerClient;
@@ -52,6 +54,16 @@ public final class EngineExecClient {
     return call(engine, docker -> docker.inspectExecCmd(execId))
         .thenApply(exec ->
             new ExecView(execId, TRUE.equals(exec.isRunning()), orZero(exec.getExitCodeLong())));
+  }
+
+  /** Sends SIGKILL to a container. Succeeds if the container has already exited or was removed. */
+  public static CompletionStage<?> kill(EngineAddress address, String containerId) {
+    return withEngine(
+        address,
+        engine -> {
+          engine.run(docker -> docker.killContainerCmd(containerId), HTTP_NOT_FOUND, HTTP_CONFLICT);
+          return containerId;
+        });
   }
 
   /** Returns the path prefix of the API version for a request that is relayed to an engine. */

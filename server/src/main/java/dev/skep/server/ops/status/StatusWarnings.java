@@ -5,15 +5,18 @@ import dev.skep.api.model.Node;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.StandbySpec;
+import dev.skep.api.model.Task;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.CertificateNames;
 import dev.skep.api.state.ClusterLimits;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.QuotaUsage;
 import dev.skep.api.state.UnmountedVolumes;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.api.state.index.Usage.Measure;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.Quantities;
+import dev.skep.api.value.Strings;
 import dev.skep.api.volume.BackupCoverage;
 import dev.skep.api.volume.DivergedCopies;
 import dev.skep.api.volume.Failbacks;
@@ -25,15 +28,25 @@ import dev.skep.api.wire.rest.StatusView;
 import dev.skep.api.wire.rest.StatusView.Warning;
 import dev.skep.controllers.health.ClusterHealth;
 import dev.skep.controllers.health.StandbyHealth;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Objects;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Finds the risks that {@code skep status} reports although they make nothing unhealthy. */
 final class StatusWarnings {
   /** The part of a cluster limit from which its use is reported. */
   private static final double LIMIT_WARNING_RATIO = 0.8;
+
+  /** The time after which a stop is reported. It exceeds the default grace period. */
+  private static final Duration SLOW_STOP = Duration.ofSeconds(15);
+
+  /** Maximum number of services with slow stops to report, so that they hide no other warning. */
+  private static final int MAX_SLOW_STOPS = 10;
 
   private StatusWarnings() {}
 
@@ -50,6 +63,7 @@ final class StatusWarnings {
             unsuitableStandbyNodes(health.state()),
             unfencedWriters(state),
             sharedCredentials(state),
+            slowStops(state, health.now()),
             checks.warnings().stream(),
             ChecklistWarnings.of(state),
             // These copies are protected, so they must not hide the data that is at risk.
@@ -81,6 +95,28 @@ final class StatusWarnings {
                     Quantities.bytes(bytes),
                     Quantities.bytes(limits.storedBytes()),
                     limits.remedy())));
+  }
+
+  /** Reports the task of each service that has been stopping for the longest time. */
+  private static Stream<Warning> slowStops(ClusterState state, Instant now) {
+    return state
+        .tasks()
+        .filter(task -> QuotaUsage.isStopping(state, task))
+        .filter(task -> task.meta().updatedAt().plus(SLOW_STOP).isBefore(now))
+        .sorted(
+            Comparator.comparing((Task task) -> task.meta().updatedAt()).thenComparing(Task::id))
+        .collect(Collectors.groupingBy(Task::service, LinkedHashMap::new, Collectors.toList()))
+        .values()
+        .stream()
+        .limit(MAX_SLOW_STOPS)
+        .map(tasks ->
+            new Warning(
+                "TaskSlowToStop",
+                "service %1$s has been stopping %2$s since %3$s; to skip the rest of the grace period, run 'skep service kill %1$s'"
+                    .formatted(
+                        state.service(tasks.getFirst().service()).orElseThrow().meta().name(),
+                        Strings.pluralize(tasks.size(), "task"),
+                        Failovers.seconds(tasks.getFirst().meta().updatedAt()))));
   }
 
   /** Reports each failover until its former primary has renamed its data, or is removed. */

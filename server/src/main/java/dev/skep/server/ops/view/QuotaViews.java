@@ -6,6 +6,7 @@ import dev.skep.api.model.Quota;
 import dev.skep.api.model.Token;
 import dev.skep.api.state.ClusterLimits;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.QuotaUsage;
 import dev.skep.api.state.index.Usage;
 import dev.skep.api.state.index.Usage.Measure;
 import dev.skep.api.value.Kind;
@@ -79,8 +80,18 @@ public final class QuotaViews {
         .map(access ->
             new QuotaView(
                 holder.name(),
-                amounts(state, state.usage().ofDeployer(access)),
+                amounts(state, usageOf(state, access)),
                 Amounts.of(ClusterLimits.of(state).quotaOf(access))));
+  }
+
+  /** Returns what a deployer's specs are charged, or what its tasks use if that is more. */
+  private static Usage usageOf(ClusterState state, Access deployer) {
+    Usage usage = state.usage().ofDeployer(deployer);
+    Usage excess = QuotaUsage.of(state, QuotaUsage.assignedTasks(state, deployer)).minus(usage);
+    for (Measure measure : QuotaUsage.MEASURES) {
+      usage = usage.plus(measure, Math.max(0, excess.get(measure, state.count(Kind.NODE))));
+    }
+    return usage;
   }
 
   private static Amounts amounts(ClusterState state, Usage usage) {
