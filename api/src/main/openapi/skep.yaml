@@ -1020,6 +1020,97 @@ paths:
         "200":
           description: The terminal was resized.
         default: { $ref: "#/components/responses/Error" }
+  /services/{ref}/run:
+    post:
+      tags: [containers]
+      operationId: createOneOffTask
+      summary: Create a one-off task
+      description: >-
+        Creates a temporary job. When its task is `ready`, attach to the task and start it. Renew the job until the
+        task has ended, and then remove the job like any service.
+      parameters:
+        - $ref: "#/components/parameters/ServiceRef"
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: { $ref: "#/components/schemas/RunRequest" }
+      responses:
+        "200":
+          description: The only change names the job.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/ChangeReport" }
+        default: { $ref: "#/components/responses/Error" }
+  /services/{ref}/renew:
+    post:
+      tags: [containers]
+      operationId: renewOneOffTask
+      summary: Renew the job of a one-off task
+      description: The job is removed one minute after its last renewal.
+      parameters:
+        - $ref: "#/components/parameters/ServiceRef"
+      responses:
+        "200":
+          description: The job was renewed.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/ChangeReport" }
+        default: { $ref: "#/components/responses/Error" }
+  /tasks/{ref}/start:
+    post:
+      tags: [containers]
+      operationId: startOneOffTask
+      summary: Start a one-off task
+      description: A repeated request changes nothing.
+      parameters:
+        - $ref: "#/components/parameters/TaskId"
+      responses:
+        "200":
+          description: The start was committed.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/ChangeReport" }
+        default: { $ref: "#/components/responses/Error" }
+  /tasks/{ref}/process:
+    get:
+      tags: [containers]
+      operationId: inspectTaskProcess
+      summary: Inspect the main process of a task
+      parameters:
+        - $ref: "#/components/parameters/TaskId"
+      responses:
+        "200":
+          description: The Docker Engine's status of the process, with the ID of its container.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/ExecView" }
+        default: { $ref: "#/components/responses/Error" }
+  /tasks/{ref}/process/attach:
+    post:
+      tags: [containers]
+      operationId: attachTaskProcess
+      summary: Attach to the main process of a task
+      description: The stream is the same as for `POST /containers/{id}/attach` in the Docker Engine API.
+      parameters:
+        - $ref: "#/components/parameters/TaskId"
+      responses:
+        "200":
+          description: The connection is now a bidirectional stream.
+        default: { $ref: "#/components/responses/Error" }
+  /tasks/{ref}/process/resize:
+    post:
+      tags: [containers]
+      operationId: resizeTaskProcess
+      summary: Resize the terminal of a task
+      parameters:
+        - $ref: "#/components/parameters/TaskId"
+        - $ref: "#/components/parameters/TerminalHeight"
+        - $ref: "#/components/parameters/TerminalWidth"
+      responses:
+        "200":
+          description: The terminal was resized.
+        default: { $ref: "#/components/responses/Error" }
   /tasks/{ref}/kill:
     post:
       tags: [containers]
@@ -6151,6 +6242,15 @@ components:
         canary:
           type: boolean
           description: Whether the task is a canary, which runs in addition to the replicas.
+    RunRequest:
+      type: object
+      description: A request to run a one-off task of a service. An empty command keeps that of the service.
+      properties:
+        entrypoint:
+          type: array
+          items: { type: string }
+          description: Replaces the entrypoint and discards the service's command; empty to keep both.
+        process: { $ref: "#/components/schemas/ExecRequest" }
     ExecRequest:
       type: object
       description: A request to run an additional command in a task's container.

@@ -39,12 +39,12 @@
  * <p>Allocating addresses also moves a task to {@code pending}, and assigning a node moves it to
  * {@code assigned} and binds its volumes. Admission writes the members of an apply set; controllers
  * only remove members that no longer exist. Admission also queues manual runs and suspends
- * schedules in a job's history. The backup task records holds, results and restores through
- * admission, and {@code BackupController} fails those that exceed a deadline. Admission records the
- * final outcome of a stack revision when it adds the next one. It also renews the lifetime of a
- * stack, and creates the volume cleanup of an expiring stack that a user removes. Any controller
- * can record events. The writer {@code Eviction} means the controllers that use that class, and
- * {@code gc} means the controllers in that package.
+ * schedules in a job's history, and starts one-off tasks. The backup task records holds, results
+ * and restores through admission, and {@code BackupController} fails those that exceed a deadline.
+ * Admission records the final outcome of a stack revision when it adds the next one. It also renews
+ * the lifetime of a stack, and creates the volume cleanup of an expiring stack that a user removes.
+ * Any controller can record events. The writer {@code Eviction} means the controllers that use that
+ * class, and {@code gc} means the controllers in that package.
  *
  * <table>
  * <caption>Writers of system-managed state</caption>
@@ -110,6 +110,7 @@
  * <tr><td>Stack</td><td>expired</td><td>Put</td><td>StackExpiryController</td></tr>
  * <tr><td>Stack.expiry</td><td>the deadline was not observed</td><td>Put</td><td>StackExpiryController</td></tr>
  * <tr><td>Service</td><td>its stack expired</td><td>Put</td><td>StackExpiryController</td></tr>
+ * <tr><td>Service</td><td>a one-off task was abandoned</td><td>Put</td><td>gc</td></tr>
  * <tr><td>VolumeCleanup</td><td>its stack expired</td><td>Put</td><td>StackExpiryController</td></tr>
  * <tr><td>VolumeCleanup.kept</td><td>always</td><td>Put</td><td>gc</td></tr>
  * <tr><td>VolumeCleanup</td><td>garbage-collected</td><td>Delete</td><td>gc</td></tr>

@@ -35,6 +35,7 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Transaction;
 import dev.skep.api.value.Kind;
+import dev.skep.api.value.TaskState;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -264,6 +265,8 @@ public final class AccessReview {
           checkObject(state.resource(kind, id).orElseThrow(() -> reserved(kind)));
       case Mutation.ReportRebalance report ->
           checkObject(state.service(report.service()).orElseThrow(() -> reserved(Kind.SERVICE)));
+      case Mutation.SetDesiredState start when start.desired() == TaskState.COMPLETE ->
+          checkTask(state, access, state.task(start.task()).orElseThrow(() -> reserved(Kind.TASK)));
       case Mutation.EmitEvent _ -> {}
       default -> throw Rejection.denied("this change requires the admin role");
     }

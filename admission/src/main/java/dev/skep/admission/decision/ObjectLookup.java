@@ -95,7 +95,8 @@ public final class ObjectLookup {
     return Optional.of(reference)
         .filter(name -> name.length() != Id.TEXT_LENGTH)
         .flatMap(state::serviceByName)
-        .or(() -> find(state.activeServices().toList(), Kind.SERVICE, reference))
+        .or(() ->
+            find(state.services().filter(it -> !it.isRemoving()).toList(), Kind.SERVICE, reference))
         .orElseThrow(() -> serviceNotFound(state, reference));
   }
 

@@ -78,6 +78,11 @@ public final class TransactionBuilder {
    * wrote its spec, so such a revision keeps the {@linkplain ServiceRevision#deployer deployer}.
    */
   public ServiceRevision createRevision(ClusterState state, Service service, ServiceSpec spec) {
+    if (service.isOneOff()) {
+      throw Rejection.failedPrecondition(
+          "service %1$s runs a one-off task and cannot be changed; to end it, run 'skep service rm %1$s'"
+              .formatted(spec.name()));
+    }
     ServiceRevision current = state.serviceRevision(service.revision()).orElseThrow();
     // A user who rotates a secret has not reviewed the services that use it.
     UnaryOperator<FileReference> anyContent = file -> file.withDigest("");

@@ -7,9 +7,11 @@ import dev.skep.admission.decision.RejectedException;
 import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.policy.PolicySubject.Finding;
 import dev.skep.api.Id;
+import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.Policy;
 import dev.skep.api.model.Policy.Enforcement;
 import dev.skep.api.model.ProxyService;
+import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.state.ClusterState;
@@ -39,6 +41,11 @@ public final class PolicyReview {
   /** The service specs that the request writes, by service name. */
   private final Map<String, ServiceSpec> specs = new HashMap<>();
 
+  /**
+   * The spec of the service from which each new one-off task is derived, by the name of its job.
+   */
+  private final Map<String, ServiceSpec> origins = new HashMap<>();
+
   private PolicyReview(ClusterState state, AdmittedRequest admitted, SchemaValidator validator) {
     this.state = state;
     this.admitted = admitted;
@@ -49,6 +56,10 @@ public final class PolicyReview {
         case Mutation.Put(Policy policy) -> policies.put(policy.meta().name(), policy);
         case Mutation.Put(ServiceRevision revision) ->
             specs.put(revision.spec().name(), revision.spec());
+        case Mutation.Put(Service job) ->
+            Optional.ofNullable(job.oneOffOf())
+                .flatMap(state::spec)
+                .ifPresent(origin -> origins.put(job.meta().name(), origin));
         case Mutation.Delete(Kind kind, Id id) when kind == Kind.POLICY ->
             policies.values().removeIf(policy -> policy.id().equals(id));
         default -> {}
@@ -125,8 +136,13 @@ public final class PolicyReview {
   }
 
   private List<PolicyViolation> violationsOf(String name) {
-    Optional<ServiceSpec> before = state.idByName(Kind.SERVICE, name).flatMap(state::spec);
-    Optional<ServiceSpec> after = Optional.ofNullable(specs.get(name)).or(() -> before);
+    Optional<ServiceSpec> origin = Optional.ofNullable(origins.get(name));
+    Optional<ServiceSpec> before =
+        origin.or(() -> state.idByName(Kind.SERVICE, name).flatMap(state::spec));
+    Optional<ServiceSpec> after =
+        Optional.ofNullable(specs.get(name))
+            .map(spec -> origin.map(it -> withProcessOf(spec, it)).orElse(spec))
+            .or(() -> before);
     List<PolicyViolation> violations = new ArrayList<>();
     after
         .map(PolicySubject::of)
@@ -156,5 +172,24 @@ public final class PolicyReview {
     Optional<Finding> match = known.stream().filter(finding::isSameViolation).findFirst();
     match.ifPresent(known::remove);
     return match.isPresent();
+  }
+
+  /**
+   * A one-off task is reviewed as an update of its service, because its user chooses only these
+   * settings.
+   */
+  private static ServiceSpec withProcessOf(ServiceSpec job, ServiceSpec service) {
+    ContainerSpec process = job.task().container();
+    return service.withTask(
+        service
+            .task()
+            .withContainer(
+                service.task().container().toBuilder()
+                    .command(process.command())
+                    .args(process.args())
+                    .env(process.env())
+                    .user(process.user())
+                    .workingDir(process.workingDir())
+                    .build()));
   }
 }

@@ -6,6 +6,7 @@ import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.admission.node.ManagerAdmission;
 import dev.skep.admission.node.NewNode;
 import dev.skep.admission.node.NodeAdmission;
+import dev.skep.admission.service.ServiceAdmission;
 import dev.skep.admission.stack.ExpiryRules;
 import dev.skep.admission.volume.BackupAdmission;
 import dev.skep.admission.volume.MoveAdmission;
@@ -16,6 +17,7 @@ import dev.skep.api.model.Node;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.ScheduledBackup;
+import dev.skep.api.model.Service;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.ApplyResult;
@@ -53,7 +55,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>The workers keep their tasks until they reconnect or a timeout expires.
  *   <li>Each node may have volumes that the state does not list, until it reconnects. That includes
  *       the remaining manager.
- *   <li>Volume moves, failovers, backup runs and volume restores are canceled.
+ *   <li>Volume moves, failovers, backup runs, volume restores and one-off tasks are canceled.
  *   <li>A volume whose first container did not exist yet counts as created by a lost commit.
  *   <li>Expiring stacks start their lifetime again, and no existing volume is deleted with them.
  * </ul>
@@ -161,6 +163,7 @@ public final class RestoreAdmission {
     recovery.cancelVolumeMoves(loss.cause());
     recovery.cancelBackups(loss.cause());
     recovery.releaseProvisionalBindings();
+    recovery.removeOneOffTasks();
     recovery.ruleOutFailbacks();
     recovery.apply(
         (state, step) -> ExpiryRules.afterRestore(state, new TransactionBuilder(step, OPERATION)));
@@ -247,6 +250,25 @@ public final class RestoreAdmission {
             .flatMap(state::node)
             .filter(node -> node.description().lacksLocalVolume(volume.name()))
             .isPresent();
+  }
+
+  /** A lost commit may have finished and removed a one-off task, so its node would run it again. */
+  private void removeOneOffTasks() {
+    for (Service job :
+        state
+            .services()
+            .filter(Service::isOneOff)
+            .sorted(Comparator.comparing(Service::id))
+            .toList()) {
+      apply((current, step) -> {
+        TransactionBuilder tx = new TransactionBuilder(step, OPERATION);
+        ServiceAdmission.remove(tx, job);
+        current
+            .tasksOfService(job.id())
+            .forEach(task -> tx.mutate(new Mutation.SetDesiredState(task.id(), TaskState.REMOVE)));
+        return tx.build();
+      });
+    }
   }
 
   /** A lost commit may have let a task write to a promoted copy. */

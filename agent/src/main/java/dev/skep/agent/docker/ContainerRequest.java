@@ -91,6 +91,10 @@ final class ContainerRequest {
         .withStopSignal(container.stopSignal())
         .withDomainName(container.engine().domainName())
         .withHostConfig(hostConfig);
+    if (container.openStdin() && task.oneTime()) {
+      // Work that runs to completion must see the end of its input.
+      command.withStdInOnce(true);
+    }
     if (container.healthCheck() != null) {
       command.withHealthcheck(healthCheck(container.healthCheck()));
     }

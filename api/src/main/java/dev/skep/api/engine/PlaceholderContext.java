@@ -101,6 +101,25 @@ public record PlaceholderContext(
                 }));
   }
 
+  /**
+   * Expands the placeholders that identify a service and one of its slots, so that a task of
+   * another service gets the same values. The placeholder for slot 0 depends on the node, and
+   * remains.
+   */
+  public static ContainerSpec expandIdentity(Id service, ServiceSpec spec, int slot) {
+    return Placeholder.mapTemplates(
+        spec.task().container(),
+        text ->
+            Placeholder.replaceAll(
+                text,
+                found -> {
+                  String original = text.substring(found.start(), found.end());
+                  return found.parseExpression() instanceof Expression.Field
+                      ? expandForSlot(original, service, spec, slot).orElse(original)
+                      : original;
+                }));
+  }
+
   /** Returns the total number of characters that the placeholders in a string expand to. */
   public long insertedLength(String text) {
     return Placeholder.findAll(text).stream()

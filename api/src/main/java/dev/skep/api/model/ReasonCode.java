@@ -661,6 +661,10 @@ public enum ReasonCode {
       "others",
       "waiting for service {causes}[; also waiting for {others} other "
           + "{others|service|services}]"),
+  ONE_OFF_NOT_STARTED(
+      "A one-off task starts only after its client has attached to it.",
+      "service",
+      "{service} to be started by its client"),
   DEPENDENCY_MISSING(
       "A required dependency does not exist.", "service", "{service}, which does not exist"),
   DEPENDENCY_ROLLED_BACK(

@@ -1,6 +1,7 @@
 package dev.skep.api.model;
 
 import dev.skep.api.Id;
+import dev.skep.api.SinceLevel;
 import dev.skep.api.Withers;
 import dev.skep.api.value.Immutable;
 import dev.skep.api.value.RegistryLogin;
@@ -39,6 +40,9 @@ import org.jspecify.annotations.Nullable;
  * @param rebalance the status of the latest rebalance, or null if there has been none; updating it
  *     does not change the version
  * @param review the promotion and the error rates of the current rollout, or null if it has neither
+ * @param oneOffOf for the temporary job that runs a one-off task, the ID of the service from which
+ *     it was derived; null for other services. Only a request starts its task, and it is removed
+ *     unless its client renews it.
  */
 @Withers
 public record Service(
@@ -54,7 +58,8 @@ public record Service(
     List<RegistryLogin> logins,
     @Nullable JobHistory jobHistory,
     @Nullable RebalanceStatus rebalance,
-    @Nullable RolloutReview review)
+    @Nullable RolloutReview review,
+    @SinceLevel(2) @Nullable Id oneOffOf)
     implements Resource, ServiceBuilder.With {
   public Service {
     changes = Immutable.list(changes);
@@ -64,7 +69,7 @@ public record Service(
   /** Creates a service at its first revision. */
   public static Service create(Metadata meta, Id revision) {
     return new Service(
-        meta, revision, null, 1, 0, null, null, null, List.of(), List.of(), null, null, null);
+        meta, revision, null, 1, 0, null, null, null, List.of(), List.of(), null, null, null, null);
   }
 
   /**
@@ -136,5 +141,10 @@ public record Service(
   /** Returns whether the service is being removed. */
   public boolean isRemoving() {
     return removingSince != null;
+  }
+
+  /** Returns whether this is the temporary job of a one-off task. */
+  public boolean isOneOff() {
+    return oneOffOf != null;
   }
 }

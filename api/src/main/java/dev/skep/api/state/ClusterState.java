@@ -447,9 +447,23 @@ public final class ClusterState {
         .collect(Collectors.toSet());
   }
 
-  /** Returns the services that are not being removed. */
+  /**
+   * Returns the services that are not being removed. The jobs of one-off tasks are omitted, because
+   * they are not part of a stack's definition or health.
+   */
   public Stream<Service> activeServices() {
-    return services().filter(service -> !service.isRemoving());
+    return services().filter(service -> !service.isRemoving() && !service.isOneOff());
+  }
+
+  /** Returns the jobs of a service's one-off tasks, including those that are being removed. */
+  public Stream<Service> oneOffsOf(Id service) {
+    return resolveAll(Kind.SERVICE, indexes.oneOffs().get(service), Service.class);
+  }
+
+  /** Returns the tasks of a service, followed by its one-off tasks. */
+  public Stream<Task> tasksIncludingOneOffs(Id service) {
+    return Stream.concat(
+        tasksOfService(service), oneOffsOf(service).flatMap(job -> tasksOfService(job.id())));
   }
 
   /** Returns the current specs of the services that are not being removed. */
@@ -457,7 +471,10 @@ public final class ClusterState {
     return activeServices().flatMap(service -> spec(service.id()).stream());
   }
 
-  /** Returns the services that mount a local volume in any slot and are not being removed. */
+  /**
+   * Returns the services that mount a local volume in any slot and are not being removed, including
+   * the jobs of one-off tasks.
+   */
   public Stream<Service> servicesMounting(String volume) {
     return resolveAll(Kind.SERVICE, indexes.possibleUsersOf(volume), Service.class)
         .filter(it -> VolumeUse.isMountedBy(it.id(), spec(it.id()).orElseThrow(), volume));

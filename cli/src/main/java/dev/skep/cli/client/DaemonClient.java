@@ -19,6 +19,7 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /** Client for the native API of skepd. All methods throw {@link DaemonException} on failure. */
 public final class DaemonClient {
@@ -228,9 +229,9 @@ public final class DaemonClient {
   /**
    * Sends a POST request and upgrades the connection to a bidirectional stream.
    *
-   * @param body the JSON body of the request
+   * @param body the JSON body of the request, or null for none
    */
-  public HijackedConnection hijack(String path, Tree body) {
+  public HijackedConnection hijack(String path, @Nullable Tree body) {
     return requests.open(channel -> {
       HttpResponse response =
           HttpRequestSender.upgrade(channel, PREFIX + path, body).requireSuccess();

@@ -31,8 +31,9 @@ final class HttpRequestSender {
   }
 
   /** Sends a request to upgrade the connection to a raw bidirectional stream. */
-  static HttpResponse upgrade(DaemonChannel channel, String path, Tree body) throws IOException {
-    return request(channel, "POST", path, UPGRADE, JsonWriter.compact(body));
+  static HttpResponse upgrade(DaemonChannel channel, String path, @Nullable Tree body)
+      throws IOException {
+    return request(channel, "POST", path, UPGRADE, body == null ? "" : JsonWriter.compact(body));
   }
 
   private static HttpResponse request(

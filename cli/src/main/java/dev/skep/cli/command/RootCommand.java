@@ -19,6 +19,7 @@ import dev.skep.cli.command.cluster.SwarmCommands;
 import dev.skep.cli.command.container.CopyCommand;
 import dev.skep.cli.command.container.ExecCommand;
 import dev.skep.cli.command.container.PortForwardCommand;
+import dev.skep.cli.command.container.RunCommand;
 import dev.skep.cli.command.context.ContextCommands;
 import dev.skep.cli.command.dashboard.DashboardCommand;
 import dev.skep.cli.command.git.GitCommands;
@@ -93,6 +94,7 @@ public final class RootCommand extends CommandGroup {
     add("dashboard", DashboardCommand::new);
     group("Container Commands");
     add("exec", ExecCommand::new);
+    add("run", RunCommand::new);
     add("cp", CopyCommand::new);
     add("port-forward", PortForwardCommand::new);
     group("Management Commands");

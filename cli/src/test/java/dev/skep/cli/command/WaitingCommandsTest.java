@@ -62,7 +62,8 @@ class WaitingCommandsTest {
           "cluster maintain",
           "node add",
           "node rm",
-          "import swarm");
+          "import swarm",
+          "run");
 
   private static final String HEALTH = "'health':{'state':'Progressing','reason':'Starting'}";
   private static final String SERVICE =

@@ -6,6 +6,7 @@ import dev.skep.controllers.backup.VolumeHoldController;
 import dev.skep.controllers.certificate.CertificateGcController;
 import dev.skep.controllers.gc.ApplySetGcController;
 import dev.skep.controllers.gc.BlobGcController;
+import dev.skep.controllers.gc.OneOffGcController;
 import dev.skep.controllers.gc.PayloadVersionGcController;
 import dev.skep.controllers.gc.PruneController;
 import dev.skep.controllers.gc.RemovedStackGcController;
@@ -75,6 +76,7 @@ public final class StandardControllers {
         new SwitchoverController(),
         new BackupController(),
         new VolumeHoldController(),
+        new OneOffGcController(),
         new TaskGcController(),
         new ServiceGcController(),
         new StackGcController(),

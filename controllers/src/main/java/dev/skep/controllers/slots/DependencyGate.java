@@ -32,6 +32,9 @@ import java.util.Set;
  * Controllers check the gate before they start a task, and {@link Dependents} determines when to
  * check it again.
  *
+ * <p>The gate of a one-off task is always closed, so no controller can run its command a second
+ * time.
+ *
  * @param unmet the dependencies whose conditions are not met; empty if the gate is open
  */
 public record DependencyGate(List<Unmet> unmet) {
@@ -99,6 +102,10 @@ public record DependencyGate(List<Unmet> unmet) {
       ServiceRevision revision,
       List<Slot> slots,
       Set<Id> equivalentRevisions) {
+    if (service.isOneOff()) {
+      String name = service.meta().name();
+      return new DependencyGate(List.of(new Unmet(name, ReasonCode.ONE_OFF_NOT_STARTED.of(name))));
+    }
     if (bypassesGate(service, revision) || hasStartedTask(slots, equivalentRevisions)) {
       return OPEN;
     }
@@ -125,7 +132,8 @@ public record DependencyGate(List<Unmet> unmet) {
   }
 
   private static boolean bypassesGate(Service service, ServiceRevision revision) {
-    return revision.spec().dependencies().isEmpty() || hasRolloutStarted(service, revision);
+    return !service.isOneOff()
+        && (revision.spec().dependencies().isEmpty() || hasRolloutStarted(service, revision));
   }
 
   /**

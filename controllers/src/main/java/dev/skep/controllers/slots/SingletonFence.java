@@ -2,6 +2,7 @@ package dev.skep.controllers.slots;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.ClusterState;
@@ -15,6 +16,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * Ensures that a singleton service never runs two tasks at the same time, even during a network
@@ -72,13 +74,13 @@ public record SingletonFence(List<Holder> holders, Instant since) {
 
   /**
    * Returns the fence for a service. It covers the tasks of all singleton revisions, regardless of
-   * the current spec.
+   * the current spec, and the service's one-off tasks.
    */
   public static SingletonFence forService(
       Id service, ClusterState state, Observations observations) {
     Map<Id, Duration> leases = new HashMap<>();
-    state
-        .revisionsOf(service)
+    Stream.concat(Stream.of(service), state.oneOffsOf(service).map(Service::id))
+        .flatMap(state::revisionsOf)
         .forEach(revision ->
             revision
                 .spec()
@@ -91,7 +93,7 @@ public record SingletonFence(List<Holder> holders, Instant since) {
     }
     List<Holder> holders = new ArrayList<>();
     state
-        .tasksOfService(service)
+        .tasksIncludingOneOffs(service)
         .filter(task -> task.node() != null && !isKnownToHaveEnded(task))
         .sorted(Comparator.comparing(Task::id))
         .forEach(task -> {
@@ -109,7 +111,7 @@ public record SingletonFence(List<Holder> holders, Instant since) {
    */
   public static boolean mustWait(Id service, ServiceSpec next, ClusterState state) {
     return next.task().isolation().lease() != null
-        && state.tasksOfService(service).anyMatch(task -> mayHoldLease(state, task));
+        && state.tasksIncludingOneOffs(service).anyMatch(task -> mayHoldLease(state, task));
   }
 
   /**
@@ -177,7 +179,8 @@ public record SingletonFence(List<Holder> holders, Instant since) {
                 state
                     .task(id)
                     .filter(task -> node.equals(task.node()))
-                    .filter(task -> task.desired() == TaskState.RUNNING)
+                    .filter(task ->
+                        task.desired() == TaskState.RUNNING || task.desired() == TaskState.COMPLETE)
                     .filter(task -> !task.state().isTerminal())
                     .isPresent())
             .toList();

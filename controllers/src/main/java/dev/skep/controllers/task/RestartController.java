@@ -124,7 +124,7 @@ public final class RestartController implements Controller<SlotId, SlotView> {
 
   /**
    * Adds a slot to the set. For a singleton service, also adds the service's other slots, because a
-   * singleton task waits for the tasks in all of them.
+   * singleton task waits for the tasks in all of them, and for the service's one-off tasks.
    */
   private static void addWithSingletonPeers(SlotId slot, ClusterState state, Set<SlotId> affected) {
     affected.add(slot);
@@ -133,7 +133,8 @@ public final class RestartController implements Controller<SlotId, SlotView> {
             .revisionsOf(slot.service())
             .anyMatch(revision -> revision.spec().task().isolation().lease() != null);
     if (singleton) {
-      state.tasksOfService(slot.service()).forEach(task -> affected.add(SlotId.of(task)));
+      Id service = state.service(slot.service()).map(Service::oneOffOf).orElse(slot.service());
+      state.tasksOfService(service).forEach(task -> affected.add(SlotId.of(task)));
     }
   }
 

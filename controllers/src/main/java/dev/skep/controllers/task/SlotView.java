@@ -177,6 +177,10 @@ public record SlotView(
 
   /** Returns whether a task can be replaced, under the restart policy or regardless of it. */
   public boolean mayReplace(PlacedTask old) {
+    if (service.isOneOff()) {
+      return false; // Its client is attached to this task.
+    }
+
     return isDisplacement(old)
         || RestartRule.allows(spec().restart(), attemptsIn(slot.retainedTasks()));
   }

@@ -26,6 +26,7 @@ public final class AuditRules {
   private static final Pattern CONTINUATION =
       Pattern.compile(
           "/skep/v1/(?:node|tasks/\\w+)/exec/\\w+/(?:start|resize)"
+              + "|/skep/v1/(?:services/\\w+/renew|tasks/\\w+/process/resize)"
               + "|/skep/v1/node/images/(?:query|maintain)"
               + "|(?:/v[0-9.]+)?/(?:exec|containers)/\\w[\\w.-]*/(?:resize|wait)");
 

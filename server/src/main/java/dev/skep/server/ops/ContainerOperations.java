@@ -3,6 +3,7 @@ package dev.skep.server.ops;
 import dev.skep.admission.decision.ObjectLookup;
 import dev.skep.admission.decision.Rejection;
 import dev.skep.api.Id;
+import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.wire.agent.SessionMessage.ContainerPort;
@@ -93,6 +94,33 @@ public final class ContainerOperations {
               "%s on node %s: %s"
                   .formatted(container.name(), container.hostname(), failure.getMessage()));
         });
+  }
+
+  /** Locates a task's container, to attach to the streams of its main process. */
+  public Location attach(String task) {
+    ClusterState state = authorizer.cluster(Permission.CLUSTER_EXEC).store().state();
+    ContainerSpec spec =
+        state
+            .serviceRevision(ObjectLookup.task(state, task).revision())
+            .orElseThrow()
+            .spec()
+            .task()
+            .container();
+    TaskContainer container =
+        audited(
+            task,
+            "attach "
+                + AuditRules.describeCommand(spec.args().isEmpty() ? spec.command() : spec.args()));
+    return new Location(container.id(), engineOf(container));
+  }
+
+  /**
+   * Returns the engine's status of a task's main process, which is newer than the task's status.
+   */
+  public CompletionStage<ExecView> inspectProcess(String task) {
+    TaskContainer container = container(task);
+    return engineOf(container)
+        .thenCompose(engine -> EngineExecClient.inspectProcess(engine, container.id()));
   }
 
   /** Kills the container of a task that is stopping, without waiting for its grace period. */

@@ -6,6 +6,7 @@ import static io.vertx.core.http.HttpMethod.POST;
 import static io.vertx.core.http.HttpMethod.PUT;
 
 import dev.skep.api.wire.rest.ExecRequest;
+import dev.skep.api.wire.rest.RunRequest;
 import dev.skep.server.engineproxy.BrowserTerminal;
 import dev.skep.server.engineproxy.EngineAddress;
 import dev.skep.server.http.HttpExchanges;
@@ -20,7 +21,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/** API routes for exec, file copy and port forwarding in task containers. */
+/** API routes for one-off tasks, and for exec, file copy and port forwarding in task containers. */
 final class ContainerRoutes {
   /**
    * Maximum size of an exec request body. It allows for long commands and many environment
@@ -54,6 +55,24 @@ final class ContainerRoutes {
         new Stream(POST, "/tasks/{ref}/exec/{exec}/resize", ContainerRoutes::resizeExec),
         new Stream(GET, "/tasks/{ref}/exec/{exec}/terminal", ContainerRoutes::openTerminal),
         new Stream(POST, "/node/exec/{exec}/start", ContainerRoutes::startLocalExec),
+        new Command(
+            POST,
+            "/services/{ref}/run",
+            MAX_COMMAND_BYTES,
+            context ->
+                context.ops().jobs().createOneOff(context.ref(), context.body(RunRequest.class))),
+        new Command(
+            POST,
+            "/services/{ref}/renew",
+            context -> context.ops().jobs().renewOneOff(context.ref())),
+        new Command(
+            POST, "/tasks/{ref}/start", context -> context.ops().jobs().startOneOff(context.ref())),
+        new Command(
+            GET,
+            "/tasks/{ref}/process",
+            context -> context.ops().containers().inspectProcess(context.ref())),
+        new Stream(POST, "/tasks/{ref}/process/attach", ContainerRoutes::attach),
+        new Stream(POST, "/tasks/{ref}/process/resize", ContainerRoutes::resizeProcess),
         new Command(
             POST, "/tasks/{ref}/kill", context -> context.ops().containers().kill(context.ref())),
         new Stream(GET, "/tasks/{ref}/forward", ContainerRoutes::checkForwarding),
@@ -111,6 +130,22 @@ final class ContainerRoutes {
   private static void resizeExec(RequestContext context) {
     String uri = "/exec/" + execId(context) + "/resize?" + context.routing().request().query();
     relayToEngine(context, context.ops().containers().locate(context.ref()).engine(), uri);
+  }
+
+  private static void attach(RequestContext context) {
+    ContainerOperations.Location location = context.ops().containers().attach(context.ref());
+    relayToEngine(
+        context,
+        location.engine(),
+        "/containers/" + location.container() + "/attach?stream=1&stdin=1&stdout=1&stderr=1");
+  }
+
+  private static void resizeProcess(RequestContext context) {
+    ContainerOperations.Location location = context.ops().containers().locate(context.ref());
+    relayToEngine(
+        context,
+        location.engine(),
+        "/containers/" + location.container() + "/resize?" + context.routing().request().query());
   }
 
   private static void openTerminal(RequestContext context) {

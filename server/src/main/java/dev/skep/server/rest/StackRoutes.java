@@ -78,6 +78,7 @@ final class StackRoutes {
                 state
                     .services()
                     .filter(StackViews.belongsTo(existingName(state, context)))
+                    .filter(service -> !service.isOneOff())
                     .map(service ->
                         ServiceViews.progress(state, service, context.changeOutcome(), false))
                     .sorted(Comparator.comparing(ProgressView::service))

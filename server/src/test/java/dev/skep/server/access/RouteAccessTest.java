@@ -243,6 +243,8 @@ class RouteAccessTest {
       assertThat(records).as(request).extracting(AuditRecord::outcome).contains(AuditRecord.DENIED);
     } else if (response.status() != 403
         && !request.matches("(GET|HEAD) .*|POST /skep/v1/.*/exec/x/(start|resize)")
+        // These continue a one-off task, whose creation was recorded.
+        && !request.matches("POST /skep/v1/(services/.*/renew|tasks/.*/process/resize)")
         // Managers send these periodically, and neither changes an image.
         && !request.matches("POST /skep/v1/node/images/(query|maintain)")) {
       assertThat(records).as("the audit records of %s", request).isNotEmpty();

@@ -101,7 +101,8 @@ final class IndexInvariant implements Invariant {
                 ids(state.servicesMounting(name)),
                 ids(
                     state
-                        .activeServices()
+                        .services()
+                        .filter(service -> !service.isRemoving())
                         .filter(it ->
                             VolumeUse.isMountedBy(
                                 it.id(), state.spec(it.id()).orElseThrow(), name)))));

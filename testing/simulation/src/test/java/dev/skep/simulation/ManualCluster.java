@@ -35,7 +35,8 @@ import java.util.Set;
 import java.util.function.BiFunction;
 
 /**
- * Runs admission and the controllers on two nodes, whose tasks start at once and stop on request.
+ * Runs admission and the controllers on two nodes, whose tasks start immediately and stop on
+ * request.
  */
 final class ManualCluster {
   private static final int MAX_ROUNDS = 100;

@@ -208,7 +208,8 @@ final class OperationInvariant implements Invariant {
     Map<String, String> found = new TreeMap<>();
     state
         .services()
-        .filter(service -> !service.isRemoving() && !RouteInvariant.isProxy(service))
+        .filter(service ->
+            !service.isRemoving() && !service.isOneOff() && !RouteInvariant.isProxy(service))
         .forEach(
             service -> found.put(service(service.meta().name()), of(state, service.revision())));
     state

@@ -1,6 +1,7 @@
 package dev.skep.simulation;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.Service;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
@@ -21,6 +22,9 @@ final class SingletonInvariant implements Invariant {
   private final EventQueue eventQueue;
   private final Map<Id, Long> shutdownRequestedAt = new HashMap<>();
 
+  /** The service of each one-off job. A container can outlive the job. */
+  private final Map<Id, Id> origins = new HashMap<>();
+
   SingletonInvariant(EventQueue eventQueue) {
     this.eventQueue = eventQueue;
   }
@@ -31,8 +35,10 @@ final class SingletonInvariant implements Invariant {
       switch (change) {
         // A replacement task gets the same ID each time it is created, so clear any earlier entry.
         case Change.Created(Task task) -> shutdownRequestedAt.remove(task.id());
-        case Change.Updated(Task _, Task task) when task.desired().isAfter(TaskState.RUNNING) ->
+        case Change.Updated(Task _, Task task) when task.desired().isAfter(TaskState.COMPLETE) ->
             shutdownRequestedAt.putIfAbsent(task.id(), eventQueue.millis());
+        case Change.Created(Service job) when job.oneOffOf() != null ->
+            origins.put(job.id(), job.oneOffOf());
         default -> {}
       }
     }
@@ -65,7 +71,8 @@ final class SingletonInvariant implements Invariant {
         boolean live = container.phase() == Phase.RUNNING;
         if (live && container.task().spec().isolation().lease() != null) {
           String location = "task " + container.task().id() + " on " + host.name();
-          @Nullable String other = running.put(container.task().service(), location);
+          Id service = container.task().service();
+          @Nullable String other = running.put(origins.getOrDefault(service, service), location);
           if (other != null) {
             throw new InvariantViolation(
                 "a singleton has at most one running container", other + " and " + location);

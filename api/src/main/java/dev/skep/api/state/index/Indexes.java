@@ -36,6 +36,7 @@ import org.jspecify.annotations.Nullable;
  *     have a standby or whose switchover has been given up, by kind
  * @param mounts the IDs of the active services, by the names of their volumes. The volume of a slot
  *     is listed under its {@link #slotKey}.
+ * @param oneOffs the IDs of the jobs of one-off tasks, by the ID of the service that they run
  * @param ports the index of published ports
  * @param networks the index of subnets and VNIs
  * @param allocations the address usage of each network
@@ -50,6 +51,7 @@ public record Indexes(
     IdMultimap<String> routes,
     IdMultimap<Kind> standbys,
     IdMultimap<String> mounts,
+    IdMultimap<Id> oneOffs,
     PortIndex ports,
     NetworkIndex networks,
     NetworkAllocations allocations,
@@ -60,6 +62,7 @@ public record Indexes(
       new Indexes(
           HashMap.empty(),
           TaskIndex.EMPTY,
+          IdMultimap.empty(),
           IdMultimap.empty(),
           IdMultimap.empty(),
           IdMultimap.empty(),
@@ -105,6 +108,7 @@ public record Indexes(
             .withRoutes(routes.withAll(hosts(service, spec), service.id()))
             .withStandbys(standbys.withAll(standbyKind(service, spec), service.id()))
             .withMounts(mounts.withAll(volumeKeys(service, spec), service.id()))
+            .withOneOffs(oneOffs.move(null, service.oneOffOf(), service.id()))
             .withAllocations(allocations.withService(service));
       }
       case Network network ->
@@ -139,6 +143,7 @@ public record Indexes(
             .withRoutes(routes.withoutAll(hosts(service, spec), service.id()))
             .withStandbys(standbys.withoutAll(standbyKind(service, spec), service.id()))
             .withMounts(mounts.withoutAll(volumeKeys(service, spec), service.id()))
+            .withOneOffs(oneOffs.move(service.oneOffOf(), null, service.id()))
             .withAllocations(allocations.withoutService(service));
       }
       case Network network ->
@@ -198,6 +203,7 @@ public record Indexes(
         routes,
         standbys,
         mounts,
+        oneOffs,
         ports,
         networks,
         newAllocations,

@@ -18,7 +18,6 @@ public final class CommandHints {
       skep | lint | skep validate
       skep | build | skep apply --build
       skep | compose | skep apply, skep render
-      skep | run | skep service create, skep job run
       skep | restart | skep service update --force SERVICE
       skep | stop | skep service scale SERVICE=0
       skep | stats | skep top

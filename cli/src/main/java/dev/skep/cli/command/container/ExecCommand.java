@@ -6,35 +6,23 @@ import dev.skep.api.wire.rest.ExecRequest;
 import dev.skep.api.wire.rest.ExecView;
 import dev.skep.api.wire.rest.TaskView;
 import dev.skep.cli.client.DaemonClient;
-import dev.skep.cli.client.DaemonException;
 import dev.skep.cli.client.HijackedConnection;
-import dev.skep.cli.client.StreamDemultiplexer;
 import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ClientCommand;
-import dev.skep.cli.command.base.EnvironmentResolver;
 import dev.skep.cli.command.base.ExitCode;
-import dev.skep.cli.command.base.InteractiveTerminal;
 import java.io.IOException;
-import java.io.OutputStream;
-import java.io.PrintStream;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.locks.LockSupport;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** Implements {@code skep exec}, which runs a command in a task's container on any node. */
 @Command(name = "exec", description = "Execute a command in a task's container on any node")
 public final class ExecCommand extends ClientCommand {
-  /**
-   * Maximum number of attempts to resize the terminal. This allows one second for the command to
-   * start, which normally takes milliseconds.
-   */
-  private static final int MAX_RESIZE_ATTEMPTS = 20;
-
   /**
    * Maximum number of polls for the exit code. A busy Docker Engine can take several seconds to
    * record that a command has exited.
@@ -53,23 +41,7 @@ public final class ExecCommand extends ClientCommand {
       description = "Allocate a pseudo-TTY")
   private boolean terminal;
 
-  @Option(
-      names = {"-u", "--user"},
-      paramLabel = "USER[:GROUP]",
-      description = "User to run the command as (default: the container's user)")
-  private String user = "";
-
-  @Option(
-      names = {"-w", "--workdir"},
-      paramLabel = "DIR",
-      description = "Working directory inside the container")
-  private String directory = "";
-
-  @Option(
-      names = {"-e", "--env"},
-      paramLabel = "NAME[=VALUE]",
-      description = "Set an environment variable (without a value, the local value is used)")
-  private List<String> variables = new ArrayList<>();
+  @Mixin private final ProcessOptions process = new ProcessOptions();
 
   @Parameters(
       arity = "2..*",
@@ -89,25 +61,16 @@ public final class ExecCommand extends ClientCommand {
     if (first == arguments.size()) {
       throw CliException.usage("missing command after --");
     }
-    if (terminal && interactive && !InteractiveTerminal.isStdinTerminal()) {
-      throw CliException.failed("the input device is not a TTY: omit -t");
-    }
+    ProcessStreams streams = new ProcessStreams(invocation(), interactive, terminal);
     DaemonClient daemon = daemon();
     TaskView task = RunningTaskResolver.find(daemon, arguments.getFirst(), invocation().err());
-    ExecRequest request =
-        new ExecRequest(
-            List.copyOf(arguments.subList(first, arguments.size())),
-            interactive,
-            terminal,
-            user,
-            directory,
-            new EnvironmentResolver(invocation()).resolve(variables));
+    ExecRequest request = process.toRequest(arguments.subList(first, arguments.size()), streams);
     String execsPath = "/tasks/" + task.id() + "/exec";
     String execPath = execsPath + "/" + daemon.post(execsPath, request, ExecView.class).id();
     HijackedConnection connection = daemon.hijack(execPath + "/start", startRequest());
     try (connection) {
-      attach(daemon, execPath, connection);
-    } catch (OutputClosedException e) {
+      streams.copy(daemon, execPath, connection);
+    } catch (ProcessStreams.OutputClosedException e) {
       invocation().flushOutput();
       return ExitCode.BROKEN_PIPE.number(); // Standard error was closed.
     } catch (IOException e) {
@@ -124,74 +87,6 @@ public final class ExecCommand extends ClientCommand {
         .put("Detach", Tree.of(false))
         .put("Tty", Tree.of(terminal))
         .build();
-  }
-
-  private void attach(DaemonClient daemon, String execPath, HijackedConnection connection)
-      throws IOException {
-    Thread input = Thread.ofPlatform().daemon().unstarted(() -> forwardInput(connection));
-    if (interactive && !terminal) {
-      input.start();
-    }
-    OutputStream out = new CheckedOutput(invocation().out());
-    if (!terminal) {
-      StreamDemultiplexer.copy(connection.input(), out, new CheckedOutput(invocation().err()));
-    } else if (interactive) {
-      try (var _ = InteractiveTerminal.enterRawMode(size -> resize(daemon, execPath, size))) {
-        // On Windows, a read that starts before raw mode waits for a whole line.
-        input.start();
-        connection.input().transferTo(out);
-      }
-    } else {
-      connection.input().transferTo(out);
-    }
-  }
-
-  /** Indicates that a local output stream is closed, as in {@code skep exec web yes | head}. */
-  static final class OutputClosedException extends IOException {}
-
-  /** Flushes every write and reports write errors, which a {@link PrintStream} hides. */
-  static final class CheckedOutput extends OutputStream {
-    private final PrintStream target;
-
-    CheckedOutput(PrintStream target) {
-      this.target = target;
-    }
-
-    @Override
-    public void write(int value) throws IOException {
-      write(new byte[] {(byte) value});
-    }
-
-    @Override
-    public void write(byte[] bytes, int offset, int length) throws IOException {
-      target.write(bytes, offset, length);
-      if (target.checkError()) {
-        throw new OutputClosedException();
-      }
-    }
-  }
-
-  private void forwardInput(HijackedConnection connection) {
-    try {
-      connection.sendAll(invocation().in());
-    } catch (IOException e) {
-      return; // The command has exited and accepts no more input.
-    }
-  }
-
-  /**
-   * Resizes the command's terminal. Retries for a short time and then gives up, because the command
-   * may not have started yet or may have already exited.
-   */
-  private static void resize(DaemonClient daemon, String execPath, InteractiveTerminal.Size size) {
-    for (int attempt = 0; attempt < MAX_RESIZE_ATTEMPTS; attempt++) {
-      try {
-        daemon.post(execPath + "/resize?h=" + size.rows() + "&w=" + size.columns());
-        return;
-      } catch (DaemonException e) {
-        LockSupport.parkNanos(POLL_INTERVAL.toNanos());
-      }
-    }
   }
 
   /**

@@ -94,9 +94,9 @@ class ContainerArgumentsTest {
     PrintStream closed = new PrintStream(new ByteArrayOutputStream());
     closed.close();
     byte[] frames = {1, 0, 0, 0, 0, 0, 0, 2, 'o', 'k'};
-    OutputStream out = new ExecCommand.CheckedOutput(closed);
+    OutputStream out = new ProcessStreams.CheckedOutput(closed);
     assertThatThrownBy(() -> StreamDemultiplexer.copy(new ByteArrayInputStream(frames), out, out))
-        .isInstanceOf(ExecCommand.OutputClosedException.class);
+        .isInstanceOf(ProcessStreams.OutputClosedException.class);
   }
 
   @Test

@@ -56,6 +56,16 @@ public final class EngineExecClient {
             new ExecView(execId, TRUE.equals(exec.isRunning()), orZero(exec.getExitCodeLong())));
   }
 
+  /** Returns the status of a container's main process, with the ID of the container. */
+  public static CompletionStage<ExecView> inspectProcess(EngineAddress engine, String containerId) {
+    return call(engine, docker -> docker.inspectContainerCmd(containerId))
+        .thenApply(container ->
+            new ExecView(
+                containerId,
+                TRUE.equals(container.getState().getRunning()),
+                orZero(container.getState().getExitCodeLong())));
+  }
+
   /** Sends SIGKILL to a container. Succeeds if the container has already exited or was removed. */
   public static CompletionStage<?> kill(EngineAddress address, String containerId) {
     return withEngine(

@@ -58,6 +58,8 @@ final class WriteCases {
       case Mutation.Put(ServiceRevision revision)
           when ProxyService.isProxy(revision.spec().name()) ->
           writeCase("ServiceRevision", "the proxy", mutation);
+      case Mutation.Put(Service service) when service.isOneOff() ->
+          writeCase("Service", "a one-off task was abandoned", mutation);
       case Mutation.Put(Service service) when service.isRemoving() ->
           writeCase("Service", "its stack expired", mutation);
       case Mutation.Put(Stack stack) when stack.isRemoving() ->

@@ -11,6 +11,7 @@ import dev.skep.admission.node.NodeUpdate;
 import dev.skep.admission.payload.PayloadAdmission;
 import dev.skep.admission.payload.StagedPayloads;
 import dev.skep.admission.service.JobAdmission;
+import dev.skep.admission.service.OneOffAdmission;
 import dev.skep.admission.service.RebalanceAdmission;
 import dev.skep.admission.service.ServiceAdmission;
 import dev.skep.admission.stack.StackAdmission;
@@ -114,6 +115,7 @@ class WritersTest {
           "Service.changes",
           "Service.removingSince",
           "Service.logins",
+          "Service.oneOffOf",
           "ServiceRevision.service",
           "ServiceRevision.number",
           "ServiceRevision.spec",
@@ -307,6 +309,8 @@ class WritersTest {
       apply(cluster, content, web("web:2", replicas));
     }
     apply(cluster, content, SpecModifier.constraints("node.hostname != n9").apply(web("web:2", 1)));
+    cluster.request((state, request) ->
+        OneOffAdmission.create(state, request, "shop_web", container -> container));
     runOtherModes(cluster, content);
     failUpdateWithoutRollbackTarget(cluster);
     adoptAndTakeOverVolume(cluster);

@@ -26,6 +26,7 @@ final class Actions {
           Operation.of("move", Actions::move),
           Operation.of("backup", Actions::backUp),
           Operation.of("restore", Actions::restore, Resource.RESTORES),
+          Operation.of("run", Actions::runOneOffTask),
           Operation.of("load", Actions::load));
 
   /** Limits the wait of a command. The operation that it started continues afterward. */
@@ -132,6 +133,10 @@ final class Actions {
       backups.restore(
           Restore.Consent.FORCED, "volume", "restore", "--force", TIMEOUT, Workload.VOLUME);
     }
+  }
+
+  private static void runOneOffTask(Workload workload, Host host, Step step) {
+    workload.orders().runOneOffTask(workload.cluster(), step.choose(List.of(0, 8)), TIMEOUT);
   }
 
   private static void load(Workload workload, Host host, Step step) {

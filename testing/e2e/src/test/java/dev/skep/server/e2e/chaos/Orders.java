@@ -63,6 +63,20 @@ final class Orders {
         });
   }
 
+  /** Places an order with {@code skep run}, which must also deliver it at most once. */
+  void runOneOffTask(ChaosCluster cluster, int delaySeconds, String timeout) {
+    String id = lastId.incrementAndGet() + "/skep-run";
+    String script =
+        "echo \"%s $(date +%%s) $HOSTNAME\" >> /shared/orders.log && sleep %d"
+            .formatted(id, delaySeconds);
+    Instant start = Instant.now();
+    if (cluster
+        .operate("run", timeout, "--entrypoint=sh", Workload.JOB, "-c", script)
+        .succeeded()) {
+      accepted.add(new AcceptedPost(start, id));
+    }
+  }
+
   /** Returns whether a request has been accepted since the last {@link #collect}. */
   boolean hasResponses() {
     return !accepted.isEmpty();
