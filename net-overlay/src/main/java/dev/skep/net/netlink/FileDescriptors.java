@@ -39,6 +39,7 @@ public final class FileDescriptors {
   private static final long SYS_PIDFD_GETFD = 438;
   private static final int SOCKADDR_STORAGE_BYTES = 128;
 
+  private static final MethodHandle GETDTABLESIZE = Libc.downcall("getdtablesize", JAVA_INT);
   private static final MethodHandle DUP2 = Libc.downcall("dup2", JAVA_INT, JAVA_INT, JAVA_INT);
   private static final MethodHandle GETSOCKNAME =
       Libc.downcall("getsockname", JAVA_INT, JAVA_INT, ADDRESS, ADDRESS);
@@ -79,6 +80,12 @@ public final class FileDescriptors {
     try (Stream<Path> links = Files.list(Path.of("/proc/" + pid + "/fd"))) {
       return links.map(link -> Integer.valueOf(link.getFileName().toString())).sorted().toList();
     }
+  }
+
+  /** Returns the number of descriptors that this process can have (RLIMIT_NOFILE). */
+  public static int limit() {
+    return Libc.call(
+        "read the limit on open files", errno -> (int) GETDTABLESIZE.invokeExact(errno));
   }
 
   /** Returns the number of the next descriptor that is opened, unless another thread interferes. */

@@ -75,7 +75,7 @@ record FilterRules(
       // An external load balancer's health check must fail on a node that has no task.
       chain.add(
           "meta nfproto ipv4 %s reject%s",
-          local.match(), local.port().protocol() == Protocol.TCP ? " with tcp reset" : "");
+          local.group().match(), local.group().protocol() == Protocol.TCP ? " with tcp reset" : "");
     }
     return chain.toChain("filter", "input", PRIORITY);
   }

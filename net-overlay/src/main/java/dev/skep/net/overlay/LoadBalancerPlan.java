@@ -10,6 +10,7 @@ import dev.skep.net.netlink.Link;
 import dev.skep.net.netlink.Links;
 import dev.skep.net.netlink.MacAddress;
 import dev.skep.net.netlink.NetlinkRequest;
+import dev.skep.net.nftables.KernelTable;
 import dev.skep.net.nftables.Table;
 import dev.skep.net.nftables.Table.Chain;
 import dev.skep.net.nftables.TableEdit;
@@ -164,30 +165,36 @@ final class LoadBalancerPlan {
           TableEdit.deleting(rules, LoadBalancerRules.BACKENDS, removedBackends),
           rules);
     }
-    desired
-        .ports()
-        .filter(this::hasNewUdpTarget)
-        .forEach(port -> operations.add(flushOldTarget(port)));
+    Map<Integer, Integer> targets =
+        actualState.rules().map(this::changedUdpTargets).orElse(Map.of());
+    if (!targets.isEmpty()) {
+      operations.add(flushOldTargets(targets));
+    }
   }
 
-  /** IPVS mode has no chain per port. It expires the flows to the old target port itself. */
-  private boolean hasNewUdpTarget(IngressPort port) {
-    String name = LoadBalancerRules.chainName(port);
-    Chain chain = desired.rules().chains().get(name);
-    return port.protocol() == Protocol.UDP
-        && chain != null
-        && actualState
-            .rules()
-            .filter(actual -> actual.chains().containsKey(name) && !actual.hasRules(name, chain))
-            .isPresent();
+  /**
+   * Returns the targets of the UDP ports whose rule changes, by published port. IPVS mode has no
+   * such rules. It expires the flows to an old target port itself.
+   */
+  private Map<Integer, Integer> changedUdpTargets(KernelTable actual) {
+    return desired.overlay().services().stream()
+        .flatMap(service -> PortGroup.of(service.ports()).stream())
+        .filter(group -> {
+          Chain chain = desired.rules().chains().get(group.chainName());
+          return group.protocol() == Protocol.UDP
+              && chain != null
+              && !actual.hasRules(group.chainName(), chain);
+        })
+        .flatMap(group -> group.ports().stream())
+        .collect(
+            Collectors.toMap(IngressPort::published, IngressPort::target, (first, _) -> first));
   }
 
-  private static KernelOperation flushOldTarget(IngressPort port) {
+  private static KernelOperation flushOldTargets(Map<Integer, Integer> targets) {
     return new KernelOperation.FlushConntrack(flow ->
         flow.protocol() == LoadBalancerRules.protocolNumber(Protocol.UDP)
             && flow.destination().equals(LOAD_BALANCER_ADDRESS)
-            && flow.port() == port.published()
-            && flow.backendPort() != port.target());
+            && flow.backendPort() != targets.getOrDefault(flow.port(), flow.backendPort()));
   }
 
   private static void addIpvsRequests(

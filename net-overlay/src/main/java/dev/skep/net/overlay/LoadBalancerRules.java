@@ -22,7 +22,7 @@ import java.util.stream.Stream;
 
 /**
  * Builds the nftables rules for a network's load balancer. Each service has a map from round-robin
- * slots to backends. Its virtual IP and each of its published ports have a separate rule, so each
+ * slots to backends. Its virtual IP and each {@link PortGroup} have a separate rule, so each
  * rotates through the backends independently. When backends change, only the map elements are
  * updated and the rotation continues.
  */
@@ -79,14 +79,14 @@ final class LoadBalancerRules {
         table.with(name, Chain.of("dnat to " + roundRobin));
         virtual.add(service.address() + " : jump " + name);
       }
-      for (IngressPort port : service.ports()) {
-        String protocol = port.protocol().wireName();
-        String chain = chainName(port);
+      for (PortGroup group : PortGroup.of(service.ports())) {
+        String protocol = group.protocol().wireName();
+        String chain = group.chainName();
         table.with(
             chain,
             Chain.of(
-                "meta l4proto " + protocol + " dnat to " + roundRobin + " : " + port.target()));
-        published.add(portKey(port) + " : jump " + chain);
+                "meta l4proto " + protocol + " dnat to " + roundRobin + " : " + group.target()));
+        group.ports().forEach(port -> published.add(portKey(port) + " : jump " + chain));
       }
     }
     return ConnectionCounters.addTo(table, overlay)
@@ -97,10 +97,6 @@ final class LoadBalancerRules {
         .with("input", inputChain())
         .with("forward", forwardChain())
         .with("postrouting", postroutingChain("ct status dnat", overlay));
-  }
-
-  static String chainName(IngressPort port) {
-    return port.protocol().wireName() + "-" + port.published();
   }
 
   private static String name(Service service) {

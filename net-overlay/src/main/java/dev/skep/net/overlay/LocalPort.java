@@ -11,27 +11,26 @@ import java.util.List;
 import java.util.function.Predicate;
 
 /**
- * A routing mesh port that preserves the client's address. The host forwards its external clients
+ * Routing mesh ports that preserve the client's address. The host forwards their external clients
  * directly to local tasks.
  *
  * @param serving the addresses of the local tasks that receive new connections
  * @param connected the addresses of the local tasks whose connections are kept
  */
-record LocalPort(IngressPort port, List<Ipv4> serving, List<Ipv4> connected) {
+record LocalPort(PortGroup group, List<Ipv4> serving, List<Ipv4> connected) {
   static List<LocalPort> of(List<Segment> segments) {
     List<LocalPort> ports = new ArrayList<>();
     for (Segment segment : segments) {
       for (Service service : segment.overlay().services()) {
-        for (IngressPort port : service.ports()) {
-          if (port.preserveClientIp()) {
-            List<Backend> local =
-                service.tasks().stream().filter(task -> segment.isLocal(task.address())).toList();
-            ports.add(
-                new LocalPort(
-                    port,
-                    addresses(local, task -> task.state() == Backend.State.SERVING, segments),
-                    addresses(local, Backend::hasConnections, segments)));
-          }
+        for (PortGroup group :
+            PortGroup.of(service.ports().stream().filter(IngressPort::preserveClientIp).toList())) {
+          List<Backend> local =
+              service.tasks().stream().filter(task -> segment.isLocal(task.address())).toList();
+          ports.add(
+              new LocalPort(
+                  group,
+                  addresses(local, task -> task.state() == Backend.State.SERVING, segments),
+                  addresses(local, Backend::hasConnections, segments)));
         }
       }
     }
@@ -61,10 +60,5 @@ record LocalPort(IngressPort port, List<Ipv4> serving, List<Ipv4> connected) {
                 .limit(1))
         .map(Backend::address)
         .toList();
-  }
-
-  /** Returns the nftables expression that matches the port. */
-  String match() {
-    return port.protocol().wireName() + " dport " + port.published();
   }
 }

@@ -14,6 +14,7 @@ import dev.skep.net.nftables.KernelTable;
 import dev.skep.net.nftables.Table;
 import dev.skep.net.nftables.Table.Chain;
 import dev.skep.net.nftables.Table.NamedSet;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -150,7 +151,7 @@ record NatRules(
       // mesh.
       chain.add(
           "iifname != %s fib daddr type local %s %s",
-          ChainBuilder.SKEP_DEVICES, port.match(), toLocalTasks(port));
+          ChainBuilder.SKEP_DEVICES, port.group().match(), toLocalTasks(port));
     }
     return chain.add(TO_LOAD_BALANCER).toChain("nat", "prerouting", DNAT_PRIORITY);
   }
@@ -166,7 +167,7 @@ record NatRules(
                 IntStream.range(0, tasks.size())
                     .mapToObj(i -> i + " : " + tasks.get(i))
                     .collect(Collectors.joining(", ")),
-                port.port().target());
+                port.group().target());
   }
 
   private List<Cidr> standaloneBlocks() {
@@ -216,13 +217,13 @@ record NatRules(
     Set<String> published = published();
     Set<String> loopbackPorts = loopbackPorts();
     Set<String> loopbackAddresses = loopbackAddresses();
-    Map<String, LocalPort> local =
-        localPorts.stream()
-            .collect(
-                Collectors.toMap(
-                    port -> LoadBalancerRules.portKey(port.port()),
-                    port -> port,
-                    (first, _) -> first));
+    Map<String, LocalPort> local = new HashMap<>();
+    for (LocalPort entry : localPorts) {
+      entry
+          .group()
+          .ports()
+          .forEach(port -> local.putIfAbsent(LoadBalancerRules.portKey(port), entry));
+    }
     boolean hasUdp =
         Stream.concat(
                 published.stream(),

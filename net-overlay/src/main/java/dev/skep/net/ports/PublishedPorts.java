@@ -9,6 +9,7 @@ import dev.skep.api.wire.agent.NodeNetworks.Overlay;
 import dev.skep.api.wire.agent.NodeNetworks.Service;
 import dev.skep.net.DataPlane;
 import dev.skep.net.DataPlane.Drift;
+import dev.skep.net.netlink.FileDescriptors;
 import dev.skep.net.netlink.NetworkNamespace;
 import dev.skep.net.sockets.GracePeriod;
 import dev.skep.net.sockets.ListeningSockets;
@@ -22,6 +23,7 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -29,6 +31,7 @@ import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Semaphore;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -46,6 +49,10 @@ public final class PublishedPorts implements DataPlane {
    */
   private static final int MAX_CONNECTIONS = 1_024;
 
+  /** The file descriptors that ports leave to the rest of the daemon, if it has twice as many. */
+  private static final int SPARE_DESCRIPTORS = 8_192;
+
+  private final long maxSockets;
   private final Semaphore connectionPermits = new Semaphore(MAX_CONNECTIONS);
   private final NetworkNamespace node;
   private final ListeningSockets sockets;
@@ -54,6 +61,7 @@ public final class PublishedPorts implements DataPlane {
   private final Set<Node.Port> reservedPorts = new HashSet<>();
   private volatile List<Node.Port> conflictingPorts = List.of();
   private volatile Map<Integer, InetSocketAddress> proxyTargets = Map.of();
+  private @Nullable RelaySelector selector;
   private boolean closed;
 
   /**
@@ -64,6 +72,12 @@ public final class PublishedPorts implements DataPlane {
    * @param kernel the underlying data plane, which is closed when this one is closed
    */
   public PublishedPorts(NetworkNamespace node, ListeningSockets sockets, DataPlane kernel) {
+    this(node, sockets, kernel, FileDescriptors.limit());
+  }
+
+  PublishedPorts(
+      NetworkNamespace node, ListeningSockets sockets, DataPlane kernel, long maxDescriptors) {
+    this.maxSockets = Math.max(maxDescriptors / 2, maxDescriptors - SPARE_DESCRIPTORS);
     this.sockets = sockets;
     this.node = node;
     this.kernel = kernel;
@@ -134,7 +148,7 @@ public final class PublishedPorts implements DataPlane {
         .flatMap(overlay -> overlay.services().stream())
         .flatMap(service -> service.ports().stream())
         .flatMap(ListenAddress::of)
-        .collect(Collectors.toSet());
+        .collect(Collectors.toCollection(LinkedHashSet::new));
   }
 
   private static Node.Port port(IngressPort port) {
@@ -164,17 +178,24 @@ public final class PublishedPorts implements DataPlane {
     if (port.protocol() == Protocol.SCTP) {
       return true;
     }
+    if (relays.size() >= maxSockets) {
+      return false;
+    }
     try {
+      if (selector == null) {
+        selector = RelaySelector.start();
+      }
       relays.put(
           address,
           port.protocol() == Protocol.TCP
               ? TcpRelay.open(
                   node,
                   sockets,
+                  selector,
                   address,
                   connectionPermits,
                   () -> Optional.ofNullable(proxyTargets.get(port.number())))
-              : UdpRelay.open(node, sockets, address, connectionPermits));
+              : UdpRelay.open(node, sockets, selector, address, connectionPermits));
       return true;
     } catch (IOException | UnsupportedAddressTypeException e) {
       // Nothing can connect to ::1 on a host without IPv6, and the port's other addresses must
@@ -194,11 +215,19 @@ public final class PublishedPorts implements DataPlane {
   }
 
   private void reportConflicts(Set<Node.Port> conflicts) {
-    List<Node.Port> previous = conflictingPorts;
+    Set<Node.Port> previous = new HashSet<>(conflictingPorts);
     List<Node.Port> current =
         conflicts.stream()
             .sorted(Comparator.comparingInt(Node.Port::number).thenComparing(Node.Port::protocol))
             .toList();
+    conflictingPorts = current;
+    if (relays.size() >= maxSockets && !previous.containsAll(current)) {
+      LOG.warn(
+          "{} published ports are closed on this node, because skepd's limit on open files allows only {} ports; raise LimitNOFILE or 'ulimit -n', and restart skepd",
+          current.size(),
+          maxSockets);
+      return;
+    }
     for (Node.Port port : current) {
       if (!previous.contains(port)) {
         LOG.warn(
@@ -209,7 +238,6 @@ public final class PublishedPorts implements DataPlane {
             port.number());
       }
     }
-    conflictingPorts = current;
   }
 
   private static NodeNetworks withoutPorts(NodeNetworks desired, Set<Node.Port> conflictingPorts) {
@@ -251,6 +279,9 @@ public final class PublishedPorts implements DataPlane {
     GracePeriod.await(() -> relays.values().stream().noneMatch(Relay::isBusy));
     relays.values().forEach(Relay::close);
     relays.clear();
+    if (selector != null) {
+      selector.close();
+    }
     sockets.close();
   }
 }

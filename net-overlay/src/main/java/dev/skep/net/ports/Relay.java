@@ -1,9 +1,9 @@
 package dev.skep.net.ports;
 
 import dev.skep.net.dns.DnsEndpoint;
+import dev.skep.net.netlink.NetworkNamespace;
 import java.io.Closeable;
 import java.io.IOException;
-import java.time.Duration;
 import org.slf4j.LoggerFactory;
 
 /**
@@ -11,24 +11,15 @@ import org.slf4j.LoggerFactory;
  * nftables rules route it to the tasks.
  */
 interface Relay extends AutoCloseable {
-  /** Timeout for the listener thread to exit on shutdown. The thread normally exits much sooner. */
-  Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(1);
-
   /** Returns whether the node's DNS server uses the same port on its own address. */
   static boolean isShared(int port) {
     return port == DnsEndpoint.PORT;
   }
 
-  /**
-   * Waits for the listener thread to exit after it was stopped. The port is not released until the
-   * thread exits, and the caller may need to rebind it immediately.
-   */
-  static void awaitTermination(Thread listenerThread) {
-    try {
-      listenerThread.join(SHUTDOWN_TIMEOUT);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
+  /** Opens a socket in the node's namespace. Only another namespace needs a separate thread. */
+  static <T> T openIn(NetworkNamespace node, NetworkNamespace.Action<T, IOException> open)
+      throws IOException {
+    return node.equals(NetworkNamespace.CURRENT) ? open.run() : node.call(open);
   }
 
   /** Closes a socket and ignores errors. */

@@ -9,6 +9,7 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.SocketException;
 import java.nio.channels.ServerSocketChannel;
+import java.nio.channels.SocketChannel;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
@@ -36,7 +37,7 @@ final class TcpRelay implements Relay {
   private final int port;
   private final InetSocketAddress target;
   private final ServerSocketChannel listener;
-  private final Thread listenerThread;
+  private final RelaySelector selector;
   private final Semaphore connectionPermits;
   private final Supplier<Optional<InetSocketAddress>> proxy;
 
@@ -45,6 +46,7 @@ final class TcpRelay implements Relay {
 
   private TcpRelay(
       NetworkNamespace node,
+      RelaySelector selector,
       ListenAddress address,
       ServerSocketChannel listener,
       Semaphore connectionPermits,
@@ -55,7 +57,7 @@ final class TcpRelay implements Relay {
     this.node = node;
     this.connectionPermits = connectionPermits;
     this.listener = listener;
-    this.listenerThread = Thread.ofVirtual().name("skep-port-" + port).unstarted(this::acceptLoop);
+    this.selector = selector;
   }
 
   /**
@@ -70,27 +72,28 @@ final class TcpRelay implements Relay {
   static TcpRelay open(
       NetworkNamespace node,
       ListeningSockets sockets,
+      RelaySelector selector,
       ListenAddress address,
       Semaphore connectionPermits,
       Supplier<Optional<InetSocketAddress>> proxy)
       throws IOException {
     ServerSocketChannel listener =
-        node.call(() -> sockets.openTcp(address.local(), Relay.isShared(address.port().number())));
-    TcpRelay relay = new TcpRelay(node, address, listener, connectionPermits, proxy);
-    relay.listenerThread.start();
+        Relay.openIn(
+            node, () -> sockets.openTcp(address.local(), Relay.isShared(address.port().number())));
+    TcpRelay relay = new TcpRelay(node, selector, address, listener, connectionPermits, proxy);
+    selector.register(listener, _ -> relay.acceptNext());
     return relay;
   }
 
-  private void acceptLoop() {
-    while (listener.isOpen()) {
-      try {
-        accept(listener.accept().socket());
-      } catch (IOException e) {
-        if (listener.isOpen()) {
-          LOG.warn("failed to accept a connection on port {}: {}", port, e.getMessage());
-          LockSupport.parkNanos(ACCEPT_RETRY_DELAY_NANOS);
-        }
+  private void acceptNext() {
+    try {
+      SocketChannel client = listener.accept();
+      if (client != null) {
+        accept(client.socket());
       }
+    } catch (IOException e) {
+      LOG.warn("failed to accept a connection on port {}: {}", port, e.getMessage());
+      LockSupport.parkNanos(ACCEPT_RETRY_DELAY_NANOS);
     }
   }
 
@@ -105,11 +108,7 @@ final class TcpRelay implements Relay {
 
   private void relay(Socket client) {
     try {
-      relay(
-          client,
-          node.equals(NetworkNamespace.CURRENT)
-              ? connectToBackend(client)
-              : node.call(() -> connectToBackend(client)));
+      relay(client, Relay.openIn(node, () -> connectToBackend(client)));
     } catch (IOException e) {
       reset(client);
     } catch (InterruptedException e) {
@@ -174,9 +173,9 @@ final class TcpRelay implements Relay {
 
   @Override
   public void stopReading() {
+    selector.unregister(listener);
     // The socket holder keeps the socket itself open.
     Relay.closeQuietly(listener);
-    Relay.awaitTermination(listenerThread);
   }
 
   @Override

@@ -10,10 +10,7 @@ import java.net.Inet6Address;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.nio.ByteBuffer;
-import java.nio.channels.ClosedSelectorException;
 import java.nio.channels.DatagramChannel;
-import java.nio.channels.SelectionKey;
-import java.nio.channels.Selector;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
@@ -29,7 +26,7 @@ final class UdpRelay implements Relay {
   /** Idle timeout for a UDP flow. It matches the kernel's nf_conntrack_udp_timeout_stream. */
   private static final int IDLE_TIMEOUT_MILLIS = 120_000;
 
-  private static final int MAX_DATAGRAM_BYTES = 65_535;
+  static final int MAX_DATAGRAM_BYTES = 65_535;
 
   /**
    * Number of connection permits that each UDP client consumes. Its datagram buffer uses as much
@@ -43,11 +40,7 @@ final class UdpRelay implements Relay {
   private final int port;
   private final InetSocketAddress target;
   private final DatagramChannel listener;
-
-  /** Closing the selector stops reading, while the listener can still send responses. */
-  private final Selector selector;
-
-  private final Thread listenerThread;
+  private final RelaySelector selector;
   private final Semaphore connectionPermits;
   private final Map<SocketAddress, DatagramSocket> clients = new ConcurrentHashMap<>();
 
@@ -56,18 +49,16 @@ final class UdpRelay implements Relay {
 
   private UdpRelay(
       NetworkNamespace node,
+      RelaySelector selector,
       ListenAddress address,
       DatagramChannel listener,
-      Semaphore connectionPermits)
-      throws IOException {
+      Semaphore connectionPermits) {
     this.port = address.port().number();
     this.target = address.target();
-    this.selector = Selector.open();
-    listener.configureBlocking(false).register(selector, SelectionKey.OP_READ);
     this.node = node;
     this.connectionPermits = connectionPermits;
     this.listener = listener;
-    this.listenerThread = Thread.ofVirtual().name("skep-port-" + port).unstarted(this::receiveLoop);
+    this.selector = selector;
   }
 
   /**
@@ -80,37 +71,27 @@ final class UdpRelay implements Relay {
   static UdpRelay open(
       NetworkNamespace node,
       ListeningSockets sockets,
+      RelaySelector selector,
       ListenAddress address,
       Semaphore connectionPermits)
       throws IOException {
     DatagramChannel listener =
-        node.call(() -> sockets.openUdp(address.local(), Relay.isShared(address.port().number())));
-    try {
-      UdpRelay relay = new UdpRelay(node, address, listener, connectionPermits);
-      relay.listenerThread.start();
-      return relay;
-    } catch (IOException e) {
-      listener.close();
-      throw e;
-    }
+        Relay.openIn(
+            node, () -> sockets.openUdp(address.local(), Relay.isShared(address.port().number())));
+    UdpRelay relay = new UdpRelay(node, selector, address, listener, connectionPermits);
+    selector.register(listener, relay::receiveNext);
+    return relay;
   }
 
-  private void receiveLoop() {
-    ByteBuffer datagram = ByteBuffer.allocate(MAX_DATAGRAM_BYTES);
-    while (selector.isOpen()) {
-      try {
-        @Nullable SocketAddress sender = listener.receive(datagram.clear());
-        if (sender == null) {
-          selector.select(_ -> {});
-        } else if (((InetSocketAddress) sender).getAddress() instanceof Inet6Address) {
-          forward(datagram, sender);
-        }
-      } catch (ClosedSelectorException e) {
-        return;
-      } catch (IOException e) {
-        // Drop the datagram. UDP does not guarantee delivery.
-        LOG.trace("failed to relay a datagram on port {}", port, e);
+  private void receiveNext(ByteBuffer datagram) {
+    try {
+      if (listener.receive(datagram) instanceof InetSocketAddress sender
+          && sender.getAddress() instanceof Inet6Address) {
+        forward(datagram, sender);
       }
+    } catch (IOException e) {
+      // Drop the datagram. UDP does not guarantee delivery.
+      LOG.trace("failed to relay a datagram on port {}", port, e);
     }
   }
 
@@ -121,10 +102,7 @@ final class UdpRelay implements Relay {
         return;
       }
       try {
-        backend =
-            node.equals(NetworkNamespace.CURRENT)
-                ? connectToBackend()
-                : node.call(this::connectToBackend);
+        backend = Relay.openIn(node, this::connectToBackend);
       } catch (IOException e) {
         connectionPermits.release(PERMITS_PER_CLIENT);
         throw e;
@@ -176,8 +154,7 @@ final class UdpRelay implements Relay {
 
   @Override
   public void stopReading() {
-    Relay.closeQuietly(selector);
-    Relay.awaitTermination(listenerThread);
+    selector.unregister(listener);
   }
 
   @Override

@@ -11,6 +11,7 @@ import dev.skep.api.wire.agent.NodeNetworks.Service;
 import dev.skep.net.DataPlane.Drift;
 import dev.skep.net.DeviceNames;
 import dev.skep.net.netlink.NetworkNamespace;
+import dev.skep.net.nftables.Nftables;
 import dev.skep.testbed.process.Prerequisites;
 import java.io.IOException;
 import java.net.DatagramPacket;
@@ -20,12 +21,15 @@ import java.net.ServerSocket;
 import java.net.SocketTimeoutException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests UDP flows that outlive their backends, and ports that preserve the client's address. */
 class PublishedFlowsIT {
@@ -162,5 +166,51 @@ class PublishedFlowsIT {
     assertThat(nodes.one.dataPlane.reconcile(nodes.networks(nodes.one)))
         .succeedsWithin(TwoNodes.TIMEOUT)
         .isEqualTo(new Drift(0, 0, 0));
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void portsThatShareARuleKeepTheirTargets(boolean preserveClientIp) throws Exception {
+    nodes.apply(withClosedPorts(preserveClientIp, Lan.PORT));
+
+    assertThat(Lan.request(nodes.outsider.namespace, nodes.one.address, 8081))
+        .isEqualTo("ingress1");
+    assertThat(
+            TwoNodes.reaches(
+                nodes.outsider.namespace, nodes.one.address, 8081 + 2 * PortGroup.MAX_GROUPS))
+        .isFalse();
+    assertThat(nodes.one.namespace.call(() -> new Nftables().run("list table ip skep")).lines())
+        .filteredOn(line -> line.contains("numgen"))
+        .hasSize(preserveClientIp ? 2 * PortGroup.MAX_GROUPS : 0);
+  }
+
+  @Test
+  void udpFlowFollowsANewTargetInASharedRule() throws Exception {
+    nodes.apply(withClosedPorts(false, 9));
+    try (DatagramSocket client = nodes.outsider.namespace.call(() -> new DatagramSocket())) {
+      assertThat(isAnswered(client)).isFalse();
+
+      nodes.apply(withClosedPorts(false, Lan.PORT));
+
+      await().atMost(TwoNodes.TIMEOUT).pollDelay(Duration.ZERO).until(() -> isAnswered(client));
+    }
+  }
+
+  /** Sets the target of each port, and adds 40 ports on whose target no task listens. */
+  private static UnaryOperator<Overlay> withClosedPorts(boolean preserveClientIp, int target) {
+    return services(service -> {
+      List<IngressPort> all = new ArrayList<>();
+      for (IngressPort port : service.ports()) {
+        for (int i = 40; i >= 0; i--) {
+          all.add(
+              new IngressPort(
+                  port.protocol(),
+                  port.published() + 2 * i,
+                  i == 0 ? target : 9,
+                  preserveClientIp));
+        }
+      }
+      return service.withPorts(all);
+    });
   }
 }

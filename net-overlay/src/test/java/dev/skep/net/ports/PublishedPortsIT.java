@@ -27,12 +27,15 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class PublishedPortsIT {
+  private static final int MAX_DESCRIPTORS = 8;
+
   private NodeNetworks forwarded = new NodeNetworks(0, 0, List.of());
 
   private Runnable onKernelClose = () -> {};
@@ -56,7 +59,8 @@ class PublishedPortsIT {
               public void close() {
                 onKernelClose.run();
               }
-            });
+            },
+            MAX_DESCRIPTORS);
   }
 
   @AfterEach
@@ -170,6 +174,19 @@ class PublishedPortsIT {
 
     var _ = ports.reconcile(publishing(port));
 
+    assertThat(ports.conflictingPorts()).isEmpty();
+  }
+
+  @Test
+  void leavesFileDescriptorsForTheRestOfTheDaemon() {
+    int[] numbers =
+        IntStream.generate(ReservedPorts::reserve).limit(MAX_DESCRIPTORS / 2 + 1).toArray();
+
+    var _ = ports.reconcile(publishing(numbers));
+    assertThat(ports.conflictingPorts())
+        .containsExactly(new Node.Port(Protocol.TCP, numbers[numbers.length - 1]));
+
+    var _ = ports.reconcile(publishing(Arrays.copyOfRange(numbers, 1, numbers.length)));
     assertThat(ports.conflictingPorts()).isEmpty();
   }
 }

@@ -45,6 +45,7 @@ class RelayIT {
   private NamespaceDirectory namespaces;
   private NetworkNamespace node;
   private ListeningSockets sockets;
+  private RelaySelector selector;
 
   @BeforeAll
   static void requireRoot() {
@@ -52,7 +53,8 @@ class RelayIT {
   }
 
   @BeforeEach
-  void createNode() {
+  void createNode() throws IOException {
+    selector = RelaySelector.start();
     namespaces = new NamespaceDirectory(directory.resolve("ns"));
     sockets = new ListeningSockets(directory.resolve("ports"));
     node = namespaces.create("node");
@@ -78,6 +80,7 @@ class RelayIT {
 
   @AfterEach
   void removeNode() {
+    selector.close();
     namespaces.remove("node");
   }
 
@@ -104,7 +107,12 @@ class RelayIT {
     try (ServerSocket task = node.call(() -> new ServerSocket(TASK_PORT));
         Relay relay =
             TcpRelay.open(
-                node, sockets, everywhere(Protocol.TCP), new Semaphore(2), Optional::empty);
+                node,
+                sockets,
+                selector,
+                everywhere(Protocol.TCP),
+                new Semaphore(2),
+                Optional::empty);
         Socket client = connect("::1")) {
       client.getOutputStream().write("question".getBytes(StandardCharsets.UTF_8));
       client.shutdownOutput();
@@ -125,7 +133,8 @@ class RelayIT {
         Optional.of(new InetSocketAddress(address("127.0.0.1"), TASK_PORT));
     try (ServerSocket proxy = node.call(() -> new ServerSocket(TASK_PORT));
         Relay _ =
-            TcpRelay.open(node, sockets, everywhere(Protocol.TCP), new Semaphore(2), () -> target);
+            TcpRelay.open(
+                node, sockets, selector, everywhere(Protocol.TCP), new Semaphore(2), () -> target);
         Socket client = connect("::1")) {
       client.getOutputStream().write("request".getBytes(StandardCharsets.UTF_8));
       client.shutdownOutput();
@@ -143,7 +152,8 @@ class RelayIT {
   void resetsConnectionWhenNoTaskIsListening() throws IOException {
     redirectToTask();
     try (Relay relay =
-        TcpRelay.open(node, sockets, everywhere(Protocol.TCP), new Semaphore(2), Optional::empty)) {
+        TcpRelay.open(
+            node, sockets, selector, everywhere(Protocol.TCP), new Semaphore(2), Optional::empty)) {
       assertThat(relay).isNotNull();
       // The reset may arrive before the connect call returns.
       assertThatThrownBy(
@@ -161,7 +171,12 @@ class RelayIT {
   void doesNotRelayToItselfWithoutNftablesRules() throws IOException {
     try (Relay relay =
             TcpRelay.open(
-                node, sockets, everywhere(Protocol.TCP), new Semaphore(2), Optional::empty);
+                node,
+                sockets,
+                selector,
+                everywhere(Protocol.TCP),
+                new Semaphore(2),
+                Optional::empty);
         Socket client = connect("127.0.0.1")) {
       assertThat(relay).isNotNull();
       assertThat(client.getInputStream().read()).isEqualTo(-1);
@@ -172,7 +187,8 @@ class RelayIT {
   void relaysIpv6DatagramsInBothDirections() throws IOException {
     redirectToTask();
     try (DatagramSocket task = node.call(() -> new DatagramSocket(TASK_PORT));
-        Relay relay = UdpRelay.open(node, sockets, everywhere(Protocol.UDP), new Semaphore(2));
+        Relay relay =
+            UdpRelay.open(node, sockets, selector, everywhere(Protocol.UDP), new Semaphore(2));
         DatagramSocket client = node.call(() -> new DatagramSocket())) {
       assertThat(relay).isNotNull();
       client.setSoTimeout(TIMEOUT_MILLIS);
