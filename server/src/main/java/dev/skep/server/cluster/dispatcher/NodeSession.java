@@ -14,9 +14,11 @@ import dev.skep.controllers.volume.VolumeAssignments;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.Iterator;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.SequencedMap;
 import java.util.Set;
 import java.util.function.BiFunction;
 import java.util.function.Function;
@@ -53,6 +55,11 @@ final class NodeSession {
 
   private final SessionChannel channel;
   private final Set<String> sentDigests = new HashSet<>();
+
+  /** The content that sent tasks still need, by digest. It is decrypted as the node reads it. */
+  private final SequencedMap<String, PayloadVersion> queuedPayloads = new LinkedHashMap<>();
+
+  private volatile boolean payloadsPending;
   private long sentPayloadBytes;
   private long sequenceNumber;
   private final Set<Id> changedTasks = new LinkedHashSet<>();
@@ -147,6 +154,7 @@ final class NodeSession {
         || pullsPending
         || proxyPending
         || volumesPending
+        || payloadsPending
         || !changedTasks.isEmpty();
   }
 
@@ -193,6 +201,11 @@ final class NodeSession {
       sendPulls(state.get());
     }
     while (!channel.isFull()) {
+      if (payloadsPending) {
+        // The node waits for missing secrets and configs, so they can be sent in later messages.
+        send(false, List.of(), List.of(), takePayloads());
+        continue;
+      }
       List<Id> batch = takeChanged();
       if (batch.isEmpty()) {
         return false;
@@ -238,36 +251,30 @@ final class NodeSession {
       proxy.send(state, true);
     }
     sendVolumes(state);
-    List<List<Payload>> payloadChunks = payloadChunks(state, put);
-    send(complete, put, removed, payloadChunks.isEmpty() ? List.of() : payloadChunks.getFirst());
-    // The node waits for missing secrets and configs, so they can be sent in later messages.
-    payloadChunks.stream().skip(1).forEach(chunk -> send(false, List.of(), List.of(), chunk));
+    if (complete) {
+      queuedPayloads.clear();
+    }
+    put.stream()
+        .filter(task -> AssignmentView.needsPayloads(state, task))
+        .flatMap(task -> AssignmentView.payloads(state, task).values().stream())
+        .filter(version -> !sentDigests.contains(version.digest()))
+        .forEach(version -> queuedPayloads.put(version.digest(), version));
+    send(complete, put, removed, takePayloads());
   }
 
-  /**
-   * Returns the secret and config content that the tasks reference and that has not been sent in
-   * this session yet, split into chunks of limited size.
-   */
-  private List<List<Payload>> payloadChunks(ClusterState state, List<AssignedTask> put) {
-    List<List<Payload>> payloadChunks = new ArrayList<>();
-    int bytes = MAX_PAYLOAD_BYTES;
-    for (AssignedTask task : put) {
-      if (!AssignmentView.needsPayloads(state, task)) {
-        continue;
-      }
-      for (PayloadVersion version : AssignmentView.payloads(state, task).values()) {
-        Optional<Payload> payload = loadIfUnsent(version);
-        if (payload.isPresent()) {
-          if (bytes >= MAX_PAYLOAD_BYTES) {
-            payloadChunks.add(new ArrayList<>());
-            bytes = 0;
-          }
-          payloadChunks.getLast().add(payload.get());
-          bytes += payload.get().content().length();
-        }
+  /** Returns the queued content for one message. */
+  private List<Payload> takePayloads() {
+    List<Payload> payloads = new ArrayList<>();
+    int bytes = 0;
+    while (bytes < MAX_PAYLOAD_BYTES && !queuedPayloads.isEmpty()) {
+      Optional<Payload> payload = loadIfUnsent(queuedPayloads.pollFirstEntry().getValue());
+      if (payload.isPresent()) {
+        payloads.add(payload.get());
+        bytes += payload.get().content().length();
       }
     }
-    return payloadChunks;
+    payloadsPending = !queuedPayloads.isEmpty();
+    return payloads;
   }
 
   private Optional<Payload> loadIfUnsent(PayloadVersion version) {

@@ -89,6 +89,7 @@ class DispatcherTest {
   /** Number of upcoming payload decryptions that fail with an unexpected exception. */
   private final AtomicInteger decryptFailures = new AtomicInteger();
 
+  private volatile int paddingBytes;
   private final List<PushedImage> providedImages = new CopyOnWriteArrayList<>();
   private final Dispatcher dispatcher =
       new Dispatcher(
@@ -108,7 +109,7 @@ class DispatcherTest {
     if (decryptFailures.getAndUpdate(remaining -> Math.max(0, remaining - 1)) > 0) {
       throw new IllegalArgumentException("injected failure");
     }
-    return Bytes.utf8("content of " + version.digest());
+    return Bytes.utf8("content of " + version.digest() + " ".repeat(paddingBytes));
   }
 
   @AfterEach
@@ -256,6 +257,20 @@ class DispatcherTest {
     assertThat(first.payloads()).hasSize(1);
     assertThat(first.payloads().getFirst().content()).isEqualTo(Bytes.utf8("content of d1"));
     assertThat(second.payloads()).isEmpty();
+  }
+
+  @Test
+  void replicasShareContentThatIsTooLargeToTrack() {
+    paddingBytes = 17 << 20;
+    fixture.assign(1, 3, M2);
+    FakeChannel channel = connect(M2);
+
+    channel.awaitMessage(SessionMessage.RequestedPulls.class, 0);
+
+    assertThat(channel.sent(Assignments.class))
+        .flatMap(Assignments::payloads)
+        .extracting(Payload::digest)
+        .containsExactly("d1");
   }
 
   @Test
