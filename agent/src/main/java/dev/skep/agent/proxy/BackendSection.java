@@ -49,20 +49,23 @@ final class BackendSection {
   private BackendSection() {}
 
   /**
-   * Returns the route's sections.
+   * Returns the route's backend section, which can refer to its {@link #userList}.
    *
    * @param mesh the subnets of the ingress network
    */
   static String render(ProxyRoute entry, List<Cidr> mesh, ProxyLayout layout) {
     Route route = entry.route();
     String name = BackendName.of(entry).toString();
-    String users = route.basicAuth() == null ? "" : users(entry.users());
-    return (users.isEmpty() ? "" : "\nuserlist " + name + "\n" + users)
-        + "\nbackend %s\n  # %s\n".formatted(name, route.name())
+    String users = users(entry);
+    return "\nbackend %s\n  # %s\n".formatted(name, route.name())
         + responseHeaders(route)
         + allowList(route, mesh)
         + rateLimit(route.rateLimit())
-        + basicAuth(route, users.isEmpty() ? " if TRUE" : " unless { http_auth(" + name + ") }")
+        + basicAuth(
+            route,
+            users.isEmpty()
+                ? " if TRUE"
+                : " unless { http_auth(" + RenderedConfig.hash(users) + ") }")
         + stripPrefix(route)
         + (route.forwards()
             ? (route.idempotent() ? "" : AT_MOST_ONCE)
@@ -77,7 +80,17 @@ final class BackendSection {
     return Objects.requireNonNullElse(route.timeout(), Route.DEFAULT_TIMEOUT);
   }
 
-  private static String users(PasswordFile file) {
+  /**
+   * Returns the section with a route's users, or an empty string if it has none. Routes with the
+   * same users get the same section, because HAProxy computes each hash when it loads one.
+   */
+  static String userList(ProxyRoute entry) {
+    String users = users(entry);
+    return users.isEmpty() ? "" : "\nuserlist " + RenderedConfig.hash(users) + "\n" + users;
+  }
+
+  private static String users(ProxyRoute entry) {
+    PasswordFile file = entry.route().basicAuth() == null ? PasswordFile.EMPTY : entry.users();
     return new TreeMap<>(file.hashes())
         .entrySet().stream()
             .filter(user -> PasswordFile.isValid(user.getKey(), user.getValue()))

@@ -118,6 +118,7 @@ final class ProxyRenderer {
       body.append("\npeers %s\n".formatted(BackendSection.PEERS))
           .append("  peer local abns@skep-proxy%s\n".formatted(layout.bindAddress()));
     }
+    routes.stream().map(BackendSection::userList).distinct().forEach(body::append);
     routes.forEach(route -> body.append(BackendSection.render(route, mesh, layout)));
     String version = RenderedConfig.hash(body.toString());
     return new RenderedConfig("global\n  description " + version + "\n" + body, files);

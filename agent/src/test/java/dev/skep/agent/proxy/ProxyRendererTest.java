@@ -99,4 +99,17 @@ class ProxyRendererTest {
 
     assertThat(ConfigInstaller.alerts(output)).isEqualTo("bad user '***'");
   }
+
+  @Test
+  void routesWithTheSameUsersShareTheirList() {
+    ProxyConfig config =
+        config(
+            host(
+                "",
+                withUser(ROUTE.withPath("/a"), "ann", ProxyFixtures.HASH),
+                withUser(ROUTE.withPath("/b"), "ann", ProxyFixtures.HASH),
+                withUser(ROUTE.withPath("/c"), "bob", ProxyFixtures.HASH)));
+
+    assertThat(render(config).text()).containsOnlyOnce("user ann ").containsOnlyOnce("user bob ");
+  }
 }

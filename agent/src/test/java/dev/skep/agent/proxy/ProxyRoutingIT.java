@@ -170,6 +170,8 @@ class ProxyRoutingIT {
 
     assertThat(get(proxy, CLIENT, "a.test", "/", "Cookie: " + cookie).headers())
         .containsEntry("got-cookie", cookie);
+    assertThat(get(proxy, CLIENT, "a.test", "/", "Cookie: " + "a".repeat(36_000)).status())
+        .isEqualTo(431);
   }
 
   private static void replacesForwardingHeaders(LocalProxy proxy) throws IOException {
