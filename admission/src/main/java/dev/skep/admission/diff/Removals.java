@@ -8,6 +8,7 @@ import dev.skep.api.model.Stack;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.volume.OwnedVolumes;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -18,7 +19,7 @@ public final class Removals {
   /** Returns the phrases for an update, such as {@code route shop.example.com}. */
   public static List<String> ofUpdate(ClusterState state, ServiceSpec before, ServiceSpec after) {
     List<String> removed = new ArrayList<>(ofService(state, before));
-    removed.removeAll(ofService(state, after));
+    removed.removeAll(new HashSet<>(ofService(state, after)));
     if (before.standby() != null && after.standby() == null) {
       removed.add("the standby copies of its volumes");
     }

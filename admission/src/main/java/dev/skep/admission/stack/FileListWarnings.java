@@ -12,6 +12,7 @@ import dev.skep.api.state.Mutation;
 import dev.skep.api.value.Kind;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -104,8 +105,9 @@ public final class FileListWarnings {
     for (Mutation mutation : admitted.transaction().mutations()) {
       if (mutation instanceof Mutation.Put(ServiceRevision next)
           && stack.equals(Stack.nameIn(next.spec().labels()))) {
-        List<PublishedPort> current =
-            state.spec(next.service()).map(spec -> spec.endpoint().ports()).orElse(List.of());
+        Set<PublishedPort> current =
+            new HashSet<>(
+                state.spec(next.service()).map(spec -> spec.endpoint().ports()).orElse(List.of()));
         next.spec().endpoint().ports().stream()
             .filter(port -> port.hostIp().isEmpty() && !current.contains(port))
             .map(port ->

@@ -3,8 +3,10 @@ package dev.skep.api.model;
 import dev.skep.api.model.ServiceSpec.PublishedPort;
 import dev.skep.api.value.Immutable;
 import dev.skep.api.value.Ipv4;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * The virtual IP addresses and published ports that were allocated to a service.
@@ -33,12 +35,13 @@ public record ServiceEndpoint(List<VirtualAddress> addresses, List<PublishedPort
   /** Returns a copy that keeps only the allocations that the given spec still needs. */
   public ServiceEndpoint retainFor(ServiceSpec spec) {
     List<String> networks = spec.vipNetworks();
-    List<PublishedPort> dynamicPorts = spec.endpoint().dynamicPorts();
+    Set<PublishedPort> dynamicPorts = new HashSet<>(spec.endpoint().dynamicPorts());
+    Set<Node.Port> explicit = spec.endpoint().explicitPorts();
     return new ServiceEndpoint(
         addresses.stream().filter(vip -> networks.contains(vip.network())).toList(),
         ports.stream()
             .filter(port -> dynamicPorts.contains(port.allocationKey()))
-            .filter(port -> !spec.endpoint().publishesExplicitly(port.protocol(), port.published()))
+            .filter(port -> !explicit.contains(port.nodePort()))
             .toList());
   }
 

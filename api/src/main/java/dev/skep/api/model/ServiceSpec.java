@@ -13,15 +13,18 @@ import dev.skep.api.value.NameRules;
 import dev.skep.api.value.Protocol;
 import dev.skep.api.value.TaskState;
 import java.time.Duration;
-import java.util.ArrayList;
+import java.util.ArrayDeque;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Queue;
 import java.util.Set;
 import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -462,8 +465,15 @@ public record ServiceSpec(
      */
     boolean isSatisfiedBy(List<PublishedPort> allocated) {
       return allocated.stream().map(PublishedPort::allocationKey).toList().equals(dynamicPorts())
-          && allocated.stream()
-              .noneMatch(port -> publishesExplicitly(port.protocol(), port.published()));
+          && allocated.stream().map(PublishedPort::nodePort).noneMatch(explicitPorts()::contains);
+    }
+
+    /** Returns the port numbers that the user specified, in either ingress or host mode. */
+    public Set<Node.Port> explicitPorts() {
+      return ports.stream()
+          .filter(port -> port.published() != 0)
+          .map(PublishedPort::nodePort)
+          .collect(Collectors.toSet());
     }
 
     /**
@@ -480,20 +490,20 @@ public record ServiceSpec(
      * one.
      */
     public List<PublishedPort> resolvePorts(List<PublishedPort> allocated) {
-      List<PublishedPort> remaining = new ArrayList<>(allocated);
+      Map<PublishedPort, Queue<Integer>> remaining = new HashMap<>();
+      for (PublishedPort port : allocated) {
+        remaining
+            .computeIfAbsent(port.allocationKey(), _ -> new ArrayDeque<>())
+            .add(port.published());
+      }
       return ports.stream()
           .map(port -> {
-            int found = port.isDynamic() ? indexOf(remaining, port) : -1;
-            return found < 0 ? port : port.withPublished(remaining.remove(found).published());
+            Queue<Integer> numbers = port.isDynamic() ? remaining.get(port.allocationKey()) : null;
+            return numbers == null || numbers.isEmpty()
+                ? port
+                : port.withPublished(numbers.remove());
           })
           .toList();
-    }
-
-    private static int indexOf(List<PublishedPort> allocated, PublishedPort desired) {
-      return allocated.stream()
-          .map(PublishedPort::allocationKey)
-          .toList()
-          .indexOf(desired.allocationKey());
     }
 
     /** Returns an endpoint in VIP mode with no published ports. */
@@ -545,6 +555,11 @@ public record ServiceSpec(
     /** Creates a port on all addresses that does not preserve the client's address. */
     public PublishedPort(Protocol protocol, int target, int published, PublishMode mode) {
       this(protocol, target, published, mode, false, HostIp.ALL);
+    }
+
+    /** Returns the protocol and the published number. */
+    public Node.Port nodePort() {
+      return new Node.Port(protocol, published);
     }
 
     /** Returns a copy with only the settings that Swarm supports. */

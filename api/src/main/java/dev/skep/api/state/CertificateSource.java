@@ -2,6 +2,7 @@ package dev.skep.api.state;
 
 import dev.skep.api.model.ContainerSpec.FileReference;
 import dev.skep.api.model.Route;
+import dev.skep.api.model.ServiceRoute;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;

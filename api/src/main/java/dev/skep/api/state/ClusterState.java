@@ -18,6 +18,7 @@ import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.Secret;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
+import dev.skep.api.model.ServiceRoute;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Stack;
 import dev.skep.api.model.Task;
@@ -368,28 +369,17 @@ public final class ClusterState {
 
   /** Returns the hosts that have a route. Services that are being removed have no routes. */
   public Stream<String> routedHosts() {
-    return indexes.routes().keys();
+    return indexes.routes().hosts();
   }
 
   /** Returns the routes of a host, sorted by path. */
   public List<ServiceRoute> routes(String host) {
-    return indexes
-        .routes()
-        .get(host)
-        .flatMap(id -> ServiceRoute.of(id, spec(id).orElseThrow()))
-        .filter(entry -> entry.route().host().equals(host))
-        .sorted(ServiceRoute.BY_NAME)
-        .toList();
+    return indexes.routes().get(host);
   }
 
   /** Returns all routes, sorted by host and then by path. */
   public List<ServiceRoute> routes() {
-    return routedHosts()
-        .flatMap(indexes.routes()::get)
-        .distinct()
-        .flatMap(id -> ServiceRoute.of(id, spec(id).orElseThrow()))
-        .sorted(ServiceRoute.BY_NAME)
-        .toList();
+    return routedHosts().sorted().flatMap(host -> routes(host).stream()).toList();
   }
 
   /** Returns the record with one of the {@link CertificateNames}. It can outlive its routes. */

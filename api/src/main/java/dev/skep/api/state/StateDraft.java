@@ -8,6 +8,7 @@ import dev.skep.api.model.Reason;
 import dev.skep.api.model.Resource;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
+import dev.skep.api.model.ServiceRoute;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.Snapshot.WaitReasonEntry;
@@ -145,12 +146,9 @@ final class StateDraft {
     return indexes.idByName(kind, name);
   }
 
-  /** Returns all routes of the services that have a route for a host. */
-  Stream<ServiceRoute> routesOfServicesOn(String host) {
-    return indexes
-        .routes()
-        .get(host)
-        .flatMap(id -> ServiceRoute.of(id, specOf(findService(id).orElseThrow().revision())));
+  /** Returns the routes of a host. */
+  Stream<ServiceRoute> routes(String host) {
+    return indexes.routes().get(host).stream();
   }
 
   /**

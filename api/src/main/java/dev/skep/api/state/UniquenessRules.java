@@ -5,6 +5,7 @@ import dev.skep.api.model.Network;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Resource;
 import dev.skep.api.model.Service;
+import dev.skep.api.model.ServiceRoute;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.state.index.AddressBlock;
 import dev.skep.api.state.index.Indexes;
@@ -76,8 +77,7 @@ record UniquenessRules(StateDraft draft) {
         Optional<String> conflict =
             draft.findService(written.id()).filter(service -> !service.isRemoving()).stream()
                 .flatMap(service -> ServiceRoute.of(service.id(), draft.specOf(service.revision())))
-                .flatMap(entry ->
-                    entry.findConflict(draft.routesOfServicesOn(entry.route().host())).stream())
+                .flatMap(entry -> entry.findConflict(draft.routes(entry.route().host())).stream())
                 .findFirst();
         if (conflict.isPresent()) {
           return conflict.get();

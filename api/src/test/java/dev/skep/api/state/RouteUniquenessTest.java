@@ -8,6 +8,7 @@ import dev.skep.api.model.Route;
 import dev.skep.api.model.Secret;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
+import dev.skep.api.model.ServiceRoute;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.PayloadVersion;

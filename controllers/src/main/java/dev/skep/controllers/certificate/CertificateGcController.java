@@ -45,9 +45,15 @@ public final class CertificateGcController
   public Set<Scope> affectedKeys(Change change, ClusterState state) {
     boolean relevant =
         change.resource() instanceof Service
-            || change.resource() instanceof RouteCertificate
+            || (change.resource() instanceof RouteCertificate record
+                && mayCauseDeletion(state, record.meta().name()))
             || change.resource() instanceof Ingress;
     return relevant && state.count(Kind.CERTIFICATE) > 0 ? Set.of(Scope.CERTIFICATES) : Set.of();
+  }
+
+  /** Issuing the certificates of many hosts must not cause a scan of all records for each. */
+  private static boolean mayCauseDeletion(ClusterState state, String name) {
+    return CertificateNames.usesDns(name) || CertificateSource.of(state, name).isEmpty();
   }
 
   @Override

@@ -9,6 +9,7 @@ import dev.skep.api.model.ServiceSpec.PublishedPort.PublishMode;
 import dev.skep.api.state.ClusterState;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -63,21 +64,19 @@ public final class ServiceWaitReason {
     }
     List<Node> nodes =
         state.nodes().filter(node -> node.status().state() == Node.State.READY).toList();
-    return published.stream()
-        .filter(port -> !nodes.isEmpty() && nodes.stream().allMatch(node -> isInUse(node, port)))
+    Set<Node.Port> usedEverywhere = new HashSet<>(nodes.isEmpty() ? Set.of() : published);
+    nodes.forEach(
+        node -> usedEverywhere.retainAll(new HashSet<>(node.description().conflictingPorts())));
+    return usedEverywhere.stream()
         .map(port -> ReasonCode.PORT_UNAVAILABLE.of(port))
         .min(Comparator.comparing(Reason::message))
         .or(() ->
             nodes.stream()
                 .flatMap(node ->
-                    published.stream()
-                        .filter(port -> isInUse(node, port))
+                    node.description().conflictingPorts().stream()
+                        .filter(published::contains)
                         .map(port ->
                             ReasonCode.PORT_UNAVAILABLE_ON_NODE.of(port, node.meta().name())))
                 .min(Comparator.comparing(Reason::message)));
-  }
-
-  private static boolean isInUse(Node node, Node.Port port) {
-    return node.description().conflictingPorts().contains(port);
   }
 }

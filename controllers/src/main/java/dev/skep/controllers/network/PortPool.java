@@ -1,5 +1,6 @@
 package dev.skep.controllers.network;
 
+import dev.skep.api.model.Node;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.ServiceSpec.Endpoint;
@@ -9,10 +10,12 @@ import dev.skep.api.value.Protocol;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.HashSet;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.IntStream;
 
 /**
  * Allocates ingress ports during a reconciliation pass, using the lowest free port for each
@@ -35,49 +38,35 @@ final class PortPool {
    *     case nothing is allocated
    */
   Optional<List<PublishedPort>> allocate(Endpoint desired, List<PublishedPort> assigned) {
+    Set<Node.Port> explicit = desired.explicitPorts();
     List<PublishedPort> reusable =
-        new ArrayList<>(
-            assigned.stream()
-                .filter(p -> !desired.publishesExplicitly(p.protocol(), p.published()))
-                .toList());
+        assigned.stream().filter(port -> !explicit.contains(port.nodePort())).toList();
+    Map<Protocol, Iterator<Integer>> free = new EnumMap<>(Protocol.class);
     List<PublishedPort> numbered = new ArrayList<>();
-    Set<PublishedPort> taken = new HashSet<>();
-    for (PublishedPort port : desired.dynamicPorts()) {
-      Optional<PublishedPort> kept =
-          reusable.stream().filter(p -> p.withPublished(0).equals(port)).findFirst();
-      kept.ifPresent(reusable::remove);
-      Optional<PublishedPort> next = kept.or(() -> lowestFree(port, desired, taken));
-      if (next.isEmpty()) {
+    for (PublishedPort port :
+        new Endpoint(desired.mode(), desired.dynamicPorts()).resolvePorts(reusable)) {
+      Iterator<Integer> numbers =
+          free.computeIfAbsent(port.protocol(), _ -> freeNumbers(port, explicit));
+      if (port.isDynamic() && !numbers.hasNext()) {
         return Optional.empty();
       }
-      taken.add(next.get());
-      numbered.add(next.get());
+      numbered.add(port.isDynamic() ? port.withPublished(numbers.next()) : port);
     }
     numbered.forEach(port -> allocatedPorts(port.protocol()).add(port.published()));
     return Optional.of(numbered);
   }
 
-  private Optional<PublishedPort> lowestFree(
-      PublishedPort port, Endpoint desired, Set<PublishedPort> taken) {
-    for (int portNumber = PublishedPort.FIRST_DYNAMIC_PORT;
-        portNumber <= PublishedPort.LAST_DYNAMIC_PORT;
-        portNumber++) {
-      PublishedPort candidate = port.withPublished(portNumber);
-      if (isFree(candidate, desired) && taken.stream().noneMatch(t -> isSamePort(t, candidate))) {
-        return Optional.of(candidate);
-      }
-    }
-    return Optional.empty();
+  /** Returns the free numbers for a port's protocol in ascending order. */
+  private Iterator<Integer> freeNumbers(PublishedPort port, Set<Node.Port> explicit) {
+    return IntStream.rangeClosed(PublishedPort.FIRST_DYNAMIC_PORT, PublishedPort.LAST_DYNAMIC_PORT)
+        .filter(number -> isFree(port.withPublished(number), explicit))
+        .iterator();
   }
 
-  private static boolean isSamePort(PublishedPort first, PublishedPort second) {
-    return first.protocol() == second.protocol() && first.published() == second.published();
-  }
-
-  private boolean isFree(PublishedPort port, Endpoint desired) {
+  private boolean isFree(PublishedPort port, Set<Node.Port> explicit) {
     return !allocatedPorts(port.protocol()).contains(port.published())
         && !state.settings().isTunnelPort(port.protocol(), port.published())
-        && !desired.publishesExplicitly(port.protocol(), port.published())
+        && !explicit.contains(port.nodePort())
         && state.ingressPortOwner(port.protocol(), port.published()).isEmpty()
         && !state.isHostPortPublished(port.protocol(), port.published());
   }

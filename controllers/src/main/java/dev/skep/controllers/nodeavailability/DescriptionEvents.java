@@ -6,8 +6,10 @@ import dev.skep.api.model.NodeNetworkStatus.Condition;
 import dev.skep.api.state.Mutation;
 import dev.skep.controllers.Controller;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** Derives events from the problems that appear in or disappear from a node's description. */
@@ -21,8 +23,9 @@ final class DescriptionEvents {
   static List<Mutation> of(Controller<?, ?> source, Node node, Node.Description reported) {
     Node.Description stored = node.description();
     List<Mutation> events = new ArrayList<>();
+    Set<Node.Port> known = new HashSet<>(stored.conflictingPorts());
     for (Node.Port port : reported.conflictingPorts()) {
-      if (!stored.conflictingPorts().contains(port)) {
+      if (!known.contains(port)) {
         String message = "another process on this node is using published port " + port;
         events.add(source.event(node, "PortConflict", message));
       }

@@ -35,6 +35,7 @@ import java.util.Map;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -527,6 +528,21 @@ class AllocationControllerTest {
     allocate(fixture);
     assertThat(publishedPorts(fixture, "web")).containsExactly(30_000, 30_003, 30_000);
     fixture.assertSettled(ALLOCATION, Scope.CLUSTER);
+  }
+
+  @Test
+  @Timeout(30)
+  void assignsTheWholeDynamicRangeToOneService() {
+    PublishedPort[] all =
+        IntStream.rangeClosed(1, 2_768)
+            .mapToObj(target -> ingressPort(target, 0))
+            .toArray(PublishedPort[]::new);
+    ClusterFixture fixture = fixture();
+
+    allocate(fixture.service("web", 1, ports(all)));
+
+    assertThat(publishedPorts(fixture, "web"))
+        .isEqualTo(IntStream.rangeClosed(30_000, 32_767).boxed().toList());
   }
 
   @Test

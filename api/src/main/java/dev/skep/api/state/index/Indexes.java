@@ -8,7 +8,6 @@ import dev.skep.api.model.ContainerSpec.Mount;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Resource;
-import dev.skep.api.model.Route;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
@@ -31,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * @param tasks the task indexes
  * @param revisions the service revision IDs, by service ID
  * @param dependents the IDs of the revisions that depend on a service, by that service's name
- * @param routes the IDs of the services that have routes and are not being removed, by host
+ * @param routes the routes of the services that are not being removed, by host
  * @param standbys the IDs of the active services that ask for a standby, and of the volumes that
  *     have a standby or whose switchover has been given up, by kind
  * @param mounts the IDs of the active services, by the names of their volumes. The volume of a slot
@@ -48,7 +47,7 @@ public record Indexes(
     TaskIndex tasks,
     IdMultimap<Id> revisions,
     IdMultimap<String> dependents,
-    IdMultimap<String> routes,
+    RouteIndex routes,
     IdMultimap<Kind> standbys,
     IdMultimap<String> mounts,
     IdMultimap<Id> oneOffs,
@@ -64,7 +63,7 @@ public record Indexes(
           TaskIndex.EMPTY,
           IdMultimap.empty(),
           IdMultimap.empty(),
-          IdMultimap.empty(),
+          RouteIndex.EMPTY,
           IdMultimap.empty(),
           IdMultimap.empty(),
           IdMultimap.empty(),
@@ -105,7 +104,7 @@ public record Indexes(
       case Service service -> {
         ServiceSpec spec = specOfRevision.apply(service.revision());
         yield base.withPorts(ports.added(service, spec))
-            .withRoutes(routes.withAll(hosts(service, spec), service.id()))
+            .withRoutes(routes.added(service, spec))
             .withStandbys(standbys.withAll(standbyKind(service, spec), service.id()))
             .withMounts(mounts.withAll(volumeKeys(service, spec), service.id()))
             .withOneOffs(oneOffs.move(null, service.oneOffOf(), service.id()))
@@ -140,7 +139,7 @@ public record Indexes(
       case Service service -> {
         ServiceSpec spec = specOfRevision.apply(service.revision());
         yield base.withPorts(ports.removed(service, spec))
-            .withRoutes(routes.withoutAll(hosts(service, spec), service.id()))
+            .withRoutes(routes.removed(service, spec))
             .withStandbys(standbys.withoutAll(standbyKind(service, spec), service.id()))
             .withMounts(mounts.withoutAll(volumeKeys(service, spec), service.id()))
             .withOneOffs(oneOffs.move(service.oneOffOf(), null, service.id()))
@@ -213,10 +212,6 @@ public record Indexes(
   @SuppressWarnings("ReferenceEquality") // Identity is a fast path.
   private Indexes with(UsageIndex changed) {
     return changed == usage ? this : withUsage(changed);
-  }
-
-  private static Stream<String> hosts(Service service, ServiceSpec spec) {
-    return service.isRemoving() ? Stream.empty() : spec.routes().stream().map(Route::host);
   }
 
   private static Stream<String> volumeKeys(Service service, ServiceSpec spec) {

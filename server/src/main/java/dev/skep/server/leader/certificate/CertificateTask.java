@@ -91,7 +91,7 @@ public final class CertificateTask implements LeaderTask<CertificateTask.Key> {
   @Override
   public Set<Key> keys(ClusterState state) {
     return CertificateNames.all(state)
-        .flatMap(name -> CertificateSource.of(state, name).map(it -> new Key(name, it)).stream())
+        .flatMap(name -> key(state, name).stream())
         .collect(Collectors.toSet());
   }
 
@@ -111,6 +111,17 @@ public final class CertificateTask implements LeaderTask<CertificateTask.Key> {
               .isPresent();
       case null, default -> false;
     };
+  }
+
+  @Override
+  public Optional<Key> onlyAffectedKey(Change change, ClusterState state) {
+    return change.resource() instanceof RouteCertificate record
+        ? key(state, record.meta().name())
+        : Optional.empty();
+  }
+
+  private static Optional<Key> key(ClusterState state, String name) {
+    return CertificateSource.of(state, name).map(source -> new Key(name, source));
   }
 
   @Override

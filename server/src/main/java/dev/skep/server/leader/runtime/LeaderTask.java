@@ -2,6 +2,7 @@ package dev.skep.server.leader.runtime;
 
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
+import java.util.Optional;
 import java.util.Set;
 
 /**
@@ -28,6 +29,15 @@ public interface LeaderTask<K> {
    * @param state the state after the commit that contains the change
    */
   boolean affects(Change change, ClusterState state);
+
+  /**
+   * Returns the only key that a change concerns, or empty if it can concern others or can add or
+   * remove a key. The runner then wakes up only that key's activity. Override this method if the
+   * task can have thousands of keys.
+   */
+  default Optional<K> onlyAffectedKey(Change change, ClusterState state) {
+    return Optional.empty();
+  }
 
   /**
    * Creates the activity of a key, on the thread that runs its steps. An earlier activity of the

@@ -1,7 +1,6 @@
 package dev.skep.server.leader.runtime;
 
 import dev.skep.api.state.Change;
-import dev.skep.api.state.ClusterState;
 import dev.skep.api.store.CommitResult;
 import dev.skep.api.store.Leadership;
 import dev.skep.api.util.Backoff;
@@ -10,6 +9,7 @@ import dev.skep.server.cluster.store.ClusterAccess;
 import dev.skep.server.metrics.LeaderTaskMetrics;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -144,19 +144,22 @@ public final class LeaderTaskRunner implements AutoCloseable {
     }
 
     void onCommit(CommitResult commit) {
-      List<Change> changes =
-          commit.changes().stream().filter(change -> affects(change, commit.state())).toList();
+      List<Change> changes = new ArrayList<>();
+      for (Change change : commit.changes()) {
+        try {
+          if (task.affects(change, commit.state())) {
+            task.onlyAffectedKey(change, commit.state())
+                .map(threads::get)
+                .ifPresentOrElse(
+                    thread -> thread.wakeUp(List.of(change)), () -> changes.add(change));
+          }
+        } catch (RuntimeException | Error e) {
+          report("failed to examine a change", e);
+          changes.add(change);
+        }
+      }
       if (!changes.isEmpty()) {
         refresh(changes);
-      }
-    }
-
-    private boolean affects(Change change, ClusterState state) {
-      try {
-        return task.affects(change, state);
-      } catch (RuntimeException | Error e) {
-        report("failed to examine a change", e);
-        return true;
       }
     }
 

@@ -1,8 +1,6 @@
-package dev.skep.api.state;
+package dev.skep.api.model;
 
 import dev.skep.api.Id;
-import dev.skep.api.model.Route;
-import dev.skep.api.model.ServiceSpec;
 import java.util.Comparator;
 import java.util.Optional;
 import java.util.stream.Stream;
