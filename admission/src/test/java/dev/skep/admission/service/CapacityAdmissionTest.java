@@ -12,17 +12,24 @@ import dev.skep.api.model.Access;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Quota;
 import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.ServiceSpec.PublishedPort;
+import dev.skep.api.model.ServiceSpec.PublishedPort.PublishMode;
 import dev.skep.api.model.Stack;
 import dev.skep.api.state.ClusterLimits;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
 import dev.skep.api.state.Snapshot;
+import dev.skep.api.state.index.ObjectSize;
 import dev.skep.api.state.index.Usage.Measure;
+import dev.skep.api.value.Protocol;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class CapacityAdmissionTest {
   private static final long MIB = 1 << 20;
@@ -139,5 +146,63 @@ class CapacityAdmissionTest {
     assertThat(state.usage().ofStack("shop").get(Measure.TASKS, 0)).isEqualTo(3);
     assertThat(Snapshot.restore(Snapshot.header(state), Snapshot.resources(state).toList()).usage())
         .isEqualTo(state.usage());
+  }
+
+  private static ServiceSpec publishing(int ports, long replicas) {
+    return inStack("shop_web", replicas)
+        .withPorts(
+            IntStream.range(10_000, 10_000 + ports)
+                .mapToObj(port -> new PublishedPort(Protocol.TCP, 80, port, PublishMode.INGRESS))
+                .toList());
+  }
+
+  @Test
+  void clusterWithTooManyPortsAcceptsEveryChangeThatAddsNone() {
+    int ports = ClusterLimits.MAX_PORTS + 2;
+    fixture.apply(services(publishing(ports, 1)));
+
+    for (Access access : List.of(Access.ADMIN, deployer(0, 0))) {
+      assertThat(fixture.admits(apply(access, publishing(ports, 2)))).isTrue();
+      assertThat(fixture.admits(apply(access, publishing(ports - 1, 1)))).isTrue();
+      assertThat(fixture.rejection(apply(access, publishing(ports + 1, 1))).message())
+          .contains("10003 published ports, and the limit is 10000");
+    }
+  }
+
+  @Test
+  void deployerGetsThreeQuartersOfThePorts() {
+    assertThat(fixture.admits(apply(deployer(0, 0), publishing(7_500, 1)))).isTrue();
+    assertThat(fixture.rejection(apply(deployer(0, 0), publishing(7_501, 1))).message())
+        .contains("fair share exceeded", "at most 7500");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"256, 52428, 32", "1024, 367001, 128", "3072, 1205862, 384"})
+  void heapAllowsTheDocumentedNumberOfTasks(long heapMib, long tasks, long storedMib) {
+    addNode("manager", Node.Role.MANAGER, heapMib);
+
+    assertThat(ClusterLimits.of(fixture.state()).storedBytes()).isEqualTo(storedMib * MIB);
+    ServiceSpec half = inStack("shop_a", tasks / 2);
+    assertThat(fixture.admits(apply(Access.ADMIN, half, inStack("shop_b", tasks - tasks / 2))))
+        .isTrue();
+    assertThat(fixture.admits(apply(Access.ADMIN, half, inStack("shop_b", tasks - tasks / 2 + 1))))
+        .isFalse();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"256, 2", "1024, 8", "3072, 24", "16384, 32"})
+  void limitsTheReplicasOfTheLargestSpec(long heapMib, long replicas) {
+    addNode("manager", Node.Role.MANAGER, heapMib);
+    String padding = "x".repeat((int) (MIB - ObjectSize.of(padded("shop_web", 1, "x")) + 1));
+
+    assertThat(fixture.admits(apply(Access.ADMIN, padded("shop_web", replicas, padding)))).isTrue();
+    assertThat(
+            fixture
+                .rejection(apply(Access.ADMIN, padded("shop_web", replicas + 1, padding)))
+                .message())
+        .contains("bytes of large specs");
+    assertThat(
+            fixture.rejection(apply(Access.ADMIN, padded("shop_web", 1, padding + "x"))).message())
+        .contains("the limit is 1MiB");
   }
 }

@@ -53,7 +53,28 @@ public final class CapacityLimits {
       return Optional.empty();
     }
     CapacityLimits check = new CapacityLimits(state, access, change);
-    return check.checkSpecSize().or(check::checkDeployer).or(check::checkCluster);
+    return check
+        .checkSpecSize()
+        .or(check::checkDeployer)
+        .or(check::checkCluster)
+        .or(() ->
+            check.checkNodeCost(
+                Measure.PORTS,
+                ClusterLimits.MAX_PORTS,
+                "published ports",
+                "publish fewer ports, or use the host network for a large range"))
+        .or(() ->
+            check.checkNodeCost(
+                Measure.ROUTE_TARGETS,
+                ClusterLimits.MAX_ROUTE_TARGETS,
+                "route targets (routes multiplied by their replicas)",
+                "use fewer replicas, or replace routes with a wildcard host"))
+        .or(() ->
+            check.checkNodeCost(
+                Measure.LARGE_SPEC_BYTES,
+                check.limits.largeSpecBytes(),
+                "bytes of large specs (multiplied by their replicas)",
+                "move large values to configs or secrets"));
   }
 
   /** Returns whether mutations can increase the usage, as opposed to a removal or a reduction. */
@@ -139,6 +160,23 @@ public final class CapacityLimits {
                 permitted(limits.storedBytes()),
                 1,
                 "cluster limit exceeded: the cluster"));
+  }
+
+  /** Checks a limit that protects the nodes, and a deployer's share of it. */
+  private Optional<String> checkNodeCost(Measure measure, long limit, String unit, String remedy) {
+    Optional<String> problem =
+        findExcess(state.usage().total(), measure, limit)
+            .map(amount ->
+                "cluster limit exceeded: the cluster would have %s %s, and the limit is %s; %s"
+                    .formatted(amount, unit, limit, remedy));
+    return problem.isPresent() || access.isAdmin()
+        ? problem
+        : checkShare(
+            state.usage().ofDeployer(access),
+            usage -> usage.get(measure, nodes),
+            limit,
+            unit,
+            remedy);
   }
 
   private long permitted(long limit) {

@@ -17,6 +17,15 @@ public record ClusterLimits(long heapBytes, String manager) {
   /** Maximum size of a service's spec in bytes. */
   public static final long MAX_SPEC_BYTES = 1L << 20;
 
+  /** Maximum number of published ports. Every node has a socket for each routing mesh port. */
+  public static final int MAX_PORTS = 10_000;
+
+  /**
+   * Maximum number of pairs of a route and one of its tasks. Each is a server in every proxy, and
+   * agents read the statistics of all servers in one response.
+   */
+  public static final int MAX_ROUTE_TARGETS = 10_000;
+
   /** The heap size to assume until a manager has reported one. */
   private static final long ASSUMED_HEAP_BYTES = 1L << 30;
 
@@ -49,6 +58,15 @@ public record ClusterLimits(long heapBytes, String manager) {
    */
   public long storedBytes() {
     return heapBytes / 8;
+  }
+
+  /**
+   * Returns the maximum size in bytes of large specs, multiplied by their replicas. One message to
+   * a node contains a spec for each of its tasks and their history, and both ends copy it several
+   * times.
+   */
+  public long largeSpecBytes() {
+    return Math.clamp(heapBytes / 128, 2 * MAX_SPEC_BYTES, 32 * MAX_SPEC_BYTES);
   }
 
   /** Returns the part of a limit that deployers can use. The rest is for administrators. */

@@ -4,8 +4,10 @@ import dev.skep.api.Id;
 import dev.skep.api.model.Blob;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.Payload;
+import dev.skep.api.model.ProxyService;
 import dev.skep.api.model.Resource;
 import dev.skep.api.model.RolloutSpec;
+import dev.skep.api.model.Route;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
@@ -101,7 +103,20 @@ public final class ObjectUsage {
                 bytesPerFinishedSlot(spec),
                 finishedSlots(spec, tasks),
                 global)
+            .plus(
+                Measure.LARGE_SPEC_BYTES,
+                templateExcess(spec),
+                tasks + finishedSlots(spec, tasks),
+                false)
             .plus(Measure.ROUTES, spec.routes().size())
+            .plus(
+                Measure.ROUTE_TARGETS,
+                spec.routes().stream().filter(Route::forwards).count(),
+                tasks,
+                global)
+            .plus(
+                Measure.PORTS,
+                ProxyService.isProxy(spec.name()) ? 0 : spec.endpoint().ports().size())
             .plus(
                 Measure.DYNAMIC_PORTS,
                 spec.endpoint().ports().stream().filter(PublishedPort::usesDynamicRange).count());

@@ -23,10 +23,18 @@ public final class Usage {
     STORED_BYTES,
     /** The size of blobs, whether or not an object refers to them. */
     BLOB_BYTES,
+    /**
+     * The bytes beyond the first 16 KiB of each task's spec, for the tasks that one node can get.
+     */
+    LARGE_SPEC_BYTES,
     /** The addresses of tasks and services in the ingress network. */
     INGRESS_ADDRESSES,
     /** The HTTP routes. */
     ROUTES,
+    /** The pairs of a route and a task that receives its requests. */
+    ROUTE_TARGETS,
+    /** The published ports, except for those of the proxy. */
+    PORTS,
     /** The published ports in the range from which ports are assigned automatically. */
     DYNAMIC_PORTS,
     /** The networks that get a subnet of the default size from the address pools. */

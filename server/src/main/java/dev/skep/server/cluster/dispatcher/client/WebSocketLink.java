@@ -25,9 +25,11 @@ import org.jspecify.annotations.Nullable;
 final class WebSocketLink implements ManagerLink {
   /**
    * Maximum size of a message from a manager, enough for the complete assignments of a node with
-   * tens of thousands of tasks. Managers are trusted, so the limit only protects against bugs.
+   * tens of thousands of tasks. Managers are trusted, so the limit only protects against bugs. It
+   * grows with the heap, as the limit on large specs does.
    */
-  static final int MAX_MANAGER_MESSAGE_BYTES = 64 * 1024 * 1024;
+  static final int MAX_MANAGER_MESSAGE_BYTES =
+      Math.clamp(Runtime.getRuntime().maxMemory() / 16, 64 << 20, 256 << 20);
 
   /**
    * Maximum number of messages queued for the agent. If the agent falls further behind, the session
