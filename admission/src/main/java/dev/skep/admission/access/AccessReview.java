@@ -241,7 +241,10 @@ public final class AccessReview {
   private void check(AdmittedRequest admitted) {
     // Unchanged objects count too, because a response that reports them confirms their content.
     for (ObjectChange change : admitted.changes()) {
-      if (!STACK_KINDS.contains(change.kind())) {
+      if (change.kind() == Kind.VOLUME && change.action() == ObjectChange.Action.KEPT) {
+        // The name comes from a removed service, which is checked.
+        continue;
+      } else if (!STACK_KINDS.contains(change.kind())) {
         throw reserved(change.kind());
       }
       ObjectLookup.findByName(state, change.kind(), change.name()).ifPresent(this::checkObject);
