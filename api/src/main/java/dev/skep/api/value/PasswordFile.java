@@ -71,6 +71,16 @@ public record PasswordFile(Map<String, String> hashes) {
     return NAME.matcher(name).matches() && HASH.matcher(hash).matches();
   }
 
+  /**
+   * Returns the work to compute all hashes, in bcrypt iterations of about 60 microseconds. A SHA-2
+   * crypt hash takes about as long as bcrypt with a cost of 6.
+   */
+  public long iterations() {
+    return hashes.values().stream()
+        .mapToLong(hash -> 1L << (hash.startsWith("$2") ? Integer.parseInt(hash, 4, 6, 10) : 6))
+        .sum();
+  }
+
   private static IllegalArgumentException invalid(int index, String problem) {
     return new IllegalArgumentException(
         "line %s %s; create each line with 'htpasswd -nB NAME'".formatted(index + 1, problem));

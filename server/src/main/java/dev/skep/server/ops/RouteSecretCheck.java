@@ -38,6 +38,17 @@ import org.jspecify.annotations.Nullable;
  * that it cannot check are reported as conditions of the route.
  */
 final class RouteSecretCheck {
+  /**
+   * Maximum {@linkplain PasswordFile#iterations work} for all password files. HAProxy computes each
+   * hash at every reload, which then takes about 12 of the 30 seconds that an agent waits.
+   */
+  private static final long MAX_PASSWORD_ITERATIONS = 200L << 10;
+
+  private static final String TOO_MANY_PASSWORDS =
+      "the proxy would take too long to load the cluster's password files, which can have 200 hashes"
+          + " with a bcrypt cost of 10, or 6400 with a cost of 5; share a file between routes, or"
+          + " lower the cost with 'htpasswd -nB -C 5 NAME'";
+
   private final ChangeRequest change;
   private final ReadResult.Accepted manifests;
   private final Set<String> skipped;
@@ -100,6 +111,48 @@ final class RouteSecretCheck {
         .filter(service -> stacks.test(Stack.nameIn(service.meta().labels())))
         .flatMap(service -> state.spec(service.id()).orElseThrow().routes().stream())
         .forEach(route -> checkDeployed(change, route, changes, content));
+    if (deployedPasswordFiles(state, Set.of()).anyMatch(changes)
+        && exceedsPasswordLimit(change, deployedPasswordFiles(state, Set.of()).map(content))) {
+      throw Rejection.invalid(TOO_MANY_PASSWORDS);
+    }
+  }
+
+  private static Stream<FileReference> deployedPasswordFiles(
+      ClusterState state, Set<String> exceptServices) {
+    return state.routes().stream()
+        .filter(entry -> !exceptServices.contains(entry.serviceName()))
+        .flatMap(entry -> Stream.ofNullable(entry.route().basicAuth()))
+        .distinct()
+        .filter(file ->
+            Optional.ofNullable(file.object())
+                .flatMap(state::secret)
+                .flatMap(secret -> secret.version(file.digest()))
+                .isPresent());
+  }
+
+  /** A cluster above the limit accepts every change that does not add to it. */
+  private static boolean exceedsPasswordLimit(ChangeRequest change, Stream<DesiredPayload> files) {
+    ClusterState state = change.cluster().store().state();
+    long after = iterations(files);
+    return after > MAX_PASSWORD_ITERATIONS
+        && after
+            > iterations(
+                deployedPasswordFiles(state, Set.of()).map(it -> stored(change, state, it)));
+  }
+
+  /** The proxy loads equal files once, and does not get invalid ones. */
+  private static long iterations(Stream<DesiredPayload> files) {
+    return files
+        .map(file -> {
+          try {
+            return PasswordFile.parse(file.content());
+          } catch (IllegalArgumentException e) {
+            return PasswordFile.EMPTY;
+          }
+        })
+        .distinct()
+        .mapToLong(PasswordFile::iterations)
+        .sum();
   }
 
   private static void checkDeployed(
@@ -174,10 +227,35 @@ final class RouteSecretCheck {
         .filter(secret -> !secret.external() && !skipped.contains(secret.name()))
         .forEach(secret -> secrets.put(secret.name(), secret));
     objects.stacks().forEach(stack -> stack.services().forEach(this::checkService));
+    checkPasswordLimit(objects.stacks().stream().flatMap(it -> it.services().stream()).toList());
     if (!errors.isEmpty()) {
       throw OperationException.invalidManifest(
           Stream.concat(errors.stream(), manifests.problems().stream()).toList());
     }
+  }
+
+  private void checkPasswordLimit(List<ServiceSpec> services) {
+    ClusterState state = change.cluster().store().state();
+    Stream<DesiredPayload> kept =
+        deployedPasswordFiles(
+                state, services.stream().map(ServiceSpec::name).collect(Collectors.toSet()))
+            .map(file ->
+                Optional.ofNullable(find(file)).orElseGet(() -> stored(change, state, file)));
+    Stream<DesiredPayload> applied =
+        services.stream()
+            .flatMap(service -> service.routes().stream())
+            .flatMap(route -> Stream.ofNullable(route.basicAuth()))
+            .distinct()
+            .flatMap(file -> Stream.ofNullable(findOrRead(file)));
+    services.stream()
+        .filter(service -> firstRouteWithUsers(service) >= 0)
+        .findFirst()
+        .filter(_ -> exceedsPasswordLimit(change, Stream.concat(kept, applied)))
+        .ifPresent(it -> report(it, firstRouteWithUsers(it), "basic_auth", TOO_MANY_PASSWORDS));
+  }
+
+  private static int firstRouteWithUsers(ServiceSpec service) {
+    return service.routes().stream().map(route -> route.basicAuth() != null).toList().indexOf(true);
   }
 
   private void checkService(ServiceSpec service) {

@@ -2,6 +2,8 @@ package dev.skep.server.rest;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.skep.api.validation.rules.NetworkRules;
+import dev.skep.server.ops.encryption.AgeKey;
 import dev.skep.server.rest.CliFixture.CliResult;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -14,6 +16,7 @@ import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -86,6 +89,20 @@ class DocumentedLimitsTest {
             "4 MiB",
             n -> Map.of(MAIN, service("volumes: ['./a:/a:ro']"), "a", "x".repeat(n))),
         new Limit(
+            "bytes in all mounted paths",
+            8 << 20,
+            "8 MiB",
+            n ->
+                Map.of(
+                    MAIN,
+                    service("volumes: " + list(3, "'./a#:/a#:ro'")),
+                    "a1",
+                    "x".repeat(3 << 20),
+                    "a2",
+                    "y".repeat(3 << 20),
+                    "a3",
+                    "z".repeat(n - (6 << 20)))),
+        new Limit(
             "mounted paths",
             32,
             "at most 32",
@@ -109,6 +126,8 @@ class DocumentedLimitsTest {
             "requests in a period",
             1_000_000,
             n -> route("rate_limit: {requests: %d}".formatted(n))),
+        new Limit("users with a cost of 5", 6_400, "6400", n -> passwordFiles(n, 5)),
+        new Limit("users with a cost of 10", 200, "200 hashes", n -> passwordFiles(n, 10)),
         new Limit(
             "users of a route",
             50,
@@ -149,6 +168,26 @@ class DocumentedLimitsTest {
         limit("notified reasons", 1_000, n -> notification("reasons: " + list(n, "A#*"))),
         limit("characters in a notification", 16_384, n -> notification("body: " + json(n))),
         limit("backups", 100, n -> join(n, backup("b#", "volumes: [a]"), "")),
+        limit(
+            "recipients",
+            20,
+            n ->
+                backup(
+                    "b",
+                    "cluster: {recipients: %s}"
+                        .formatted(
+                            Stream.generate(() -> AgeKey.generate().recipient())
+                                .limit(n)
+                                .toList()))),
+        limit(
+            "characters in knownHosts",
+            16_384,
+            n ->
+                document(
+                    "Backup",
+                    "b",
+                    "volumes: [a], repository: {url: 'sftp:u@127.0.0.1:/a', secrets: {password: key, sshKey: key}, knownHosts: %s}"
+                        .formatted("x".repeat(n)))),
         limit("volumes of a backup", 200, n -> backup("b", "volumes: " + list(n, "v#"))),
         limit(
             "excluded patterns", 100, n -> backup("b", "volumes: [a], exclude: " + list(n, "p#"))),
@@ -183,6 +222,51 @@ class DocumentedLimitsTest {
       assertThat(at.code()).as("%s: %s", limit, at.err()).isZero();
       assertThat(cli.revision()).isGreaterThan(before);
     }
+  }
+
+  @Test
+  void passwordLimitCountsOtherStacksAndSecretUpdates() throws IOException {
+    try (CliFixture cli = new CliFixture(directory)) {
+      assertThat(apply(cli, "at", passwordFiles(199, 10)).code()).isZero();
+      cli.write("one", users("other", 1, 10));
+      cli.write("two", users("other", 2, 10));
+      cli.write("other.yml", route("basic_auth: a") + "secrets: {a: {external: true}}");
+      cli.runOk("secret", "create", "a", "two");
+      assertThat(cli.skep("apply", "-s", "other", "-f", "other.yml").err()).contains("200 hashes");
+
+      cli.runOk("secret", "update", "-d", "a", "one");
+      cli.runOk("apply", "-s", "other", "-f", "other.yml");
+      assertThat(cli.skep("secret", "update", "-d", "a", "two").err()).contains("200 hashes");
+
+      // A copy of a file that is in use adds nothing.
+      cli.runOk("secret", "update", "-d", "a", "at/a1");
+    }
+  }
+
+  @Test
+  void clusterCanHave64AddressPools() {
+    List<String> pools = IntStream.range(0, 65).mapToObj(i -> "10." + i + ".0.0/16").toList();
+
+    assertThat(NetworkRules.checkPools(pools.subList(0, 64), 24)).isEmpty();
+    assertThat(NetworkRules.checkPools(pools, 24)).singleElement().asString().contains("65");
+  }
+
+  /** Returns a stack whose routes have a total number of users, in different files. */
+  private static Map<String, String> passwordFiles(int users, int cost) {
+    int count = Math.ceilDiv(users, 50);
+    String routes = list(count, "{host: h#.internal, port: 80, basic_auth: a#}");
+    Map<String, String> files = new HashMap<>();
+    files.put(
+        MAIN,
+        service("x-skep: {routes: " + routes + "}") + "secrets: " + map(count, "a#: {file: a#}"));
+    for (int i = 0; i < count; i++) {
+      files.put("a" + (i + 1), users("u" + i, Math.min(50, users - 50 * i), cost));
+    }
+    return files;
+  }
+
+  private static String users(String prefix, int count, int cost) {
+    return join(count, "%s-#:$2y$%02d$%s".formatted(prefix, cost, "a".repeat(53)), "\n");
   }
 
   private CliResult apply(CliFixture cli, String project, Map<String, String> files)
