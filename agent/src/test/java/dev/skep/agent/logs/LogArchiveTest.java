@@ -7,8 +7,10 @@ import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.api.wire.rest.NodeLog;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.time.Instant;
@@ -157,5 +159,22 @@ class LogArchiveTest {
   void stackNameCannotEscapeTheDirectory() throws Exception {
     add(log("../x", "a", ""));
     assertThat(reopen().find("a").orElseThrow().file()).hasParentRaw(directory);
+  }
+
+  @Test
+  void keeps256MibOnALargeDisk() throws Exception {
+    add(log("shop", "large", ""));
+    Path large = archive.find("large").orElseThrow().file();
+    for (int excess = 0; excess <= 1; excess++) {
+      try (RandomAccessFile sparse = new RandomAccessFile(large.toFile(), "rw")) {
+        sparse.setLength((256L << 20) - LogArchive.MIN_CHARGE_BYTES + excess);
+      }
+      Files.setLastModifiedTime(large, FileTime.from(now));
+      archive = new LogArchive(directory, () -> now, _ -> new LogArchive.Space(1L << 40, 1L << 40));
+
+      add(log("blog", "small", ""));
+
+      assertThat(containers()).hasSize(2 - excess);
+    }
   }
 }

@@ -2,6 +2,7 @@ package dev.skep.api.value;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.skep.api.Bytes;
 import dev.skep.api.value.FileArchive.Entry;
@@ -10,6 +11,7 @@ import java.io.DataOutputStream;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Random;
 import java.util.zip.DeflaterOutputStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -95,5 +97,22 @@ class FileArchiveTest {
           .isThrownBy(() -> FileArchive.decode(part))
           .withMessage("the archive is malformed");
     }
+  }
+
+  @Test
+  void encodingMustBeSmallerThan500Kib() throws IOException {
+    // Each further byte of random content adds one byte to the encoding.
+    int length = 511_000 + 511_999 - encodeRandom(511_000).length();
+
+    assertThat(encodeRandom(length).length()).isEqualTo(511_999);
+    assertThatThrownBy(() -> encodeRandom(length + 1)).hasMessageContaining("less than 500 KiB");
+  }
+
+  private static Bytes encodeRandom(int length) throws IOException {
+    byte[] content = new byte[length];
+    new Random(1).nextBytes(content);
+    FileArchive archive = new FileArchive();
+    archive.add(new Entry("", 0644, 0, 0, Bytes.of(content)));
+    return archive.encode();
   }
 }

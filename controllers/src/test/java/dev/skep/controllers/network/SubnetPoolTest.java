@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.Reason;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
 import dev.skep.api.value.Cidr;
@@ -12,6 +13,7 @@ import dev.skep.api.value.Kind;
 import dev.skep.controllers.ClusterFixture;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -31,10 +33,14 @@ class SubnetPoolTest {
         node, status -> status.withRoutes(Stream.of(routes.split(" ")).map(Cidr::parse).toList()));
   }
 
-  private String allocate(String name, boolean attachable) {
+  private void create(String name, boolean attachable) {
     Network.Spec spec = new Network.Spec("overlay", attachable, false, false, Map.of(), List.of());
     fixture.put(new Network(Metadata.of(Samples.id(name), name, Map.of()), spec));
     fixture.reconcile(new AllocationController(), AllocationController.Scope.CLUSTER);
+  }
+
+  private String allocate(String name, boolean attachable) {
+    create(name, attachable);
     return fixture.state().networkByName(name).orElseThrow().cidrs().getFirst().toString();
   }
 
@@ -75,5 +81,18 @@ class SubnetPoolTest {
     reportRoutes("a", route);
 
     assertThat(allocate("shared", true)).isEqualTo(subnet);
+  }
+
+  @Test
+  void networksCanUseEverySubnetOf64Pools() {
+    List<String> pools = IntStream.range(0, 64).mapToObj(i -> "10." + i + ".0.0/23").toList();
+    fixture.settings(spec -> spec.withAddressPools(pools));
+    assertThat(IntStream.range(0, 128).mapToObj(i -> allocate(i == 0 ? "ingress" : "n" + i, false)))
+        .doesNotHaveDuplicates();
+
+    create("beyond", false);
+
+    assertThat(fixture.state().waitReason(Samples.id("beyond")).map(Reason::code))
+        .contains("SubnetsExhausted");
   }
 }

@@ -149,4 +149,23 @@ class FileAuditLogTest {
 
     assertThat(read(AuditQuery.ALL)).hasSize(1);
   }
+
+  @Test
+  void keeps32MibOfChanges() throws IOException {
+    log.close();
+    log = new FileAuditLog(directory, () -> Instant.ofEpochSecond(++seconds));
+    Path current = directory.resolve("changes.jsonl");
+    AuditQuery latest = new AuditQuery(Optional.empty(), Optional.empty(), "", List.of(), "", 1);
+    for (int i = 1; i <= 16; i++) {
+      change("alice", "POST /" + i);
+      assertThat(read(latest)).hasSize(1);
+      String padding = " ".repeat((2 << 20) - (int) Files.size(current) - 1) + "\n";
+      Files.writeString(current, padding, StandardOpenOption.APPEND);
+    }
+    assertThat(read(AuditQuery.ALL).getFirst().request()).isEqualTo("POST /1");
+
+    change("alice", "POST /17");
+
+    assertThat(read(AuditQuery.ALL).getFirst().request()).isEqualTo("POST /2");
+  }
 }

@@ -2,12 +2,17 @@ package dev.skep.server.metrics;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.skep.api.value.TaskState;
+import dev.skep.api.wire.agent.AssignedTask;
+import dev.skep.api.wire.agent.SessionMessage.Assignments;
 import dev.skep.api.wire.rest.NetworkProbeView;
 import dev.skep.api.wire.rest.NetworkProbeView.Failure;
 import dev.skep.api.wire.rest.NetworkProbeView.Tunnel;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
+import io.prometheus.metrics.model.snapshots.CounterSnapshot;
 import io.prometheus.metrics.model.snapshots.GaugeSnapshot;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class AgentMetricsTest {
@@ -25,6 +30,26 @@ class AgentMetricsTest {
           .flatExtracting(metric -> ((GaugeSnapshot) metric).getDataPoints())
           .extracting(point -> point.getLabels().get("path") + " " + point.getValue())
           .containsExactly("vxlan 0.0", "wireguard 1.0");
+    }
+  }
+
+  @Test
+  void exportsTheCountersOf500Services() {
+    PrometheusRegistry registry = new PrometheusRegistry();
+    AssignedTask task = ContainerMetricsTest.task(1, 1, TaskState.RUNNING);
+    try (AgentMetrics metrics = new AgentMetrics(registry)) {
+      for (int count = 500; count <= 501; count++) {
+        List<AssignedTask> tasks =
+            IntStream.rangeClosed(1, count).mapToObj(i -> task.withServiceName("s" + i)).toList();
+        metrics.onAssignments(new Assignments(count, true, tasks, List.of(), List.of()));
+
+        assertThat(registry.scrape())
+            .filteredOn(metric -> metric.getMetadata().getName().startsWith("skep_task_failures"))
+            .flatExtracting(metric -> ((CounterSnapshot) metric).getDataPoints())
+            .extracting(point -> point.getLabels().get("service"))
+            .hasSize(500)
+            .contains("s" + count, "s" + (count - 499));
+      }
     }
   }
 }

@@ -46,12 +46,12 @@ class ConnectionMetricsTest {
   @Test
   void limitsSeriesAndReportsOmittedCount() {
     List<ServiceConnectionCount> many =
-        IntStream.rangeClosed(1, ConnectionMetrics.MAX_SERIES + 3)
+        IntStream.rangeClosed(1, ConnectionMetrics.MAX_SERIES + 1)
             .mapToObj(number -> new ServiceConnectionCount("s" + number, "front", number))
             .toList();
 
     assertThat(series(many)).hasSize(ConnectionMetrics.MAX_SERIES);
-    assertThat(omittedCount(many)).isEqualTo(3);
-    assertThat(omittedCount(many.subList(3, many.size()))).isZero();
+    assertThat(omittedCount(many)).isEqualTo(1);
+    assertThat(omittedCount(many.subList(1, many.size()))).isZero();
   }
 }

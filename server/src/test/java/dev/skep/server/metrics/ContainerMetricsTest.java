@@ -16,7 +16,7 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
 class ContainerMetricsTest {
-  private static AssignedTask task(int number, int slot, TaskState desired) {
+  static AssignedTask task(int number, int slot, TaskState desired) {
     return new AssignedTask(
         new Id(1, number),
         new Id(2, 1),

@@ -188,4 +188,18 @@ class CliLogsTest {
     assertThat(cli.runOk("events", "shop", "--warnings")).isEmpty();
     assertThat(cli.runOk("events", "--since", "2999-01-01")).isEmpty();
   }
+
+  @Test
+  void readsTheLogsOfAThousandTasks() throws IOException {
+    cli.write(
+        "many.yml",
+        "services: {a: {image: 'a:1', network_mode: none, deploy: {replicas: 1000, update_config: {monitor: 1ms}}}}");
+    cli.runOk("apply", "-f", "many.yml", "-s", "many", "--wait");
+    tasks("many_a").forEach(task -> cli.containers().write(task.id().toString(), 1, 1, "a"));
+
+    assertThat(cli.runOk("logs", "--raw", "many").lines()).hasSize(1_000);
+    CliResult beyond = cli.skep("logs", "--raw", "many", "shop_db");
+    assertThat(beyond.out().lines()).hasSize(1_000);
+    assertThat(beyond.err()).contains("more than 1000 logs");
+  }
 }

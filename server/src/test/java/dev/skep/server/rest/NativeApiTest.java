@@ -165,6 +165,26 @@ class NativeApiTest {
   }
 
   @Test
+  void appliesABodyOfTheMaximumSize() {
+    init();
+    String request =
+        "{\"directory\": \"/\", \"files\": [{\"name\": \"a.yml\", \"named\": true, \"text\": \"services: {a: {image: a}}\"}]}";
+    long limit = Math.min(32 << 20, Runtime.getRuntime().maxMemory() / 16);
+    String body = " ".repeat((int) limit - request.length()) + request;
+
+    Response accepted = send(HttpMethod.POST, "/skep/v1/stacks/x", body);
+    assertThat(accepted.status()).as("%s", accepted).isEqualTo(200);
+    assertThat(send(HttpMethod.POST, "/skep/v1/stacks/x", body + " ").status()).isEqualTo(413);
+  }
+
+  @Test
+  void auditQueryCanAskForTenThousandRecords() {
+    init();
+    assertThat(send(HttpMethod.GET, "/skep/v1/node/audit?limit=10000", "").status()).isEqualTo(200);
+    assertThat(send(HttpMethod.GET, "/skep/v1/node/audit?limit=10001", "").status()).isEqualTo(400);
+  }
+
+  @Test
   void returns413ForOversizedBody() {
     init();
     String large = "{\"x\":\"" + "y".repeat((int) NativeApi.MAX_BODY_BYTES) + "\"}";

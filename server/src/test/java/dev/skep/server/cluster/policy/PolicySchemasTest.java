@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.admission.policy.SchemaValidator.Mismatch;
 import dev.skep.api.wire.json.JsonReader;
+import java.util.Collections;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -114,6 +115,16 @@ class PolicySchemasTest {
       schema.append(", \"a" + i + "\": {\"anyOf\": [" + before + ", " + before + "]}");
     }
     assertThat(problems(schema.append("}}").toString(), SERVICE))
+        .containsExactly(" cannot be checked: evaluating the schema takes too many steps");
+  }
+
+  /** The root schema, its keyword, and each item take one step. */
+  @Test
+  void evaluatesTwentyThousandSteps() {
+    String schema = "{\"items\": {}}";
+
+    assertThat(problems(schema, Collections.nCopies(19_998, 0).toString())).isEmpty();
+    assertThat(problems(schema, Collections.nCopies(19_999, 0).toString()))
         .containsExactly(" cannot be checked: evaluating the schema takes too many steps");
   }
 }
