@@ -6382,7 +6382,7 @@ components:
           type: string
           description: >-
             `peer-unreachable`, `mtu-too-large`, `firewall-broken`, `subnet-conflict`, `address-conflict`,
-            `network-failed`, `proxy-failed`, or `engine-setting`.
+            `network-failed`, `proxy-failed`, `engine-setting`, or `open-file-limit`.
         message:
           type: string
           description: What is wrong and how to fix it.

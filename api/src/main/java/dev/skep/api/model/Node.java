@@ -409,6 +409,12 @@ public record Node(
       return network == null ? List.of() : network.conditions();
     }
 
+    /** Returns whether the conflicting ports are closed because of the limit on open files. */
+    public boolean reachedOpenFileLimit() {
+      return networkConditions().stream()
+          .anyMatch(it -> it.type() == NodeNetworkStatus.Condition.Type.OPEN_FILE_LIMIT);
+    }
+
     /** Returns whether the node reported a volume with this name whose data is stored on it. */
     public boolean hasLocalVolume(String name) {
       return volumes != null && volumes.local().contains(name);

@@ -122,7 +122,10 @@ public record NodeNetworkStatus(
       PROXY_FAILED,
       /** The engine has a setting that skep cannot follow. */
       @SinceLevel(2)
-      ENGINE_SETTING
+      ENGINE_SETTING,
+      /** Published ports are closed because of the daemon's limit on open files. */
+      @SinceLevel(2)
+      OPEN_FILE_LIMIT
     }
   }
 

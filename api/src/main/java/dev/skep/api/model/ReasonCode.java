@@ -646,13 +646,13 @@ public enum ReasonCode {
       "no free port in the range {first}-{last}; specify the published port, or remove a "
           + "service that uses this range"),
   PORT_UNAVAILABLE(
-      "Another process uses a published port of the service on every node.",
-      "port",
-      "port {port} is unavailable on every node because another process is using it"),
+      "Another process uses a published port of the service on every node. Without `inUse`, the cause is the limit on open files.",
+      "port, inUse",
+      "port {port} is unavailable on every node because {inUse|skepd has reached its limit on open files|another process is using it}"),
   PORT_UNAVAILABLE_ON_NODE(
-      "Another process uses a published port of the service on at least one node.",
-      "port, node",
-      "port {port} is unavailable on {node} because another process is using it"),
+      "Another process uses a published port of the service on at least one node. Without `inUse`, the cause is the limit on open files.",
+      "port, node, inUse",
+      "port {port} is unavailable on {node} because {inUse|skepd has reached its limit on open files|another process is using it}"),
 
   // ---- dependencies
 

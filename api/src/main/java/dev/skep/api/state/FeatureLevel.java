@@ -18,6 +18,9 @@ public final class FeatureLevel {
   /** The level from which an unsupported engine setting has its own type of condition. */
   public static final int ENGINE_SETTINGS = 2;
 
+  /** The level from which the limit on open files has its own type of condition. */
+  public static final int OPEN_FILE_LIMIT = 2;
+
   /** The level from which a node can be renamed, and only a rename changes its stored hostname. */
   public static final int NODE_RENAME = 2;
 

@@ -93,6 +93,8 @@ public final class HealthChanges {
             && !before.equals(after)
             && !NodeEligibility.isAffectedBy(before, after)
             && before.status().equals(after.status())
+            && before.description().reachedOpenFileLimit()
+                == after.description().reachedOpenFileLimit()
             && before
                 .description()
                 .conflictingPorts()

@@ -44,12 +44,23 @@ final class PortConflicts {
     String others =
         nodes.size() == 1 ? "" : " and " + Strings.pluralize(nodes.size() - 1, "other node");
     String message =
-        "another process is using port %s on %s%s"
-            .formatted(port, nodes.getFirst().meta().name(), others);
+        "%s port %s on %s%s"
+            .formatted(
+                isCausedByFileLimit(nodes)
+                    ? "skepd's limit on open files is too low for"
+                    : "another process is using",
+                port,
+                nodes.getFirst().meta().name(),
+                others);
     Instant joinedAt =
         Collections.min(nodes.stream().map(node -> node.meta().createdAt()).toList());
     return Optional.of(
         HealthView.degraded(
             "PortUnavailable", message, joinedAt.isAfter(changedAt) ? joinedAt : changedAt));
+  }
+
+  /** Returns whether the limit on open files is the cause on all nodes that cannot open a port. */
+  static boolean isCausedByFileLimit(List<Node> nodes) {
+    return nodes.stream().allMatch(node -> node.description().reachedOpenFileLimit());
   }
 }

@@ -113,8 +113,11 @@ final class ProxyHealth {
       return Optional.empty();
     }
     String message =
-        "another process is using port %d on %s; stop that process, %s"
-            .formatted(number, names(affected), CHANGE_PORT);
+        PortConflicts.isCausedByFileLimit(affected)
+            ? "skepd's limit on open files is too low for port %d on %s; raise that limit"
+                .formatted(number, names(affected))
+            : "another process is using port %d on %s; stop that process, %s"
+                .formatted(number, names(affected), CHANGE_PORT);
     return Optional.of(condition("PortUnavailable", message, affected, required));
   }
 

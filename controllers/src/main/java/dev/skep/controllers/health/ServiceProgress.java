@@ -277,8 +277,12 @@ public final class ServiceProgress {
       return "%s (retry with 'skep service update --force %s')"
           .formatted(describeTasks(), service.meta().name());
     }
+    String remedy =
+        portConflict.filter(reason -> reason.argument("inUse").isEmpty()).isPresent()
+            ? "; raise that limit or publish fewer ports"
+            : "; stop that process or publish a different port";
     return portConflict(ReasonCode.PORT_UNAVAILABLE)
-        .map(conflict -> conflict + "; stop that process or publish a different port")
+        .map(conflict -> conflict + remedy)
         .orElseGet(this::describeTasks);
   }
 

@@ -68,7 +68,7 @@ public final class ServiceWaitReason {
     nodes.forEach(
         node -> usedEverywhere.retainAll(new HashSet<>(node.description().conflictingPorts())));
     return usedEverywhere.stream()
-        .map(port -> ReasonCode.PORT_UNAVAILABLE.of(port))
+        .map(port -> ReasonCode.PORT_UNAVAILABLE.of(port, inUse(nodes)))
         .min(Comparator.comparing(Reason::message))
         .or(() ->
             nodes.stream()
@@ -76,7 +76,12 @@ public final class ServiceWaitReason {
                     node.description().conflictingPorts().stream()
                         .filter(published::contains)
                         .map(port ->
-                            ReasonCode.PORT_UNAVAILABLE_ON_NODE.of(port, node.meta().name())))
+                            ReasonCode.PORT_UNAVAILABLE_ON_NODE.of(
+                                port, node.meta().name(), inUse(List.of(node)))))
                 .min(Comparator.comparing(Reason::message)));
+  }
+
+  private static String inUse(List<Node> nodes) {
+    return PortConflicts.isCausedByFileLimit(nodes) ? "" : "true";
   }
 }

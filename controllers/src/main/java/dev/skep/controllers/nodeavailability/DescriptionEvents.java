@@ -14,6 +14,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Derives events from the problems that appear in or disappear from a node's description. */
 final class DescriptionEvents {
+  /** A large range of unavailable ports must not displace the other events. */
+  private static final int MAX_PORT_EVENTS = 10;
+
   private DescriptionEvents() {}
 
   /**
@@ -25,7 +28,9 @@ final class DescriptionEvents {
     List<Mutation> events = new ArrayList<>();
     Set<Node.Port> known = new HashSet<>(stored.conflictingPorts());
     for (Node.Port port : reported.conflictingPorts()) {
-      if (!known.contains(port)) {
+      if (!known.contains(port)
+          && !reported.reachedOpenFileLimit()
+          && events.size() < MAX_PORT_EVENTS) {
         String message = "another process on this node is using published port " + port;
         events.add(source.event(node, "PortConflict", message));
       }

@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.skep.api.Id;
 import dev.skep.api.model.ChangeOutcome;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.NodeNetworkStatus.Condition;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Service;
@@ -288,6 +289,21 @@ class ServiceProgressTest {
     occupyPort("c");
     assertThat(progress().state()).isEqualTo(ProgressView.PORT_UNAVAILABLE);
     assertThat(progress().message()).contains("on every node", "publish a different port");
+  }
+
+  @Test
+  void unavailablePortNamesTheLimitOnOpenFiles() {
+    cluster.service("web", 1, ports(ingressPort(80, 80))).tasks("web", "1 running@a");
+    List<Condition> limit = List.of(new Condition(Condition.Type.OPEN_FILE_LIMIT, "limit"));
+    for (String node : List.of("a", "b", "c")) {
+      occupyPort(node);
+      cluster.reportNetwork(node, status -> status.withConditions(limit));
+
+      assertThat(progress().warning() + progress().message())
+          .contains("limit on open files")
+          .doesNotContain("process");
+    }
+    assertThat(progress().state()).isEqualTo(ProgressView.PORT_UNAVAILABLE);
   }
 
   private void occupyPort(String name) {

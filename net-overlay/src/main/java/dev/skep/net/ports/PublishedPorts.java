@@ -1,6 +1,8 @@
 package dev.skep.net.ports;
 
 import dev.skep.api.model.Node;
+import dev.skep.api.model.NodeNetworkStatus;
+import dev.skep.api.model.NodeNetworkStatus.Condition;
 import dev.skep.api.value.HostIp;
 import dev.skep.api.value.Protocol;
 import dev.skep.api.wire.agent.NodeNetworks;
@@ -61,6 +63,7 @@ public final class PublishedPorts implements DataPlane {
   private final Set<Node.Port> reservedPorts = new HashSet<>();
   private volatile List<Node.Port> conflictingPorts = List.of();
   private volatile Map<Integer, InetSocketAddress> proxyTargets = Map.of();
+  private volatile boolean limitReached;
   private @Nullable RelaySelector selector;
   private boolean closed;
 
@@ -93,6 +96,20 @@ public final class PublishedPorts implements DataPlane {
    */
   public List<Node.Port> conflictingPorts() {
     return conflictingPorts;
+  }
+
+  /** Adds a condition to a status if the limit on open files keeps ports closed. */
+  public NodeNetworkStatus addCondition(NodeNetworkStatus status) {
+    if (!limitReached) {
+      return status;
+    }
+    List<Condition> conditions = new ArrayList<>(status.conditions());
+    conditions.addFirst(
+        new Condition(
+            Condition.Type.OPEN_FILE_LIMIT,
+            "skepd's limit on open files allows only %s published ports, so the others are closed; raise LimitNOFILE or 'ulimit -n', and restart skepd"
+                .formatted(maxSockets)));
+    return status.withConditions(conditions);
   }
 
   @Override
@@ -220,12 +237,9 @@ public final class PublishedPorts implements DataPlane {
         conflicts.stream()
             .sorted(Comparator.comparingInt(Node.Port::number).thenComparing(Node.Port::protocol))
             .toList();
+    limitReached = relays.size() >= maxSockets && !current.isEmpty();
     conflictingPorts = current;
-    if (relays.size() >= maxSockets && !previous.containsAll(current)) {
-      LOG.warn(
-          "{} published ports are closed on this node, because skepd's limit on open files allows only {} ports; raise LimitNOFILE or 'ulimit -n', and restart skepd",
-          current.size(),
-          maxSockets);
+    if (limitReached) {
       return;
     }
     for (Node.Port port : current) {

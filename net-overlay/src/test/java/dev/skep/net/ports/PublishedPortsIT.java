@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import dev.skep.api.Id;
 import dev.skep.api.model.Network.Subnet;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.NodeNetworkStatus;
+import dev.skep.api.model.NodeNetworkStatus.Condition;
 import dev.skep.api.value.Cidr;
 import dev.skep.api.value.Protocol;
 import dev.skep.api.wire.agent.NodeNetworks;
@@ -185,8 +187,13 @@ class PublishedPortsIT {
     var _ = ports.reconcile(publishing(numbers));
     assertThat(ports.conflictingPorts())
         .containsExactly(new Node.Port(Protocol.TCP, numbers[numbers.length - 1]));
+    NodeNetworkStatus healthy = NodeNetworkStatus.healthy(1500);
+    assertThat(ports.addCondition(healthy).conditions())
+        .extracting(Condition::type)
+        .containsExactly(Condition.Type.OPEN_FILE_LIMIT);
 
     var _ = ports.reconcile(publishing(Arrays.copyOfRange(numbers, 1, numbers.length)));
+    assertThat(ports.addCondition(healthy)).isEqualTo(healthy);
     assertThat(ports.conflictingPorts()).isEmpty();
   }
 }

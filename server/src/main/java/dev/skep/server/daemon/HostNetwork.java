@@ -147,7 +147,7 @@ record HostNetwork(
           dnsServer::disableForwardingFor,
           kernel::connectionCounts,
           kernel::tunnelPaths,
-          kernel::reconciledStatus,
+          () -> kernel.reconciledStatus().map(ports::addCondition),
           kernel::watch);
     }
 

@@ -329,11 +329,18 @@ final class LocalAgent implements NodeAgent {
         .withConditions(
             Stream.of(
                     proxy.map(ProxyManager::conditions).orElse(List.of()),
-                    kernel.conditions(),
+                    kernel.conditions().stream().map(this::forFeatureLevel).toList(),
                     engine.conditions(),
                     settingConditions())
                 .flatMap(List::stream)
                 .toList());
+  }
+
+  private Condition forFeatureLevel(Condition condition) {
+    return condition.type() == Condition.Type.OPEN_FILE_LIMIT
+            && featureLevel < FeatureLevel.OPEN_FILE_LIMIT
+        ? new Condition(Condition.Type.NETWORK_FAILED, condition.message())
+        : condition;
   }
 
   private List<Condition> settingConditions() {

@@ -73,7 +73,10 @@ final class NetworkStatusReporter {
     List<Condition> lasting =
         conditions.stream()
             .filter(condition ->
-                now - firstSeen.computeIfAbsent(condition, _ -> now) >= MIN_CONDITION_AGE.toNanos())
+                // This condition explains conflicting ports, which are reported immediately.
+                condition.type() == Condition.Type.OPEN_FILE_LIMIT
+                    || now - firstSeen.computeIfAbsent(condition, _ -> now)
+                        >= MIN_CONDITION_AGE.toNanos())
             .toList();
     lasting.stream()
         .filter(condition -> !logged.contains(condition))
