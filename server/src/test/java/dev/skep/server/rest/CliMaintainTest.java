@@ -341,6 +341,20 @@ class CliMaintainTest {
     assertThat(hosts.contexts().get("prod").nodes().get("node-2")).startsWith("ssh://moved");
   }
 
+  @Test
+  void removedHostIsNotTrustedAsTheNextNodeWithItsName() throws IOException {
+    hosts.run(1, "node rm node-3");
+    assertThat(hosts.contexts().get("prod").nodes()).containsKey("node-3");
+
+    hosts.run(0, "node rm --force node-3");
+    assertThat(hosts.contexts().get("prod").nodes()).containsOnlyKeys("node-1", "node-2");
+    cli.runOk("node", "rename", "--force", "node-1", "node-3");
+    Files.writeString(hosts.file("node-3", "id"), node("node-3").id().toString());
+
+    assertThat(hosts.run(1, "cluster maintain --run true --allow-quorum-loss ann@node-3"))
+        .contains("cannot prove");
+  }
+
   private String certificate(ClusterCa ca, KeyPair pair, String name) {
     Id cluster = cli.manager().store().state().cluster().orElseThrow().id();
     return Pem.of(

@@ -73,7 +73,7 @@ public final class NodeRemoveCommand extends ClientCommand {
       return forEachArgument(
           nodes,
           node -> {
-            delete(node, force);
+            remove(node);
             println(node);
           });
     }
@@ -87,6 +87,27 @@ public final class NodeRemoveCommand extends ClientCommand {
               "warning: with two managers, the failure of either one breaks the quorum; promote or add a third");
     }
     return ok();
+  }
+
+  /**
+   * Deletes a node and its saved SSH address. Otherwise, the removed host would be trusted as the
+   * next node with that name.
+   */
+  private void remove(String reference) {
+    if (inventory.context().filter(context -> !context.nodes().isEmpty()).isEmpty()) {
+      delete(reference, force);
+      return;
+    }
+    NodeView node = get(reference);
+    boolean rejoined =
+        inventory.nodes().stream()
+            .filter(other -> !other.id().equals(node.id()))
+            .anyMatch(other ->
+                other.hostname().equals(node.hostname()) && other.address().equals(node.address()));
+    delete(node.id(), force);
+    if (!rejoined) {
+      inventory.update(context -> context.withoutNode(node.hostname()));
+    }
   }
 
   private void retire(NodeView node) {
