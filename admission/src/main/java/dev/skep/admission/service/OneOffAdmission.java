@@ -6,6 +6,7 @@ import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.decision.Request;
 import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.api.Id;
+import dev.skep.api.engine.Placeholder;
 import dev.skep.api.engine.PlaceholderContext;
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.ContainerSpec.HealthCheck;
@@ -115,12 +116,14 @@ public final class OneOffAdmission {
    * labels that attract its traffic.
    */
   private static TaskSpec taskSpec(ClusterState state, Service service, ServiceSpec spec) {
+    Optional<Integer> dataSlot = firstSlotWithOwnData(state, service, spec);
     Optional<Task> first =
         state
             .tasksOfService(service.id())
             .filter(task -> task.shouldRun() && !spec.isJob() && !state.awaitsNode(task))
+            .filter(task -> dataSlot.map(it -> it == task.slot()).orElse(true))
             .findFirst();
-    int slot = first.map(Task::slot).orElse(spec.replicas().isPresent() ? 1 : 0);
+    int slot = first.map(Task::slot).or(() -> dataSlot).orElse(spec.replicas().isPresent() ? 1 : 0);
     ContainerSpec container = PlaceholderContext.expandIdentity(service.id(), spec, slot);
     Set<String> unpinned =
         VolumeUse.of(service.id(), spec, spec.mode(), slot).stream()
@@ -162,6 +165,21 @@ public final class OneOffAdmission {
             spec.task().networks().stream()
                 .map(it -> new NetworkAttachment(it.network(), List.of()))
                 .toList());
+  }
+
+  /** If each replica has its own data, the choice must not depend on which replicas are running. */
+  private static Optional<Integer> firstSlotWithOwnData(
+      ClusterState state, Service service, ServiceSpec spec) {
+    boolean perSlot =
+        spec.replicas().isPresent()
+            && spec.task().container().mounts().stream()
+                .anyMatch(
+                    mount -> Placeholder.usesField(mount.source(), PlaceholderContext.SLOT_FIELD));
+    return state
+        .tasksOfService(service.id())
+        .filter(task -> perSlot && task.desired() != TaskState.REMOVE)
+        .map(Task::slot)
+        .findFirst();
   }
 
   /** A single task would otherwise bind a volume of which each replica has its own copy. */

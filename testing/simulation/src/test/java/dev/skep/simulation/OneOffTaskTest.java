@@ -15,6 +15,7 @@ import dev.skep.api.model.IsolationPolicy;
 import dev.skep.api.model.Quota;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.Task;
+import dev.skep.api.model.TaskSpec.RestartPolicy;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
@@ -161,6 +162,34 @@ class OneOffTaskTest {
       assertThat(VolumeUse.of(cluster.state(), task)).map(VolumeUse::name).containsExactly(volume);
     }
     assertThat(cluster.state().volumes()).hasSize(bindings);
+  }
+
+  @Test
+  void taskUsesTheVolumeOfTheFirstReplicaAfterThatReplicaHasFailed() {
+    RestartPolicy never =
+        new RestartPolicy(RestartPolicy.Condition.NONE, Duration.ZERO, 0, Duration.ZERO);
+    deploy(
+        2,
+        SpecModifier.volume("data-{{.Task.Slot}}"),
+        spec -> spec.withTask(spec.task().withRestart(never)));
+    cluster.report(taskOf(NAME), TaskState.FAILED);
+    cluster.advance(Duration.ZERO);
+    assertThat(taskOf(NAME).shouldRun()).isFalse();
+
+    Task task = taskOf(run());
+
+    assertThat(VolumeUse.of(cluster.state(), task)).map(VolumeUse::name).containsExactly("data-1");
+    assertThat(task.node()).isEqualTo(taskOf(NAME).node());
+  }
+
+  @Test
+  void taskDoesNotStartWhileABackupOrRestoreHoldsItsVolume() {
+    deploy(1, SpecModifier.volume("data"));
+    String job = create(Access.ADMIN);
+    Volume volume = cluster.state().volumeByName("data").orElseThrow();
+    cluster.commit(new Mutation.Put(volume.withHold(new Volume.Hold(Samples.id("restore"), null))));
+
+    assertThatThrownBy(() -> start(Access.ADMIN, job)).hasMessageContaining("not ready");
   }
 
   @Test
