@@ -11,6 +11,7 @@ import java.io.InputStream;
 public final class HijackedConnection implements Closeable {
   private final DaemonChannel channel;
   private final InputStream input;
+  private volatile boolean sentAll;
 
   HijackedConnection(DaemonChannel channel, InputStream input) {
     this.channel = channel;
@@ -35,7 +36,13 @@ public final class HijackedConnection implements Closeable {
     for (int count = source.read(buffer); count >= 0; count = source.read(buffer)) {
       channel.send(buffer, count);
     }
+    sentAll = true;
     channel.shutdownOutput();
+  }
+
+  /** Returns whether {@link #sendAll} has reached the end of its stream. */
+  public boolean hasSentAll() {
+    return sentAll;
   }
 
   /** Returns the reason for a failed read or write, including the revocation of the token. */

@@ -6,6 +6,8 @@ import dev.skep.cli.client.ScriptedDaemon;
 import dev.skep.cli.command.base.Invocation;
 import dev.skep.cli.command.base.SimulatedWaits;
 import java.io.IOException;
+import java.io.PipedInputStream;
+import java.io.PipedOutputStream;
 import java.nio.file.Path;
 import java.util.Map;
 import org.junit.jupiter.api.io.TempDir;
@@ -25,6 +27,45 @@ class RunCommandTest {
         "[{'id':'t','desired':'%s','state':'%s','containerId':'%s'}]"
             .formatted(desired, state, container)
             .replace('\'', '"'));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"true, POST /tasks/t/kill", "false, GET /tasks/t/process"})
+  void commandWithUnfinishedInputDoesNotOutliveATimeout(
+      boolean ignoresSignal, String request, @TempDir Path directory) throws IOException {
+    try (ScriptedDaemon daemon = new ScriptedDaemon(directory.resolve("s"));
+        PipedOutputStream producer = new PipedOutputStream()) {
+      daemon
+          .json("POST /services/web/run", 200, "{\"changes\":[{\"id\":\"j\"}]}")
+          .raw("POST /tasks/t/process/attach", "HTTP/1.1 200 OK\r\n\r\n")
+          .json("POST /tasks/t/start", 200, "{}")
+          .json("GET /tasks/t/process", 200, "{\"running\":" + ignoresSignal + "}")
+          .json("POST /tasks/t/kill", 200, "{}")
+          .json("DELETE /services/j", 200, "{}");
+      setTask(daemon, "ready", "ready", "c");
+      SimulatedWaits waits = new SimulatedWaits();
+      Invocation base =
+          waits.invocation(
+              Map.of(Invocation.SOCKET_VARIABLE, daemon.socket().toString()), directory);
+      Invocation invocation =
+          new Invocation(
+              new PipedInputStream(producer),
+              base.out(),
+              base.err(),
+              false,
+              base.environment(),
+              directory,
+              base.clock(),
+              waits::advance,
+              base.interrupts());
+
+      assertThat(RootCommand.run(invocation, "run", "--timeout=1s", "web"))
+          .as(waits::err)
+          .isEqualTo(3);
+
+      assertThat(daemon.requests()).containsSubsequence("DELETE /services/j", request);
+      assertThat(daemon.requests().contains("POST /tasks/t/kill")).isEqualTo(ignoresSignal);
+    }
   }
 
   @ParameterizedTest

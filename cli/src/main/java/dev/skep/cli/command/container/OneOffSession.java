@@ -9,6 +9,7 @@ import dev.skep.cli.client.DaemonException;
 import dev.skep.cli.client.HijackedConnection;
 import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ExitCode;
+import dev.skep.cli.command.base.InteractiveTerminal;
 import dev.skep.cli.command.base.Invocation;
 import dev.skep.cli.command.base.Waiter;
 import dev.skep.cli.progress.WaitStatus;
@@ -37,6 +38,11 @@ final class OneOffSession implements AutoCloseable {
    */
   private static final int FIRST_RESERVED_EXIT_CODE = 126;
 
+  /** With their interval, these polls last as long as the default stop grace period. */
+  private static final int MAX_STOP_POLLS = 50;
+
+  private static final Duration STOP_POLL_INTERVAL = Duration.ofMillis(200);
+
   private final DaemonClient daemon;
   private final ProcessStreams streams;
   private final Invocation invocation;
@@ -44,6 +50,7 @@ final class OneOffSession implements AutoCloseable {
   private final Instant quietUntil;
   private final CountDownLatch closed = new CountDownLatch(1);
   private String lastWait = "";
+  private volatile Runnable afterRemoval = () -> {};
 
   /** How the output of the command ended. */
   private enum Output {
@@ -68,12 +75,16 @@ final class OneOffSession implements AutoCloseable {
     Thread.ofPlatform().daemon().name("skep-run-renewal").start(this::renewUntilClosed);
     TaskView ready = waiter.await("", this::pollReady);
     String path = "/tasks/" + ready.id();
-    try (HijackedConnection connection = daemon.hijack(path + "/process/attach", null)) {
+    try (HijackedConnection connection = daemon.hijack(path + "/process/attach", null);
+        // The session must end before the connection does.
+        var _ = this) {
+      afterRemoval = () -> stopBeforeInputIsCut(path, connection);
       waiter.await("", _ -> WaitStatus.done(daemon.post(path + "/start")));
       CompletableFuture<Output> output =
           CompletableFuture.supplyAsync(
               () -> copy(path + "/process", connection), Thread.ofPlatform().daemon()::start);
       TaskView ended = waiter.await("", _ -> pollEnd(ready, output));
+      afterRemoval = () -> {};
       if (!ended.state().equals("complete") && ended.exitCode() == 0) {
         throw new CliException(ExitCode.NOT_CONVERGED, describeFailure(ended));
       }
@@ -132,6 +143,15 @@ final class OneOffSession implements AutoCloseable {
     } else if (output.isDone() && output.join() == Output.LOST && streams.terminal()) {
       throw new CliException(ExitCode.UNREACHABLE, "the terminal was disconnected");
     }
+    String wait = found.orElseThrow().waitingOn();
+    if (output.isDone()
+        && output.join() == Output.LOST
+        && !wait.isEmpty()
+        && !wait.equals(lastWait)) {
+      invocation.printNotice(
+          "the outcome is unknown until node %s reports it: %s".formatted(started.node(), wait));
+      lastWait = wait;
+    }
     return WaitStatus.pending("the command has not finished, and is being stopped");
   }
 
@@ -184,6 +204,32 @@ final class OneOffSession implements AutoCloseable {
     return new CliException(ExitCode.BROKEN_PIPE, "");
   }
 
+  /**
+   * The engine reports a closed connection as the end of the input, so a command that is still
+   * running would take a part of its input for the whole.
+   */
+  private void stopBeforeInputIsCut(String path, HijackedConnection connection) {
+    if (!streams.interactive() || InteractiveTerminal.isStdinTerminal()) {
+      return;
+    }
+    try {
+      for (int poll = 0; poll < MAX_STOP_POLLS; poll++) {
+        if (connection.hasSentAll() || !daemon.get(path + "/process", ExecView.class).running()) {
+          return;
+        }
+        invocation.sleeper().sleep(STOP_POLL_INTERVAL);
+      }
+      daemon.post(path + "/kill");
+    } catch (DaemonException e) {
+      if (!e.hasCode(ErrorResponse.NOT_FOUND)) {
+        invocation.printNotice(
+            "warning: the command may continue with incomplete input: " + e.getMessage());
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
   private void renewUntilClosed() {
     try {
       while (!closed.await(RENEWAL_INTERVAL.toMillis(), TimeUnit.MILLISECONDS)) {
@@ -212,6 +258,7 @@ final class OneOffSession implements AutoCloseable {
     closed.countDown();
     try {
       daemon.delete(jobPath);
+      afterRemoval.run();
     } catch (DaemonException e) {
       if (!e.hasCode(ErrorResponse.NOT_FOUND)) {
         invocation.printNotice(
