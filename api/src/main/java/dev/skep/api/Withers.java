@@ -9,7 +9,7 @@ import java.lang.annotation.Target;
 /**
  * Generates a builder class for the annotated record, and a {@code With} interface that has a
  * {@code withX} method for each component {@code x}. Each method returns a copy of the record with
- * that component replaced. The generated code must be rebuilt whenever the components change.
+ * that component replaced.
  */
 @RecordBuilder.Template(
     options =

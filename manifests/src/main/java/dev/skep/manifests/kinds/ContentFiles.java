@@ -70,7 +70,7 @@ final class ContentFiles {
     return matches(SERVICES_KEY, file);
   }
 
-  /** Returns whether a file appears to be a Compose file that can be deployed by itself. */
+  /** Returns whether a file appears to be a Compose file that can be deployed alone. */
   static boolean definesServices(ManifestFile file) {
     return hasServicesKey(file) && matches(WORKLOAD_KEY, file);
   }

@@ -153,7 +153,7 @@ public record HttpProxySettings(
     }
     // By default, the JDK omits basic credentials from a CONNECT request.
     System.setProperty("jdk.http.auth.tunneling.disabledSchemes", "");
-    // Otherwise, it sends a rejected password 20 times. JGit follows redirects by itself.
+    // Otherwise, it sends a rejected password 20 times. JGit has its own redirect limit.
     System.setProperty("http.maxRedirects", "3");
     Authenticator.setDefault(
         new Authenticator() {

@@ -35,7 +35,7 @@ export const Age = ({ time }) =>
 
 const TIMESTAMP = /(?<=\s(?:from|since|of|at) )(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ)/;
 
-/** Shows a text with the age of each past time in it. */
+/** Shows a message with the age of each past time in it. */
 export const WithAges = ({ text = '' }) =>
   text.split(TIMESTAMP).map((part, i) => (i % 2 === 1 && Date.parse(part) <= Date.now() ? html`${part} (<${Age} time=${part} /> ago)` : part));
 

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What every client of an outside server must do behind a Squid that requires a password. */
+/** Checks a client of an outside server behind a Squid that requires a password. */
 public abstract class HttpProxyContract {
   /** A name of the loopback address that only Squid resolves. */
   public static final String SERVER = "outside.test";
