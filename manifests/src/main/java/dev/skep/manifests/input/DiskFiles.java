@@ -43,6 +43,12 @@ record DiskFiles(FileSystem files) implements ReferencedFiles {
   }
 
   @Override
+  public String realPath(String path) {
+    return UnixPath.resolveExisting(
+        path, prefix -> ClientPaths.toUnix(ClientPaths.toLocal(prefix, files).toRealPath()));
+  }
+
+  @Override
   public boolean isFile(String path) {
     try {
       return Files.isRegularFile(ClientPaths.toLocal(path, files));

@@ -72,6 +72,11 @@ public final class InputRecorder implements Environment, ReferencedFiles {
   }
 
   @Override
+  public String realPath(String path) {
+    return referenced.realPath(path);
+  }
+
+  @Override
   public boolean isFile(String path) {
     return referenced.isFile(path);
   }

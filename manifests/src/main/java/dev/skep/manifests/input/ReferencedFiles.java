@@ -78,6 +78,14 @@ public interface ReferencedFiles {
    */
   default void declareContent(String path) {}
 
+  /**
+   * Resolves the symbolic links in the part of a normalized absolute path that exists. By default,
+   * no links are known.
+   */
+  default String realPath(String path) {
+    return path;
+  }
+
   /** Returns whether an absolute path is known to be that of a regular file. */
   default boolean isFile(String path) {
     try {

@@ -1,5 +1,8 @@
 package dev.skep.manifests.input;
 
+import java.io.IOException;
+import java.nio.file.InvalidPathException;
+import java.nio.file.NoSuchFileException;
 import java.util.ArrayDeque;
 import java.util.Deque;
 
@@ -9,7 +12,34 @@ import java.util.Deque;
  * paths on the client's disk.
  */
 public final class UnixPath {
+  /** Maximum number of missing directories in a path to resolve, each of which costs a lookup. */
+  private static final int MAX_MISSING = 32;
+
   private UnixPath() {}
+
+  /** Resolves the symbolic links in a path, or throws {@link NoSuchFileException}. */
+  @FunctionalInterface
+  public interface LinkResolver {
+    String resolve(String path) throws IOException;
+  }
+
+  /**
+   * Resolves the longest prefix of a normalized path that exists. A path that cannot be resolved is
+   * unchanged, because reading it reports the error.
+   */
+  public static String resolveExisting(String path, LinkResolver resolver) {
+    String prefix = path;
+    for (int missing = 0; missing <= MAX_MISSING; missing++) {
+      try {
+        return clean(resolver.resolve(prefix) + "/" + path.substring(prefix.length()));
+      } catch (NoSuchFileException _) {
+        prefix = parent(prefix);
+      } catch (IOException | InvalidPathException _) {
+        break;
+      }
+    }
+    return path;
+  }
 
   /** Returns the directory that contains the file with the given absolute path. */
   public static String parent(String path) {

@@ -7,6 +7,7 @@ import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.value.FileArchive;
 import dev.skep.api.value.Kind;
 import dev.skep.manifests.ReadResult;
+import dev.skep.manifests.input.ReferencedFiles;
 import dev.skep.manifests.input.UnixPath;
 import dev.skep.manifests.tree.Problems;
 import java.util.ArrayList;
@@ -29,7 +30,7 @@ final class SharedDirectoryCheck {
    *
    * @param directory the stack's absolute project directory
    */
-  void add(ReadResult.Accepted read, String directory, Problems problems) {
+  void add(ReadResult.Accepted read, String directory, ReferencedFiles files, Problems problems) {
     DesiredStack stack = read.stack();
     Set<String> volumes =
         stack.services().stream()
@@ -42,7 +43,7 @@ final class SharedDirectoryCheck {
       if (source.isEmpty()) {
         continue;
       }
-      Use use = new Use(stack.name(), UnixPath.clean(directory + "/" + source));
+      Use use = new Use(stack.name(), files.realPath(UnixPath.clean(directory + "/" + source)));
       boolean isVolume = volumes.contains(secret.name());
       (isVolume ? all : writable)
           .stream()

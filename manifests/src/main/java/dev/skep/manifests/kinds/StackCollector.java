@@ -287,7 +287,7 @@ final class StackCollector {
     problems.addAll(reading.problems());
     if (reading instanceof ReadResult.Accepted accepted) {
       stacks.add(accepted.stack());
-      sharedDirectories.add(accepted, directory, problems);
+      sharedDirectories.add(accepted, directory, recorder, problems);
       services.putAll(accepted.services());
       accepted.definitions().forEach(definitions::putIfAbsent);
     }

@@ -108,6 +108,11 @@ public final class InlineFiles implements ReferencedFiles {
   }
 
   @Override
+  public String realPath(String path) {
+    return files.realPath(path);
+  }
+
+  @Override
   public boolean isFile(String path) {
     return files.isFile(path);
   }

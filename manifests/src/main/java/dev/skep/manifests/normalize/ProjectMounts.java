@@ -176,6 +176,7 @@ public final class ProjectMounts {
     Mapping expanded =
         mounts.withoutMode().mapValues(SERVICES, (_, service) -> mounts.expandService(service));
     file.at(SERVICES).fields().values().forEach(mounts::checkNesting);
+    mounts.checkLinks();
     return mounts.keys.isEmpty()
         ? expanded
         : expanded
@@ -337,6 +338,29 @@ public final class ProjectMounts {
                   mount.position(),
                   "%1$s contains %2$s, which is mounted separately, so the two would not share changes; mount %1$s in both places, or move %2$s out of it"
                       .formatted(outer, inner)));
+    }
+  }
+
+  /** Rejects sources that share writable files only through a symbolic link. */
+  private void checkLinks() {
+    if (writers.isEmpty() || problems.hasErrors()) {
+      return;
+    }
+    Map<String, String> real = new TreeMap<>();
+    keys.keySet().forEach(source -> real.put(source, files.realPath(pathOf(source))));
+    for (Map.Entry<String, String> outer : real.entrySet()) {
+      for (Map.Entry<String, String> inner : real.entrySet()) {
+        if ((writers.containsKey(outer.getKey()) || writers.containsKey(inner.getKey()))
+            && UnixPath.isWithin(inner.getValue(), outer.getValue())
+            && !UnixPath.relativize(outer.getValue(), inner.getValue())
+                .equals(UnixPath.relativize(pathOf(outer.getKey()), pathOf(inner.getKey())))) {
+          problems.error(
+              Objects.requireNonNull(secrets.get(keyOf("files", inner.getKey()))).key(),
+              "%s and %s share files through a symbolic link, but each would get its own copy; mount the link's target instead"
+                  .formatted(outer.getKey(), inner.getKey()));
+          return;
+        }
+      }
     }
   }
 

@@ -358,6 +358,26 @@ class ProjectMountsTest {
     assertThat(errors).hasSize(error == null ? 0 : 1).allMatch(it -> it.contains(error));
   }
 
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          ./conf:/a, ./link:/b              | 1
+          ./conf:/a, ./link/app.conf:/b:ro  | 1
+          ./conf/new:/a, ./link/new:/b      | 1
+          ./conf/a:/a, ./link/b:/b          | 0
+          ./link:/a, ./link/b:/a/b          | 0
+          ./conf:/a:ro, ./link:/b:ro, ./c:/c | 0
+          """)
+  void rejectsWritableFilesThatALinkShares(String mounts, int count) throws IOException {
+    Files.createSymbolicLink(project.resolve("link"), Path.of("conf"));
+
+    assertThat(errors(read(VOLUMES + service(mounts))))
+        .hasSize(count)
+        .allMatch(error -> error.startsWith("5:") && error.contains("through a symbolic link"));
+  }
+
   @Test
   void rejectsUnknownMode() {
     assertThat(errors(read("x-skep: {relative_mounts: copy}")))

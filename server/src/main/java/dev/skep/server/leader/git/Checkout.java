@@ -164,6 +164,15 @@ public final class Checkout {
   }
 
   /**
+   * Returns a path with its symbolic links resolved.
+   *
+   * @throws NoSuchFileException if the commit does not have the path
+   */
+  String realPath(String path) throws IOException {
+    return find(path).path();
+  }
+
+  /**
    * Reads at most the given number of bytes of a file.
    *
    * @throws NoSuchFileException if the file does not exist

@@ -283,6 +283,12 @@ public record SourceManifests(GitSourceSpec spec, Checkout checkout) {
       return checkout.archive(inRepository(path), inRepository(project)).encode();
     }
 
+    @Override
+    public String realPath(String path) {
+      return UnixPath.resolveExisting(
+          path, prefix -> root + checkout.realPath(inRepository(prefix)));
+    }
+
     private String inRepository(String path) throws IOException {
       if (!(path + "/").startsWith(root)) {
         throw Checkout.outside();

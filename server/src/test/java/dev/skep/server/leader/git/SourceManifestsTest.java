@@ -366,6 +366,36 @@ class SourceManifestsTest {
         .contains(Set.of(new ObjectName(Kind.STACK, "a")));
   }
 
+  private static String withVolumes(String mounts) {
+    return "x-skep: {relative_mounts: volume}\nservices: {web: {image: web, volumes: [%s]}}"
+        .formatted(mounts);
+  }
+
+  @Test
+  void rejectsWritableDirectoryThatALinkShares() throws IOException {
+    files.put("prod/shop/data/seed", "a");
+    files.put("prod/shop/link", LINK + "data");
+    files.put("prod/shop/stack.yml", withVolumes("./data/new:/a, ./link/new:/b"));
+    assertProblem("share files through a symbolic link");
+
+    files.put("prod/shop/stack.yml", withVolumes("./link:/a"));
+    assertProblem("none");
+
+    files.put("prod/blog/stack.yml", withVolumes("../shop/data:/a"));
+    assertProblem("each stack would get its own copy");
+  }
+
+  @Test
+  void initialContentOfAVolumeIsNotReadAsManifests() throws IOException {
+    files.put("prod/shop/stack.yml", withVolumes("./data:/a"));
+    files.put("prod/shop/data/settings.yml", "theme: dark");
+    files.put("prod/shop/data/compose.yml", "services: {other: {image: other}}");
+
+    assertProblem("none");
+    assertThat(withCommit(SourceManifests::names))
+        .contains(Set.of(new ObjectName(Kind.STACK, "shop")));
+  }
+
   @Test
   void sourceCanTurnWritableDirectoriesIntoVolumes() throws IOException {
     files.put(
