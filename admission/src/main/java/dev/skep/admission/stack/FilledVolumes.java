@@ -9,6 +9,8 @@ import dev.skep.api.value.FileArchive;
 import dev.skep.api.value.Kind;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
  * Handles changes to the project files of volumes that have already been filled. Such a change has
@@ -25,12 +27,46 @@ record FilledVolumes(ClusterState state, TransactionBuilder tx) {
         .flatMap(file -> describeChange(file).stream())
         .distinct()
         .forEach(message -> tx.warn(new AdmissionWarning(message, false)));
+    for (ServiceSpec next : specs) {
+      state.serviceByName(next.name()).flatMap(live -> state.spec(live.id())).stream()
+          .flatMap(live -> describeHiddenData(live, next, this::isFilled))
+          .forEach(message -> tx.warn(new AdmissionWarning(message, true)));
+    }
     return specs.stream()
         .map(spec ->
             spec.files().anyMatch(this::isFilled)
                 ? spec.mapFiles(file -> withLiveVersion(spec.name(), file))
                 : spec)
         .toList();
+  }
+
+  /**
+   * Describes the paths at which the project's files would replace the data of a filled volume. In
+   * Docker Compose, such an edit keeps the data. {@link dev.skep.api.volume.AbandonedVolumes}
+   * covers the removal of a writable mount.
+   */
+  static Stream<String> describeHiddenData(
+      ServiceSpec live, ServiceSpec next, Predicate<FileReference> isFilled) {
+    return live.files()
+        .filter(isFilled)
+        .flatMap(volume ->
+            next.files()
+                .filter(file -> file.archive() && hides(file, volume, live))
+                .map(file ->
+                    "service %s would get a separate copy of the project's files at %s; to keep its data, keep the stack's mounts of that directory. Otherwise the data is lost to the service, and remains in volume %s"
+                        .formatted(next.name(), file.target(), volume.fillsVolume())));
+  }
+
+  private static boolean hides(FileReference file, FileReference volume, ServiceSpec live) {
+    if (file.target().equals(volume.target())) {
+      return file.name().equals(volume.name())
+          && file.fillsVolume().isEmpty()
+          && live.task().container().mounts().stream()
+              .anyMatch(mount -> mount.readOnly() && mount.target().equals(file.target()));
+    }
+    return !file.fillsVolume().isEmpty()
+        && file.target().startsWith(volume.target() + "/")
+        && live.files().noneMatch(other -> other.target().equals(file.target()));
   }
 
   private boolean isFilled(FileReference file) {

@@ -508,7 +508,13 @@ public final class ProjectMounts {
       archive.addDirectories(path);
     }
     String key = keyOf("", source);
-    if (volumes.putIfAbsent(key, new Entry(mount.position(), Mapping.empty(mount.position())))
+    // The file can select another volume, such as the copy that a failover has left behind.
+    if (file.mappingOrEmpty(VOLUMES).get(key).isPresent()) {
+      if (!Set.of("name", "external").containsAll(file.at(VOLUMES).at(key).fields().keySet())) {
+        throw new IOException("its volume, '" + key + "', can only set 'name' and 'external'");
+      }
+    } else if (volumes.putIfAbsent(
+            key, new Entry(mount.position(), Mapping.empty(mount.position())))
         != null) {
       throw new IOException("the name of its volume, '" + key + "', is in use; rename the path");
     }

@@ -379,6 +379,27 @@ class ProjectMountsTest {
   }
 
   @Test
+  void fileCanSelectAnotherVolumeForADirectory() {
+    String text = VOLUMES + service("./conf:/c") + "volumes: {conf-fa422b84: {%s}}";
+
+    for (String settings : List.of("name: older", "name: older, external: true")) {
+      assertThat(
+              stack(read(text.formatted(settings)))
+                  .services()
+                  .getFirst()
+                  .task()
+                  .container()
+                  .mounts())
+          .extracting(ContainerSpec.Mount::source)
+          .containsExactly("older");
+    }
+    assertThat(errors(read(text.formatted("driver: nfs"))))
+        .singleElement()
+        .asString()
+        .contains("can only set");
+  }
+
+  @Test
   void rejectsUnknownMode() {
     assertThat(errors(read("x-skep: {relative_mounts: copy}")))
         .containsExactly("1:27 'relative_mounts' must be volume");
