@@ -94,8 +94,11 @@ final class NodeHealth {
               .collect(Collectors.joining("; "));
       List<String> reasons =
           node.networkConditions().stream().map(NodeHealth::reasonOf).distinct().toList();
-      return Optional.of(
-          degraded(reasons.size() == 1 ? reasons.getFirst() : "NetworkProblem", message, since));
+      // Maintenance ignores an engine setting, which therefore must not hide another problem.
+      if (!status.clockSkewed() || !reasons.equals(List.of(HealthView.ENGINE_SETTING))) {
+        return Optional.of(
+            degraded(reasons.size() == 1 ? reasons.getFirst() : "NetworkProblem", message, since));
+      }
     }
     return status.clockSkewed()
         ? Optional.of(degraded("ClockSkew", status.message(), since))

@@ -88,6 +88,7 @@ final class LocalAgent implements NodeAgent {
   /** The cluster's feature level, or 0 before the first session. */
   private volatile int featureLevel;
 
+  private volatile List<String> loggedSettings = List.of();
   private volatile boolean cachedTasksChecked;
   private final PeerProbingDataPlane dataPlane;
 
@@ -344,15 +345,17 @@ final class LocalAgent implements NodeAgent {
   }
 
   private List<Condition> settingConditions() {
-    Condition.Type type =
-        featureLevel >= FeatureLevel.ENGINE_SETTINGS
-            ? Condition.Type.ENGINE_SETTING
-            : Condition.Type.NETWORK_FAILED;
-    return featureLevel == 0
+    List<String> problems = runtime.settingProblems(agent::assigned);
+    problems.stream().filter(it -> !loggedSettings.contains(it)).forEach(it -> LOG.warn("{}", it));
+    loggedSettings = problems;
+    return settingConditions(problems, featureLevel);
+  }
+
+  /** Feature level 1 has only types of conditions that would block the node's maintenance. */
+  static List<Condition> settingConditions(List<String> problems, int featureLevel) {
+    return featureLevel < FeatureLevel.ENGINE_SETTINGS
         ? List.of()
-        : runtime.settingProblems(agent::assigned).stream()
-            .map(it -> new Condition(type, it))
-            .toList();
+        : problems.stream().map(it -> new Condition(Condition.Type.ENGINE_SETTING, it)).toList();
   }
 
   @Override

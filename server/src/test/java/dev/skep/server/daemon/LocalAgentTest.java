@@ -10,6 +10,7 @@ import dev.skep.agent.usage.SimulatedUsageSource;
 import dev.skep.api.Id;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.NodeNetworkStatus.Condition;
 import dev.skep.api.value.Cidr;
 import dev.skep.api.wire.agent.NetworkEdit;
 import dev.skep.api.wire.agent.NetworkStateLine;
@@ -106,5 +107,12 @@ class LocalAgentTest {
     agent.close();
 
     assertThat(dataPlane.applied).isEqualTo(new NodeNetworks(7, 4789, List.of()));
+  }
+
+  @Test
+  void engineSettingIsAConditionOnlyFromFeatureLevel2() {
+    assertThat(LocalAgent.settingConditions(List.of("ip"), 1)).isEmpty();
+    assertThat(LocalAgent.settingConditions(List.of("ip"), 2))
+        .containsExactly(new Condition(Condition.Type.ENGINE_SETTING, "ip"));
   }
 }

@@ -74,4 +74,14 @@ class CliNetworkCheckTest {
     assertThat(cli.runOk("node", "inspect", "--format", "{{.Status.Message}}", "node-2"))
         .isEqualTo("cannot reach node-1\n");
   }
+
+  @Test
+  void engineSettingDegradesItsNodeButIsNoProblemOfTheNetwork() {
+    reportNetworks(new Condition(Condition.Type.ENGINE_SETTING, "selinux-enabled"));
+
+    assertThat(cli.runOk("describe", "node", "node-2")).contains("EngineSetting");
+    assertThat(cli.skep("network", "check").out())
+        .contains("Tested")
+        .doesNotContain("selinux-enabled");
+  }
 }

@@ -92,4 +92,15 @@ class MaintenanceRulesTest {
     assertThat(STRICT.stoppedService(before, objects(ServiceView.class, service + 1))).isEmpty();
     assertThat(STRICT.stoppedService(before, objects(ServiceView.class, service + 0))).isPresent();
   }
+
+  @ParameterizedTest
+  @CsvSource({"EngineSetting, false", "NetworkProblem, true"})
+  void waitsForADegradedNodeUnlessTheCauseIsAnEngineSetting(String reason, boolean blocks) {
+    String fields =
+        "'state':'ready','role':'worker','health':{'state':'Degraded','reason':'%s'}"
+            .formatted(reason);
+
+    assertThat(STRICT.nodeProblem(objects(NodeView.class, fields).getFirst()).isPresent())
+        .isEqualTo(blocks);
+  }
 }

@@ -87,7 +87,9 @@ final class NetworkDiagnosis {
       problems.add(finding("clock-skew", node, node.status().message()));
     }
     for (Condition condition : node.networkConditions()) {
-      if (!probed || !PROBED.contains(condition.type())) {
+      // An owner may accept an engine setting, and a new host must pass this check.
+      if (condition.type() != Condition.Type.ENGINE_SETTING
+          && (!probed || !PROBED.contains(condition.type()))) {
         problems.add(finding(NodeViews.apiName(condition.type()), node, condition.message()));
       }
     }

@@ -4,12 +4,14 @@ import dev.skep.api.Id;
 import dev.skep.api.pki.NodeIdentity;
 import dev.skep.server.cluster.dispatcher.HostPort;
 import dev.skep.server.cluster.membership.MemberRecord;
+import io.netty.util.NetUtil;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.NetworkInterface;
 import java.net.UnknownHostException;
 import java.security.cert.CertificateException;
 import java.util.Optional;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,14 +47,30 @@ public final class ManagerAddressCheck {
     boolean onlyManager = record.peers().stream().allMatch(peer -> peer.node().equals(self));
     boolean canListen =
         !HostPort.parse(record.listenAddress(), 0).host().equals(record.advertiseHost());
-    return onlyManager && canListen ? Optional.empty() : findLostAddress(record);
+    return onlyManager && canListen
+        ? Optional.empty()
+        : findMissingAddress(record, ManagerAddressCheck::isLocalAddress);
   }
 
   /**
-   * Returns the problem and its remedy if this host had its advertised address, and has lost it.
+   * Returns the problem and its remedy if this host had its advertised IP address, and has lost it.
+   * A hostname is not checked, because a wrong DNS response could stop all running managers at
+   * once.
    */
   public static Optional<String> findLostAddress(MemberRecord record) {
-    return !Boolean.TRUE.equals(record.ownAddress()) || isLocalAddress(record.advertiseHost())
+    return findLostAddress(record, ManagerAddressCheck::isLocalAddress);
+  }
+
+  static Optional<String> findLostAddress(MemberRecord record, Predicate<String> isLocal) {
+    return NetUtil.isValidIpV4Address(record.advertiseHost())
+            || NetUtil.isValidIpV6Address(record.advertiseHost())
+        ? findMissingAddress(record, isLocal)
+        : Optional.empty();
+  }
+
+  private static Optional<String> findMissingAddress(
+      MemberRecord record, Predicate<String> isLocal) {
+    return !Boolean.TRUE.equals(record.ownAddress()) || isLocal.test(record.advertiseHost())
         ? Optional.empty()
         : Optional.of(
             "the host no longer has its advertised address %s; restore it, or run 'skep swarm reconnect --advertise-addr ADDRESS' on that host"
