@@ -151,7 +151,7 @@ public enum ReasonCode {
       Category.VOLUME_UNAVAILABLE,
       "The task's volume was deleted on its node.",
       "volume, node",
-      "waiting for volume {volume}, which was deleted on node {node}[; {causes}]"),
+      "waiting for volume {volume}, which was deleted on node {node} (or is hidden until you undo a change of the engine's userns-remap or data-root)[; {causes}]"),
   VOLUME_RECREATED(
       Category.VOLUME_UNAVAILABLE,
       "The task's volume was deleted on its node, and the volume that now has its name is another one. After a release, the task uses that volume.",

@@ -98,7 +98,8 @@ class VolumeSchedulingTest {
     cluster.hasVolumes("b");
     fixture.node("b", Node.Availability.ACTIVE);
     cluster.settle();
-    assertThat(cluster.waitReason("db")).contains("volume data, which was deleted on node b");
+    assertThat(cluster.waitReason("db"))
+        .contains("volume data, which was deleted on node b", "userns-remap");
 
     cluster.hasStamp("b", "data", cluster.volume("data").stamp());
     cluster.settle();

@@ -77,8 +77,13 @@ public final class Member implements AutoCloseable {
    */
   private static final Duration ROLE_REFRESH_TIMEOUT = Duration.ofSeconds(5);
 
-  /** Well below the time after which a leader marks a node down whose host is reachable. */
-  private static final Duration ADDRESS_CHECK_INTERVAL = Duration.ofSeconds(3);
+  /** The only manager must replace its session before it misses three heartbeats of a second. */
+  private static final Duration ADDRESS_CHECK_INTERVAL = Duration.ofMillis(500);
+
+  /**
+   * The number of failed checks that stop a manager. A DHCP client can briefly remove an address.
+   */
+  private static final int ADDRESS_FAILURE_THRESHOLD = 3;
 
   private static final Logger LOG = LoggerFactory.getLogger(Member.class);
 
@@ -109,6 +114,7 @@ public final class Member implements AutoCloseable {
   private volatile Optional<String> cloneError;
   private volatile boolean started;
   private volatile boolean addressLost;
+  private int failedAddressChecks;
 
   /**
    * Loads the membership from its files.
@@ -263,6 +269,13 @@ public final class Member implements AutoCloseable {
   private void checkAddress() {
     String problem = identity().isManager() ? addressProblem() : "";
     if (addressLost == !problem.isEmpty()) {
+      failedAddressChecks = 0;
+      return;
+    }
+    boolean stopsManager =
+        manager().isPresent()
+            && ManagerAddressCheck.detectAddressChange(record.get(), node()).isPresent();
+    if (stopsManager && ++failedAddressChecks < ADDRESS_FAILURE_THRESHOLD) {
       return;
     }
     addressLost = !problem.isEmpty();
