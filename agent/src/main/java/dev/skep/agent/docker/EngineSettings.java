@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -28,7 +29,11 @@ import org.jspecify.annotations.Nullable;
  * @param problems the unsupported settings
  */
 record EngineSettings(
-    EngineConfig config, IdMapping ids, List<String> plugins, List<Problem> problems) {
+    EngineConfig config,
+    Path dataRoot,
+    IdMapping ids,
+    List<String> plugins,
+    List<Problem> problems) {
   private static final String HOST_BINDING = "bridge=com.docker.network.bridge.host_binding_ipv4=";
 
   /**
@@ -47,18 +52,20 @@ record EngineSettings(
   static EngineSettings read(
       DockerEngine engine, SystemInfo info, Path procRoot, @Nullable EngineSettings previous)
       throws RuntimeFailure {
+    Path dataRoot = Path.of(orEmpty(info.getDockerRootDir()));
     EngineConfig config;
     IdMapping ids;
     if (previous != null && previous.config.error().isEmpty() && !previous.config.hasExited()) {
       config = previous.config;
       ids = previous.ids;
     } else {
-      config = EngineConfig.read(procRoot, Path.of(orEmpty(info.getDockerRootDir())));
+      config = EngineConfig.read(procRoot, dataRoot);
       ids = UserRemapping.of(info).map(it -> it.read(config.root())).orElse(IdMapping.IDENTITY);
     }
     List<String> plugins = EnginePlugins.list(engine, info, config.root());
     return new EngineSettings(
         config,
+        dataRoot,
         ids,
         plugins,
         Stream.concat(networkProblems(config).stream(), runtimeProblems(info, plugins).stream())
@@ -68,6 +75,21 @@ record EngineSettings(
   /** Returns the addresses in the {@code dns} setting. */
   List<String> nameServers() {
     return config.values("dns", "--dns").stream().flatMap(it -> Stream.of(it.split(","))).toList();
+  }
+
+  /** Rejects a container for which the engine would replace a hidden volume with an empty one. */
+  void checkVolumes(ContainerSpec container) throws RuntimeFailure {
+    for (ContainerSpec.Mount mount : container.mounts()) {
+      Optional<Path> hidden =
+          mount.type() == ContainerSpec.Mount.Type.VOLUME
+              ? UserRemapping.findHiddenVolume(dataRoot, mount.source())
+              : Optional.empty();
+      if (hidden.isPresent()) {
+        throw new RuntimeFailure.Rejected(
+            "a change of the engine's userns-remap setting hides volume %s; undo that change or, to start without the data, rename %s on the node"
+                .formatted(mount.source(), hidden.get()));
+      }
+    }
   }
 
   /** Returns the mapping of a task's container. */

@@ -190,4 +190,19 @@ class EngineSettingsTest {
   void numericDataRootAloneIsNotAMapping() throws Exception {
     assertThat(read("").ids()).isEqualTo(IdMapping.IDENTITY);
   }
+
+  @Test
+  void findsTheVolumesThatAChangedMappingHides(@TempDir Path plain) throws IOException {
+    Path remapped = plain.resolve("200000.200000");
+    Files.createDirectories(plain.resolve("volumes/old/_data/uploads"));
+    Files.createDirectories(plain.resolve("volumes/empty/_data"));
+    Files.createDirectories(remapped.resolve("volumes/new/_data/uploads"));
+
+    assertThat(UserRemapping.findHiddenVolume(remapped, "old"))
+        .contains(plain.resolve("volumes/old"));
+    assertThat(UserRemapping.findHiddenVolume(plain, "new"))
+        .contains(remapped.resolve("volumes/new"));
+    assertThat(List.of("new", "empty", "unknown", ""))
+        .allMatch(name -> UserRemapping.findHiddenVolume(remapped, name).isEmpty());
+  }
 }
