@@ -33,6 +33,12 @@ final class NodeHealth {
   /** The time of each node's latest event. A node does not store when its status changed. */
   private final Map<Id, Instant> lastEvents = new HashMap<>();
 
+  /** When each manager last registered its addresses. */
+  private final Map<Id, Instant> registrations = new HashMap<>();
+
+  /** When each node last became ready. */
+  private final Map<Id, Instant> readyTimes = new HashMap<>();
+
   NodeHealth(ClusterState state) {
     this.state = state;
     state
@@ -40,7 +46,15 @@ final class NodeHealth {
         .entries()
         .map(HistoryEntry::event)
         .filter(event -> event.kind() == Kind.NODE)
-        .forEach(event -> lastEvents.merge(event.object(), event.at(), NodeHealth::latest));
+        .forEach(event -> {
+          lastEvents.merge(event.object(), event.at(), NodeHealth::latest);
+          switch (event.reason()) {
+            case "ManagerReady" ->
+                registrations.merge(event.object(), event.at(), NodeHealth::latest);
+            case "NodeReady" -> readyTimes.merge(event.object(), event.at(), NodeHealth::latest);
+            default -> {}
+          }
+        });
   }
 
   HealthView evaluate(Node node, List<ManagerAlarm> alarms) {
@@ -52,7 +66,7 @@ final class NodeHealth {
       case DOWN ->
           degraded(
               "Down",
-              status.message() + unlockHint(node),
+              status.message() + unlockHint(node) + reconnectHint(node),
               Objects.requireNonNullElse(status.downSince(), since));
       case DISCONNECTED ->
           node.isShuttingDown()
@@ -118,6 +132,22 @@ final class NodeHealth {
     return node.manager() != null && state.cluster().map(Cluster::unlockKey).isPresent()
         ? "; if it has restarted, run 'skep swarm unlock' on it"
         : "";
+  }
+
+  /** Returns a message suffix for a worker that may not know the only manager's new address. */
+  private String reconnectHint(Node node) {
+    Instant ready = readyTimes.getOrDefault(node.id(), Instant.MIN);
+    return registrations.keySet().stream()
+        .filter(id ->
+            node.manager() == null && registrations.getOrDefault(id, Instant.MIN).isAfter(ready))
+        .filter(_ -> state.nodes().filter(it -> it.manager() != null).count() == 1)
+        .flatMap(id -> state.node(id).stream())
+        .flatMap(it -> Stream.ofNullable(it.manager()))
+        .findFirst()
+        .map(manager ->
+            "; if it does not know the manager's new address, run 'skep swarm reconnect %s' on it"
+                .formatted(manager.apiAddress()))
+        .orElse("");
   }
 
   /** Draining and pausing are deliberate, so neither degrades a node. */

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.ContainerSpec;
+import dev.skep.api.model.Event;
 import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Reason;
@@ -515,6 +516,24 @@ class ClusterHealthTest {
     assertNode("Progressing ShuttingDown");
     commit(new Mutation.ReportNode(NODE, new Node.Status(Node.State.DOWN, "", "")));
     assertNode("Degraded Down");
+  }
+
+  @Test
+  void downWorkerMayNeedTheNewAddressOfTheOnlyManager() {
+    Node manager =
+        store.state().node(id("node-1")).orElseThrow().withManager(new Node.Manager("a:1", "a:2"));
+    commit(
+        new Mutation.Put(manager),
+        new Mutation.Put(node().withRole(Node.Role.WORKER).withManager(null)));
+    commit(new Mutation.ReportNode(NODE, new Node.Status(Node.State.DOWN, "", "")));
+    assertThat(health().of(node(), List.of()).message()).doesNotContain("reconnect");
+
+    commit(new Mutation.EmitEvent(Event.of("managers", manager, "ManagerReady", "")));
+    assertThat(health().of(node(), List.of()).message()).contains("'skep swarm reconnect a:1'");
+
+    now = now.plusSeconds(1);
+    commit(new Mutation.EmitEvent(Event.of("nodes", node(), "NodeReady", "")));
+    assertThat(health().of(node(), List.of()).message()).doesNotContain("reconnect");
   }
 
   @Test

@@ -289,9 +289,12 @@ public final class Member implements AutoCloseable {
     session.reconnect();
   }
 
-  /** A worker that has no configured address needs none, because its session provides it. */
   private String addressProblem() {
-    MemberRecord current = record.get();
+    return addressProblem(record.get());
+  }
+
+  /** A worker that has no configured address needs none, because its session provides it. */
+  String addressProblem(MemberRecord current) {
     return identity().isManager() || current.dataPathAddress().equals(current.advertiseHost())
         ? ManagerAddressCheck.findLostAddress(current).orElse("")
         : "";

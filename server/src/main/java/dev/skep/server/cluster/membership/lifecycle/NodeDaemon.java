@@ -281,6 +281,12 @@ public final class NodeDaemon implements NodeLifecycle, AutoCloseable {
             () -> {
               MemberRecord changed =
                   changedRecord(request.advertiseAddress(), request.dataPathAddress());
+              if (!currentMember().addressProblem(changed).isEmpty()) {
+                throw new LifecycleException(
+                    Reason.BAD_ADDRESS,
+                    "this host no longer has its advertised address %s; restore it, or add --advertise-addr"
+                        .formatted(changed.advertiseHost()));
+              }
               if (request.address().isEmpty() && request.changesAddresses()) {
                 changeAddresses(changed);
               } else {
