@@ -8,11 +8,13 @@ import dev.skep.admission.decision.Request;
 import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.api.Id;
 import dev.skep.api.engine.Placeholder;
+import dev.skep.api.model.ContainerSpec.Mount;
 import dev.skep.api.model.DivergedCopy;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Standby;
 import dev.skep.api.model.Volume;
+import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.FeatureLevel;
 import dev.skep.api.validation.rules.ConstraintSyntax;
@@ -21,6 +23,7 @@ import java.util.List;
 import java.util.function.BiFunction;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Renames a node. A name selects tasks, volumes, and manifests, so only an administrator changes
@@ -75,7 +78,8 @@ public final class NodeRename {
     state
         .activeSpecs()
         .flatMap(spec ->
-            Stream.concat(changedConstraints(spec, node, name), changedMounts(spec, node, name)))
+            Stream.concat(
+                changedConstraints(spec, node, name), changedMounts(state, spec, node, name)))
         .sorted()
         .forEach(message -> tx.warn(new AdmissionWarning(message, true)));
     return tx.event(renamed, "NodeUpdated", "renamed from " + node.meta().name()).build();
@@ -151,8 +155,28 @@ public final class NodeRename {
                 .formatted(text, spec.name()));
   }
 
-  private static Stream<String> changedMounts(ServiceSpec spec, Node node, String name) {
+  /** Returns whether a mount's volume is named after the node, which has no such volume. */
+  private static boolean lacksVolume(Node node, Mount mount) {
+    @Nullable VolumeInventory volumes = node.description().volumes();
+    return mount.type() == Mount.Type.VOLUME
+        && mount.volumeOptions().isEmpty()
+        && Placeholder.usesField(mount.source(), ".Node.Hostname")
+        && volumes != null
+        && !volumes.truncated()
+        && Stream.concat(volumes.local().stream(), volumes.nonLocal().stream())
+            .noneMatch(it -> it.contains(node.description().hostname()));
+  }
+
+  private static Stream<String> changedMounts(
+      ClusterState state, ServiceSpec spec, Node node, String name) {
+    // A task may have created a volume that the node has not reported yet.
+    boolean hasTask =
+        state
+            .tasksOnNode(node.id())
+            .flatMap(task -> state.service(task.service()).stream())
+            .anyMatch(service -> service.meta().name().equals(spec.name()));
     return spec.task().container().mounts().stream()
+        .filter(mount -> hasTask || !lacksVolume(node, mount))
         .filter(_ -> !node.description().hostname().equals(name))
         .filter(mount ->
             Stream.concat(

@@ -77,9 +77,24 @@ class NodeRenameTest {
   }
 
   @Test
+  void templatedVolumeThatTheNodeLacksNeedsNoForce() {
+    AdmissionFixture fixture =
+        cluster(NODE.description().withVolumes(VolumeInventory.EMPTY), DATA)
+            .and(
+                Samples.create(
+                    SpecModifier.volume("db-{{.Node.Hostname}}").apply(Samples.spec("db", 1))));
+
+    assertThat(fixture.evaluate(rename("b")).warnings()).isEmpty();
+  }
+
+  @Test
   void hostnameThatTemplatesAlreadyUseNeedsNoForce() {
     AdmissionFixture fixture =
-        cluster(NODE.description().withHostname("b"), DATA)
+        cluster(
+                NODE.description()
+                    .withHostname("b")
+                    .withVolumes(VolumeInventory.of(List.of("db-b"), List.of())),
+                DATA)
             .and(
                 Samples.create(
                     SpecModifier.volume("db-{{.Node.Hostname}}").apply(Samples.spec("db", 1))));
