@@ -346,8 +346,13 @@ final class LocalAgent implements NodeAgent {
 
   private List<Condition> settingConditions() {
     List<String> problems = runtime.settingProblems(agent::assigned);
-    problems.stream().filter(it -> !loggedSettings.contains(it)).forEach(it -> LOG.warn("{}", it));
-    loggedSettings = problems;
+    // NetworkStatusReporter logs the problems that become conditions.
+    if (featureLevel != 0 && featureLevel < FeatureLevel.ENGINE_SETTINGS) {
+      problems.stream()
+          .filter(it -> !loggedSettings.contains(it))
+          .forEach(it -> LOG.warn("{}", it));
+      loggedSettings = problems;
+    }
     return settingConditions(problems, featureLevel);
   }
 
