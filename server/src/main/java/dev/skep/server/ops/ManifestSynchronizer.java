@@ -38,6 +38,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Applies the commits of one Git source with the same operation as {@code skep apply}. */
@@ -216,11 +217,13 @@ public final class ManifestSynchronizer implements SourceSynchronizer {
   /** Returns the errors of a rejection, followed by its warnings. */
   private static List<String> problems(GitSource source, OperationException failure) {
     if (failure.reason() == OperationException.Reason.FORCE_REQUIRED) {
-      return List.of(
-          failure.dockerMessage()
-              + "; fix the commit, or to confirm, run 'skep git sync --force "
-              + source.meta().name()
-              + "'");
+      // Each problem is stored as one line of limited length, and the first is the summary.
+      String remedy =
+          "fix the commit, or to confirm, run 'skep git sync --force %s'"
+              .formatted(source.meta().name());
+      List<String> reasons = failure.dockerMessage().lines().toList();
+      return Stream.concat(Stream.of(reasons.getFirst() + "; " + remedy), reasons.stream().skip(1))
+          .toList();
     } else if (failure.problems().isEmpty()) {
       return List.of(SourceManifests.relativize(String.valueOf(failure.getMessage())));
     }

@@ -748,6 +748,23 @@ class CliGitTest {
   }
 
   @Test
+  void severalReasonsForForceDoNotDisplaceTheRemedy() {
+    String stack =
+        "volumes: {%1$s: {}}\nservices: {db: {image: 'db:1', volumes: ['%1$s:/data'],"
+            + " deploy: {update_config: {monitor: 10ms}}}}";
+    List<String> files = List.of("a/stack.yml", "b/stack.yml", "c/stack.yml");
+    files.forEach(file -> repository.write(file, stack.formatted("data")));
+    repository.push("Add databases");
+    follow("prod", "--interval=1s", "--prune");
+
+    files.forEach(file -> repository.write(file, stack.formatted("dta")));
+
+    assertThat(waitFor("prod", repository.push("Rename")).err())
+        .contains("'skep git sync --force prod'");
+    assertThat(cli.runOk("describe", "gitsource", "prod")).contains("a_dta", "b_dta", "c_dta");
+  }
+
+  @Test
   void secretUpdateThatSelfHealingWouldUndoRequiresForce() throws IOException {
     repository.write("shop/key", "old");
     repository

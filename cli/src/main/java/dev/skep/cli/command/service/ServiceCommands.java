@@ -246,7 +246,7 @@ public final class ServiceCommands extends CommandGroup {
               .toList();
       if (ids.isEmpty()) {
         throw CliException.failed(
-            "no task of service %s is stopping; scale down or remove the service first"
+            "no task of service %s is stopping; scale down or remove the service first, or find the name of a stopping 'skep run' task in 'skep status'"
                 .formatted(service));
       }
       return ids;
