@@ -272,7 +272,7 @@ class LayeringTest {
   void onlyWaiterSleepsInCliCommands() {
     // These classes pace a stream, a screen or a connection, and wait for no operation.
     String exempt =
-        "Reconnector|ClientCommand|TopSession|WindowsConsole|ExecCommand|ProcessStreams|PortForwardCommand";
+        "Reconnector|ClientCommand|TopSession|WindowsConsole|ExecCommand|ProcessStreams|OneOffSession|PortForwardCommand";
     noClasses()
         .that()
         .resideInAnyPackage("dev.skep.cli.command..", "dev.skep.cli.progress..")

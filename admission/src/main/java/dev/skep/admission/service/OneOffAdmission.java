@@ -148,6 +148,7 @@ public final class OneOffAdmission {
         .ifPresent(node -> constraints.add("node.id == " + node));
     Map<String, String> labels = new HashMap<>(container.labels());
     labels.keySet().retainAll(Set.of(Stack.NAMESPACE_LABEL));
+    labels.put(Service.ONE_OFF_LABEL, "True");
     return spec.task()
         .withContainer(
             container.toBuilder()

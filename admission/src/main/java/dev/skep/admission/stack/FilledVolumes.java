@@ -53,7 +53,7 @@ record FilledVolumes(ClusterState state, TransactionBuilder tx) {
             next.files()
                 .filter(file -> file.archive() && hides(file, volume, live))
                 .map(file ->
-                    "service %s would get a separate copy of the project's files at %s; to keep its data, keep the stack's mounts of that directory. Otherwise the data is lost to the service, and remains in volume %s"
+                    "service %s would get a separate copy of the project's files at %s; to keep its data, undo the change to the stack's mounts of that directory. Otherwise the data is lost to the service, and remains in volume %s"
                         .formatted(next.name(), file.target(), volume.fillsVolume())));
   }
 

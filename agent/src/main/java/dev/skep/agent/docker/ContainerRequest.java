@@ -17,6 +17,7 @@ import dev.skep.api.Id;
 import dev.skep.api.engine.EngineOptionValidator;
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.Service;
 import dev.skep.api.model.TaskSpec;
 import dev.skep.api.value.ImageName;
 import dev.skep.api.value.Ipv4;
@@ -91,8 +92,8 @@ final class ContainerRequest {
         .withStopSignal(container.stopSignal())
         .withDomainName(container.engine().domainName())
         .withHostConfig(hostConfig);
-    if (container.openStdin() && task.oneTime()) {
-      // Work that runs to completion must see the end of its input.
+    if (container.openStdin() && "True".equals(container.labels().get(Service.ONE_OFF_LABEL))) {
+      // The command must see the end of its input.
       command.withStdInOnce(true);
     }
     if (container.healthCheck() != null) {

@@ -413,7 +413,7 @@ public final class DockerRuntime implements ContainerRuntime {
     AssignedTask task = engineSettings().withDnsDefaults(assigned);
     previousIdentities.ensureRemoved();
     validator.validate(task, host(), this::version);
-    engineSettings().checkVolumes(task.spec().container());
+    engineSettings().checkVolumes(task, host());
     Endpoints endpoints = Endpoints.of(task, networks.ensureForTask(task), networks::nameOf);
     filler.fill(task.spec().container(), payloads, engineSettings().idsOf(task));
     List<TaskFile> written = writeFiles(task, payloads, endpoints);

@@ -3,12 +3,14 @@ package dev.skep.agent.docker;
 import static dev.skep.agent.docker.EngineModel.orEmpty;
 
 import dev.skep.agent.docker.EngineModel.SystemInfo;
+import dev.skep.agent.files.PlaceholderExpander;
 import dev.skep.agent.runtime.IdMapping;
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.api.engine.PluginNames;
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.ContainerSpec.Dns;
 import dev.skep.api.model.Network;
+import dev.skep.api.model.Node;
 import dev.skep.api.wire.agent.AssignedTask;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -77,8 +79,9 @@ record EngineSettings(
     return config.values("dns", "--dns").stream().flatMap(it -> Stream.of(it.split(","))).toList();
   }
 
-  /** Rejects a container for which the engine would replace a hidden volume with an empty one. */
-  void checkVolumes(ContainerSpec container) throws RuntimeFailure {
+  /** Rejects a task for which the engine would replace a hidden volume with an empty one. */
+  void checkVolumes(AssignedTask task, Node.Description host) throws RuntimeFailure {
+    ContainerSpec container = new PlaceholderExpander(task, host).expandAndValidate(task.spec());
     for (ContainerSpec.Mount mount : container.mounts()) {
       Optional<Path> hidden =
           mount.type() == ContainerSpec.Mount.Type.VOLUME

@@ -7,6 +7,7 @@ import dev.skep.agent.Tasks;
 import dev.skep.agent.docker.EngineModel.SystemInfo;
 import dev.skep.agent.runtime.IdMapping;
 import dev.skep.agent.runtime.IdMapping.Range;
+import dev.skep.api.model.ContainerSpec.Mount;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -204,5 +205,16 @@ class EngineSettingsTest {
         .contains(remapped.resolve("volumes/new"));
     assertThat(List.of("new", "empty", "unknown", ""))
         .allMatch(name -> UserRemapping.findHiddenVolume(remapped, name).isEmpty());
+  }
+
+  @Test
+  void rejectsATaskWhoseTemplatedVolumeIsHidden() throws Exception {
+    write("docker/volumes/data-host1/_data/file", "");
+    Mount mount = Mount.of(Mount.Type.VOLUME, "data-{{.Node.Hostname}}", "/data", false);
+    EngineSettings settings = read("");
+
+    assertThatThrownBy(
+            () -> settings.checkVolumes(Tasks.task(1, it -> it.mounts(List.of(mount))), Tasks.HOST))
+        .hasMessageContaining("userns-remap setting hides volume data-host1");
   }
 }

@@ -61,6 +61,9 @@ public record Service(
     @Nullable RolloutReview review,
     @SinceLevel(2) @Nullable Id oneOffOf)
     implements Resource, ServiceBuilder.With {
+  /** The label of a one-off task's container, as {@code docker compose run} sets it. */
+  public static final String ONE_OFF_LABEL = "com.docker.compose.oneoff";
+
   public Service {
     changes = Immutable.list(changes);
     logins = Immutable.list(logins);
