@@ -3667,6 +3667,10 @@ components:
           type: string
           format: date-time
           description: The time at which the condition began, as far as the cluster has a record of it.
+        remedies:
+          type: array
+          items: { $ref: "#/components/schemas/ReasonViewRemedy" }
+          description: The commands that resolve or diagnose a degraded condition. The first one never loses data.
     ReasonView:
       description: >-
         The reason why an object is waiting or an operation has failed. The codes are listed in

@@ -57,6 +57,8 @@ class MessageMatchingTest {
           List.of("BrowserTerminal", "RejectionLogger", "RsyncTransfer"),
           "adds the age to timestamps",
           List.of("HumanDuration"),
+          "avoids showing a command twice",
+          List.of("HealthView"),
           "makes file paths relative",
           List.of("SourceManifests"),
           "masks IDs, names and times to recognize a repeated error",

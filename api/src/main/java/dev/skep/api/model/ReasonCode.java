@@ -3,9 +3,9 @@ package dev.skep.api.model;
 import static dev.skep.api.model.Remedy.destructive;
 import static dev.skep.api.model.Remedy.safe;
 
+import dev.skep.api.value.Strings;
 import java.util.HashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 
@@ -932,11 +932,7 @@ public enum ReasonCode {
 
   ReasonCode(
       Category category, String meaning, String parameters, String template, Remedy... remedies) {
-    StringBuilder camelCase = new StringBuilder();
-    for (String word : name().split("_", -1)) {
-      camelCase.append(word.charAt(0)).append(word.substring(1).toLowerCase(Locale.ROOT));
-    }
-    this.wireName = camelCase.toString();
+    this.wireName = Strings.camelCase(name());
     this.category = category;
     this.meaning = meaning;
     this.parameters = parameters;

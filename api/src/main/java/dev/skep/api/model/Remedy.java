@@ -1,7 +1,7 @@
 package dev.skep.api.model;
 
 /**
- * A command that a user can run to resolve a {@link Reason}.
+ * A command that a user can run to resolve a {@link Reason} or a health condition.
  *
  * @param command the command line; an uppercase word such as {@code NODE} represents a value that
  *     the user chooses
@@ -10,7 +10,7 @@ package dev.skep.api.model;
  */
 public record Remedy(String command, String description, boolean losesData) {
   /** Creates a remedy that cannot lose data. */
-  static Remedy safe(String command, String description) {
+  public static Remedy safe(String command, String description) {
     return new Remedy(command, description, false);
   }
 

@@ -1,5 +1,7 @@
 package dev.skep.api.value;
 
+import java.util.Locale;
+
 /** Utility methods for strings. */
 public final class Strings {
   private Strings() {}
@@ -71,5 +73,14 @@ public final class Strings {
   /** Converts untrusted text to one well-formed line of at most the given number of characters. */
   public static String storedLine(String text, int maxLength) {
     return truncate(oneLine(wellFormed(text)), maxLength);
+  }
+
+  /** Converts the name of a constant, such as {@code CRASH_LOOP}, to {@code CrashLoop}. */
+  public static String camelCase(String constant) {
+    StringBuilder name = new StringBuilder();
+    for (String word : constant.split("_", -1)) {
+      name.append(word.charAt(0)).append(word.substring(1).toLowerCase(Locale.ROOT));
+    }
+    return name.toString();
   }
 }

@@ -1,5 +1,6 @@
 package dev.skep.cli.command;
 
+import dev.skep.api.model.HealthReason;
 import dev.skep.api.wire.json.RecordMapper;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.api.wire.rest.HealthView;
@@ -36,15 +37,15 @@ final class WaitCommand extends ClientCommand {
   private static final int MAX_LISTED = 10;
 
   /** The reasons that last until someone changes the service. */
-  private static final Set<String> FINAL_REASONS =
+  private static final Set<HealthReason> FINAL_REASONS =
       Set.of(
-          "UpdatePaused",
-          "RollbackPaused",
-          "RolledBack",
-          "JobFailed",
-          "TaskFailed",
-          "Rejected",
-          "NoStandby");
+          HealthReason.UPDATE_PAUSED,
+          HealthReason.ROLLBACK_PAUSED,
+          HealthReason.ROLLED_BACK,
+          HealthReason.JOB_FAILED,
+          HealthReason.TASK_FAILED,
+          HealthReason.REJECTED,
+          HealthReason.NO_STANDBY);
 
   /** The health states. */
   enum State {
@@ -131,9 +132,7 @@ final class WaitCommand extends ClientCommand {
             .filter(condition -> !condition.health().state().equalsIgnoreCase(wanted.name()))
             .toList();
     List<Condition> failed =
-        pending.stream()
-            .filter(condition -> FINAL_REASONS.contains(condition.health().reason()))
-            .toList();
+        pending.stream().filter(condition -> condition.health().isAny(FINAL_REASONS)).toList();
     if (pending.isEmpty()) {
       return WaitStatus.done(conditions);
     }
@@ -187,6 +186,8 @@ final class WaitCommand extends ClientCommand {
     return health.isPresent()
         ? RecordMapper.read(health, HealthView.class)
         : HealthView.degraded(
-            "NoStandby", "no service with 'x-skep.standby' has bound the volume", now());
+            HealthReason.NO_STANDBY,
+            "no service with 'x-skep.standby' has bound the volume",
+            now());
   }
 }

@@ -1,5 +1,6 @@
 package dev.skep.cli.text;
 
+import dev.skep.api.model.HealthReason;
 import dev.skep.api.value.Strings;
 import dev.skep.api.wire.rest.HealthView;
 import dev.skep.cli.text.TextTable.Column;
@@ -12,8 +13,8 @@ import java.util.stream.Stream;
 /** Formats health conditions. */
 public final class HealthFormatter {
   /** The reasons that add nothing to the state {@code Healthy}. */
-  private static final Set<String> IMPLIED_REASONS =
-      Set.of("", "Running", "Ready", "ServicesHealthy");
+  private static final Set<HealthReason> IMPLIED_REASONS =
+      Set.of(HealthReason.RUNNING, HealthReason.READY, HealthReason.SERVICES_HEALTHY);
 
   /** Maximum length of a message in a table that is not wide. */
   private static final int MAX_CELL_LENGTH = 80;
@@ -22,7 +23,7 @@ public final class HealthFormatter {
 
   /** Returns the state and reason, for example {@code Degraded (CrashLoop)}. */
   public static String summary(HealthView health) {
-    return IMPLIED_REASONS.contains(health.reason())
+    return health.reason().isEmpty() || health.isAny(IMPLIED_REASONS)
         ? health.state()
         : health.state() + " (" + health.reason() + ")";
   }

@@ -2,6 +2,7 @@ package dev.skep.cli.text;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.skep.api.model.HealthReason;
 import dev.skep.api.model.ReasonCode;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.api.wire.rest.HealthView;
@@ -52,8 +53,8 @@ class TablesTest {
         state.equals("disconnected") ? "engine unavailable" : "",
         List.of(),
         state.equals("down")
-            ? HealthView.degraded("Down", "", NOW)
-            : HealthView.healthy("Ready", "", NOW),
+            ? HealthView.degraded(HealthReason.DOWN, "", NOW)
+            : HealthView.healthy(HealthReason.READY, "", NOW),
         "10.0.0.1",
         manager,
         Map.of("disk", "ssd"),
@@ -88,7 +89,7 @@ class TablesTest {
         null,
         null,
         null,
-        HealthView.healthy("Running", "", NOW),
+        HealthView.healthy(HealthReason.RUNNING, "", NOW),
         false,
         1,
         NOW,
@@ -200,7 +201,7 @@ class TablesTest {
             null,
             null,
             null,
-            HealthView.healthy("Running", "", NOW),
+            HealthView.healthy(HealthReason.RUNNING, "", NOW),
             false,
             1,
             NOW,
@@ -330,7 +331,7 @@ class TablesTest {
 
   @Test
   void listsStacksWithServiceCount() {
-    HealthView health = HealthView.degraded("CrashLoop", "web: exit\n1", NOW);
+    HealthView health = HealthView.degraded(HealthReason.CRASH_LOOP, "web: exit\n1", NOW);
     assertThat(
             StackTable.of(
                 List.of(new StackView("i", "wstack", 2, health, 1, NOW, NOW, null)), false, NOW))

@@ -7,6 +7,7 @@ import static dev.skep.api.model.RolloutOutcome.SUPERSEDED;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.ChangeOutcome;
+import dev.skep.api.model.HealthReason;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.RolloutOutcome;
 import dev.skep.api.model.Service;
@@ -27,8 +28,12 @@ import org.jspecify.annotations.Nullable;
  */
 record AppliedService(ClusterHealth health, ServiceRevision applied, Service service) {
   /** The reasons of degraded services that last until someone changes the service. */
-  private static final Set<String> FINAL_REASONS =
-      Set.of("UpdatePaused", "RollbackPaused", "JobFailed", "TaskFailed");
+  private static final Set<HealthReason> FINAL_REASONS =
+      Set.of(
+          HealthReason.UPDATE_PAUSED,
+          HealthReason.ROLLBACK_PAUSED,
+          HealthReason.JOB_FAILED,
+          HealthReason.TASK_FAILED);
 
   /** Finds the service of a revision. Returns empty if it has been removed. */
   static Optional<AppliedService> of(ClusterHealth health, Id revision) {
@@ -85,8 +90,7 @@ record AppliedService(ClusterHealth health, ServiceRevision applied, Service ser
     }
     HealthView view = condition();
     boolean failed =
-        view.is(HealthView.DEGRADED)
-            && (FINAL_REASONS.contains(view.reason()) || isFailure.test(service));
+        view.is(HealthView.DEGRADED) && (view.isAny(FINAL_REASONS) || isFailure.test(service));
     // The runs of a triggered job are not part of a rollout.
     return view.is(HealthView.HEALTHY) || service.jobHistory() != null
         ? RolloutProgress.DONE

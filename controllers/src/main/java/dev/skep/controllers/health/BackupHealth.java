@@ -1,11 +1,13 @@
 package dev.skep.controllers.health;
 
+import dev.skep.api.model.HealthReason;
 import dev.skep.api.model.JobHistory;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeRestore;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.value.Kind;
 import dev.skep.api.volume.BackupTargets;
 import dev.skep.api.volume.LastBackup;
 import dev.skep.api.volume.VolumeRecovery;
@@ -24,14 +26,17 @@ final class BackupHealth {
     String retry = "skep backup run " + backup.meta().name();
     String verify = "skep backup run --verify " + backup.meta().name();
     return BackupTargets.findMissingSecret(state, backup.spec())
-        .map(message -> HealthView.degraded("SecretNotFound", message, updated))
+        .map(message -> HealthView.degraded(HealthReason.SECRET_NOT_FOUND, message, updated))
         .or(() -> backup.activeRestores().findFirst().map(restore -> restoring(state, restore)))
         .or(() -> findExpiry(state, backup))
         .or(() -> findLostVolume(state, backup))
-        .or(() -> findFailure(backup.history(), "BackupFailed", "run", retry))
+        .or(() -> findFailure(backup.history(), HealthReason.BACKUP_FAILED, "run", retry))
         .or(() ->
             findFailure(
-                backup.verification().history(), "VerificationFailed", "verification", verify))
+                backup.verification().history(),
+                HealthReason.VERIFICATION_FAILED,
+                "verification",
+                verify))
         .or(() -> findUnavailableVolume(state, backup))
         .orElseGet(() -> healthy(backup, updated));
   }
@@ -41,7 +46,7 @@ final class BackupHealth {
    * comes first, because the advice in the recorded cause may no longer apply.
    */
   private static Optional<HealthView> findFailure(
-      JobHistory history, String reason, String noun, String retry) {
+      JobHistory history, HealthReason reason, String noun, String retry) {
     boolean retrying =
         history.find(JobHistory.State.RUNNING).isPresent()
             || history.find(JobHistory.State.QUEUED).isPresent();
@@ -61,7 +66,7 @@ final class BackupHealth {
     return BackupTargets.haveExpired(state, backup.spec())
         ? Optional.of(
             HealthView.healthy(
-                "Idle",
+                HealthReason.IDLE,
                 "there is nothing to save, because the volumes were deleted with an expiring stack",
                 backup.meta().updatedAt()))
         : Optional.empty();
@@ -78,14 +83,16 @@ final class BackupHealth {
         .filter(volume -> LastBackup.of(state, volume.name()).isPresent())
         .map(volume ->
             HealthView.degraded(
-                "VolumeUnavailable",
-                "volume %s %s on node %s; %s"
-                    .formatted(
-                        volume.name(),
-                        VolumeRecovery.describeLoss(state, volume),
-                        volume.hostname(),
-                        VolumeRecovery.options(state, volume.name()).message()),
-                volume.meta().updatedAt()))
+                    HealthReason.VOLUME_UNAVAILABLE,
+                    "volume %s %s on node %s; %s"
+                        .formatted(
+                            volume.name(),
+                            VolumeRecovery.describeLoss(state, volume),
+                            volume.hostname(),
+                            VolumeRecovery.options(state, volume.name()).message()),
+                    volume.meta().updatedAt())
+                .withRemedies(VolumeRecovery.options(state, volume.name()).remedies())
+                .withDefaultRemedy(Kind.VOLUME, volume.name()))
         .findFirst();
   }
 
@@ -103,7 +110,7 @@ final class BackupHealth {
       ClusterState state, ScheduledBackup backup, String target, String problem) {
     Optional<Volume> lost = state.volumeByName(target).filter(Volume::isMissingOrOutdated);
     return HealthView.degraded(
-        "VolumeUnavailable",
+        HealthReason.VOLUME_UNAVAILABLE,
         lost.filter(Volume::missing)
             .map(it ->
                 "volume %s %s on node %s"
@@ -127,36 +134,40 @@ final class BackupHealth {
     String message = "restoring volume " + restore.volume();
     return state.node(restore.node()).filter(Node::isDown).isPresent()
         ? HealthView.degraded(
-            "VolumeUnavailable",
+            HealthReason.VOLUME_UNAVAILABLE,
             "%s on a node that is down; if the node is lost, run 'skep volume restore --cancel %s'"
                 .formatted(message, restore.volume()),
             downSince(state.node(restore.node()).stream(), restore.startedAt()))
-        : HealthView.progressing("Restoring", message, restore.startedAt());
+        : HealthView.progressing(HealthReason.RESTORING, message, restore.startedAt());
   }
 
   private static HealthView healthy(ScheduledBackup backup, Instant since) {
     JobHistory history = backup.history();
     return backup
         .running()
-        .map(run -> HealthView.healthy("Running", "run " + run.number() + " is in progress", since))
+        .map(run ->
+            HealthView.healthy(
+                HealthReason.RUNNING, "run " + run.number() + " is in progress", since))
         .or(() ->
             backup
                 .verification()
                 .running()
                 .map(run ->
                     HealthView.healthy(
-                        "Verifying", "verification " + run.number() + " is in progress", since)))
+                        HealthReason.VERIFYING,
+                        "verification " + run.number() + " is in progress",
+                        since)))
         .or(() ->
             history
                 .find(JobHistory.State.QUEUED)
                 .map(run ->
                     HealthView.healthy(
-                        "Queued",
+                        HealthReason.QUEUED,
                         "run " + run.number() + " starts when no other backup uses the repository",
                         since)))
         .orElseGet(() ->
             HealthView.healthy(
-                backup.spec().suspend() ? "Suspended" : "Idle",
+                backup.spec().suspend() ? HealthReason.SUSPENDED : HealthReason.IDLE,
                 history
                     .lastFinished()
                     .map(run -> "run " + run.number() + " succeeded")

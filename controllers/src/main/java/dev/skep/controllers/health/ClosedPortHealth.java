@@ -1,9 +1,9 @@
 package dev.skep.controllers.health;
 
+import dev.skep.api.model.HealthReason;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.NodeNetworkStatus.ClosedPort;
 import dev.skep.api.model.Service;
-import dev.skep.api.wire.rest.RouteView;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -31,9 +31,9 @@ final class ClosedPortHealth {
     return Optional.of(
         affected.size() == nodes.size()
             ? RouteCondition.failed(
-                RouteView.PORT_CLOSED, "service %s %s".formatted(name, problem), since)
+                HealthReason.PORT_CLOSED, "service %s %s".formatted(name, problem), since)
             : RouteCondition.degraded(
-                RouteView.PORT_CLOSED,
+                HealthReason.PORT_CLOSED,
                 "on %s, service %s %s".formatted(first.meta().name(), name, problem),
                 since));
   }

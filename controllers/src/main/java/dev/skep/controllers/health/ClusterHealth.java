@@ -3,6 +3,7 @@ package dev.skep.controllers.health;
 import dev.skep.api.Id;
 import dev.skep.api.intent.ManifestKind;
 import dev.skep.api.model.GitSource;
+import dev.skep.api.model.HealthReason;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Resource;
 import dev.skep.api.model.ScheduledBackup;
@@ -58,7 +59,7 @@ public final class ClusterHealth {
   public HealthView of(Service service) {
     @Nullable HealthView health = services.get(service.id());
     if (health == null) {
-      health = new ServiceHealth(this, service).evaluate();
+      health = withRemedy(service, new ServiceHealth(this, service).evaluate());
       services.put(service.id(), health);
     }
     return health;
@@ -69,7 +70,7 @@ public final class ClusterHealth {
    */
   public boolean hasExhaustedRestarts(Service service) {
     return service.jobHistory() == null
-        && List.of("JobFailed", "TaskFailed").contains(of(service).reason());
+        && of(service).isAny(List.of(HealthReason.JOB_FAILED, HealthReason.TASK_FAILED));
   }
 
   /** Returns the condition of a stack, which is that of its least healthy service. */
@@ -84,7 +85,7 @@ public final class ClusterHealth {
               .max(Comparator.naturalOrder())
               .orElse(stack.meta().updatedAt());
       String message = "%1$d/%1$d services are healthy".formatted(members.size());
-      return HealthView.healthy("ServicesHealthy", message, since);
+      return HealthView.healthy(HealthReason.SERVICES_HEALTHY, message, since);
     }
     // Prefer the cause of a failure to the services that wait for it.
     Service worst =
@@ -106,17 +107,21 @@ public final class ClusterHealth {
     if (nodes == null) {
       nodes = new NodeHealth(state);
     }
-    return nodes.evaluate(node, alarms);
+    return withRemedy(node, nodes.evaluate(node, alarms));
   }
 
   /** Returns the condition of a Git source. */
   public HealthView of(GitSource source) {
-    return SourceHealth.of(this, source);
+    return withRemedy(source, SourceHealth.of(this, source));
   }
 
   /** Returns the condition of a backup. */
   public HealthView of(ScheduledBackup backup) {
-    return BackupHealth.of(state, backup);
+    return withRemedy(backup, BackupHealth.of(state, backup));
+  }
+
+  private static HealthView withRemedy(Resource object, HealthView health) {
+    return health.withDefaultRemedy(object.kind(), object.meta().name());
   }
 
   /**

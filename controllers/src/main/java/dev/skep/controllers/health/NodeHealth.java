@@ -7,6 +7,7 @@ import static dev.skep.api.wire.rest.HealthView.progressing;
 import dev.skep.api.Id;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.DiskPressure;
+import dev.skep.api.model.HealthReason;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.NodeNetworkStatus.Condition;
 import dev.skep.api.model.Task;
@@ -65,19 +66,20 @@ final class NodeHealth {
     return switch (status.state()) {
       case DOWN ->
           degraded(
-              "Down",
+              HealthReason.DOWN,
               status.message() + unlockHint(node) + reconnectHint(node),
               Objects.requireNonNullElse(status.downSince(), since));
       case DISCONNECTED ->
           node.isShuttingDown()
-              ? progressing("ShuttingDown", status.message(), since)
-              : degraded("Disconnected", status.message() + unlockHint(node), since);
+              ? progressing(HealthReason.SHUTTING_DOWN, status.message(), since)
+              : degraded(HealthReason.DISCONNECTED, status.message() + unlockHint(node), since);
       case UNKNOWN -> {
         String message =
             status.reconnectBy() == null
                 ? "the node has not contacted the leader yet"
                 : status.message();
-        yield problem(node, alarms, since).orElse(progressing("Connecting", message, since));
+        yield problem(node, alarms, since)
+            .orElse(progressing(HealthReason.CONNECTING, message, since));
       }
       case READY -> problem(node, alarms, since).orElseGet(() -> availability(node, since));
     };
@@ -86,7 +88,7 @@ final class NodeHealth {
   private Optional<HealthView> problem(Node node, List<ManagerAlarm> alarms, Instant since) {
     for (ManagerAlarm alarm : alarms) {
       if (alarm.manager().equals(node.id())) {
-        return Optional.of(degraded("ManagerAlarm", alarm.message(), since));
+        return Optional.of(degraded(HealthReason.MANAGER_ALARM, alarm.message(), since));
       }
     }
     Node.Status status = node.status();
@@ -96,34 +98,39 @@ final class NodeHealth {
         && Objects.equals(manager.reachable(), false)
         && !state.leader().equals(Optional.of(node.id()))) {
       String message = "the leader cannot replicate the Raft log to " + manager.raftAddress();
-      return Optional.of(degraded("ManagerUnreachable", message + unlockHint(node), since));
+      return Optional.of(
+          degraded(HealthReason.MANAGER_UNREACHABLE, message + unlockHint(node), since));
     } else if (status.heldUntil() != null) {
-      return Optional.of(degraded("Flapping", status.message(), since));
+      return Optional.of(degraded(HealthReason.FLAPPING, status.message(), since));
     } else if (pressure != null) {
-      return Optional.of(degraded("DiskPressure", pressure.message(node.meta().name()), since));
+      return Optional.of(
+          degraded(HealthReason.DISK_PRESSURE, pressure.message(node.meta().name()), since));
     } else if (!node.networkConditions().isEmpty()) {
       String message =
           node.networkConditions().stream()
               .map(Condition::message)
               .collect(Collectors.joining("; "));
-      List<String> reasons =
+      List<HealthReason> reasons =
           node.networkConditions().stream().map(NodeHealth::reasonOf).distinct().toList();
       // Maintenance ignores an engine setting, which therefore must not hide another problem.
-      if (!status.clockSkewed() || !reasons.equals(List.of(HealthView.ENGINE_SETTING))) {
+      if (!status.clockSkewed() || !reasons.equals(List.of(HealthReason.ENGINE_SETTING))) {
         return Optional.of(
-            degraded(reasons.size() == 1 ? reasons.getFirst() : "NetworkProblem", message, since));
+            degraded(
+                reasons.size() == 1 ? reasons.getFirst() : HealthReason.NETWORK_PROBLEM,
+                message,
+                since));
       }
     }
     return status.clockSkewed()
-        ? Optional.of(degraded("ClockSkew", status.message(), since))
+        ? Optional.of(degraded(HealthReason.CLOCK_SKEW, status.message(), since))
         : Optional.empty();
   }
 
-  private static String reasonOf(Condition condition) {
+  private static HealthReason reasonOf(Condition condition) {
     return switch (condition.type()) {
-      case PROXY_FAILED -> "ProxyFailed";
-      case ENGINE_SETTING -> HealthView.ENGINE_SETTING;
-      default -> "NetworkProblem";
+      case PROXY_FAILED -> HealthReason.PROXY_FAILED;
+      case ENGINE_SETTING -> HealthReason.ENGINE_SETTING;
+      default -> HealthReason.NETWORK_PROBLEM;
     };
   }
 
@@ -153,14 +160,14 @@ final class NodeHealth {
   /** Draining and pausing are deliberate, so neither degrades a node. */
   private HealthView availability(Node node, Instant since) {
     return switch (node.availability()) {
-      case ACTIVE -> healthy("Ready", "the node accepts tasks", since);
-      case PAUSE -> healthy("Paused", "the node accepts no new tasks", since);
+      case ACTIVE -> healthy(HealthReason.READY, "the node accepts tasks", since);
+      case PAUSE -> healthy(HealthReason.PAUSED, "the node accepts no new tasks", since);
       case DRAIN -> {
         long remaining = state.tasksOnNode(node.id()).filter(Task::occupiesNode).count();
         yield remaining == 0
-            ? healthy("Drained", "the node runs no tasks", since)
+            ? healthy(HealthReason.DRAINED, "the node runs no tasks", since)
             : progressing(
-                "Draining",
+                HealthReason.DRAINING,
                 "waiting for " + Strings.pluralize(remaining, "task") + " to stop",
                 since);
       }

@@ -1,5 +1,6 @@
 package dev.skep.controllers.health;
 
+import dev.skep.api.model.HealthReason;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.ServiceSpec.PublishedPort;
 import dev.skep.api.model.ServiceSpec.PublishedPort.PublishMode;
@@ -56,7 +57,9 @@ final class PortConflicts {
         Collections.min(nodes.stream().map(node -> node.meta().createdAt()).toList());
     return Optional.of(
         HealthView.degraded(
-            "PortUnavailable", message, joinedAt.isAfter(changedAt) ? joinedAt : changedAt));
+            HealthReason.PORT_UNAVAILABLE,
+            message,
+            joinedAt.isAfter(changedAt) ? joinedAt : changedAt));
   }
 
   /** Returns whether the limit on open files is the cause on all nodes that cannot open a port. */

@@ -4,6 +4,7 @@ import static dev.skep.controllers.health.RouteCondition.degraded;
 import static dev.skep.controllers.health.RouteCondition.failed;
 import static dev.skep.controllers.health.RouteCondition.pending;
 
+import dev.skep.api.model.HealthReason;
 import dev.skep.api.model.Ingress;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.NodeNetworkStatus.Condition;
@@ -75,7 +76,7 @@ final class ProxyHealth {
         .filter(owner -> !ProxyService.isProxy(owner.meta().name()))
         .map(owner ->
             failed(
-                "PortPublished",
+                HealthReason.PORT_PUBLISHED,
                 "the proxy needs port %d, which service %s publishes; remove it from that service, %s"
                     .formatted(port, owner.meta().name(), CHANGE_PORT),
                 owner.meta().updatedAt()));
@@ -83,7 +84,8 @@ final class ProxyHealth {
 
   private Optional<RouteCondition> tasks() {
     if (proxy.isEmpty()) {
-      return Optional.of(pending("ProxyStarting", "the proxy is being created", state.time()));
+      return Optional.of(
+          pending(HealthReason.PROXY_STARTING, "the proxy is being created", state.time()));
     }
     HealthView health = cluster.of(proxy.get());
     boolean running = RouteHealth.hasRunningTask(state, proxy.get());
@@ -92,15 +94,21 @@ final class ProxyHealth {
           ? Optional.empty()
           : Optional.of(
               pending(
-                  "ProxyStarting", "the proxy is starting: " + health.message(), health.since()));
+                  HealthReason.PROXY_STARTING,
+                  "the proxy is starting: " + health.message(),
+                  health.since()));
     }
     String cause =
         "%s; run 'skep describe service %s', and check the image and placement in the Ingress"
             .formatted(health.message(), ProxyService.NAME);
     return Optional.of(
         running
-            ? degraded("ProxyDegraded", "the proxy is degraded: " + cause, health.since())
-            : failed("ProxyUnavailable", "the proxy is not running: " + cause, health.since()));
+            ? degraded(
+                HealthReason.PROXY_DEGRADED, "the proxy is degraded: " + cause, health.since())
+            : failed(
+                HealthReason.PROXY_UNAVAILABLE,
+                "the proxy is not running: " + cause,
+                health.since()));
   }
 
   private Optional<RouteCondition> portInUse(int number, boolean required) {
@@ -118,7 +126,7 @@ final class ProxyHealth {
                 .formatted(number, names(affected))
             : "another process is using port %d on %s; stop that process, %s"
                 .formatted(number, names(affected), CHANGE_PORT);
-    return Optional.of(condition("PortUnavailable", message, affected, required));
+    return Optional.of(condition(HealthReason.PORT_UNAVAILABLE, message, affected, required));
   }
 
   private Optional<RouteCondition> configuration() {
@@ -127,7 +135,8 @@ final class ProxyHealth {
         .findFirst()
         .flatMap(ProxyHealth::proxyFailure)
         .map(cause ->
-            condition("ProxyFailed", "on " + names(affected) + ": " + cause, affected, true));
+            condition(
+                HealthReason.PROXY_FAILED, "on " + names(affected) + ": " + cause, affected, true));
   }
 
   private static Optional<String> proxyFailure(Node node) {
@@ -139,7 +148,7 @@ final class ProxyHealth {
 
   /** Returns a failure if a required feature is missing on every proxy node. */
   private RouteCondition condition(
-      String reason, String message, List<Node> affected, boolean required) {
+      HealthReason reason, String message, List<Node> affected, boolean required) {
     Instant since = proxy.orElseThrow().meta().updatedAt();
     return required && affected.size() == nodes.size()
         ? failed(reason, message, since)

@@ -4,6 +4,7 @@ import static dev.skep.api.model.RolloutOutcome.FAILED;
 import static dev.skep.api.model.RolloutOutcome.PROGRESSING;
 
 import dev.skep.api.model.ContainerSpec;
+import dev.skep.api.model.HealthReason;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
@@ -35,11 +36,15 @@ import org.jspecify.annotations.Nullable;
  * </ul>
  */
 public final class RegressionCheck {
-  private static final String CRASH_LOOP = "CrashLoop";
 
   /** The reasons of degraded services that a change to another object can cause. */
-  private static final Set<String> REGRESSIONS =
-      Set.of(CRASH_LOOP, "TaskFailed", "TaskRejected", "Unschedulable", "DependencyFailed");
+  private static final Set<HealthReason> REGRESSIONS =
+      Set.of(
+          HealthReason.CRASH_LOOP,
+          HealthReason.TASK_FAILED,
+          HealthReason.TASK_REJECTED,
+          HealthReason.UNSCHEDULABLE,
+          HealthReason.DEPENDENCY_FAILED);
 
   /** The Docker Engine's defaults for a health check. */
   private static final Duration DEFAULT_CHECK_INTERVAL = Duration.ofSeconds(30);
@@ -133,7 +138,7 @@ public final class RegressionCheck {
     boolean settling =
         services.stream()
             .map(AppliedService::condition)
-            .anyMatch(it -> it.is(HealthView.PROGRESSING) && !it.reason().equals("Restarting"));
+            .anyMatch(it -> it.is(HealthView.PROGRESSING) && !it.is(HealthReason.RESTARTING));
     List<AppliedService> broken = new ArrayList<>();
     List<AppliedService> undecided = new ArrayList<>();
     for (AppliedService service : services) {
@@ -170,8 +175,8 @@ public final class RegressionCheck {
       return overdue || stranded.stream().allMatch(it -> health.of(it).is(HealthView.DEGRADED))
           ? Verdict.UNRELATED
           : Verdict.UNDECIDED;
-    } else if (condition.is(HealthView.DEGRADED) && !condition.reason().equals(CRASH_LOOP)) {
-      return REGRESSIONS.contains(condition.reason()) ? Verdict.BROKEN : Verdict.UNRELATED;
+    } else if (condition.is(HealthView.DEGRADED) && !condition.is(HealthReason.CRASH_LOOP)) {
+      return condition.isAny(REGRESSIONS) ? Verdict.BROKEN : Verdict.UNRELATED;
     } else if (overdue) {
       return hasCrashedSince(service, appliedAt) ? Verdict.BROKEN : Verdict.UNRELATED;
     }
@@ -187,10 +192,10 @@ public final class RegressionCheck {
    * the condition says nothing about its spec.
    */
   boolean isCausedByOutage(Service service) {
-    return switch (health.of(service).reason()) {
-      case "VolumeUnavailable", "NodeUnavailable", "Unschedulable", "UpdateBlocked" ->
+    return switch (health.of(service).knownReason()) {
+      case VOLUME_UNAVAILABLE, NODE_UNAVAILABLE, UNSCHEDULABLE, UPDATE_BLOCKED ->
           awaitsNode(service);
-      case CRASH_LOOP, "DependencyFailed" -> {
+      case CRASH_LOOP, DEPENDENCY_FAILED -> {
         List<Service> neighbors = displacedNeighbors(service);
         Instant recoveredAt = latest(neighbors.stream().map(health::of), appliedAt);
         yield neighbors.stream().anyMatch(this::isStranded)
@@ -255,7 +260,7 @@ public final class RegressionCheck {
   /** A service that crashes on its new node has recovered from the loss of the old one. */
   private boolean isStranded(Service service) {
     HealthView condition = health.of(service);
-    return (!condition.is(HealthView.HEALTHY) && !condition.reason().equals(CRASH_LOOP))
+    return (!condition.is(HealthView.HEALTHY) && !condition.is(HealthReason.CRASH_LOOP))
         || state
             .tasksOfService(service.id())
             .filter(task -> task.shouldRun() && !state.awaitsNode(task))

@@ -1,5 +1,11 @@
 package dev.skep.controllers.health;
 
+import dev.skep.api.model.HealthReason;
+import dev.skep.api.model.ProxyService;
+import dev.skep.api.model.Route;
+import dev.skep.api.model.ServiceRoute;
+import dev.skep.api.value.Kind;
+import dev.skep.api.wire.rest.HealthView;
 import dev.skep.api.wire.rest.RouteView;
 import java.time.Instant;
 import java.util.Comparator;
@@ -9,15 +15,14 @@ import java.util.List;
  * The status of a route.
  *
  * @param state one of the states of {@link RouteView}
- * @param reason the cause of the state in CamelCase, or empty if the route is ready
+ * @param reason the cause of the state
  * @param message what is wrong and how to fix it, or empty if the route is ready
  * @param since the time at which the condition began, as far as the cluster has a record of it
  */
-public record RouteCondition(String state, String reason, String message, Instant since) {
-  /** The reason for a route whose service deliberately has no replicas. */
-  public static final String SCALED_TO_ZERO = RouteView.SCALED_TO_ZERO;
+public record RouteCondition(String state, HealthReason reason, String message, Instant since) {
 
-  static final RouteCondition READY = new RouteCondition(RouteView.READY, "", "", Instant.EPOCH);
+  static final RouteCondition READY =
+      new RouteCondition(RouteView.READY, HealthReason.READY, "", Instant.EPOCH);
 
   private static final List<String> STATES =
       List.of(RouteView.FAILED, RouteView.PENDING, RouteView.DEGRADED, RouteView.READY);
@@ -26,21 +31,43 @@ public record RouteCondition(String state, String reason, String message, Instan
   static final Comparator<RouteCondition> WORST_FIRST =
       Comparator.comparingInt(condition -> STATES.indexOf(condition.state()));
 
-  static RouteCondition failed(String reason, String message, Instant since) {
+  static RouteCondition failed(HealthReason reason, String message, Instant since) {
     return new RouteCondition(RouteView.FAILED, reason, message, since);
   }
 
-  static RouteCondition pending(String reason, String message, Instant since) {
+  static RouteCondition pending(HealthReason reason, String message, Instant since) {
     return new RouteCondition(RouteView.PENDING, reason, message, since);
   }
 
-  static RouteCondition degraded(String reason, String message, Instant since) {
+  static RouteCondition degraded(HealthReason reason, String message, Instant since) {
     return new RouteCondition(RouteView.DEGRADED, reason, message, since);
   }
 
   /** Returns whether the route has a problem that is neither temporary nor deliberate. */
   public boolean needsAttention() {
     return state.equals(RouteView.DEGRADED)
-        || (state.equals(RouteView.FAILED) && !reason.equals(SCALED_TO_ZERO));
+        || (state.equals(RouteView.FAILED) && reason != HealthReason.SCALED_TO_ZERO);
+  }
+
+  /**
+   * Returns the condition of a route that {@linkplain #needsAttention needs attention}, with its
+   * remedy.
+   */
+  public HealthView asProblem(ServiceRoute route) {
+    HealthView health = HealthView.degraded(reason, message, since);
+    return switch (reason) {
+      case CERTIFICATE_FAILED, RENEWAL_FAILED, CERTIFICATE_EXPIRED, CERTIFICATE_EXPIRING ->
+          route.route().issuer() == Route.Issuer.USER
+              ? health.withRemedy(
+                  "skep service inspect --pretty " + route.serviceName(),
+                  "see the route's settings")
+              : health.withRemedy(
+                  "skep route renew " + route.route().host(),
+                  "retry after you have fixed the cause");
+      case PORT_PUBLISHED, PORT_UNAVAILABLE ->
+          health.withRemedy("skep describe ingress", "see the ports of the proxy");
+      case PROXY_FAILED -> health.withDefaultRemedy(Kind.SERVICE, ProxyService.NAME);
+      default -> health.withDefaultRemedy(Kind.SERVICE, route.serviceName());
+    };
   }
 }

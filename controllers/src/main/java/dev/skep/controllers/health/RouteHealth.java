@@ -7,6 +7,7 @@ import static dev.skep.controllers.health.RouteCondition.pending;
 import dev.skep.api.Bytes;
 import dev.skep.api.Id;
 import dev.skep.api.model.ContainerSpec.FileReference;
+import dev.skep.api.model.HealthReason;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.NodeNetworkStatus;
 import dev.skep.api.model.Route;
@@ -101,8 +102,8 @@ public final class RouteHealth {
       Instant created = created(route.host());
       return Optional.of(
           issued != null && cluster.now().isBefore(issued.notAfter())
-              ? degraded("DnsProviderMissing", message, created)
-              : failed("DnsProviderMissing", message, created));
+              ? degraded(HealthReason.DNS_PROVIDER_MISSING, message, created)
+              : failed(HealthReason.DNS_PROVIDER_MISSING, message, created));
     }
     boolean own = route.issuer() == Route.Issuer.USER;
     String replace = "update the secrets of tls_certificate and tls_key";
@@ -110,25 +111,26 @@ public final class RouteHealth {
       String fix =
           failure.map(RouteHealth::describe).orElse(own ? replace : "waiting for a new one");
       String message = "the certificate expired at " + format(issued.notAfter()) + "; " + fix;
-      return Optional.of(failed("CertificateExpired", message, issued.notAfter()));
+      return Optional.of(failed(HealthReason.CERTIFICATE_EXPIRED, message, issued.notAfter()));
     } else if (issued == null && failure.filter(Failure::mayBePremature).isPresent()) {
       String message = "waiting for a certificate: " + describe(failure.orElseThrow());
-      return Optional.of(pending("CertificatePending", message, since));
+      return Optional.of(pending(HealthReason.CERTIFICATE_PENDING, message, since));
     } else if (failure.isPresent()) {
       String cause = describe(failure.get());
       return Optional.of(
           issued == null
-              ? failed("CertificateFailed", "no certificate: " + cause, since)
+              ? failed(HealthReason.CERTIFICATE_FAILED, "no certificate: " + cause, since)
               : degraded(
-                  "RenewalFailed",
+                  HealthReason.RENEWAL_FAILED,
                   "cannot replace the certificate, which expires at %s: %s"
                       .formatted(format(issued.notAfter()), cause),
                   since));
     } else if (issued == null || !issued.source().equals(source)) {
-      return Optional.of(pending("CertificatePending", "waiting for a certificate", since));
+      return Optional.of(
+          pending(HealthReason.CERTIFICATE_PENDING, "waiting for a certificate", since));
     } else if (own && !cluster.now().isBefore(issued.renewAt())) {
       String message = "the certificate expires at " + format(issued.notAfter()) + "; " + replace;
-      return Optional.of(degraded("CertificateExpiring", message, issued.renewAt()));
+      return Optional.of(degraded(HealthReason.CERTIFICATE_EXPIRING, message, issued.renewAt()));
     }
     return Optional.empty();
   }
@@ -152,18 +154,18 @@ public final class RouteHealth {
     }
     HealthView health = cluster.of(service);
     String name = service.meta().name();
-    if (health.reason().equals(RouteCondition.SCALED_TO_ZERO)) {
+    if (health.is(HealthReason.SCALED_TO_ZERO)) {
       String message =
           "service %1$s has no replicas; run 'skep service scale %1$s=1'".formatted(name);
-      return Optional.of(failed(RouteCondition.SCALED_TO_ZERO, message, health.since()));
+      return Optional.of(failed(HealthReason.SCALED_TO_ZERO, message, health.since()));
     } else if (health.is(HealthView.HEALTHY) || hasFailingTasks(health)) {
       String message =
           "service %1$s has no running task: %2$s; run 'skep describe service %1$s'"
               .formatted(name, health.message());
-      return Optional.of(failed("ServiceUnavailable", message, health.since()));
+      return Optional.of(failed(HealthReason.SERVICE_UNAVAILABLE, message, health.since()));
     }
     String message = "service %s is starting: %s".formatted(name, health.message());
-    return Optional.of(pending("ServiceStarting", message, health.since()));
+    return Optional.of(pending(HealthReason.SERVICE_STARTING, message, health.since()));
   }
 
   private Optional<RouteCondition> port(Service service, int port) {
@@ -194,7 +196,8 @@ public final class RouteHealth {
                     route.port(),
                     service.meta().name(),
                     route.protocol().name().toLowerCase(Locale.ROOT)))
-        .map(message -> degraded("InvalidResponses", message, service.meta().updatedAt()));
+        .map(message ->
+            degraded(HealthReason.INVALID_RESPONSES, message, service.meta().updatedAt()));
   }
 
   static boolean hasRunningTask(ClusterState state, Service service) {
@@ -213,7 +216,7 @@ public final class RouteHealth {
 
   /** Returns whether a service is degraded by anything other than a published port. */
   static boolean hasFailingTasks(HealthView health) {
-    return health.is(HealthView.DEGRADED) && !health.reason().equals("PortUnavailable");
+    return health.is(HealthView.DEGRADED) && !health.is(HealthReason.PORT_UNAVAILABLE);
   }
 
   private Optional<RouteCondition> passwordFile(FileReference reference) {
@@ -228,7 +231,8 @@ public final class RouteHealth {
           "all requests are rejected because the basic_auth secret %s is invalid: %s"
               .formatted(reference.name(), e.getMessage());
       return Optional.of(
-          failed("InvalidBasicAuth", message, secret.orElseThrow().meta().updatedAt()));
+          failed(
+              HealthReason.INVALID_BASIC_AUTH, message, secret.orElseThrow().meta().updatedAt()));
     }
   }
 }

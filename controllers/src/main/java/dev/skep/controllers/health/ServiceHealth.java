@@ -5,6 +5,7 @@ import static dev.skep.api.wire.rest.HealthView.healthy;
 import static dev.skep.api.wire.rest.HealthView.progressing;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.HealthReason;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
@@ -35,8 +36,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Computes the condition of one service. The first rule of {@link #evaluate} that applies wins. */
 final class ServiceHealth {
-  private static final String DEPENDENCY_FAILED = "DependencyFailed";
-  private static final String WAITING_FOR_DEPENDENCY = "WaitingForDependency";
 
   private static final Comparator<Task> NEWEST_FIRST =
       Comparator.comparingLong((Task task) -> task.meta().version()).reversed();
@@ -120,7 +119,7 @@ final class ServiceHealth {
   HealthView evaluate() {
     @Nullable Instant since = service.removingSince();
     if (since != null) {
-      return progressing("Removing", "the service is being removed", since);
+      return progressing(HealthReason.REMOVING, "the service is being removed", since);
     }
     if (spec.isTriggeredJob()) {
       return blockedRun().orElseGet(() -> TriggeredJobHealth.of(service));
@@ -160,13 +159,14 @@ final class ServiceHealth {
   private Optional<HealthView> failedUpdate() {
     @Nullable UpdateStatus update = service.update();
     if (update != null && update.isPaused()) {
-      String reason = update.isRollback() ? "RollbackPaused" : "UpdatePaused";
+      HealthReason reason =
+          update.isRollback() ? HealthReason.ROLLBACK_PAUSED : HealthReason.UPDATE_PAUSED;
       return Optional.of(degraded(reason, update.message(), update.startedAt()));
     }
     // The service runs, but not with the spec that was requested.
     boolean rolledBack = update != null && update.isCompleted() && revision.cause().failure();
     return rolledBack && !isAppliedByStack() && worstSlot(HealthView.DEGRADED).isEmpty()
-        ? Optional.of(degraded("RolledBack", revision.cause().message(), changedAt()))
+        ? Optional.of(degraded(HealthReason.ROLLED_BACK, revision.cause().message(), changedAt()))
         : Optional.empty();
   }
 
@@ -214,13 +214,20 @@ final class ServiceHealth {
             gate.unmet().stream().filter(unmet -> isMissingOrDegraded(unmet.service())).toList());
     return Optional.of(
         failed.isOpen()
-            ? progressing(WAITING_FOR_DEPENDENCY, describeOutdated() + gate.message(), changedAt())
-            : degraded(DEPENDENCY_FAILED, describeOutdated() + failed.message(), changedAt()));
+            ? progressing(
+                HealthReason.WAITING_FOR_DEPENDENCY,
+                describeOutdated() + gate.message(),
+                changedAt())
+            : degraded(
+                HealthReason.DEPENDENCY_FAILED,
+                describeOutdated() + failed.message(),
+                changedAt()));
   }
 
   /** Returns whether a condition is caused by another service. */
   static boolean awaitsDependency(HealthView health) {
-    return List.of(DEPENDENCY_FAILED, WAITING_FOR_DEPENDENCY).contains(health.reason());
+    return health.isAny(
+        List.of(HealthReason.DEPENDENCY_FAILED, HealthReason.WAITING_FOR_DEPENDENCY));
   }
 
   private boolean isMissingOrDegraded(String dependency) {
@@ -252,21 +259,27 @@ final class ServiceHealth {
             .map(reason ->
                 reason.is(ReasonCode.UPDATE_WAITING) ? reason.causes().getFirst() : reason);
     if (waitReason.filter(ServiceHealth::blocksUpdate).isPresent()) {
-      return Optional.of(degraded("UpdateBlocked", waitReason.get().message(), changedAt()));
+      return Optional.of(degraded(HealthReason.UPDATE_BLOCKED, waitReason.get(), changedAt()));
     }
     if (!inProgress && outdated.stream().allMatch(task -> pausedNode(task).isPresent())) {
+      String node = pausedNode(outdated.getFirst()).orElseThrow().meta().name();
       String message =
-          "node %s is paused; set its availability to active to finish the update"
-              .formatted(pausedNode(outdated.getFirst()).orElseThrow().meta().name());
-      return Optional.of(degraded("UpdateBlocked", describeOutdated() + message, changedAt()));
+          "node %s is paused; set its availability to active to finish the update".formatted(node);
+      return Optional.of(
+          degraded(HealthReason.UPDATE_BLOCKED, describeOutdated() + message, changedAt())
+              .withRemedy("skep node update --availability active " + node, "activate the node"));
     }
     if (update != null && (update.isRollback() || update.awaitsRollback())) {
       return Optional.of(
-          progressing("RollingBack", update.message() + describeHealthCheck(), update.startedAt()));
+          progressing(
+              HealthReason.ROLLING_BACK,
+              update.message() + describeHealthCheck(),
+              update.startedAt()));
     }
     String message =
         waitReason.map(Reason::message).orElse("updating to service revision " + service.number());
-    String reason = update != null && update.hasCanary() ? "Canary" : "Updating";
+    HealthReason reason =
+        update != null && update.hasCanary() ? HealthReason.CANARY : HealthReason.UPDATING;
     return Optional.of(progressing(reason, message + describeHealthCheck(), changedAt()));
   }
 
@@ -302,7 +315,9 @@ final class ServiceHealth {
     return spec.isJob() && completed < requiredSlots
         ? Optional.of(
             progressing(
-                "JobRunning", count(completed, "completed") + describeHealthCheck(), changedAt()))
+                HealthReason.JOB_RUNNING,
+                count(completed, "completed") + describeHealthCheck(),
+                changedAt()))
         : Optional.empty();
   }
 
@@ -310,11 +325,12 @@ final class ServiceHealth {
   private HealthView settled() {
     if (requiredSlots == 0
         && (spec.mode() instanceof Mode.Global || spec.mode() instanceof Mode.GlobalJob)) {
-      return degraded("Unschedulable", ReasonCode.NO_ELIGIBLE_NODE.of().message(), changedAt());
+      return degraded(
+          HealthReason.UNSCHEDULABLE, ReasonCode.NO_ELIGIBLE_NODE.of().message(), changedAt());
     } else if (!spec.isJob() && slots.size() != requiredSlots) {
-      return progressing("Scaling", count(slots.size(), "running"), changedAt());
+      return progressing(HealthReason.SCALING, count(slots.size(), "running"), changedAt());
     } else if (requiredSlots == 0) {
-      return healthy("ScaledToZero", "the service has no replicas", changedAt());
+      return healthy(HealthReason.SCALED_TO_ZERO, "the service has no replicas", changedAt());
     }
     Instant stable = slots.getLast().since();
     Instant since =
@@ -324,12 +340,12 @@ final class ServiceHealth {
             .orElse(stable);
     long running = slots.size() - completedSlots();
     return running == 0
-        ? healthy("Completed", count(slots.size(), "completed"), since)
-        : healthy("Running", count(running, "running"), since);
+        ? healthy(HealthReason.COMPLETED, count(slots.size(), "completed"), since)
+        : healthy(HealthReason.RUNNING, count(running, "running"), since);
   }
 
   private long completedSlots() {
-    return slots.stream().filter(slot -> slot.reason().equals("Completed")).count();
+    return slots.stream().filter(slot -> slot.is(HealthReason.COMPLETED)).count();
   }
 
   private String count(long tasks, String participle) {

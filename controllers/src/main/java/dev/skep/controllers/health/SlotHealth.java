@@ -4,6 +4,7 @@ import static dev.skep.api.wire.rest.HealthView.degraded;
 import static dev.skep.api.wire.rest.HealthView.healthy;
 import static dev.skep.api.wire.rest.HealthView.progressing;
 
+import dev.skep.api.model.HealthReason;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
@@ -12,6 +13,7 @@ import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.DockerTaskErrors;
+import dev.skep.api.value.Kind;
 import dev.skep.api.value.TaskState;
 import dev.skep.api.volume.BackupTargets;
 import dev.skep.api.volume.VolumeRecovery;
@@ -68,12 +70,13 @@ record SlotHealth(ClusterState state, Instant now, ServiceSpec spec, RolloutAtte
     boolean replaced = history.stream().anyMatch(Task::shouldRun);
     if (!replaced) {
       return task.state() == TaskState.COMPLETE
-          ? healthy("Completed", "", task.status().at())
+          ? healthy(HealthReason.COMPLETED, "", task.status().at())
           : degraded(
-              spec.isJob() ? "JobFailed" : "TaskFailed",
-              "%s; the restart policy allows no further attempts; see '%s'"
-                  .formatted(describe(task), diagnosticCommand(task)),
-              task.meta().updatedAt());
+                  spec.isJob() ? HealthReason.JOB_FAILED : HealthReason.TASK_FAILED,
+                  "%s; the restart policy allows no further attempts; see '%s'"
+                      .formatted(describe(task), diagnosticCommand(task)),
+                  task.meta().updatedAt())
+              .withRemedy(diagnosticCommand(task), "see why the task failed");
     }
     Optional<Reason> waitReason = state.waitReason(task.id());
     FailureSeries failures = FailureSeries.of(history, attempts);
@@ -89,40 +92,44 @@ record SlotHealth(ClusterState state, Instant now, ServiceSpec spec, RolloutAtte
   Optional<HealthView> blocked(Task task, List<Task> history, Optional<Reason> waitReason) {
     Optional<Node> node = Optional.ofNullable(task.node()).flatMap(state::node);
     Instant since = node.map(found -> found.status().downSince()).orElse(task.meta().createdAt());
+    String nodeName = node.map(found -> found.meta().name()).orElse("");
     String waitMessage = waitReason.map(Reason::message).orElse("");
     Optional<Reason> diskFull =
         task.status().waitReason().filter(it -> it.is(ReasonCode.DISK_FULL));
     if (waitReason.filter(reason -> reason.has(ReasonCode.NODE_CONNECTING)).isPresent()) {
-      return Optional.of(progressing("WaitingForNode", waitMessage, since));
+      return Optional.of(progressing(HealthReason.WAITING_FOR_NODE, waitMessage, since));
     } else if (isIn(Category.VOLUME_BUSY, waitReason)) {
-      return Optional.of(progressing("WaitingForVolume", waitMessage, since));
+      return Optional.of(progressing(HealthReason.WAITING_FOR_VOLUME, waitMessage, since));
     } else if (isIn(Category.VOLUME_UNAVAILABLE, waitReason)) {
       Reason reason = waitReason.orElseThrow();
       return Optional.of(
-          degraded("VolumeUnavailable", afterLongShutdown(reason).orElse(reason).message(), since));
+          degraded(HealthReason.VOLUME_UNAVAILABLE, afterLongShutdown(reason).orElse(reason), since)
+              .withDefaultRemedy(Kind.VOLUME, reason.argument("volume")));
     } else if (node.filter(Node::isDown).isPresent()) {
       String message = "node " + node.get().meta().name() + " is down";
-      return Optional.of(progressing("Rescheduling", message, since));
+      return Optional.of(progressing(HealthReason.RESCHEDULING, message, since));
     } else if (node.filter(Node::isAwaited).isPresent()) {
       String message =
           "node " + node.get().meta().name() + " has not connected since the cluster was recovered";
-      return Optional.of(degraded("NodeUnavailable", message, node.get().meta().updatedAt()));
+      return Optional.of(
+          degraded(HealthReason.NODE_UNAVAILABLE, message, node.get().meta().updatedAt())
+              .withDefaultRemedy(Kind.NODE, nodeName));
     } else if (diskFull.isPresent()) {
-      String message =
-          "the task on node %s is %s"
-              .formatted(
-                  node.map(found -> found.meta().name()).orElse(""), diskFull.get().message());
-      return Optional.of(degraded("DiskFull", message, since));
+      String message = "the task on node %s is %s".formatted(nodeName, diskFull.get().message());
+      return Optional.of(
+          degraded(HealthReason.DISK_FULL, message, since)
+              .withRemedy("skep describe node " + nodeName, "see which disk is full"));
     } else if (task.state() == TaskState.RUNNING && !task.isServing()) {
-      String message =
-          "the container is paused; run 'docker unpause %s' on node %s"
-              .formatted(task.name(spec.name()), node.map(found -> found.meta().name()).orElse(""));
-      return Optional.of(degraded("TaskPaused", message, since));
+      String unpause = "docker unpause " + task.name(spec.name());
+      String message = "the container is paused; run '%s' on node %s".formatted(unpause, nodeName);
+      return Optional.of(
+          degraded(HealthReason.TASK_PAUSED, message, since)
+              .withRemedy(unpause, "resume the container on node " + nodeName));
     } else if (waitReason.filter(reason -> reason.is(ReasonCode.NO_SUITABLE_NODE)).isPresent()
         && history.stream().noneMatch(this::isStopping)) {
-      return Optional.of(degraded("Unschedulable", waitMessage, since));
+      return Optional.of(degraded(HealthReason.UNSCHEDULABLE, waitMessage, since));
     } else if (task.isNew() && waitReason.isPresent()) {
-      return Optional.of(degraded("AddressUnavailable", waitMessage, since));
+      return Optional.of(degraded(HealthReason.ADDRESS_UNAVAILABLE, waitMessage, since));
     }
     return Optional.empty();
   }
@@ -158,7 +165,7 @@ record SlotHealth(ClusterState state, Instant now, ServiceSpec spec, RolloutAtte
             .map(node -> " on " + node.meta().name())
             .orElse("");
     String message = "another process is using port " + port.get() + where;
-    return Optional.of(degraded("PortUnavailable", message, failures.since()));
+    return Optional.of(degraded(HealthReason.PORT_UNAVAILABLE, message, failures.since()));
   }
 
   /** Returns whether a task is about to release the resources that it holds on its node. */
@@ -178,7 +185,10 @@ record SlotHealth(ClusterState state, Instant now, ServiceSpec spec, RolloutAtte
     if (last != null && last.state() == TaskState.REJECTED && task.state() != TaskState.RUNNING) {
       boolean image = last.status().cause() == Task.StatusCause.IMAGE_UNAVAILABLE;
       return Optional.of(
-          degraded(image ? "ImageError" : "TaskRejected", describe(last), failures.since()));
+          degraded(
+              image ? HealthReason.IMAGE_ERROR : HealthReason.TASK_REJECTED,
+              describe(last),
+              failures.since()));
     }
     boolean looping =
         failures.isCrashLoop() || (last != null && isIn(Category.BACKOFF, waitReason));
@@ -187,26 +197,27 @@ record SlotHealth(ClusterState state, Instant now, ServiceSpec spec, RolloutAtte
     }
     String cause =
         last == null ? "increase the task history limit to see the error" : describe(last);
-    return Optional.of(degraded("CrashLoop", "tasks keep failing: " + cause, failures.since()));
+    return Optional.of(
+        degraded(HealthReason.CRASH_LOOP, "tasks keep failing: " + cause, failures.since()));
   }
 
   private HealthView starting(Task task, FailureSeries failures, Optional<Reason> waitReason) {
     @Nullable Task last = failures.last().orElse(null);
     if (isStable(task, failures)) {
-      return healthy("Running", "", failures.stableAt(task, spec.update().monitor()));
+      return healthy(HealthReason.RUNNING, "", failures.stableAt(task, spec.update().monitor()));
     } else if (task.status().waitReason().isPresent()) {
       return progressing(
-          last == null ? "Starting" : "Restarting",
+          last == null ? HealthReason.STARTING : HealthReason.RESTARTING,
           task.status().message(),
           task.meta().createdAt());
     } else if (last != null) {
-      return progressing("Restarting", describe(last), last.status().at());
+      return progressing(HealthReason.RESTARTING, describe(last), last.status().at());
     } else if (task.state() == TaskState.RUNNING) {
       return progressing(
-          "Starting", "verifying that new tasks are stable", task.meta().createdAt());
+          HealthReason.STARTING, "verifying that new tasks are stable", task.meta().createdAt());
     }
     String message = waitReason.map(Reason::message).orElse("waiting for tasks to start");
-    return progressing("Starting", message, task.meta().createdAt());
+    return progressing(HealthReason.STARTING, message, task.meta().createdAt());
   }
 
   private boolean isStable(Task task, FailureSeries failures) {

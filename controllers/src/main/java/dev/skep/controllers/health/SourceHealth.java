@@ -2,8 +2,10 @@ package dev.skep.controllers.health;
 
 import dev.skep.api.model.GitSource;
 import dev.skep.api.model.GitSync;
+import dev.skep.api.model.HealthReason;
 import dev.skep.api.wire.rest.HealthView;
 import java.time.Instant;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Computes the condition of a Git source. The first rule that applies wins. */
@@ -18,17 +20,18 @@ final class SourceHealth {
       // Suspending a source does not resolve the outcome of its last commit.
       return sync != null && (sync.outcome().isFailure() || sync.outcome().isOpen())
           ? ofSync(health, source, sync).withPrefix("syncing is suspended; ")
-          : HealthView.healthy("Suspended", "syncing is suspended", updated);
+          : HealthView.healthy(HealthReason.SUSPENDED, "syncing is suspended", updated);
     } else if (error != null && error.generation() == source.generation()) {
-      return HealthView.degraded(error.reason(), error.message(), error.since());
+      return new HealthView(
+          HealthView.DEGRADED, error.reason(), error.message(), error.since(), List.of());
     } else if (sync == null || error != null || sync.generation() != source.generation()) {
-      return HealthView.progressing("Syncing", "fetching the repository", updated);
+      return HealthView.progressing(HealthReason.SYNCING, "fetching the repository", updated);
     }
     return ofSync(health, source, sync);
   }
 
   private static HealthView ofSync(ClusterHealth health, GitSource source, GitSync sync) {
-    String reason = sync.outcome().wireName();
+    HealthReason reason = sync.outcome().reason();
     String summary = "commit " + sync.commit().shortId() + " " + sync.outcome().phrase();
     String cause =
         sync.outcome().isOpen()
@@ -51,9 +54,10 @@ final class SourceHealth {
     String message =
         source.drift().getFirst().describe() + (others == 0 ? "" : ", and " + others + " more");
     return source.spec().selfHeal()
-        ? HealthView.progressing("Drifted", "reverting " + message, source.meta().updatedAt())
+        ? HealthView.progressing(
+            HealthReason.DRIFTED, "reverting " + message, source.meta().updatedAt())
         : HealthView.degraded(
-            "Drifted",
+            HealthReason.DRIFTED,
             message
                 + "; commit the change, or revert it with 'skep git sync "
                 + source.meta().name()

@@ -1,5 +1,6 @@
 package dev.skep.controllers.health;
 
+import dev.skep.api.model.HealthReason;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
@@ -7,6 +8,7 @@ import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Standby;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.value.Kind;
 import dev.skep.api.volume.FailoverAssessment;
 import dev.skep.api.volume.Standbys;
 import dev.skep.api.volume.VolumeAction;
@@ -59,7 +61,11 @@ public record StandbyHealth(
 
   /** Returns the condition at the given time. */
   public HealthView at(Instant now) {
-    return group.latest().map(round -> ofRound(round, now)).orElseGet(() -> ofFirstCopy(now));
+    return group
+        .latest()
+        .map(round -> ofRound(round, now))
+        .orElseGet(() -> ofFirstCopy(now))
+        .withDefaultRemedy(Kind.VOLUME, first().name());
   }
 
   /** Returns the time after which the condition is degraded, unless the state changes. */
@@ -92,34 +98,36 @@ public record StandbyHealth(
             .formatted(round.copy().hostname(), round.capturedAt().truncatedTo(ChronoUnit.SECONDS));
     if (isLost(round.copy())) {
       return HealthView.degraded(
-          "StandbyUnavailable",
+          HealthReason.STANDBY_UNAVAILABLE,
           "%s, but that node is unavailable: %s".formatted(copy, replacement(round)),
           state
               .node(round.copy().node())
               .map(node -> node.status().downSince())
               .orElse(round.capturedAt()));
     } else if (group.isStale(now)) {
-      return HealthView.degraded("StandbyStale", copy + ": " + cause(), deadline());
+      return HealthView.degraded(HealthReason.STANDBY_STALE, copy + ": " + cause(), deadline());
     }
     Optional<Reason> obstacle =
         group.problem().filter(_ -> target().isEmpty()).or(() -> startProblem);
     if (obstacle.isPresent()) {
       return HealthView.degraded(
-          "StandbyUnavailable", copy + ", but " + obstacle.get().message(), round.capturedAt());
+          HealthReason.STANDBY_UNAVAILABLE,
+          copy + ", but " + obstacle.get().message(),
+          round.capturedAt());
     }
     // A round that arrives in the second half of its validity expires before an equally slow one
     // follows. Ending the condition for it would produce two events in each round.
     Instant halfway =
         round.capturedAt().plus(Duration.between(round.capturedAt(), deadline()).dividedBy(2));
     return isReported() && now.isAfter(halfway)
-        ? HealthView.degraded("StandbyStale", copy + ": " + cause(), halfway)
-        : HealthView.healthy("StandbyCurrent", copy, round.capturedAt());
+        ? HealthView.degraded(HealthReason.STANDBY_STALE, copy + ": " + cause(), halfway)
+        : HealthView.healthy(HealthReason.STANDBY_CURRENT, copy, round.capturedAt());
   }
 
   private HealthView ofFirstCopy(Instant now) {
     if (group.isStale(now) || findPrimaryProblem().isPresent() || now.isAfter(deadline())) {
       return HealthView.degraded(
-          "StandbyUnavailable",
+          HealthReason.STANDBY_UNAVAILABLE,
           "there is no standby copy: "
               + cause()
               + findFailedFailover().map("; "::concat).orElse(""),
@@ -134,7 +142,7 @@ public record StandbyHealth(
                     .map(copy -> "the first copy to node " + copy.hostname() + " is in progress"))
             .orElse("no node has been chosen for the standby copy");
     return HealthView.progressing(
-        "StandbyCopying", step + ", so the volume is not protected yet", changedAt());
+        HealthReason.STANDBY_COPYING, step + ", so the volume is not protected yet", changedAt());
   }
 
   /** Without a round, the condition of the service does not mention a failover. */

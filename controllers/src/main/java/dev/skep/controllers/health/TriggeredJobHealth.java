@@ -3,6 +3,7 @@ package dev.skep.controllers.health;
 import static dev.skep.api.wire.rest.HealthView.degraded;
 import static dev.skep.api.wire.rest.HealthView.healthy;
 
+import dev.skep.api.model.HealthReason;
 import dev.skep.api.model.JobHistory;
 import dev.skep.api.model.JobHistory.Run;
 import dev.skep.api.model.JobHistory.State;
@@ -37,21 +38,27 @@ final class TriggeredJobHealth {
     String message = "run " + run.number() + ": " + run.message() + "; see '" + command + "'";
     Instant since = Objects.requireNonNull(run.finishedAt());
     return switch (run.state()) {
-      case FAILED -> Optional.of(degraded("JobRunFailed", message, since));
-      case TIMED_OUT -> Optional.of(degraded("JobRunTimedOut", message, since));
+      case FAILED ->
+          Optional.of(
+              degraded(HealthReason.JOB_RUN_FAILED, message, since)
+                  .withRemedy(command, "see why the run failed"));
+      case TIMED_OUT ->
+          Optional.of(
+              degraded(HealthReason.JOB_RUN_TIMED_OUT, message, since)
+                  .withRemedy(command, "see why the run failed"));
       case QUEUED, RUNNING, SUCCEEDED -> Optional.empty();
     };
   }
 
   private static HealthView running(Run run) {
     String message = "run " + run.number() + " is in progress";
-    return healthy("Running", message, Objects.requireNonNull(run.startedAt()));
+    return healthy(HealthReason.RUNNING, message, Objects.requireNonNull(run.startedAt()));
   }
 
   private static HealthView idle(JobHistory history, Instant created) {
     Optional<Run> last = history.lastFinished();
     return healthy(
-        history.suspended() ? "Suspended" : "Idle",
+        history.suspended() ? HealthReason.SUSPENDED : HealthReason.IDLE,
         last.map(run -> "run " + run.number() + " succeeded").orElse("the job has not run yet"),
         last.map(Run::finishedAt).orElse(created));
   }

@@ -2,6 +2,7 @@ package dev.skep.server.gateway;
 
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.DashboardSpec;
+import dev.skep.api.model.HealthReason;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.PayloadVersion;
@@ -107,10 +108,15 @@ final class DashboardCertificate {
     boolean expired = now.isAfter(lifetime.notAfter());
     return Optional.of(
         HealthView.degraded(
-            expired ? "CertificateExpired" : "CertificateExpiring",
-            "the dashboard's certificate %s at %s; replace it with 'skep secret update %s FILE'"
-                .formatted(
-                    expired ? "expired" : "expires", lifetime.notAfter(), spec.tlsCertificate()),
-            expired ? lifetime.notAfter() : lifetime.replaceAt()));
+                expired ? HealthReason.CERTIFICATE_EXPIRED : HealthReason.CERTIFICATE_EXPIRING,
+                "the dashboard's certificate %s at %s; replace it with 'skep secret update %s FILE'"
+                    .formatted(
+                        expired ? "expired" : "expires",
+                        lifetime.notAfter(),
+                        spec.tlsCertificate()),
+                expired ? lifetime.notAfter() : lifetime.replaceAt())
+            .withRemedy(
+                "skep secret update " + spec.tlsCertificate() + " FILE",
+                "replace the certificate"));
   }
 }

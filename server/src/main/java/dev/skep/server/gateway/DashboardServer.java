@@ -2,6 +2,7 @@ package dev.skep.server.gateway;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.DashboardSpec;
+import dev.skep.api.model.HealthReason;
 import dev.skep.api.model.Node;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.util.Futures;
@@ -116,12 +117,12 @@ public final class DashboardServer implements DashboardService {
           hosts.stream().map(host -> "https://" + new HostPort(host, spec.port())).toList();
       HealthView condition =
           DashboardCertificate.findProblem(spec, certificate, now)
-              .orElse(HealthView.healthy("Serving", "", now));
+              .orElse(HealthView.healthy(HealthReason.SERVING, "", now));
       return new DashboardView(name, version, urls, report(condition));
     } catch (IOException | RuntimeException e) {
       close();
       String message = "manager %s cannot serve the dashboard: %s".formatted(name, e.getMessage());
-      HealthView condition = HealthView.degraded("DashboardUnavailable", message, now);
+      HealthView condition = HealthView.degraded(HealthReason.DASHBOARD_UNAVAILABLE, message, now);
       return new DashboardView(name, version, List.of(), report(condition));
     }
   }

@@ -12,6 +12,7 @@ import dev.skep.api.intent.SyncAttempt;
 import dev.skep.api.model.GitCommit;
 import dev.skep.api.model.GitSource;
 import dev.skep.api.model.GitSourceSpec;
+import dev.skep.api.model.HealthReason;
 import dev.skep.api.model.RolloutOutcome;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.store.StoreException;
@@ -95,7 +96,7 @@ public final class ManifestSynchronizer implements SourceSynchronizer {
     try {
       parsed = load(attempt.source(), attempt.commit());
     } catch (GitException e) {
-      if (e.reason() != GitException.Reason.TOO_LARGE) {
+      if (e.reason() != HealthReason.TOO_LARGE) {
         throw e;
       }
       // Recording it as rejected keeps each poll from downloading it again.

@@ -1,5 +1,6 @@
 package dev.skep.api.wire.rest;
 
+import dev.skep.api.model.HealthReason;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
@@ -46,9 +47,8 @@ public record RouteView(
   /** The route cannot serve requests without intervention. */
   public static final String FAILED = "failed";
 
-  /** The reason for a route whose service deliberately has no replicas. */
-  public static final String SCALED_TO_ZERO = "ScaledToZero";
-
-  /** The reason for a route whose service runs, but does not listen on the route's port. */
-  public static final String PORT_CLOSED = "PortClosed";
+  /** Returns whether the route has the given reason. */
+  public boolean is(HealthReason expected) {
+    return reason.equals(expected.wireName());
+  }
 }

@@ -1,5 +1,6 @@
 package dev.skep.api.wire.rest;
 
+import dev.skep.api.model.WarningReason;
 import dev.skep.api.value.Immutable;
 import dev.skep.api.wire.rest.NodeStatusView.Certificate;
 import dev.skep.api.wire.rest.NodeStatusView.Disk;
@@ -71,8 +72,18 @@ public record StatusView(
   /**
    * A risk in a cluster that otherwise works.
    *
-   * @param reason the kind of risk as a CamelCase word, for example {@code EvenManagerCount}
+   * @param reason the name of a {@link WarningReason}, for example {@code EvenManagerCount}
    * @param message a human-readable explanation, with the remedy
    */
-  public record Warning(String reason, String message) {}
+  public record Warning(String reason, String message) {
+    /** Creates a warning. */
+    public static Warning of(WarningReason reason, String message) {
+      return new Warning(reason.wireName(), message);
+    }
+
+    /** Returns whether the warning has the given reason. */
+    public boolean is(WarningReason expected) {
+      return reason.equals(expected.wireName());
+    }
+  }
 }

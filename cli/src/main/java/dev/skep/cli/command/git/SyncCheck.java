@@ -1,6 +1,7 @@
 package dev.skep.cli.command.git;
 
 import dev.skep.api.model.GitCommit;
+import dev.skep.api.model.HealthReason;
 import dev.skep.api.model.RolloutOutcome;
 import dev.skep.api.wire.rest.GitSourceView;
 import dev.skep.api.wire.rest.HealthView;
@@ -63,8 +64,11 @@ public final class SyncCheck implements WaitCheck<GitSourceView.Sync> {
           Optional<GitSourceView.Sync> sync =
               source.syncs().stream().filter(it -> it.generation() >= generation).findFirst();
           boolean unauthorized =
-              List.of("AuthenticationFailed", "RepositoryNotFound")
-                  .contains(source.health().reason());
+              source
+                  .health()
+                  .isAny(
+                      List.of(
+                          HealthReason.AUTHENTICATION_FAILED, HealthReason.REPOSITORY_NOT_FOUND));
           if (sync.isEmpty()
               && source.observedGeneration() >= generation
               && !(awaitsDeployKey && unauthorized)) {

@@ -1,5 +1,6 @@
 package dev.skep.cli.command.install;
 
+import dev.skep.api.model.HealthReason;
 import dev.skep.api.wire.rest.BackupView;
 import dev.skep.api.wire.rest.ChangeReport;
 import dev.skep.api.wire.rest.ChangeReport.TaskChange;
@@ -138,7 +139,7 @@ record MaintenanceRules(boolean allowDowntime, boolean allowQuorumLoss, Set<Stri
             problem("node", node.hostname(), node.health())
                 .filter(_ -> node.health().is(HealthView.DEGRADED))
                 // An owner may accept such a setting, and waiting does not change it.
-                .filter(_ -> !node.health().reason().equals(HealthView.ENGINE_SETTING))
+                .filter(_ -> !node.health().is(HealthReason.ENGINE_SETTING))
                 .findFirst());
   }
 
@@ -167,7 +168,7 @@ record MaintenanceRules(boolean allowDowntime, boolean allowQuorumLoss, Set<Stri
   private Stream<String> unhealthy(List<ServiceView> services) {
     // After an automatic rollback, the previous version works.
     return checked(services)
-        .filter(it -> !(it.health().reason().equals("RolledBack") && it.running() >= it.desired()))
+        .filter(it -> !(it.health().is(HealthReason.ROLLED_BACK) && it.running() >= it.desired()))
         .flatMap(it -> problem("service", it.name(), it.health()));
   }
 

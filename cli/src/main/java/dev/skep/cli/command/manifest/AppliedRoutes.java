@@ -1,5 +1,6 @@
 package dev.skep.cli.command.manifest;
 
+import dev.skep.api.model.HealthReason;
 import dev.skep.api.wire.rest.ChangeReport;
 import dev.skep.api.wire.rest.RouteView;
 import dev.skep.cli.client.DaemonClient;
@@ -49,7 +50,7 @@ public final class AppliedRoutes {
               routes.stream()
                   .filter(route ->
                       route.state().equals(RouteView.PENDING)
-                          || (mayOpenPort && route.reason().equals(RouteView.PORT_CLOSED)))
+                          || (mayOpenPort && route.is(HealthReason.PORT_CLOSED)))
                   .findFirst();
           return starting.isEmpty()
               ? WaitStatus.done(routes)
@@ -83,7 +84,7 @@ public final class AppliedRoutes {
     List<RouteView> failed =
         routes.stream()
             .filter(route -> route.state().equals(RouteView.FAILED))
-            .filter(route -> !route.reason().equals(RouteView.SCALED_TO_ZERO))
+            .filter(route -> !route.is(HealthReason.SCALED_TO_ZERO))
             .toList();
     if (!failed.isEmpty()) {
       RouteView first = failed.getFirst();

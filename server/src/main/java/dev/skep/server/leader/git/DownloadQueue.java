@@ -2,6 +2,7 @@ package dev.skep.server.leader.git;
 
 import dev.skep.api.model.Access;
 import dev.skep.api.model.GitSourceSpec;
+import dev.skep.api.model.HealthReason;
 import dev.skep.api.util.FairSemaphore;
 import java.time.Duration;
 import java.util.concurrent.Callable;
@@ -32,7 +33,7 @@ final class DownloadQueue {
     String owner = ownerOf(spec);
     if (!permits.tryAcquire(owner, timeout)) {
       throw new GitException(
-          GitException.Reason.DOWNLOAD_QUEUED,
+          HealthReason.DOWNLOAD_QUEUED,
           "the download waited %d s for those of %s, and will be retried; check the servers of those sources"
               .formatted(timeout.toSeconds(), String.join(", ", permits.holders())));
     }

@@ -1,6 +1,7 @@
 package dev.skep.server.leader.git;
 
 import dev.skep.api.model.GitSourceSpec;
+import dev.skep.api.model.HealthReason;
 import dev.skep.server.httpclient.HttpProxySettings;
 import java.time.Duration;
 import java.util.concurrent.Callable;
@@ -113,7 +114,7 @@ public final class GitClient {
       return task.get(timeout.toMillis(), TimeUnit.MILLISECONDS);
     } catch (TimeoutException e) {
       throw new GitException(
-          GitException.Reason.TIMEOUT,
+          HealthReason.TIMEOUT,
           "the server did not finish its response in "
               + timeout.toSeconds()
               + " s; check the server and the network");

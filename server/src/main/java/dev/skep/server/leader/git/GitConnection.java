@@ -1,9 +1,9 @@
 package dev.skep.server.leader.git;
 
 import dev.skep.api.model.GitSourceSpec;
+import dev.skep.api.model.HealthReason;
 import dev.skep.server.httpclient.HttpProxy;
 import dev.skep.server.httpclient.HttpProxySettings;
-import dev.skep.server.leader.git.GitException.Reason;
 import dev.skep.server.leader.webhook.TrustedCertificateAuthorities;
 import java.io.File;
 import java.io.IOException;
@@ -90,7 +90,7 @@ final class GitConnection implements AutoCloseable {
     try {
       url = new URIish(remote.spec().url());
     } catch (URISyntaxException e) {
-      throw new GitException(Reason.FETCH_FAILED, "invalid URL: " + e.getReason());
+      throw new GitException(HealthReason.FETCH_FAILED, "invalid URL: " + e.getReason());
     }
     hostKeys = new HostKeyVerifier(url, remote.spec().credentials().knownHosts());
   }
@@ -125,7 +125,7 @@ final class GitConnection implements AutoCloseable {
         .findFirst()
         .orElseThrow(() ->
             new GitException(
-                Reason.REF_NOT_FOUND,
+                HealthReason.REF_NOT_FOUND,
                 ref.equals(GitSourceSpec.DEFAULT_BRANCH)
                     ? "the repository has no default branch; push a commit, or specify a branch"
                     : "the repository has no ref " + ref + "; " + missingRefHint(ref)));
@@ -162,7 +162,8 @@ final class GitConnection implements AutoCloseable {
     switch (transport) {
       case SshTransport ssh -> ssh.setSshSessionFactory(sshSessions());
       case TransportHttp http -> configure(http);
-      default -> throw new GitException(Reason.FETCH_FAILED, "the URL must use HTTPS, HTTP or SSH");
+      default ->
+          throw new GitException(HealthReason.FETCH_FAILED, "the URL must use HTTPS, HTTP or SSH");
     }
     return transport;
   }
@@ -236,11 +237,12 @@ final class GitConnection implements AutoCloseable {
       return hostKeys.failure().get();
     } else if (notForwarded.isPresent()) {
       return new GitException(
-          Reason.UNREACHABLE, "cannot connect to " + url.getHost() + ": " + notForwarded.get());
+          HealthReason.UNREACHABLE,
+          "cannot connect to " + url.getHost() + ": " + notForwarded.get());
     } else if (repository.hasExceededLimit()
         || causedBy.test(TooLargeObjectInPackException.class)) {
       return new GitException(
-          Reason.TOO_LARGE,
+          HealthReason.TOO_LARGE,
           "the commit is too large: the limits are %d MiB compressed or per file, and %d files; keep the manifests in a smaller repository or branch"
               .formatted(
                   BoundedRepository.MAX_BYTES / (1024 * 1024), BoundedRepository.MAX_OBJECTS));
@@ -250,20 +252,21 @@ final class GitConnection implements AutoCloseable {
         // socket.
         text.matches("(?is).*(timed out|timeout|closed by interrupt).*")) {
       return new GitException(
-          Reason.TIMEOUT,
+          HealthReason.TIMEOUT,
           host + " did not respond in time; check the server, and the firewalls of all managers");
     } else if (proxy.isPresent() && text.contains("not permitted on 'http:")) {
       // Without a tunnel, the response can be that of the proxy or of the server.
       return new GitException(
-          Reason.AUTHENTICATION_FAILED,
+          HealthReason.AUTHENTICATION_FAILED,
           host
               + " responded with status 403; check the proxy's rules and the source's credentials");
     } else if (text.matches(
         "(?s).*(not authorized|Authentication is required|not permitted|Cannot log in).*")) {
-      return new GitException(Reason.AUTHENTICATION_FAILED, host + " " + authenticationProblem());
+      return new GitException(
+          HealthReason.AUTHENTICATION_FAILED, host + " " + authenticationProblem());
     } else if (causedBy.test(SSLException.class)) {
       return new GitException(
-          Reason.CERTIFICATE_REJECTED,
+          HealthReason.CERTIFICATE_REJECTED,
           "cannot verify "
               + host
               + " ("
@@ -273,19 +276,19 @@ final class GitConnection implements AutoCloseable {
         || causedBy.test(java.nio.channels.UnresolvedAddressException.class)
         || causedBy.test(SocketException.class)) {
       return new GitException(
-          Reason.UNREACHABLE,
+          HealthReason.UNREACHABLE,
           "cannot connect to " + host + " (" + detail + "); check the URL, DNS and firewalls");
     } else if (causedBy.test(NoRemoteRepositoryException.class)) {
       return new GitException(
-          Reason.REPOSITORY_NOT_FOUND,
+          HealthReason.REPOSITORY_NOT_FOUND,
           "repository not found; check the URL, and that the credentials can read it");
     } else if (text.contains("not our ref") || text.contains("unadvertised object")) {
       return new GitException(
-          Reason.REF_NOT_FOUND,
+          HealthReason.REF_NOT_FOUND,
           "the server does not provide the commit; push it to a branch or tag");
     }
     return new GitException(
-        Reason.FETCH_FAILED,
+        HealthReason.FETCH_FAILED,
         "fetch"
             + through
             + " failed ("

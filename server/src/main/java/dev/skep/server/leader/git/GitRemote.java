@@ -2,6 +2,7 @@ package dev.skep.server.leader.git;
 
 import dev.skep.api.Bytes;
 import dev.skep.api.model.GitSourceSpec;
+import dev.skep.api.model.HealthReason;
 import dev.skep.server.cluster.store.ClusterAccess;
 import dev.skep.server.cluster.store.SecretText;
 
@@ -29,7 +30,7 @@ public record GitRemote(GitSourceSpec spec, String token, String sshKey) {
     if (name.isEmpty()) {
       return "";
     }
-    GitException.Reason invalid = GitException.Reason.INVALID_CREDENTIALS;
+    HealthReason invalid = HealthReason.INVALID_CREDENTIALS;
     Bytes content =
         cluster
             .readSecret(name)

@@ -1,5 +1,6 @@
 package dev.skep.server.leader.git;
 
+import dev.skep.api.model.HealthReason;
 import io.atomix.protocols.raft.storage.system.Configuration;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -47,7 +48,7 @@ final class HostKeyVerifier implements ServerKeyDatabase {
       }
     } catch (IOException | GeneralSecurityException | RuntimeException e) {
       throw new GitException(
-          GitException.Reason.INVALID_CREDENTIALS,
+          HealthReason.INVALID_CREDENTIALS,
           "credentials.knownHosts is invalid; set it to the output of 'ssh-keyscan " + host + "'");
     }
     known.removeIf(key -> KeyUtils.findMatchingKey(key, revoked) != null);
@@ -84,7 +85,7 @@ final class HostKeyVerifier implements ServerKeyDatabase {
     return rejected()
         .map(key ->
             new GitException(
-                GitException.Reason.HOST_KEY_REJECTED,
+                HealthReason.HOST_KEY_REJECTED,
                 "the SSH host key of %s %s; verify the fingerprint %s with the server's operator, and then set credentials.knownHosts to '%s'"
                     .formatted(
                         host,

@@ -1,5 +1,6 @@
 package dev.skep.server.leader.git;
 
+import dev.skep.api.model.HealthReason;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -57,7 +58,7 @@ public final class SshKeys {
 
   private static GitException invalidKey() {
     return new GitException(
-        GitException.Reason.INVALID_CREDENTIALS,
+        HealthReason.INVALID_CREDENTIALS,
         "the SSH key is not a private key, or it has a passphrase; use an unencrypted private key in OpenSSH or PEM format");
   }
 }

@@ -9,6 +9,7 @@ import dev.skep.api.model.Stack;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.Token;
 import dev.skep.api.model.Volume;
+import dev.skep.api.model.WarningReason;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.api.value.Kind;
@@ -61,8 +62,8 @@ final class ChecklistWarnings {
             .toList();
     if (managers == 1 && workers.size() >= FAULT_TOLERANT_MANAGERS - 1) {
       return Stream.of(
-          new Warning(
-              "SingleManager",
+          Warning.of(
+              WarningReason.SINGLE_MANAGER,
               "if the only manager fails, no task is replaced; to add two managers, run 'skep node promote %s %s'"
                   .formatted(workers.get(0), workers.get(1))));
     }
@@ -70,8 +71,8 @@ final class ChecklistWarnings {
       return Stream.empty();
     }
     return Stream.of(
-        new Warning(
-            "EvenManagerCount",
+        Warning.of(
+            WarningReason.EVEN_MANAGER_COUNT,
             "%d managers tolerate no more failures than %d%s; to add a manager, run '%s'"
                 .formatted(
                     managers,
@@ -92,8 +93,8 @@ final class ChecklistWarnings {
         .sorted()
         .limit(1)
         .map(name ->
-            new Warning(
-                "MaintenanceUnfinished",
+            Warning.of(
+                WarningReason.MAINTENANCE_UNFINISHED,
                 ("node %s is drained for maintenance; if 'skep cluster maintain' or 'skep cluster"
                         + " upgrade --drain' has stopped, run the same command again")
                     .formatted(name)));
@@ -117,8 +118,8 @@ final class ChecklistWarnings {
     return volumes.isEmpty()
         ? Stream.empty()
         : Stream.of(
-            new Warning(
-                "VolumeNotBackedUp",
+            Warning.of(
+                WarningReason.VOLUME_NOT_BACKED_UP,
                 ("no scheduled backup saves %s; add %s to the 'volumes' of a Backup that has a"
                         + " schedule, or set 'x-skep.pin: false' on a volume that can start empty")
                     .formatted(describe(volumes), volumes.size() == 1 ? "it" : "them")));
@@ -141,8 +142,8 @@ final class ChecklistWarnings {
             || scheduled.stream().anyMatch(backup -> !backup.recipients().isEmpty())
         ? Stream.empty()
         : Stream.of(
-            new Warning(
-                "ClusterNotBackedUp",
+            Warning.of(
+                WarningReason.CLUSTER_NOT_BACKED_UP,
                 "no scheduled backup saves the cluster's state and secrets; set 'cluster.recipients'"
                     + " in a Backup that has a schedule"));
   }
@@ -157,8 +158,8 @@ final class ChecklistWarnings {
         .map(backup -> backup.meta().name())
         .sorted()
         .map(name ->
-            new Warning(
-                "BackupNotRun",
+            Warning.of(
+                WarningReason.BACKUP_NOT_RUN,
                 "backup %1$s has not saved anything yet; run 'skep backup run --wait %1$s'"
                     .formatted(name)));
   }
@@ -177,7 +178,7 @@ final class ChecklistWarnings {
                         .formatted(spec.name(), file.name())))
         .sorted()
         .limit(1)
-        .map(message -> new Warning("OutdatedSecret", message));
+        .map(message -> Warning.of(WarningReason.OUTDATED_SECRET, message));
   }
 
   private static boolean isOutdated(ClusterState state, FileReference file) {
@@ -196,8 +197,8 @@ final class ChecklistWarnings {
             .anyMatch(token -> token.access().isAdmin() && token.expiresAt() == null);
     return found
         ? Stream.of(
-            new Warning(
-                "AdminTokenNeverExpires",
+            Warning.of(
+                WarningReason.ADMIN_TOKEN_NEVER_EXPIRES,
                 "a token with the admin role never expires; find it with 'skep token ls', and"
                     + " replace it with one that has a --ttl"))
         : Stream.empty();

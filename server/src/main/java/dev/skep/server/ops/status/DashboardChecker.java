@@ -1,5 +1,6 @@
 package dev.skep.server.ops.status;
 
+import dev.skep.api.model.HealthReason;
 import dev.skep.api.model.Node;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.util.Futures;
@@ -72,6 +73,9 @@ final class DashboardChecker {
         "cannot check the dashboard on manager %s: %s"
             .formatted(node.meta().name(), Futures.unwrap(failure).getMessage());
     return new DashboardView(
-        node.meta().name(), 0, List.of(), HealthView.progressing("Unknown", message, now));
+        node.meta().name(),
+        0,
+        List.of(),
+        HealthView.progressing(HealthReason.UNKNOWN, message, now));
   }
 }

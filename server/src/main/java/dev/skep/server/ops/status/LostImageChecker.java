@@ -1,6 +1,8 @@
 package dev.skep.server.ops.status;
 
+import dev.skep.api.model.HealthReason;
 import dev.skep.api.model.Service;
+import dev.skep.api.model.WarningReason;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.PushedImage;
 import dev.skep.api.wire.rest.HealthView;
@@ -27,7 +29,6 @@ import org.slf4j.LoggerFactory;
  * such images without a spare copy. Thread-safe and non-blocking.
  */
 public final class LostImageChecker {
-  static final String REASON = "ImageLost";
 
   /**
    * Time after which a caller gets the previous result, so that a slow node cannot delay the
@@ -124,8 +125,8 @@ public final class LostImageChecker {
   }
 
   private static Warning noSpareCopy(PushedImage image, String node) {
-    return new Warning(
-        "NoSpareImageCopy",
+    return Warning.of(
+        WarningReason.NO_SPARE_IMAGE_COPY,
         ("only node %s has image %s, so it is lost if that node fails; skep"
                 + " creates a spare copy within 5 minutes if another node has enough free disk space")
             .formatted(node, image.displayName()));
@@ -133,7 +134,7 @@ public final class LostImageChecker {
 
   private static HealthView lost(PushedImage image, Instant since) {
     return HealthView.degraded(
-        REASON,
+        HealthReason.IMAGE_LOST,
         "no reachable node has image %s; %s"
             .formatted(image.displayName(), ClusterImages.restoreHint(image)),
         since);

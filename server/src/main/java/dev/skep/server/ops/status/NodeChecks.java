@@ -2,7 +2,9 @@ package dev.skep.server.ops.status;
 
 import dev.skep.admission.node.NodeRename;
 import dev.skep.api.model.Cluster;
+import dev.skep.api.model.HealthReason;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.WarningReason;
 import dev.skep.api.wire.rest.HealthView;
 import dev.skep.api.wire.rest.NodeStatusView;
 import dev.skep.api.wire.rest.NodeStatusView.Certificate;
@@ -72,7 +74,7 @@ public record NodeChecks(
                 "node",
                 node.id().toString(),
                 node.meta().name(),
-                HealthView.degraded("AddressLost", report.addressProblem(), now)));
+                HealthView.degraded(HealthReason.ADDRESS_LOST, report.addressProblem(), now)));
       }
       report.certificates().stream()
           .filter(certificate -> !now.isBefore(warningTime(certificate)))
@@ -94,8 +96,8 @@ public record NodeChecks(
         .filter(host -> NodeRename.isValidName(host) && !host.equals(node.meta().name()))
         .findFirst()
         .map(host ->
-            new Warning(
-                "HostnameChanged",
+            Warning.of(
+                WarningReason.HOSTNAME_CHANGED,
                 "node %1$s has the hostname %2$s; to give the node that name, run 'skep node rename %1$s %2$s'"
                     .formatted(node.meta().name(), host)));
   }
@@ -107,12 +109,16 @@ public record NodeChecks(
             : "the node certificate was not renewed and expires at %s; check the node's daemon log";
     HealthView health =
         HealthView.degraded(
-            "CertificateExpiring",
+            HealthReason.CERTIFICATE_EXPIRING,
             message.formatted(certificate.notAfter()),
             warningTime(certificate));
     // All nodes have the same root certificate, so it is reported once.
     return isRoot(certificate)
-        ? new Problem("cluster", "", Cluster.NAME, health)
+        ? new Problem(
+            "cluster",
+            "",
+            Cluster.NAME,
+            health.withRemedy("skep swarm ca --rotate", "replace the root CA"))
         : new Problem("certificate", node.id().toString(), node.meta().name(), health);
   }
 

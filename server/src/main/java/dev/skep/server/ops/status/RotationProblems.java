@@ -1,6 +1,7 @@
 package dev.skep.server.ops.status;
 
 import dev.skep.api.model.Cluster;
+import dev.skep.api.model.HealthReason;
 import dev.skep.api.model.Node;
 import dev.skep.api.pki.ClusterRoots;
 import dev.skep.api.state.ClusterState;
@@ -24,7 +25,7 @@ final class RotationProblems {
     Instant since = rotation == null ? cluster.meta().updatedAt() : rotation.startedAt();
     HealthView excluded =
         HealthView.degraded(
-            "CertificateRejected",
+            HealthReason.CERTIFICATE_REJECTED,
             "the root CA was rotated without this node; remove the node and join it again",
             since);
     return Stream.concat(
@@ -37,12 +38,12 @@ final class RotationProblems {
   private static HealthView lagging(Node node, Instant since) {
     return node.isDown()
         ? HealthView.degraded(
-            "RootRotationBlocked",
+            HealthReason.ROOT_ROTATION_BLOCKED,
             "the root CA rotation is waiting for this node, which is down; start the node. If it"
                 + " is lost, remove it, or exclude it permanently with 'skep swarm ca --finish'",
             since)
         : HealthView.progressing(
-            "RootRotationPending",
+            HealthReason.ROOT_ROTATION_PENDING,
             "the root CA rotation is waiting for this node to renew its certificate",
             since);
   }

@@ -2,6 +2,7 @@ package dev.skep.server.ops.status;
 
 import dev.skep.api.intent.ManifestKind;
 import dev.skep.api.model.Cluster;
+import dev.skep.api.model.HealthReason;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Resource;
 import dev.skep.api.model.Service;
@@ -53,7 +54,7 @@ public final class StatusViews {
   private static final Comparator<Problem> WORST_FIRST =
       Comparator.comparing(Problem::health, HealthView.WORST_FIRST)
           // A lost image affects only future tasks, and one prune can affect many services.
-          .thenComparing(problem -> problem.health().reason().equals(LostImageChecker.REASON))
+          .thenComparing(problem -> problem.health().is(HealthReason.IMAGE_LOST))
           .thenComparingInt(problem -> KINDS.indexOf(problem.kind()))
           .thenComparing(Problem::name);
 
@@ -116,6 +117,7 @@ public final class StatusViews {
                 routeProblems(routes))
             .flatMap(List::stream)
             .filter(problem -> !problem.health().is(HealthView.HEALTHY))
+            .map(StatusViews::withDefaultRemedy)
             .sorted(WORST_FIRST)
             .toList();
     int listed = Math.min(problems.size(), StatusView.MAX_PROBLEMS);
@@ -171,9 +173,7 @@ public final class StatusViews {
       RouteCondition condition = health.of(entry);
       if (condition.needsAttention()) {
         String name = entry.route().name();
-        HealthView degraded =
-            HealthView.degraded(condition.reason(), condition.message(), condition.since());
-        problems.add(new Problem("route", name, name, degraded));
+        problems.add(new Problem("route", name, name, condition.asProblem(entry)));
       }
     }
     return problems;
@@ -193,9 +193,9 @@ public final class StatusViews {
             VolumeRecovery.findDataProblem(state, volume).stream()
                 .map(reason ->
                     HealthView.degraded(
-                        "VolumeUnavailable",
-                        "a new task would be " + reason.message(),
-                        volume.meta().updatedAt())))
+                            HealthReason.VOLUME_UNAVAILABLE, reason, volume.meta().updatedAt())
+                        .withPrefix("a new task would be ")
+                        .withDefaultRemedy(Kind.VOLUME, volume.name())))
         .findFirst();
   }
 
@@ -206,10 +206,10 @@ public final class StatusViews {
   private static HealthView withRemedy(ClusterState state, Service service, HealthView health) {
     Optional<Stack> stack = state.stackByName(ClusterHealth.stackName(service));
     String remedy =
-        switch (health.reason()) {
-          case "UpdatePaused", "RollbackPaused" ->
+        switch (health.knownReason()) {
+          case UPDATE_PAUSED, ROLLBACK_PAUSED ->
               "; to retry, run 'skep service update %s'".formatted(service.meta().name());
-          case "RolledBack" ->
+          case ROLLED_BACK ->
               stack
                   .filter(owner -> state.gitSourceOf(owner).isEmpty())
                   .map(owner ->
@@ -218,8 +218,22 @@ public final class StatusViews {
                   .orElse("");
           default -> "";
         };
-    return new HealthView(
-        health.state(), health.reason(), health.message() + remedy, health.since());
+    return health.withSuffix(remedy);
+  }
+
+  /** Completes the findings of the checks. The conditions of objects already have a remedy. */
+  private static Problem withDefaultRemedy(Problem problem) {
+    Kind kind =
+        switch (problem.kind()) {
+          case "node", "certificate" -> Kind.NODE;
+          case "service" -> Kind.SERVICE;
+          default -> Kind.CLUSTER;
+        };
+    return new Problem(
+        problem.kind(),
+        problem.id(),
+        problem.name(),
+        problem.health().withDefaultRemedy(kind, problem.name()));
   }
 
   private static Problem entry(Resource object, HealthView health) {
@@ -270,7 +284,7 @@ public final class StatusViews {
                 .max(Comparator.naturalOrder())
                 .map(since ->
                     HealthView.degraded(
-                        "QuorumAtRisk",
+                        HealthReason.QUORUM_AT_RISK,
                         "the cluster loses its quorum if another manager fails",
                         since))
             : Optional.of(noQuorum(health));
@@ -288,7 +302,7 @@ public final class StatusViews {
             : "at least %d of the managers %s"
                 .formatted(managers.size() / 2 + 1, String.join(", ", managers));
     return HealthView.degraded(
-        "NoQuorum",
+        HealthReason.NO_QUORUM,
         required
             + " must be online and healthy; until then, tasks keep running but nothing can be changed",
         managers.isEmpty() ? health.now() : health.state().time());

@@ -7,6 +7,7 @@ import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.StandbySpec;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.Volume;
+import dev.skep.api.model.WarningReason;
 import dev.skep.api.state.CertificateNames;
 import dev.skep.api.state.ClusterLimits;
 import dev.skep.api.state.ClusterState;
@@ -86,8 +87,8 @@ final class StatusWarnings {
       return Stream.empty();
     }
     return Stream.of(
-        new Warning(
-            "ClusterNearLimit",
+        Warning.of(
+            WarningReason.CLUSTER_NEAR_LIMIT,
             "the cluster has %s of at most %s tasks, and %s of at most %s of stored data; remove unused objects, or %s"
                 .formatted(
                     tasks,
@@ -110,8 +111,8 @@ final class StatusWarnings {
         .stream()
         .limit(MAX_SLOW_STOPS)
         .map(tasks ->
-            new Warning(
-                "TaskSlowToStop",
+            Warning.of(
+                WarningReason.TASK_SLOW_TO_STOP,
                 "service %1$s has been stopping %2$s since %3$s; to skip the rest of the grace period, run 'skep service kill %1$s'"
                     .formatted(
                         state.service(tasks.getFirst().service()).orElseThrow().meta().name(),
@@ -127,8 +128,8 @@ final class StatusWarnings {
         .flatMap(volume ->
             DivergedCopies.pending(state, volume)
                 .map(copy ->
-                    new Warning(
-                        "VolumeFailedOver",
+                    Warning.of(
+                        WarningReason.VOLUME_FAILED_OVER,
                         ("volume %s failed over, and lacks any writes after %s on node %s; "
                                 + (Failbacks.group(state, volume).isEmpty()
                                     ? "that node keeps its data as volume %4$s once it is ready and has no container with the volume; remove any standalone container that 'docker ps -a --filter volume=%1$s' lists there"
@@ -149,8 +150,8 @@ final class StatusWarnings {
         .flatMap(volume -> VolumeHistory.findAbandonedSnapshot(state, volume).stream())
         .sorted(Comparator.comparing(last -> last.snapshot().target()))
         .map(last ->
-            new Warning(
-                "DivergedSnapshot",
+            Warning.of(
+                WarningReason.DIVERGED_SNAPSHOT,
                 ("snapshot %1$s of %2$s may have writes that volume %3$s lost in a failover to an older copy;"
                         + " to recover them, run 'skep volume restore --backup %4$s --snapshot %1$s --from %3$s %3$s-recovered'")
                     .formatted(
@@ -163,8 +164,8 @@ final class StatusWarnings {
   private static Stream<Warning> divergedCopies(ClusterState state) {
     return DivergedCopies.renamed(state).stream()
         .map(copy ->
-            new Warning(
-                "DivergedVolumeCopy",
+            Warning.of(
+                WarningReason.DIVERGED_VOLUME_COPY,
                 "volume %s on node %s may have writes that volume %s lost in a failover, release or restore; %s"
                     .formatted(
                         copy.name(),
@@ -189,8 +190,8 @@ final class StatusWarnings {
         .filter(volume -> !volume.node().isDown() && VolumeUse.isMounted(state, volume.other()))
         .filter(volume -> !isPrimaryLost(state, volume.other()))
         .map(volume ->
-            new Warning(
-                "ReplacedVolume",
+            Warning.of(
+                WarningReason.REPLACED_VOLUME,
                 ("volume %1$s on node %2$s has writes that its replacement %3$s lacks; recover them,"
                         + " and then delete it with 'skep volume rm --force --node %2$s %1$s'")
                     .formatted(volume.name(), volume.node().meta().name(), volume.other())));
@@ -217,8 +218,8 @@ final class StatusWarnings {
                 .filter(node -> !node.id().equals(volume.node()))
                 .filter(node -> DivergedCopies.heldBy(volume, node).isEmpty())
                 .map(node ->
-                    new Warning(
-                        "ReleasedVolumeCopy",
+                    Warning.of(
+                        WarningReason.RELEASED_VOLUME_COPY,
                         "node %s has a released copy of volume %s, which may have writes that the copy in use lacks; %s"
                             .formatted(
                                 node.meta().name(),
@@ -235,7 +236,7 @@ final class StatusWarnings {
           return UnmountedVolumes.findWarning(spec, UnmountedVolumes.of(state, service.id(), spec))
               .stream();
         })
-        .map(message -> new Warning("UnmountedVolume", message));
+        .map(message -> Warning.of(WarningReason.UNMOUNTED_VOLUME, message));
   }
 
   /** Reports the failed DNS-01 orders that no route's condition shows. */
@@ -248,8 +249,8 @@ final class StatusWarnings {
                 .map(entry -> CertificateNames.neededBy(state, entry.route()))
                 .noneMatch(certificate.meta().name()::equals))
         .map(certificate ->
-            new Warning(
-                "CertificateFailed",
+            Warning.of(
+                WarningReason.CERTIFICATE_FAILED,
                 "cannot obtain a certificate for %s: %s"
                     .formatted(
                         CertificateNames.hostOf(certificate.meta().name()),
@@ -264,8 +265,8 @@ final class StatusWarnings {
         .flatMap(group ->
             group.problem().stream()
                 .map(problem ->
-                    new Warning(
-                        "StandbyRoundSkipped",
+                    Warning.of(
+                        WarningReason.STANDBY_ROUND_SKIPPED,
                         "the standby copy of volume %s was not updated: %s"
                             .formatted(group.name(), problem.message()))));
   }
@@ -276,8 +277,8 @@ final class StatusWarnings {
             new StandbyHealth(state, group)
                 .findFailoverObstacle().stream()
                     .map(obstacle ->
-                        new Warning(
-                            "StandbyNodeUnsuitable",
+                        Warning.of(
+                            WarningReason.STANDBY_NODE_UNSUITABLE,
                             "volume %s cannot fail over now: %s"
                                 .formatted(group.name(), obstacle.message()))));
   }
@@ -289,14 +290,14 @@ final class StatusWarnings {
             "%s uses secret %s, which the deployers of stack %s can read and replace; give it a separate secret from 'skep secret create'"
                 .formatted(it.user(), it.secret(), it.stack(state)))
         .sorted()
-        .map(message -> new Warning("CredentialInStack", message));
+        .map(message -> Warning.of(WarningReason.CREDENTIAL_IN_STACK, message));
   }
 
   private static Stream<Warning> unfencedWriters(ClusterState state) {
     return Standbys.groups(state).stream()
         .filter(group -> group.spec().failover() == StandbySpec.Failover.AUTOMATIC)
         .flatMap(group -> group.services().stream().flatMap(it -> unfencedWrites(state, group, it)))
-        .map(message -> new Warning("StandbyWriterNotFenced", message));
+        .map(message -> Warning.of(WarningReason.STANDBY_WRITER_NOT_FENCED, message));
   }
 
   private static Stream<String> unfencedWrites(
@@ -314,7 +315,8 @@ final class StatusWarnings {
         .flatMap(backup ->
             BackupCoverage.warnings(state, backup).stream()
                 .map(message ->
-                    new Warning(
-                        "BackupWarning", "backup " + backup.meta().name() + ": " + message)));
+                    Warning.of(
+                        WarningReason.BACKUP_WARNING,
+                        "backup " + backup.meta().name() + ": " + message)));
   }
 }

@@ -1,5 +1,6 @@
 package dev.skep.server.ops.view;
 
+import dev.skep.api.model.HealthReason;
 import dev.skep.api.model.Route;
 import dev.skep.api.model.RouteCertificate;
 import dev.skep.api.model.RouteCertificate.Issued;
@@ -59,7 +60,7 @@ public final class RouteViews {
         issued.map(Issued::issuer).orElse(""),
         issued.map(Issued::notAfter).orElse(null),
         condition.state(),
-        condition.reason(),
+        condition.reason() == HealthReason.READY ? "" : condition.reason().wireName(),
         condition.message());
   }
 }

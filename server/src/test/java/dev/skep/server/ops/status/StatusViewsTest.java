@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.skep.api.model.Access;
 import dev.skep.api.model.BackupSpec;
 import dev.skep.api.model.ContainerSpec.Mount;
+import dev.skep.api.model.HealthReason;
 import dev.skep.api.model.Ingress;
 import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Node;
@@ -173,8 +174,9 @@ class StatusViewsTest {
 
   @Test
   void lostImagesDoNotHideOtherProblems() {
-    HealthView lost = HealthView.degraded("ImageLost", "no reachable node has the image", NOW);
-    HealthView down = HealthView.degraded("CrashLoop", "tasks keep failing", NOW);
+    HealthView lost =
+        HealthView.degraded(HealthReason.IMAGE_LOST, "no reachable node has the image", NOW);
+    HealthView down = HealthView.degraded(HealthReason.CRASH_LOOP, "tasks keep failing", NOW);
     List<StatusView.Problem> problems =
         Stream.concat(
                 IntStream.range(0, 8)
@@ -322,7 +324,7 @@ class StatusViewsTest {
   @Test
   void remedyAtTheEndOfALongMessageIsPrinted() {
     String message = "x".repeat(300) + "; run 'skep volume restore data'";
-    HealthView health = HealthView.degraded("VolumeUnavailable", message, NOW);
+    HealthView health = HealthView.degraded(HealthReason.VOLUME_UNAVAILABLE, message, NOW);
     NodeChecks checks =
         NodeChecks.NONE.plus(List.of(new StatusView.Problem("service", "d", "db", health)));
 

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.skep.api.Id;
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.Event;
+import dev.skep.api.model.HealthReason;
 import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Reason;
@@ -147,6 +148,10 @@ class ClusterHealthTest {
     return health().of(service(name));
   }
 
+  private static HealthView degradedWeb(HealthReason reason, String message, Instant since) {
+    return HealthView.degraded(reason, message, since).withDefaultRemedy(Kind.SERVICE, "web");
+  }
+
   private static String summary(HealthView health) {
     return health.state() + " " + health.reason();
   }
@@ -171,7 +176,7 @@ class ClusterHealthTest {
     assertService("web", "Progressing Starting");
     elapse(5);
     assertThat(HealthChanges.of(health(), List.of(), now.minusSeconds(1))).hasSize(1);
-    HealthView healthy = HealthView.healthy("Running", "1/1 tasks running", now);
+    HealthView healthy = HealthView.healthy(HealthReason.RUNNING, "1/1 tasks running", now);
     assertThat(condition("web")).isEqualTo(healthy);
     elapse(600);
     create(Samples.spec("other", 0));
@@ -191,8 +196,8 @@ class ClusterHealthTest {
     elapse(39);
     assertThat(condition("web"))
         .isEqualTo(
-            HealthView.degraded(
-                "CrashLoop", "tasks keep failing: non-zero exit (1)", firstFailure));
+            degradedWeb(
+                HealthReason.CRASH_LOOP, "tasks keep failing: non-zero exit (1)", firstFailure));
     elapse(1);
     assertService("web", "Healthy Running");
   }
@@ -273,7 +278,8 @@ class ClusterHealthTest {
     elapse(5);
 
     String message = "another process is using port 8080/tcp on node-3";
-    assertThat(condition("web")).isEqualTo(HealthView.degraded("PortUnavailable", message, joined));
+    assertThat(condition("web"))
+        .isEqualTo(degradedWeb(HealthReason.PORT_UNAVAILABLE, message, joined));
   }
 
   @Test
@@ -316,7 +322,7 @@ class ClusterHealthTest {
     assertService("web", "Progressing RollingBack");
     commit(new Mutation.ReportUpdate(id("web"), rollback.completed(now)));
     assertThat(condition("web"))
-        .isEqualTo(HealthView.degraded("RolledBack", failure.message(), now));
+        .isEqualTo(degradedWeb(HealthReason.ROLLED_BACK, failure.message(), now));
 
     Map<String, Id> applied = Map.of("web", id("web:1"));
     Stack.Revision reverted =
@@ -397,17 +403,18 @@ class ClusterHealthTest {
 
   @ParameterizedTest
   @CsvSource({
-    "failed to pull web:1: not found, IMAGE_UNAVAILABLE, ImageError",
-    "no such user, , TaskRejected"
+    "failed to pull web:1: not found, IMAGE_UNAVAILABLE, IMAGE_ERROR",
+    "no such user, , TASK_REJECTED"
   })
-  void rejectedTaskDegradesTheServiceAtOnce(String error, Task.StatusCause cause, String reason) {
+  void rejectedTaskDegradesTheServiceAtOnce(
+      String error, Task.StatusCause cause, HealthReason reason) {
     create(Samples.spec("web", 1));
     Id task = pendingTask("web", TaskState.RUNNING);
     Task.Status status = Task.Status.of(TaskState.REJECTED, "").withError(error).withCause(cause);
     commit(
         new Mutation.AssignTask(task, NODE, "assigned"),
         new Mutation.ReportTask(task, NODE, status));
-    assertThat(condition("web")).isEqualTo(HealthView.degraded(reason, error, now));
+    assertThat(condition("web")).isEqualTo(degradedWeb(reason, error, now));
   }
 
   @Test
@@ -441,7 +448,8 @@ class ClusterHealthTest {
             NODE,
             Task.Status.of(TaskState.STARTING, message)
                 .withCause(Task.StatusCause.HEALTH_CHECK_PENDING)));
-    assertThat(condition("web")).isEqualTo(HealthView.progressing("Starting", message, now));
+    assertThat(condition("web"))
+        .isEqualTo(HealthView.progressing(HealthReason.STARTING, message, now));
     assertThat(new TaskViews(store.state()).of(store.state().task(task).orElseThrow()).waitingOn())
         .isEqualTo(message);
 
@@ -561,6 +569,7 @@ class ClusterHealthTest {
     String error = "driver failed programming external connectivity on endpoint web.1.x: " + cause;
     commit(new Mutation.AssignTask(task, NODE, "assigned"), report(task, TaskState.FAILED, error));
     String message = "another process is using port 8080 on node-2";
-    assertThat(condition("web")).isEqualTo(HealthView.degraded("PortUnavailable", message, now));
+    assertThat(condition("web"))
+        .isEqualTo(degradedWeb(HealthReason.PORT_UNAVAILABLE, message, now));
   }
 }

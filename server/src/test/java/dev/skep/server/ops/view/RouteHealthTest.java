@@ -194,7 +194,7 @@ class RouteHealthTest {
     commit(
         new Mutation.Put(
             new RouteCertificate(Metadata.of(id(name), name, Map.of()), issued, null, null)));
-    assertRoute("ready", "", "");
+    assertRoute("ready", "Ready", "");
     assertThat(RouteViews.all(health(), _ -> true))
         .hasSize(2)
         .allSatisfy(view -> assertThat(view.expiresAt()).isEqualTo(expiry));
@@ -215,7 +215,7 @@ class RouteHealthTest {
     assertRoute("pending", "ServiceStarting", "service web is starting");
     assertThat(condition().needsAttention()).isFalse();
     report("web", "node-1", TaskState.RUNNING, "");
-    assertRoute("ready", "", "");
+    assertRoute("ready", "Ready", "");
   }
 
   @Test
@@ -286,7 +286,7 @@ class RouteHealthTest {
   void plainRouteDependsOnlyOnTheHttpPort() {
     serve(HTTP);
     NODES.forEach(node -> usePort(node, 443));
-    assertRoute("ready", "", "");
+    assertRoute("ready", "Ready", "");
     NODES.forEach(node -> usePort(node, 80));
     assertRoute("failed", "PortUnavailable", "port 80");
   }
@@ -335,7 +335,7 @@ class RouteHealthTest {
     serve(HTTPS);
     store(issued(), null);
     now = issued().renewAt();
-    assertRoute("ready", "", "");
+    assertRoute("ready", "Ready", "");
 
     store(issued(), failure());
     assertRoute("degraded", "RenewalFailed", "expires at 2027-02-18T12:00:00Z: no DNS record");
@@ -347,7 +347,7 @@ class RouteHealthTest {
   void userIsWarnedBeforeTheirOwnCertificateExpires() {
     serve(HTTPS.withTlsCertificate(secret("cert", "PEM")).withTlsKey(secret("key", "PEM")));
     store(issued(), null);
-    assertRoute("ready", "", "");
+    assertRoute("ready", "Ready", "");
 
     now = issued().renewAt();
     assertRoute("degraded", "CertificateExpiring", "update the secrets");
@@ -377,7 +377,7 @@ class RouteHealthTest {
     startProxy();
     createWeb(0, HTTP.withPort(0).withRedirect("https://example.com"));
 
-    assertRoute("ready", "", "");
+    assertRoute("ready", "Ready", "");
   }
 
   @Test
@@ -428,7 +428,7 @@ class RouteHealthTest {
     NodeNetworkStatus status = NodeNetworkStatus.healthy(1500);
 
     describe("node-2", it -> it.withNetwork(status.withInvalidRoutes(List.of("other.test"))));
-    assertRoute("ready", "", "");
+    assertRoute("ready", "Ready", "");
     describe("node-2", it -> it.withNetwork(status.withInvalidRoutes(List.of(HTTP.name()))));
     assertRoute("degraded", "InvalidResponses", "check that the route's protocol (http) is");
   }
@@ -438,7 +438,7 @@ class RouteHealthTest {
     serve(HTTP);
     reportClosed("node-1", 81, List.of(), false);
     reportClosed("node-2", 80, List.of(), false);
-    assertRoute("ready", "", "");
+    assertRoute("ready", "Ready", "");
 
     report("web", "node-2", TaskState.RUNNING, "");
     assertRoute("degraded", "PortClosed", "on node-2, service web does not listen on port 80");

@@ -1,0 +1,40 @@
+package dev.skep.api.model;
+
+import dev.skep.api.value.Strings;
+
+/**
+ * The catalog of the warnings of {@code skep status}, which docs/guides/health.md and the
+ * production checklist explain. The API carries the {@linkplain #wireName name} as a string, so
+ * clients accept warnings of other releases. A released name must not change.
+ */
+public enum WarningReason {
+  ADMIN_TOKEN_NEVER_EXPIRES,
+  BACKUP_NOT_RUN,
+  BACKUP_WARNING,
+  CERTIFICATE_FAILED,
+  CLUSTER_NEAR_LIMIT,
+  CLUSTER_NOT_BACKED_UP,
+  CREDENTIAL_IN_STACK,
+  DIVERGED_SNAPSHOT,
+  DIVERGED_VOLUME_COPY,
+  EVEN_MANAGER_COUNT,
+  HOSTNAME_CHANGED,
+  MAINTENANCE_UNFINISHED,
+  NO_SPARE_IMAGE_COPY,
+  OUTDATED_SECRET,
+  RELEASED_VOLUME_COPY,
+  REPLACED_VOLUME,
+  SINGLE_MANAGER,
+  STANDBY_NODE_UNSUITABLE,
+  STANDBY_ROUND_SKIPPED,
+  STANDBY_WRITER_NOT_FENCED,
+  TASK_SLOW_TO_STOP,
+  UNMOUNTED_VOLUME,
+  VOLUME_FAILED_OVER,
+  VOLUME_NOT_BACKED_UP;
+
+  /** Returns the name that the API shows, such as {@code VolumeNotBackedUp}. */
+  public String wireName() {
+    return Strings.camelCase(name());
+  }
+}
