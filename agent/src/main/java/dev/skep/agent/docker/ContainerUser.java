@@ -85,8 +85,8 @@ record ContainerUser(int uid, int gid) {
         .orElse(0);
   }
 
-  private static String read(DockerEngine engine, String container, String path)
-      throws RuntimeFailure {
+  /** Returns a file's content, or an empty string if the container has no such file. */
+  static String read(DockerEngine engine, String container, String path) throws RuntimeFailure {
     try (InputStream archive = engine.open("/containers/" + container + "/archive?path=" + path)) {
       TarArchiveInputStream tar =
           new TarArchiveInputStream(new ByteArrayInputStream(archive.readNBytes(MAX_BYTES)));
@@ -94,7 +94,10 @@ record ContainerUser(int uid, int gid) {
           ? ""
           : new String(tar.readNBytes(MAX_BYTES), StandardCharsets.UTF_8);
     } catch (RuntimeFailure.Rejected e) {
-      if (EngineApiException.statusOf(e) == HTTP_NOT_FOUND) {
+      // A pruned container causes the same status as a missing file.
+      if (engine.find("/containers/" + container + "/json", Object.class).isEmpty()) {
+        throw new RuntimeFailure.Unavailable("the helper that reads " + path + " was removed", e);
+      } else if (EngineApiException.statusOf(e) == HTTP_NOT_FOUND) {
         return "";
       }
       throw e;

@@ -26,6 +26,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
@@ -54,6 +55,7 @@ record DockerContainerRunner(
   private static final int MAX_OUTPUT_BYTES = 8 * 1024 * 1024;
 
   private static final int STOP_TIMEOUT_SECONDS = 15;
+  private static final int MAX_START_ATTEMPTS = 20;
   private static final int MAX_POLLS = 300;
   private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
   private static final Logger LOG = LoggerFactory.getLogger(DockerContainerRunner.class);
@@ -128,23 +130,34 @@ record DockerContainerRunner(
     }
   }
 
-  /** Until the container runs, a prune can remove it or its image. The caller can then retry. */
+  /**
+   * Until the container runs, a prune can remove it or its image. The container is then created
+   * again. A missing image is a temporary failure, because the caller must pull it again.
+   */
   private String start(Request request) throws RuntimeFailure {
-    try {
-      String container = engine.createContainer(createCommand(request));
+    for (int attempt = 1; ; attempt++) {
       try {
-        engine.run(docker -> docker.startContainerCmd(container));
-      } catch (RuntimeFailure e) {
-        removeUninterruptibly(container);
-        throw e;
+        return createAndStart(request);
+      } catch (RuntimeFailure.Rejected e) {
+        int status = EngineApiException.statusOf(e);
+        if (status != HTTP_NOT_FOUND && status != HTTP_CONFLICT) {
+          throw e;
+        } else if (attempt == MAX_START_ATTEMPTS) {
+          throw new RuntimeFailure.Unavailable(e.message(), Objects.requireNonNull(e.getCause()));
+        }
       }
-      return container;
-    } catch (RuntimeFailure.Rejected e) {
-      int status = EngineApiException.statusOf(e);
-      throw status == HTTP_NOT_FOUND || status == HTTP_CONFLICT
-          ? new RuntimeFailure.Unavailable(e.message(), e)
-          : e;
     }
+  }
+
+  private String createAndStart(Request request) throws RuntimeFailure {
+    String container = engine.createContainer(createCommand(request));
+    try {
+      engine.run(docker -> docker.startContainerCmd(container));
+    } catch (RuntimeFailure e) {
+      removeUninterruptibly(container);
+      throw e;
+    }
+    return container;
   }
 
   private static CreateContainer createCommand(Request request) {
