@@ -8,6 +8,7 @@ import dev.skep.api.model.Node;
 import dev.skep.api.model.Node.Availability;
 import dev.skep.api.model.Task;
 import dev.skep.api.pki.NodeIdentity;
+import dev.skep.cli.client.DaemonHost;
 import dev.skep.cli.command.base.ContextStore;
 import dev.skep.server.cluster.pki.ClusterCa;
 import dev.skep.server.cluster.pki.EcKeys;
@@ -314,6 +315,24 @@ class CliMaintainTest {
     hosts.run(0, maintain, "touch locked");
 
     assertThat(hosts.changes()).containsExactly("moved run", "moved unlock");
+  }
+
+  @Test
+  void savedAddressGetsTheUnlockKeyOnlyForTheNodeThatItWasVerifiedAs() throws IOException {
+    Files.move(directory.resolve("node-1"), directory.resolve("moved"));
+    hosts.run(0, "swarm update --autolock");
+    Files.writeString(hosts.file("moved", "unlock-key"), hosts.run(0, "swarm unlock-key -q"));
+    hosts.run(0, "cluster maintain --allow-quorum-loss moved --run true");
+    Files.writeString(hosts.file("moved", "unlock-key"), "wrong");
+    String maintain = "cluster maintain --allow-quorum-loss --dry-run node-1 --run true";
+    hosts.run(0, maintain);
+
+    ContextStore.Context saved = hosts.contexts().get("prod");
+    var address =
+        (DaemonHost.Ssh) DaemonHost.parseList(saved.nodes().getOrDefault("node-1", "")).getFirst();
+    hosts.contexts().save(saved.withVerified(address, "a removed node"));
+
+    assertThat(hosts.run(1, maintain)).contains("cannot prove");
   }
 
   @Test

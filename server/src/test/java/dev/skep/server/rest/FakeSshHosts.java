@@ -64,7 +64,10 @@ final class FakeSshHosts {
       addresses.put(name, "ssh://" + name);
     }
     List<DaemonHost> socket = List.of(new DaemonHost.Unix(directory.resolve("skep.sock")));
-    contexts().save(new ContextStore.Context("prod", socket, Optional.empty(), addresses, cluster));
+    contexts()
+        .save(
+            new ContextStore.Context("prod", socket, Optional.empty(), addresses)
+                .withCluster(cluster));
     contexts().use("prod");
   }
 

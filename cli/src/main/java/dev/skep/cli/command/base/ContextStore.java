@@ -43,16 +43,21 @@ public final class ContextStore {
    * @param token the access token for {@code https} hosts, if one is stored
    * @param nodes the SSH URLs of the nodes by hostname, for upgrading and uninstalling them
    * @param cluster the ID of the cluster to which those nodes belong, or empty if it is unknown
+   * @param verified the ID of the node that the host at each SSH URL has proven to be
    */
   public record Context(
       String name,
       List<DaemonHost> hosts,
       Optional<AccessToken> token,
       Map<String, String> nodes,
-      String cluster) {
+      String cluster,
+      Map<String, String> verified) {
     public Context {
       hosts = List.copyOf(hosts);
       nodes = Map.copyOf(nodes);
+      Map<String, String> current = new HashMap<>(verified);
+      current.keySet().retainAll(nodes.values());
+      verified = Map.copyOf(current);
     }
 
     /** Creates a context whose cluster is unknown. */
@@ -61,19 +66,26 @@ public final class ContextStore {
         List<DaemonHost> hosts,
         Optional<AccessToken> token,
         Map<String, String> nodes) {
-      this(name, hosts, token, nodes, "");
+      this(name, hosts, token, nodes, "", Map.of());
     }
 
     /** Returns a copy with the ID of its cluster. */
     public Context withCluster(String id) {
-      return new Context(name, hosts, token, nodes, id);
+      return new Context(name, hosts, token, nodes, id, verified);
+    }
+
+    /** Returns a copy that records which node the host at a saved address has proven to be. */
+    public Context withVerified(DaemonHost.Ssh address, String nodeId) {
+      Map<String, String> updated = new HashMap<>(verified);
+      updated.put(address.url(), nodeId);
+      return new Context(name, hosts, token, nodes, cluster, updated);
     }
 
     /** Returns a copy with the SSH address of a node. The hosts do not change. */
     public Context withAddress(String hostname, DaemonHost.Ssh address) {
       Map<String, String> updated = new HashMap<>(nodes);
       updated.put(hostname, address.url());
-      return new Context(name, hosts, token, updated, cluster);
+      return new Context(name, hosts, token, updated, cluster, verified);
     }
 
     /**
@@ -92,7 +104,8 @@ public final class ContextStore {
         }
       }
       List<DaemonHost> result = updated.isEmpty() ? hosts : updated.stream().distinct().toList();
-      return new Context(name, result, token, nodes, cluster).withAddress(hostname, address);
+      return new Context(name, result, token, nodes, cluster, verified)
+          .withAddress(hostname, address);
     }
 
     /** Returns a copy without a node. The last host is kept, because a context needs one. */
@@ -100,7 +113,8 @@ public final class ContextStore {
       Map<String, String> updated = new HashMap<>(nodes);
       String url = updated.remove(hostname);
       List<DaemonHost> remaining = hosts.stream().filter(host -> !host.url().equals(url)).toList();
-      return new Context(name, remaining.isEmpty() ? hosts : remaining, token, updated, cluster);
+      return new Context(
+          name, remaining.isEmpty() ? hosts : remaining, token, updated, cluster, verified);
     }
 
     /** Returns the hosts in the format of {@code SKEP_HOST}. */
@@ -180,7 +194,8 @@ public final class ContextStore {
           DaemonHost.parseList(json.at("host").text()),
           Optional.of(json.at("token").text()).filter(t -> !t.isEmpty()).map(AccessToken::parse),
           json.at("nodes").stringMap(),
-          json.at("cluster").text());
+          json.at("cluster").text(),
+          json.at("verified").stringMap());
     } catch (IOException e) {
       throw failure("read", file, e);
     } catch (IllegalArgumentException e) {
@@ -222,7 +237,9 @@ public final class ContextStore {
                     "nodes",
                     context.nodes(),
                     "cluster",
-                    context.cluster()))));
+                    context.cluster(),
+                    "verified",
+                    context.verified()))));
   }
 
   /** Selects the context for later commands. */

@@ -85,8 +85,9 @@ final class ClusterDestroyCommand extends ClientCommand {
       Map<String, String> urls = new TreeMap<>();
       skipped.forEach(name -> urls.put(name, addressOf(name, context, cluster).url()));
       addresses.forEach((name, address) -> urls.put(name, address.url()));
-      inventory.update(
-          it -> new ContextStore.Context(it.name(), it.hosts(), it.token(), urls, cluster.id));
+      inventory.update(it ->
+          new ContextStore.Context(
+              it.name(), it.hosts(), it.token(), urls, cluster.id, it.verified()));
       // A manager that still ran would replace the tasks of the other nodes, and promote standbys.
       hosts.inParallel(host -> host.run("stop_for_purge", cluster.id));
       hosts.problems().requireNone("skepd was not stopped on all hosts, and nothing was deleted");

@@ -8,16 +8,27 @@ import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ClientCommand;
 import dev.skep.cli.command.base.ContextStore;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /** The nodes of a command's cluster, and their SSH addresses in the command's context. */
-record NodeInventory(ClientCommand command) {
+final class NodeInventory {
   static final String NOT_REACHED =
       "the node's host was not reached; list its SSH address, or list only the other nodes";
+
+  private final ClientCommand command;
+
+  /** The IDs of the nodes for which {@link #identity} has required more than a matching name. */
+  private final Set<String> keyHolders = new HashSet<>();
+
+  NodeInventory(ClientCommand command) {
+    this.command = command;
+  }
 
   /** Returns the nodes, as confirmed by the leader. */
   List<NodeView> nodes() {
@@ -80,13 +91,30 @@ record NodeInventory(ClientCommand command) {
     return new HostIdentity(
         node ->
             Stream.concat(
-                savedAddress(node).filter(_ -> hasUniqueName(node, nodes)).stream(),
+                trustedAddress(node).filter(_ -> hasUniqueName(node, nodes)).stream(),
                 clusterAddresses(node).map(this::withSshDefaults)),
         () -> {
           CaView ca = command.daemon().get("/swarm/ca", CaView.class);
           return List.of(ca.certificate(), ca.desiredCertificate());
         },
-        () -> command.daemon().get("/swarm/unlock-key", UnlockKeyView.class).key());
+        this::unlockKey);
+  }
+
+  private String unlockKey() {
+    return command.daemon().get("/swarm/unlock-key", UnlockKeyView.class).key();
+  }
+
+  /**
+   * A saved address can belong to a removed node of the same name. It therefore identifies a node
+   * that gets the unlock key only if it has been verified for that node's ID.
+   */
+  private Optional<DaemonHost.Ssh> trustedAddress(NodeView node) {
+    if (!UpgradeRules.isManager(node) || unlockKey().isEmpty()) {
+      return savedAddress(node);
+    }
+    keyHolders.add(node.id());
+    return savedAddress(node)
+        .filter(address -> node.id().equals(context().orElseThrow().verified().get(address.url())));
   }
 
   /** Behind NAT, the source address of a manager's session can lead to a worker. */
@@ -139,6 +167,9 @@ record NodeInventory(ClientCommand command) {
   void saveAddress(NodeView node, DaemonHost.Ssh address, List<NodeView> nodes) {
     if (hasUniqueName(node, nodes)) {
       update(context -> context.withAddress(node.hostname(), address));
+      if (keyHolders.contains(node.id())) {
+        update(context -> context.withVerified(address, node.id()));
+      }
     }
   }
 

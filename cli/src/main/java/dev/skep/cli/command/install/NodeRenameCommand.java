@@ -46,7 +46,12 @@ public final class NodeRenameCommand extends ClientCommand {
       // An address under the new name belongs to a former node.
       addresses.compute(name, (_, _) -> ownsAddress ? address : null);
       return new ContextStore.Context(
-          context.name(), context.hosts(), context.token(), addresses, context.cluster());
+          context.name(),
+          context.hosts(),
+          context.token(),
+          addresses,
+          context.cluster(),
+          context.verified());
     });
     println(name);
     return ok();
