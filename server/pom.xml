@@ -47,6 +47,10 @@
       <groupId>io.vertx</groupId>
       <artifactId>vertx-web</artifactId>
     </dependency>
+    <dependency>
+      <groupId>io.vertx</groupId>
+      <artifactId>vertx-mail-client</artifactId>
+    </dependency>
     <!-- A JavaScript library that the dashboard serves to browsers. -->
     <dependency>
       <groupId>org.mvnpm</groupId>

@@ -40,6 +40,7 @@ class MessageMatchingTest {
               List.of("DockerEngine", "Invocation", "TlsFailure", "UnixSocketConnector")),
           Map.entry("HAProxy", List.of("MasterSocket", "ServerSync")),
           Map.entry("HTTP clients", List.of("HttpProxy")),
+          Map.entry("the SMTP library", List.of("SmtpClient")),
           Map.entry("lego", List.of("LegoOutput")),
           Map.entry("nftables", List.of("HostFirewall", "KernelTable")),
           Map.entry("restic", List.of("ResticOutput")),

@@ -92,7 +92,11 @@ record ApplySetObjects(ClusterState state, TransactionBuilder tx, ApplySetMember
     Notification after =
         before.withMeta(before.meta().withLabels(desired.labels())).withSpec(desired.spec());
     members.claim(after);
-    tx.updateIfChanged(before, before.spec().equals(after.spec()) ? after : after.withProblem(""));
+    tx.updateIfChanged(
+        before,
+        before.spec().equals(after.spec())
+            ? after
+            : after.withProblem("").withHeartbeatProblem(""));
   }
 
   /** Creates or updates a Git source. Its status is preserved. */

@@ -2,8 +2,10 @@ package dev.skep.manifests.kinds;
 
 import dev.skep.api.Id;
 import dev.skep.api.intent.DesiredNotification;
+import dev.skep.api.model.AlertMessage;
 import dev.skep.api.model.Event;
 import dev.skep.api.model.Notification;
+import dev.skep.api.model.Notification.Email.Tls;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.NameRules;
 import dev.skep.api.value.WebhookTemplate;
@@ -16,6 +18,8 @@ import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
@@ -23,6 +27,7 @@ import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Reads Notification documents. Referenced secrets are not checked until a notification is sent.
@@ -31,6 +36,16 @@ final class NotificationDocument {
   /** Names of the event fields that templates can use as placeholders. */
   private static final Set<String> EVENT_FIELDS =
       new TreeSet<>(Event.of("", Kind.SET, new Id(0, 0), "", "", "").templateFields().keySet());
+
+  private static final Set<String> ALERT_FIELDS =
+      new TreeSet<>(AlertMessage.test("", Instant.EPOCH).templateFields().keySet());
+
+  private static final Duration DEFAULT_INTERVAL = Duration.ofMinutes(1);
+
+  /** Minimum time between heartbeats, each of which needs a round trip to the other managers. */
+  private static final Duration MIN_INTERVAL = Duration.ofSeconds(5);
+
+  private static final Duration MAX_INTERVAL = Duration.ofHours(24);
 
   private static final Tree DEFAULT_BODY =
       Tree.of(
@@ -64,18 +79,19 @@ final class NotificationDocument {
   }
 
   private Notification.Spec read() {
-    String url = spec.text("url");
-    if (WebhookTemplate.placeholders(url).findAny().isEmpty()
-        && !WebhookUrl.validate(url).isEmpty()) {
-      spec.reject("url", "'url' " + WebhookUrl.validate(url));
-    }
-    String body = JsonWriter.compact(spec.mapping().get("body").orElse(DEFAULT_BODY));
+    String url = url(spec);
+    boolean alerts = spec.flag("alerts").orElse(has("email"));
+    checkCombination(alerts);
+    String body =
+        spec.mapping()
+            .get("body")
+            .map(JsonWriter::compact)
+            .orElse(alerts || url.isEmpty() ? "" : JsonWriter.compact(DEFAULT_BODY));
     if (body.length() > MAX_BODY_LENGTH) {
       spec.reject("body", "'body' is longer than " + MAX_BODY_LENGTH + " characters of JSON");
     }
     spec.pairs("headers").forEach(this::checkHeader);
-    checkPlaceholders("url", url, Set.of());
-    checkPlaceholders("body", body, EVENT_FIELDS);
+    checkPlaceholders(spec, "body", body, alerts ? ALERT_FIELDS : EVENT_FIELDS);
     return new Notification.Spec(
         url,
         spec.texts("kinds").stream()
@@ -86,15 +102,101 @@ final class NotificationDocument {
         body,
         spec.pairs("headers"),
         spec.text("signingKey"),
-        ca(url));
+        ca(spec),
+        alerts,
+        spec.inner("email").map(NotificationDocument::email).orElse(null),
+        spec.inner("heartbeat").map(NotificationDocument::heartbeat).orElse(null));
   }
 
-  private String ca(String url) {
-    String ca = spec.text("ca");
-    if (!ca.isEmpty() && url.startsWith("http://")) {
-      spec.reject("ca", "'ca' requires HTTPS; use a 'url' that starts with https://");
+  private boolean has(String key) {
+    return spec.mapping().get(key).isPresent();
+  }
+
+  /** Rejects the keys that would have no effect. */
+  private void checkCombination(boolean alerts) {
+    if (has("email")) {
+      rejectAny(
+          "applies to webhooks and cannot be combined with 'email'; use a separate notification",
+          "url",
+          "headers",
+          "body",
+          "signingKey");
+      if (!alerts) {
+        spec.reject("alerts", "'email' can send only alerts; remove 'alerts: false'");
+      }
+    } else if (!has("url") && (alerts || !has("heartbeat"))) {
+      spec.reject("url", "the notification has no destination; set 'url' or 'email'");
+    } else if (!has("url")) {
+      rejectAny(
+          "does not apply to the heartbeat; remove it, or set 'url'",
+          "kinds",
+          "names",
+          "reasons",
+          "headers",
+          "body",
+          "signingKey",
+          "ca");
     }
-    checkCa(spec);
+    if (alerts) {
+      rejectAny(
+          "selects events and cannot be combined with alerts; use a separate notification",
+          "kinds",
+          "names",
+          "reasons");
+    }
+  }
+
+  private void rejectAny(String problem, String... keys) {
+    Stream.of(keys).filter(this::has).forEach(key -> spec.reject(key, "'" + key + "' " + problem));
+  }
+
+  private static Notification.Email email(Fields fields) {
+    int port = fields.count("port", 65_535, 0);
+    String mode = fields.text("tls", port == Tls.IMPLICIT.defaultPort() ? "implicit" : "starttls");
+    Tls tls = Tls.valueOf(mode.toUpperCase(Locale.ROOT));
+    if (fields.text("username").isEmpty() != fields.text("password").isEmpty()) {
+      fields.reject("username", "specify both 'username' and 'password', or neither");
+    } else if (WebhookTemplate.placeholders(fields.text("username")).findAny().isPresent()) {
+      fields.reject("username", "'username' cannot contain placeholders; specify the name itself");
+    }
+    return new Notification.Email(
+        fields.text("host"),
+        port == 0 ? tls.defaultPort() : port,
+        tls,
+        fields.text("username"),
+        fields.text("password"),
+        fields.text("from"),
+        fields.texts("to"));
+  }
+
+  private static Notification.Heartbeat heartbeat(Fields fields) {
+    Duration interval = fields.duration("interval").orElse(DEFAULT_INTERVAL);
+    if (interval.compareTo(MIN_INTERVAL) < 0 || interval.compareTo(MAX_INTERVAL) > 0) {
+      fields.reject(
+          "interval",
+          "'interval' must be between %ds and %dh"
+              .formatted(MIN_INTERVAL.toSeconds(), MAX_INTERVAL.toHours()));
+    }
+    return new Notification.Heartbeat(url(fields), interval, ca(fields));
+  }
+
+  private static String url(Fields fields) {
+    String url = fields.text("url");
+    if (!url.isEmpty()
+        && WebhookTemplate.placeholders(url).findAny().isEmpty()
+        && !WebhookUrl.validate(url).isEmpty()) {
+      fields.reject("url", "'url' " + WebhookUrl.validate(url));
+    }
+    checkPlaceholders(fields, "url", url, Set.of());
+    return url;
+  }
+
+  private static String ca(Fields fields) {
+    String ca = fields.text("ca");
+    if (!ca.isEmpty() && fields.text("url").startsWith("http://")) {
+      fields.reject("ca", "'ca' requires HTTPS; use a 'url' that starts with https://");
+    }
+    checkCa(fields);
     return ca;
   }
 
@@ -124,10 +226,10 @@ final class NotificationDocument {
     } else if (RESERVED_HEADER.matcher(name).matches()) {
       spec.reject("headers", "header '" + name + "' is reserved by skep; remove it");
     }
-    checkPlaceholders("headers", value, Set.of());
+    checkPlaceholders(spec, "headers", value, Set.of());
   }
 
-  private void checkPlaceholders(String key, String text, Set<String> known) {
+  private static void checkPlaceholders(Fields fields, String key, String text, Set<String> known) {
     List<String> unknown =
         WebhookTemplate.placeholders(text)
             .filter(placeholder ->
@@ -135,7 +237,7 @@ final class NotificationDocument {
                     && !known.contains(placeholder))
             .toList();
     if (!unknown.isEmpty()) {
-      spec.reject(
+      fields.reject(
           key,
           "'%s': unknown placeholder {{%s}}; available placeholders: %s"
               .formatted(

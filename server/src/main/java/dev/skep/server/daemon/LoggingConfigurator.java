@@ -45,6 +45,9 @@ public final class LoggingConfigurator extends ContextAwareBase implements Confi
           // At debug level, docker-java logs environment variables and registry credentials.
           "com.github.dockerjava",
           Level.WARN,
+          // The mail client logs the server's replies, which can repeat the password.
+          "io.vertx.ext.mail",
+          Level.OFF,
           // Policy errors are already returned to the policy's author, so logging them adds
           // nothing.
           "com.networknt",

@@ -110,6 +110,26 @@ spec:
   body: {text: "{{name}}: {{message}}", priority: 2, silent: true, tags: []}
 ---
 apiVersion: skep.dev/v1
+kind: Notification
+metadata: {name: mail}
+spec:
+  alerts: true
+  email:
+    host: 127.0.0.1
+    port: 1
+    tls: implicit
+    username: skep
+    password: text
+    from: skep@example.com
+    to: [ops@example.com]
+---
+apiVersion: skep.dev/v1
+kind: Notification
+metadata: {name: monitor}
+spec:
+  heartbeat: {url: "https://127.0.0.1:1/{{secret:text}}", interval: 30s, ca: "@CA@"}
+---
+apiVersion: skep.dev/v1
 kind: GitSource
 metadata: {name: over-https, labels: {team: a}}
 spec:

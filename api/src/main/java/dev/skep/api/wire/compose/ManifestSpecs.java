@@ -126,16 +126,48 @@ public final class ManifestSpecs {
   }
 
   private static Tree notification(Notification.Spec spec) {
-    return new JsonObjectBuilder()
-        .put("url", Tree.of(spec.url()))
+    JsonObjectBuilder fields = new JsonObjectBuilder();
+    if (spec.alerts()) {
+      fields.put("alerts", Tree.of(true));
+    }
+    if (spec.email() != null) {
+      fields.put("email", email(spec.email()));
+    }
+    fields
+        .putIfNotEmpty("url", Tree.of(spec.url()))
         .putIfNotEmpty(
             "kinds", Tree.ofStrings(spec.kinds().stream().map(Kind::argumentName).toList()))
         .putIfNotEmpty("names", Tree.ofStrings(spec.names()))
         .putIfNotEmpty("reasons", Tree.ofStrings(spec.reasons()))
         .putIfNotEmpty("headers", Tree.ofStringMap(spec.headers()))
         .putIfNotEmpty("signingKey", Tree.of(spec.signingKey()))
-        .putIfNotEmpty("ca", Tree.of(spec.ca()))
-        .put("body", JsonReader.read(spec.body()))
+        .putIfNotEmpty("ca", Tree.of(spec.ca()));
+    if (!spec.body().isEmpty()) {
+      fields.put("body", JsonReader.read(spec.body()));
+    }
+    if (spec.heartbeat() != null) {
+      fields.put("heartbeat", heartbeat(spec.heartbeat()));
+    }
+    return fields.build();
+  }
+
+  private static Tree email(Notification.Email email) {
+    return new JsonObjectBuilder()
+        .put("host", Tree.of(email.host()))
+        .put("port", Tree.of(email.port()))
+        .put("tls", Tree.of(email.tls().name().toLowerCase(Locale.ROOT)))
+        .putIfNotEmpty("username", Tree.of(email.username()))
+        .putIfNotEmpty("password", Tree.of(email.password()))
+        .put("from", Tree.of(email.from()))
+        .put("to", Tree.ofStrings(email.to()))
+        .build();
+  }
+
+  private static Tree heartbeat(Notification.Heartbeat heartbeat) {
+    return new JsonObjectBuilder()
+        .put("url", Tree.of(heartbeat.url()))
+        .put("interval", Tree.of(ComposeValues.duration(heartbeat.interval())))
+        .putIfNotEmpty("ca", Tree.of(heartbeat.ca()))
         .build();
   }
 }

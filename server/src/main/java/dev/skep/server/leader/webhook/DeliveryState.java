@@ -93,7 +93,7 @@ record DeliveryState(
     }
     Notification advanced = notification.withLastSentEvent(event.number());
     return switch (result) {
-      case DeliveryResult.Delivered() -> of(advanced.withProblem(""));
+      case DeliveryResult.Delivered(String problem) -> of(advanced.withProblem(problem));
       case DeliveryResult.Failed(String problem) -> afterFailure(event, problem, now);
       case DeliveryResult.Rejected(String problem) ->
           failures + 1 < FAILURE_THRESHOLD

@@ -1,14 +1,12 @@
 package dev.skep.server.leader.webhook;
 
 import dev.skep.admission.notification.NotificationAdmission;
-import dev.skep.api.Bytes;
 import dev.skep.api.Id;
 import dev.skep.api.model.Event;
 import dev.skep.api.model.Notification;
 import dev.skep.api.model.Resource;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
-import dev.skep.api.util.Futures;
 import dev.skep.api.value.Kind;
 import dev.skep.server.httpclient.HttpProxySettings;
 import dev.skep.server.leader.runtime.LeaderTask;
@@ -34,17 +32,14 @@ public final class NotificationTask implements LeaderTask<Id>, AutoCloseable {
   /** Minimum interval between store writes that only record a notification's progress. */
   private static final Duration CHECKPOINT_INTERVAL = Duration.ofSeconds(5);
 
-  private final Vertx vertx;
-  private final HttpProxySettings httpProxy;
   private final InstantSource clock;
-  private @Nullable WebhookClient client;
+  private final NotificationClient client;
 
   /**
    * @param clock the cluster's clock
    */
   public NotificationTask(Vertx vertx, HttpProxySettings httpProxy, InstantSource clock) {
-    this.vertx = vertx;
-    this.httpProxy = httpProxy;
+    this.client = new NotificationClient(vertx, httpProxy, clock);
     this.clock = clock;
   }
 
@@ -55,7 +50,11 @@ public final class NotificationTask implements LeaderTask<Id>, AutoCloseable {
 
   @Override
   public Set<Id> keys(ClusterState state) {
-    return state.resources(Kind.NOTIFICATION).map(Resource::id).collect(Collectors.toSet());
+    return state
+        .resources(Kind.NOTIFICATION)
+        .filter(it -> ((Notification) it).spec().hasDestination())
+        .map(Resource::id)
+        .collect(Collectors.toSet());
   }
 
   @Override
@@ -73,19 +72,10 @@ public final class NotificationTask implements LeaderTask<Id>, AutoCloseable {
     return new Sender(notification, context);
   }
 
-  private synchronized WebhookClient client() {
-    if (client == null) {
-      client = new WebhookClient(vertx, httpProxy);
-    }
-    return client;
-  }
-
   /** Closes the connections to the receivers. Close the runner first. */
   @Override
-  public synchronized void close() {
-    if (client != null) {
-      client.close();
-    }
+  public void close() {
+    client.close();
   }
 
   private final class Sender implements Activity {
@@ -121,7 +111,7 @@ public final class NotificationTask implements LeaderTask<Id>, AutoCloseable {
         checkpointAt = now.plus(CHECKPOINT_INTERVAL);
         return NextStep.NOW;
       } else if (event.isPresent() && !now.isBefore(delivery.nextAttemptAt())) {
-        DeliveryResult result = send(stored, event.get());
+        DeliveryResult result = client.send(stored.spec(), event.get(), context.cluster());
         delivery = delivery.afterAttempt(event.get(), result, clock.instant());
         return NextStep.NOW;
       }
@@ -136,28 +126,6 @@ public final class NotificationTask implements LeaderTask<Id>, AutoCloseable {
           .min(Instant::compareTo)
           .map(time -> NextStep.after(Duration.between(clock.instant(), time)))
           .orElse(NextStep.ON_CHANGE);
-    }
-
-    private DeliveryResult send(Notification notification, Event event)
-        throws InterruptedException {
-      try {
-        WebhookMessage message =
-            WebhookMessage.of(notification.spec(), event, this::secret, clock.instant());
-        return Futures.await(client().send(message));
-      } catch (RuntimeException e) {
-        // Messages of other exceptions may contain secret values, so only their type is reported.
-        return new DeliveryResult.Failed(
-            e instanceof IllegalStateException
-                ? String.valueOf(e.getMessage())
-                : "cannot send the message: " + e.getClass().getSimpleName());
-      }
-    }
-
-    private Bytes secret(String name) {
-      return context
-          .cluster()
-          .readSecret(name)
-          .orElseThrow(() -> new IllegalStateException("secret not found: " + name));
     }
   }
 }

@@ -4,7 +4,6 @@ import static java.net.HttpURLConnection.HTTP_PROXY_AUTH;
 
 import dev.skep.server.httpclient.HttpProxy;
 import dev.skep.server.httpclient.HttpProxySettings;
-import io.netty.handler.codec.DecoderException;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
@@ -19,20 +18,15 @@ import io.vertx.core.net.ClientSSLOptions;
 import io.vertx.core.net.PemTrustOptions;
 import io.vertx.core.net.ProxyOptions;
 import io.vertx.core.net.TrustOptions;
-import java.net.ConnectException;
-import java.net.UnknownHostException;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
-import javax.net.ssl.SSLException;
 
 /**
- * Sends webhook messages with HTTP POST. Redirects are not followed, and only the response's status
- * code is used.
+ * Sends webhook messages. Redirects are not followed, and only the response's status code is used.
  */
 final class WebhookClient implements AutoCloseable {
   /**
@@ -101,7 +95,7 @@ final class WebhookClient implements AutoCloseable {
             Future.succeededFuture()
                 .compose(_ -> trustOptions(message))
                 .compose(trust -> client.request(requestOptions(message, trust)))
-                .compose(request -> post(request, message.body()))
+                .compose(request -> exchange(request, message.body()))
                 .onComplete(status));
     Optional<HttpProxy> proxy = httpProxy.select(message.url());
     String receiver = message.receiver() + proxy.map(it -> " (through " + it + ")").orElse("");
@@ -118,7 +112,11 @@ final class WebhookClient implements AutoCloseable {
                 .flatMap(it -> it.explain(failure))
                 .map(notForwarded)
                 .orElseGet(() ->
-                    new DeliveryResult.Failed(receiver + " " + describeFailure(failure, message))))
+                    new DeliveryResult.Failed(
+                        receiver
+                            + " "
+                            + ConnectionFailure.describe(
+                                failure, timeout, !message.ca().isEmpty()))))
         .toCompletionStage();
   }
 
@@ -150,7 +148,7 @@ final class WebhookClient implements AutoCloseable {
     RequestOptions requestOptions =
         new RequestOptions()
             .setAbsoluteURI(message.url().toString())
-            .setMethod(HttpMethod.POST)
+            .setMethod(message.body().isEmpty() ? HttpMethod.GET : HttpMethod.POST)
             .setFollowRedirects(false)
             .setSslOptions(
                 new ClientSSLOptions()
@@ -173,7 +171,7 @@ final class WebhookClient implements AutoCloseable {
         : options.setUsername(proxy.username()).setPassword(proxy.password());
   }
 
-  private Future<Integer> post(HttpClientRequest request, String body) {
+  private Future<Integer> exchange(HttpClientRequest request, String body) {
     return request
         .send(Buffer.buffer(body))
         .timeout(timeout.toMillis(), TimeUnit.MILLISECONDS)
@@ -198,24 +196,6 @@ final class WebhookClient implements AutoCloseable {
           }
         });
     return drained.future();
-  }
-
-  /**
-   * Describes a failure without using the exception's message, which usually includes the URL and
-   * could therefore leak a secret.
-   */
-  private String describeFailure(Throwable failure, WebhookMessage message) {
-    return switch (failure) {
-      case TimeoutException _ -> "did not respond within " + timeout.toSeconds() + " s";
-      case UnknownHostException _ -> "could not be resolved";
-      case SSLException tls -> TlsFailure.of(tls, !message.ca().isEmpty()).description();
-      // In TLS 1.3, a rejection after the client has finished its part of the handshake arrives
-      // wrapped in this exception.
-      case DecoderException wrapper when wrapper.getCause() instanceof SSLException tls ->
-          describeFailure(tls, message);
-      case ConnectException _ -> "is unreachable";
-      default -> "did not respond: " + failure.getClass().getSimpleName();
-    };
   }
 
   @Override

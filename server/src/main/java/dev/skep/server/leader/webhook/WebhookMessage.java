@@ -1,6 +1,7 @@
 package dev.skep.server.leader.webhook;
 
 import dev.skep.api.Bytes;
+import dev.skep.api.model.AlertMessage;
 import dev.skep.api.model.Event;
 import dev.skep.api.model.Notification;
 import dev.skep.api.value.WebhookTemplate;
@@ -22,10 +23,11 @@ import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 
 /**
- * The HTTP request to send for an event. Any part of it may contain secrets, so it must never be
- * logged.
+ * The HTTP request to send for an event, an alert, or a heartbeat. Any part of it may contain
+ * secrets, so it must never be logged.
  *
  * @param receiver a description of the destination that is safe to show to users
+ * @param body the body of a POST request, or empty for a GET request
  * @param ca the CA certificates used to verify the receiver; empty to use {@link
  *     TrustedCertificateAuthorities}
  */
@@ -47,20 +49,62 @@ record WebhookMessage(
    */
   static WebhookMessage of(
       Notification.Spec spec, Event event, Function<String, Bytes> secrets, Instant now) {
-    Map<String, String> eventFields = event.templateFields();
+    String body = expandBody(spec.body(), event.templateFields(), secrets);
+    return post(spec, Map.of("Skep-Event", String.valueOf(event.number())), body, secrets, now);
+  }
+
+  /** Builds the message for an alert. It fails like the message for an event. */
+  static WebhookMessage of(
+      Notification.Spec spec, AlertMessage alert, Function<String, Bytes> secrets, Instant now) {
     String body =
-        WebhookTemplate.expand(
-            spec.body(),
-            placeholder ->
-                escapeJson(
-                    eventFields.containsKey(placeholder)
-                        ? eventFields.get(placeholder)
-                        : secret(placeholder, secrets)));
+        spec.body().isEmpty()
+            ? defaultBody(alert)
+            : expandBody(spec.body(), alert.templateFields(), secrets);
+    return post(spec, Map.of(), body, secrets, now);
+  }
+
+  /** Builds the request for a heartbeat. It fails like the message for an event. */
+  static WebhookMessage of(Notification.Heartbeat heartbeat, Function<String, Bytes> secrets) {
+    return new WebhookMessage(
+        receiver(heartbeat.url()),
+        url(heartbeat.url(), heartbeat.ca(), secrets),
+        Map.of("User-Agent", "skep", "Cache-Control", "no-cache"),
+        "",
+        heartbeat.ca());
+  }
+
+  private static String defaultBody(AlertMessage alert) {
+    Map<String, Tree> fields = new TreeMap<>();
+    alert.templateFields().forEach((name, value) -> fields.put(name, Tree.of(value)));
+    fields.put(
+        "objects",
+        Tree.of(
+            alert.objects().stream()
+                .<Tree>map(it ->
+                    Tree.ofStringMap(
+                        Map.of("kind", it.kind(), "name", it.name(), "reason", it.reason())))
+                .toList()));
+    return JsonWriter.compact(Tree.of(fields));
+  }
+
+  private static String expandBody(
+      String template, Map<String, String> fields, Function<String, Bytes> secrets) {
+    return WebhookTemplate.expand(
+        template,
+        name -> escapeJson(fields.containsKey(name) ? fields.get(name) : secret(name, secrets)));
+  }
+
+  private static WebhookMessage post(
+      Notification.Spec spec,
+      Map<String, String> reservedHeaders,
+      String body,
+      Function<String, Bytes> secrets,
+      Instant now) {
     Map<String, String> headers = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
     headers.put("Content-Type", "application/json");
     headers.put("User-Agent", "skep");
     spec.headers().forEach((name, value) -> headers.put(name, header(name, value, secrets)));
-    headers.put("Skep-Event", String.valueOf(event.number()));
+    headers.putAll(reservedHeaders);
     if (!spec.signingKey().isEmpty()) {
       String timestamp = String.valueOf(now.getEpochSecond());
       headers.put("Skep-Timestamp", timestamp);
@@ -68,7 +112,8 @@ record WebhookMessage(
           "Skep-Signature",
           "sha256=" + signature(secrets.apply(spec.signingKey()), timestamp + "." + body));
     }
-    return new WebhookMessage(receiver(spec.url()), url(spec, secrets), headers, body, spec.ca());
+    return new WebhookMessage(
+        receiver(spec.url()), url(spec.url(), spec.ca(), secrets), headers, body, spec.ca());
   }
 
   private static String receiver(String url) {
@@ -96,14 +141,14 @@ record WebhookMessage(
     return expanded;
   }
 
-  private static URI url(Notification.Spec spec, Function<String, Bytes> secrets) {
-    String url = WebhookTemplate.expand(spec.url(), placeholder -> secret(placeholder, secrets));
+  private static URI url(String template, String ca, Function<String, Bytes> secrets) {
+    String url = WebhookTemplate.expand(template, placeholder -> secret(placeholder, secrets));
     String problem = WebhookUrl.validate(url);
     if (!problem.isEmpty()) {
       throw new IllegalStateException("after secret substitution, the URL " + problem);
     }
     URI address = URI.create(url);
-    if (!spec.ca().isEmpty() && !"https".equalsIgnoreCase(address.getScheme())) {
+    if (!ca.isEmpty() && !"https".equalsIgnoreCase(address.getScheme())) {
       throw new IllegalStateException(
           "after secret substitution, the URL does not start with https://, which"
               + " is required when 'ca' is set");

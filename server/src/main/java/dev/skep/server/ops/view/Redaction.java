@@ -37,13 +37,18 @@ public record Redaction(Access access) {
             .withBackup(hide(spec.backup()));
   }
 
-  /** Returns a notification's spec as the client may see it. A webhook URL is often a token. */
+  /**
+   * Returns a notification's spec as the client may see it. A URL is often a token, and so are the
+   * SMTP usernames and email addresses of some providers.
+   */
   Notification.Spec of(Notification.Spec spec) {
     return access.isAdmin()
         ? spec
-        : spec.withUrl(HIDDEN)
+        : spec.withUrl(hide(spec.url()))
+            .withEmail(hide(spec.email()))
+            .withHeartbeat(hide(spec.heartbeat()))
             .withHeaders(hide(spec.headers()))
-            .withBody(JsonWriter.compact(Tree.of(HIDDEN)));
+            .withBody(spec.body().isEmpty() ? "" : JsonWriter.compact(Tree.of(HIDDEN)));
   }
 
   /** Hides the output of a failed health check, which often quotes the check's command. */
@@ -88,6 +93,25 @@ public record Redaction(Access access) {
 
   private static @Nullable BackupHook hide(@Nullable BackupHook hook) {
     return hook == null ? null : hook.withCommand(hide(hook.command()));
+  }
+
+  private static Notification.@Nullable Email hide(Notification.@Nullable Email email) {
+    return email == null
+        ? null
+        : email
+            .withUsername(hide(email.username()))
+            .withPassword(hide(email.password()))
+            .withTo(hide(email.to()));
+  }
+
+  private static Notification.@Nullable Heartbeat hide(Notification.@Nullable Heartbeat heartbeat) {
+    return heartbeat == null
+        ? null
+        : new Notification.Heartbeat(HIDDEN, heartbeat.interval(), heartbeat.ca());
+  }
+
+  private static String hide(String value) {
+    return value.isEmpty() ? value : HIDDEN;
   }
 
   private static List<String> hide(List<String> words) {
