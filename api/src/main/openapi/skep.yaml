@@ -7515,7 +7515,7 @@ components:
     WatchEntry:
       description: One entry in a watch stream.
       type: object
-      required: [revision, at, op, kind, id, name, summary, reason, source, count, warning, actor]
+      required: [revision, at, op, kind, id, name, summary, reason, source, count, warning, category, actor]
       properties:
         revision:
           type: integer
@@ -7555,6 +7555,9 @@ components:
         warning:
           type: boolean
           description: Whether the entry is an event that reports a problem.
+        category:
+          type: string
+          description: "`deployment`, `change`, `problem`, `recovery`, or `routine` (events only)."
         actor:
           type: string
           description: The user, token or component that caused the change (events only).

@@ -2,6 +2,7 @@ package dev.skep.controllers;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Event;
+import dev.skep.api.model.EventReason;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.Resource;
 import dev.skep.api.state.Change;
@@ -33,12 +34,12 @@ public interface Controller<K, S> {
   }
 
   /** Returns a mutation that records an event from this controller. */
-  default Mutation event(Resource subject, String reason, String message) {
+  default Mutation event(Resource subject, EventReason reason, String message) {
     return new Mutation.EmitEvent(Event.of(eventSource(), subject, reason, message));
   }
 
   /** Returns a mutation that records an event about a wait or a failure. */
-  default Mutation event(Resource subject, String reason, Reason detail) {
+  default Mutation event(Resource subject, EventReason reason, Reason detail) {
     return new Mutation.EmitEvent(Event.of(eventSource(), subject, reason, detail));
   }
 

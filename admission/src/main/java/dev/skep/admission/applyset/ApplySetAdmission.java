@@ -34,6 +34,7 @@ import dev.skep.api.intent.ObjectName;
 import dev.skep.api.intent.StandalonePayload;
 import dev.skep.api.model.ApplySet;
 import dev.skep.api.model.Cluster;
+import dev.skep.api.model.EventReason;
 import dev.skep.api.model.GitSource;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Resource;
@@ -106,7 +107,7 @@ public final class ApplySetAdmission {
     PortTransfers.checkAndReorder(state, tx);
     IpCapacityCheck.check(state, tx);
     StandbyCheck.check(state, tx);
-    set.ifPresent(admission -> admission.write("SetApplied"));
+    set.ifPresent(admission -> admission.write(EventReason.SET_APPLIED));
     return tx.build();
   }
 
@@ -126,7 +127,7 @@ public final class ApplySetAdmission {
       // The proxy returns to the default ports, which a service may publish by now.
       PortTransfers.checkAndReorder(state, tx);
     }
-    admission.write("SetRemoved");
+    admission.write(EventReason.SET_REMOVED);
     return tx.build();
   }
 
@@ -266,7 +267,7 @@ public final class ApplySetAdmission {
     }
   }
 
-  private void write(String reason) {
+  private void write(EventReason reason) {
     members.checkSize();
     members.warnAboutAdoptions();
     Optional<ApplySet> set = members.write();

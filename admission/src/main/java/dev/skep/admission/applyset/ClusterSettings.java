@@ -8,6 +8,7 @@ import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.admission.network.EncryptionRules;
 import dev.skep.api.intent.DesiredCluster;
 import dev.skep.api.model.Cluster;
+import dev.skep.api.model.EventReason;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.wire.compose.ComposeValues;
 import java.time.Duration;
@@ -128,7 +129,7 @@ final class ClusterSettings {
       tx.update(cluster, updated, false, changes);
       tx.event(
           cluster,
-          "ClusterUpdated",
+          EventReason.CLUSTER_UPDATED,
           String.join(
               ", ",
               changes.stream()

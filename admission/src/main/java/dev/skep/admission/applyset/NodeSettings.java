@@ -7,6 +7,7 @@ import dev.skep.admission.node.ManagerAdmission;
 import dev.skep.admission.node.NodeAdmission;
 import dev.skep.admission.node.PinnedTaskWarnings;
 import dev.skep.api.intent.DesiredNode;
+import dev.skep.api.model.EventReason;
 import dev.skep.api.model.Node;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.Kind;
@@ -90,7 +91,10 @@ final class NodeSettings {
     } else {
       tx.update(node, updated, false, FieldOwnership.between(fields(node), fields(updated)));
       PinnedTaskWarnings.checkUpdate(state, tx, node, updated);
-      tx.event(node, "NodeUpdated", String.join(", ", NodeAdmission.differences(node, updated)));
+      tx.event(
+          node,
+          EventReason.NODE_UPDATED,
+          String.join(", ", NodeAdmission.differences(node, updated)));
     }
   }
 

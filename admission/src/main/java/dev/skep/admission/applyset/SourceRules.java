@@ -6,6 +6,7 @@ import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.admission.diff.FieldDiff;
 import dev.skep.api.Id;
 import dev.skep.api.intent.DesiredGitSource;
+import dev.skep.api.model.EventReason;
 import dev.skep.api.model.GitSource;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
@@ -26,7 +27,7 @@ public final class SourceRules {
         GitSource.of(
             tx.newMetadata(Kind.GITSOURCE, desired.name(), desired.labels()), desired.spec());
     tx.create(source, FieldDiff.created(source));
-    tx.event(source, "SourceCreated", "follows " + desired.spec().url());
+    tx.event(source, EventReason.SOURCE_CREATED, "follows " + desired.spec().url());
     return source;
   }
 
@@ -37,7 +38,7 @@ public final class SourceRules {
    */
   public static void delete(
       ClusterState state, TransactionBuilder tx, GitSource source, boolean releasesSet) {
-    tx.event(source, "SourceRemoved", "removed; its stacks keep running").delete(source);
+    tx.event(source, EventReason.SOURCE_REMOVED, "removed; its stacks keep running").delete(source);
     ObjectLookup.findByName(state, Kind.SET, source.spec().set())
         .filter(_ -> releasesSet)
         .ifPresent(set -> tx.mutate(new Mutation.Delete(Kind.SET, set.id())));

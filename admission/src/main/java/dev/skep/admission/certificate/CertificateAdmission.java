@@ -6,6 +6,7 @@ import dev.skep.admission.decision.Request;
 import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.api.Bytes;
 import dev.skep.api.model.AcmeAccount;
+import dev.skep.api.model.EventReason;
 import dev.skep.api.model.ProxyService;
 import dev.skep.api.model.Route;
 import dev.skep.api.model.RouteCertificate;
@@ -45,7 +46,7 @@ public final class CertificateAdmission {
               .map(it -> it.renewAt().isAfter(now) ? it.withRenewAt(now) : it)
               .orElse(null);
       tx.update(before, before.withIssued(due).withFailure(null));
-      tx.event(before, "CertificateRenewalRequested", "requested a new certificate");
+      tx.event(before, EventReason.CERTIFICATE_RENEWAL_REQUESTED, "requested a new certificate");
     }
     return tx.build();
   }
@@ -122,7 +123,7 @@ public final class CertificateAdmission {
         (tx, record) -> {
           tx.event(
               record,
-              "CertificateIssued",
+              EventReason.CERTIFICATE_ISSUED,
               "issued by %s, valid until %s".formatted(issued.issuer(), issued.notAfter()));
           return new RouteCertificate(record.meta(), issued, null, null);
         });
@@ -145,7 +146,10 @@ public final class CertificateAdmission {
         attempt,
         (tx, record) -> {
           if (attempt.failure().filter(old -> old.reason().equals(failure.reason())).isEmpty()) {
-            tx.event(record, "CertificateFailed", failure.reason() + ": " + failure.message());
+            tx.event(
+                record,
+                EventReason.CERTIFICATE_FAILED,
+                failure.reason() + ": " + failure.message());
           }
           return record
               .withOrder(attempt.order().filter(_ -> keepOrder).orElse(null))
@@ -184,7 +188,7 @@ public final class CertificateAdmission {
                           : "check that the service " + ProxyService.NAME + " is running");
           tx.event(
               record,
-              "CertificateExpiring",
+              EventReason.CERTIFICATE_EXPIRING,
               "valid only until %s; %s".formatted(issued.notAfter(), advice));
           return record.withIssued(issued.withWarnAt(null));
         });

@@ -6,6 +6,7 @@ import dev.skep.api.Id;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.ContainerSpec.FileReference;
 import dev.skep.api.model.Event;
+import dev.skep.api.model.EventReason;
 import dev.skep.api.model.Ingress;
 import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Reason;
@@ -336,12 +337,12 @@ public final class TransactionBuilder {
   }
 
   /** Emits an event whose actor is the requester. */
-  public TransactionBuilder event(Resource subject, String reason, String message) {
+  public TransactionBuilder event(Resource subject, EventReason reason, String message) {
     return emit(Event.of(operation, subject, reason, message));
   }
 
   /** Emits an event that reports a failure, and whose actor is the requester. */
-  public TransactionBuilder event(Resource subject, String reason, Reason detail) {
+  public TransactionBuilder event(Resource subject, EventReason reason, Reason detail) {
     return emit(Event.of(operation, subject, reason, detail));
   }
 

@@ -2,6 +2,7 @@ package dev.skep.admission.diff;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Event;
+import dev.skep.api.model.EventReason;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.state.ClusterState;
@@ -24,13 +25,13 @@ record Drift(ClusterState state, Service service, List<FlattenedRevision> versio
    * Event reasons that indicate a service spec change. Events are filtered by reason because one
    * commit can contain events from several controllers for the same service.
    */
-  private static final Set<String> SPEC_CHANGE_REASONS =
+  private static final Set<EventReason> SPEC_CHANGE_REASONS =
       Set.of(
-          "ServiceScaled",
-          "ServiceAutoscaled",
-          "ServiceUpdated",
-          "ServiceRolledBack",
-          "UpdateRolledBack");
+          EventReason.SERVICE_SCALED,
+          EventReason.SERVICE_AUTOSCALED,
+          EventReason.SERVICE_UPDATED,
+          EventReason.SERVICE_ROLLED_BACK,
+          EventReason.UPDATE_ROLLED_BACK);
 
   /** A service revision and its flattened Compose fields. */
   private record FlattenedRevision(ServiceRevision revision, SortedMap<String, String> fields) {}
@@ -101,7 +102,7 @@ record Drift(ClusterState state, Service service, List<FlattenedRevision> versio
         .events()
         .filter(event -> event.revision() == revision.meta().version())
         .filter(event -> event.object().equals(service.id()))
-        .filter(event -> SPEC_CHANGE_REASONS.contains(event.reason()))
+        .filter(event -> SPEC_CHANGE_REASONS.stream().anyMatch(event::is))
         .map(Event::source)
         .findFirst()
         .orElse(FieldChange.MANUAL);

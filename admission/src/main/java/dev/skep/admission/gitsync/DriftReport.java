@@ -6,6 +6,7 @@ import dev.skep.admission.diff.FieldDiff;
 import dev.skep.api.Id;
 import dev.skep.api.intent.ManifestKind;
 import dev.skep.api.model.Event;
+import dev.skep.api.model.EventReason;
 import dev.skep.api.model.GitSource;
 import dev.skep.api.model.GitSource.Difference;
 import dev.skep.api.model.GitSync;
@@ -16,17 +17,39 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.Kind;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Predicate;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Finds the manual changes among the changes that applying a source's commit again would make. */
 public record DriftReport(ClusterState state, GitSource source) {
-  /** Matches the reasons of the events that users cause. */
-  private static final Pattern USER_EVENT =
-      Pattern.compile(
-          "(Service|Stack|Node|Cluster|Network|Secret|Config|Set|Source)(Created|Updated|Removed|Applied|RolledBack)");
+  /** The reasons of the events that users cause. */
+  private static final Set<EventReason> USER_EVENTS =
+      Set.of(
+          EventReason.STACK_APPLIED,
+          EventReason.STACK_ROLLED_BACK,
+          EventReason.STACK_REMOVED,
+          EventReason.SET_APPLIED,
+          EventReason.SET_REMOVED,
+          EventReason.SOURCE_CREATED,
+          EventReason.SOURCE_UPDATED,
+          EventReason.SOURCE_REMOVED,
+          EventReason.SERVICE_CREATED,
+          EventReason.SERVICE_UPDATED,
+          EventReason.SERVICE_ROLLED_BACK,
+          EventReason.SERVICE_REMOVED,
+          EventReason.NODE_UPDATED,
+          EventReason.NODE_REMOVED,
+          EventReason.NETWORK_CREATED,
+          EventReason.NETWORK_REMOVED,
+          EventReason.SECRET_CREATED,
+          EventReason.CONFIG_CREATED,
+          EventReason.SECRET_UPDATED,
+          EventReason.CONFIG_UPDATED,
+          EventReason.SECRET_REMOVED,
+          EventReason.CONFIG_REMOVED,
+          EventReason.CLUSTER_UPDATED);
 
   /**
    * Returns at most {@link GitSource#MAX_DRIFT} differences. Fields that an automatic rollback set
@@ -104,7 +127,7 @@ public record DriftReport(ClusterState state, GitSource source) {
         .events()
         .filter(event -> event.revision() > since && own.or(parent).test(event))
         .filter(event ->
-            USER_EVENT.matcher(event.reason()).matches() && !event.actor().equals(event.source()))
+            USER_EVENTS.stream().anyMatch(event::is) && !event.actor().equals(event.source()))
         .max(Comparator.comparing(own::test).thenComparingLong(Event::number))
         .map(event -> ServiceRevision.Cause.request(event.actor(), event.source()).message())
         .orElse("");

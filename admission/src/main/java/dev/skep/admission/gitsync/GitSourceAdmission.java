@@ -9,6 +9,7 @@ import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.admission.payload.StackPayloads;
 import dev.skep.api.Id;
 import dev.skep.api.intent.DesiredGitSource;
+import dev.skep.api.model.EventReason;
 import dev.skep.api.model.GitSource;
 import dev.skep.api.model.Resource;
 import dev.skep.api.state.ClusterState;
@@ -110,7 +111,7 @@ public final class GitSourceAdmission {
     TransactionBuilder tx = new TransactionBuilder(request, suspend ? "git suspend" : "git resume");
     if (source.spec().suspend() != suspend) {
       tx.update(source, source.reconfigure(source.spec().withSuspend(suspend)));
-      tx.event(source, "SourceUpdated", suspend ? "suspended" : "resumed");
+      tx.event(source, EventReason.SOURCE_UPDATED, suspend ? "suspended" : "resumed");
     }
     return tx.build();
   }
@@ -132,7 +133,10 @@ public final class GitSourceAdmission {
     TransactionBuilder tx = new TransactionBuilder(request, "git sync");
     tx.update(
         source, source.withGeneration(generation).withForcedGeneration(force ? generation : 0));
-    return tx.event(source, "SyncRequested", force ? "requested a forced sync" : "requested a sync")
+    return tx.event(
+            source,
+            EventReason.SYNC_REQUESTED,
+            force ? "requested a forced sync" : "requested a sync")
         .build();
   }
 

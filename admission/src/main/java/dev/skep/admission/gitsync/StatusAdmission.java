@@ -4,6 +4,7 @@ import dev.skep.admission.decision.AdmittedRequest;
 import dev.skep.admission.decision.Request;
 import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.api.Id;
+import dev.skep.api.model.EventReason;
 import dev.skep.api.model.GitSource;
 import dev.skep.api.state.ClusterState;
 import java.util.List;
@@ -37,7 +38,7 @@ public final class StatusAdmission {
             tx.update(source, source.withError(error));
           }
           if (old == null || !old.reason().equals(reason)) {
-            tx.event(source, "FetchFailed", message);
+            tx.event(source, EventReason.FETCH_FAILED, message);
           }
         });
     return tx.build();
@@ -50,7 +51,7 @@ public final class StatusAdmission {
         .gitSource(id)
         .filter(source -> source.error() != null)
         .ifPresent(source ->
-            tx.event(source, "FetchRecovered", "the repository is readable again")
+            tx.event(source, EventReason.FETCH_RECOVERED, "the repository is readable again")
                 .update(source, source.withError(null)));
     return tx.build();
   }
@@ -74,7 +75,7 @@ public final class StatusAdmission {
                   .map(GitSource.Difference::describe)
                   .collect(Collectors.joining("; "));
           if (!added.isEmpty()) {
-            tx.event(source, "DriftDetected", added);
+            tx.event(source, EventReason.DRIFT_DETECTED, added);
           }
         });
     return tx.build();

@@ -9,6 +9,7 @@ import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.api.intent.ObjectName;
 import dev.skep.api.intent.SyncAttempt;
 import dev.skep.api.model.Event;
+import dev.skep.api.model.EventReason;
 import dev.skep.api.model.GitCommit;
 import dev.skep.api.model.GitSource;
 import dev.skep.api.model.GitSync;
@@ -104,10 +105,13 @@ public record SyncAdmission(SyncAttempt attempt, GitCommit commit) {
   private Event appliedEvent(GitSource source, List<String> changes) {
     String summary = changes.isEmpty() ? "no changes" : String.join("; ", changes);
     return attempt.selfHeal()
-        ? event(source, "DriftReverted", "restored commit " + commit.shortId() + ": " + summary)
+        ? event(
+            source,
+            EventReason.DRIFT_REVERTED,
+            "restored commit " + commit.shortId() + ": " + summary)
         : event(
             source,
-            "CommitApplied",
+            EventReason.COMMIT_APPLIED,
             "commit %s by %s (%s): %s"
                 .formatted(commit.shortId(), commit.author(), commit.subject(), summary));
   }
@@ -218,7 +222,7 @@ public record SyncAdmission(SyncAttempt attempt, GitCommit commit) {
         .orElseThrow(() -> Rejection.failedPrecondition("the Git source changed during the sync"));
   }
 
-  private static Event event(GitSource source, String reason, String message) {
+  private static Event event(GitSource source, EventReason reason, String message) {
     return Event.of(GitSource.EVENT_SOURCE, source, reason, message);
   }
 

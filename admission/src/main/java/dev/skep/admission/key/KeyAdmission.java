@@ -7,6 +7,7 @@ import dev.skep.admission.decision.Request;
 import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.api.model.Access;
 import dev.skep.api.model.DecryptionKey;
+import dev.skep.api.model.EventReason;
 import dev.skep.api.model.Resource;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.Kind;
@@ -50,7 +51,8 @@ public final class KeyAdmission {
         new DecryptionKey(
             tx.newMetadata(Kind.DECRYPTION_KEY, name, Map.of()), recipient, identity, stacks);
     tx.create(key);
-    return tx.event(key, "KeyCreated", "created for the stacks " + String.join(", ", stacks))
+    return tx.event(
+            key, EventReason.KEY_CREATED, "created for the stacks " + String.join(", ", stacks))
         .build();
   }
 
@@ -60,7 +62,7 @@ public final class KeyAdmission {
         ObjectLookup.findByName(state, Kind.DECRYPTION_KEY, name)
             .orElseThrow(() -> ObjectLookup.notFound(Kind.DECRYPTION_KEY, name));
     TransactionBuilder tx = new TransactionBuilder(request, "secret key rm");
-    tx.event(key, "KeyRemoved", "removed").delete(key);
+    tx.event(key, EventReason.KEY_REMOVED, "removed").delete(key);
     return tx.build();
   }
 }

@@ -8,6 +8,7 @@ import dev.skep.admission.decision.Request;
 import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.api.Id;
 import dev.skep.api.intent.DesiredNetwork;
+import dev.skep.api.model.EventReason;
 import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.Service;
@@ -41,7 +42,7 @@ public final class NetworkAdmission {
     Metadata meta = tx.newMetadata(Kind.NETWORK, desired.name(), desired.labels());
     Network network = new Network(meta, desired.spec());
     tx.create(network);
-    return tx.event(network, "NetworkCreated", "created").build();
+    return tx.event(network, EventReason.NETWORK_CREATED, "created").build();
   }
 
   private static void checkName(ClusterState state, String name) {
@@ -91,7 +92,7 @@ public final class NetworkAdmission {
     Ownership.checkNotOwned(state, network);
     TransactionBuilder tx = new TransactionBuilder(request, "network rm");
     tx.delete(network);
-    return tx.event(network, "NetworkRemoved", "removed").build();
+    return tx.event(network, EventReason.NETWORK_REMOVED, "removed").build();
   }
 
   /**

@@ -5,6 +5,7 @@ import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.decision.Request;
 import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.api.model.Cluster;
+import dev.skep.api.model.EventReason;
 import dev.skep.api.model.Ingress;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.SealedValue;
@@ -27,8 +28,8 @@ public final class AutolockAdmission {
     TransactionBuilder tx = new TransactionBuilder(request, "autolock");
     tx.update(cluster, cluster.withUnlockKey(key));
     return (cluster.unlockKey() == null
-            ? tx.event(cluster, "AutolockEnabled", "autolock turned on")
-            : tx.event(cluster, "UnlockKeyRotated", "unlock key rotated"))
+            ? tx.event(cluster, EventReason.AUTOLOCK_ENABLED, "autolock turned on")
+            : tx.event(cluster, EventReason.UNLOCK_KEY_ROTATED, "unlock key rotated"))
         .build();
   }
 
@@ -38,7 +39,7 @@ public final class AutolockAdmission {
     TransactionBuilder tx = new TransactionBuilder(request, "autolock");
     if (cluster.unlockKey() != null) {
       tx.update(cluster, cluster.withUnlockKey(null));
-      tx.event(cluster, "AutolockDisabled", "autolock turned off");
+      tx.event(cluster, EventReason.AUTOLOCK_DISABLED, "autolock turned off");
     }
     return tx.build();
   }

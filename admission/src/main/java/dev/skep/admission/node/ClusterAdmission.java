@@ -6,6 +6,7 @@ import dev.skep.admission.decision.Request;
 import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.admission.network.EncryptionRules;
 import dev.skep.api.model.Cluster;
+import dev.skep.api.model.EventReason;
 import dev.skep.api.state.ClusterState;
 import java.time.Duration;
 import java.util.function.UnaryOperator;
@@ -33,7 +34,7 @@ public final class ClusterAdmission {
     }
     tx.update(cluster, desired);
     DashboardRules.check(state, tx);
-    return tx.event(desired, "ClusterUpdated", "settings updated").build();
+    return tx.event(desired, EventReason.CLUSTER_UPDATED, "settings updated").build();
   }
 
   static void check(Cluster.Spec spec) {

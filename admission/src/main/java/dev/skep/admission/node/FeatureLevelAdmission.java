@@ -4,6 +4,7 @@ import dev.skep.admission.decision.AdmittedRequest;
 import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.decision.Request;
 import dev.skep.admission.decision.TransactionBuilder;
+import dev.skep.api.model.EventReason;
 import dev.skep.api.model.Node;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.FeatureLevel;
@@ -43,7 +44,8 @@ public final class FeatureLevelAdmission {
     }
     tx.mutate(new Mutation.RaiseFeatureLevel(level));
     String message = "feature level raised from " + state.featureLevel() + " to " + level;
-    return tx.event(state.cluster().orElseThrow(), "FeatureLevelRaised", message).build();
+    return tx.event(state.cluster().orElseThrow(), EventReason.FEATURE_LEVEL_RAISED, message)
+        .build();
   }
 
   private static Optional<String> problem(Node node, int level) {

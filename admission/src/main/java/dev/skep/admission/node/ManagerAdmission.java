@@ -6,6 +6,7 @@ import dev.skep.admission.decision.Request;
 import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.api.Id;
 import dev.skep.api.model.Cluster;
+import dev.skep.api.model.EventReason;
 import dev.skep.api.model.Node;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.SealedValue;
@@ -88,9 +89,15 @@ public final class ManagerAdmission {
           }
           tx.update(node, node.withManager(manager.withReachable(reached)));
           if (!reached) {
-            tx.event(node, "ManagerUnreachable", "manager stopped acknowledging Raft log entries");
+            tx.event(
+                node,
+                EventReason.MANAGER_UNREACHABLE,
+                "manager stopped acknowledging Raft log entries");
           } else if (manager.reachable() != null) {
-            tx.event(node, "ManagerReachable", "manager is acknowledging Raft log entries again");
+            tx.event(
+                node,
+                EventReason.MANAGER_REACHABLE,
+                "manager is acknowledging Raft log entries again");
           }
         });
     return tx.build();
@@ -115,7 +122,7 @@ public final class ManagerAdmission {
         .filter(node -> node.role() == Node.Role.MANAGER)
         .ifPresent(node -> {
           tx.update(node, node.withRole(Node.Role.WORKER));
-          tx.event(node, "ManagerLeft", "stepped down as a manager");
+          tx.event(node, EventReason.MANAGER_LEFT, "stepped down as a manager");
         });
     return tx.build();
   }
@@ -131,7 +138,8 @@ public final class ManagerAdmission {
         .filter(node -> node.role() == Node.Role.WORKER && node.manager() != null)
         .ifPresent(node -> {
           tx.update(node, asWorker(node));
-          tx.event(node, "ManagerRetired", "demotion complete; the node is now a worker");
+          tx.event(
+              node, EventReason.MANAGER_RETIRED, "demotion complete; the node is now a worker");
         });
     return tx.build();
   }
@@ -158,7 +166,7 @@ public final class ManagerAdmission {
         .filter(node -> node.role() == Node.Role.MANAGER && node.manager() == null)
         .ifPresent(node -> {
           tx.update(node, node.withRole(Node.Role.WORKER));
-          tx.event(node, "PromotionRejected", reason);
+          tx.event(node, EventReason.PROMOTION_REJECTED, reason);
         });
     return tx.build();
   }
@@ -175,7 +183,8 @@ public final class ManagerAdmission {
     ManagerAddressRules.check(state, node, addresses);
     TransactionBuilder tx = new TransactionBuilder(request, "managers");
     tx.update(node, node.withManager(addresses).withStandby(null));
-    return tx.event(node, "ManagerReady", "serving as a manager at " + addresses.apiAddress())
+    return tx.event(
+            node, EventReason.MANAGER_READY, "serving as a manager at " + addresses.apiAddress())
         .build();
   }
 
@@ -195,7 +204,7 @@ public final class ManagerAdmission {
           tx.update(node, asWorker(node));
           tx.event(
               node,
-              "ManagerForceDemoted",
+              EventReason.MANAGER_FORCE_DEMOTED,
               "demoted because a new cluster was forced without this manager");
         });
     return tx.build();
@@ -215,7 +224,9 @@ public final class ManagerAdmission {
     TransactionBuilder tx = new TransactionBuilder(request, "join-token");
     tx.update(cluster, cluster.withTrust(changed));
     return tx.event(
-            cluster, "JoinTokenRotated", (manager ? "manager" : "worker") + " join token rotated")
+            cluster,
+            EventReason.JOIN_TOKEN_ROTATED,
+            (manager ? "manager" : "worker") + " join token rotated")
         .build();
   }
 }

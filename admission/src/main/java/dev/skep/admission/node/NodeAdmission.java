@@ -9,6 +9,7 @@ import dev.skep.admission.diff.FieldDiff;
 import dev.skep.admission.volume.DataLossWarnings;
 import dev.skep.api.Id;
 import dev.skep.api.model.Cluster;
+import dev.skep.api.model.EventReason;
 import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Task;
@@ -69,7 +70,9 @@ public final class NodeAdmission {
     tx.create(cluster);
     tx.create(node);
     return tx.event(
-            cluster, "ClusterInitialized", "cluster initialized with node " + node.meta().name())
+            cluster,
+            EventReason.CLUSTER_INITIALIZED,
+            "cluster initialized with node " + node.meta().name())
         .build();
   }
 
@@ -114,7 +117,7 @@ public final class NodeAdmission {
     tx.requireAbsent(Kind.NODE, node.id());
     tx.create(node);
     String role = node.role() == Node.Role.MANAGER ? "a manager" : "a worker";
-    return tx.event(node, "NodeJoined", "joined as " + role).build();
+    return tx.event(node, EventReason.NODE_JOINED, "joined as " + role).build();
   }
 
   /**
@@ -177,7 +180,10 @@ public final class NodeAdmission {
     if (restarting || node.restartAnnouncedAt() != null) {
       Node updated = node.withRestartAnnouncedAt(restarting ? request.receivedAt() : null);
       tx.update(node, updated, false, List.of());
-      tx.event(node, "NodeUpdated", "planned restart " + (restarting ? "announced" : "ended"));
+      tx.event(
+          node,
+          EventReason.NODE_UPDATED,
+          "planned restart " + (restarting ? "announced" : "ended"));
     }
     return tx.build();
   }
@@ -201,7 +207,8 @@ public final class NodeAdmission {
     ManagerAdmission.checkRole(state, node, updated.role(), tx);
     PinnedTaskWarnings.checkUpdate(state, tx, node, updated);
     tx.update(node, updated, false, FieldDiff.changed(node, updated));
-    return tx.event(node, "NodeUpdated", String.join(", ", differences(node, updated))).build();
+    return tx.event(node, EventReason.NODE_UPDATED, String.join(", ", differences(node, updated)))
+        .build();
   }
 
   /**
@@ -266,7 +273,8 @@ public final class NodeAdmission {
         .forEach(task -> tx.mutate(new Mutation.Delete(Kind.TASK, task)));
     DataLossWarnings.ofNodeRemoval(state, node).forEach(tx::warn);
     tx.delete(node);
-    return tx.event(node, "NodeRemoved", "removed" + (force ? " with --force" : "")).build();
+    return tx.event(node, EventReason.NODE_REMOVED, "removed" + (force ? " with --force" : ""))
+        .build();
   }
 
   private static boolean completesSlot(ClusterState state, Task task) {

@@ -10,6 +10,7 @@ import dev.skep.api.Id;
 import dev.skep.api.engine.Placeholder;
 import dev.skep.api.model.ContainerSpec.Mount;
 import dev.skep.api.model.DivergedCopy;
+import dev.skep.api.model.EventReason;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Standby;
@@ -82,7 +83,8 @@ public final class NodeRename {
                 changedConstraints(spec, node, name), changedMounts(state, spec, node, name)))
         .sorted()
         .forEach(message -> tx.warn(new AdmissionWarning(message, true)));
-    return tx.event(renamed, "NodeUpdated", "renamed from " + node.meta().name()).build();
+    return tx.event(renamed, EventReason.NODE_UPDATED, "renamed from " + node.meta().name())
+        .build();
   }
 
   /** A volume recognizes a host that has joined again by its name, so the records must follow. */

@@ -5,6 +5,7 @@ import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.decision.Request;
 import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.api.model.Cluster;
+import dev.skep.api.model.EventReason;
 import dev.skep.api.model.Node;
 import dev.skep.api.pki.CertificateChains;
 import dev.skep.api.pki.ClusterRoots;
@@ -67,7 +68,7 @@ public final class RotationAdmission {
         cluster
             .withSpec(spec)
             .withTrust(trust.withCrossCertificates(retained).withRotation(rotation)));
-    return tx.event(cluster, "RootRotationStarted", "root CA rotation started").build();
+    return tx.event(cluster, EventReason.ROOT_ROTATION_STARTED, "root CA rotation started").build();
   }
 
   /** Returns whether a rotation is in progress and waits for no node. */
@@ -106,7 +107,9 @@ public final class RotationAdmission {
     TransactionBuilder tx = new TransactionBuilder(request, SOURCE);
     tx.update(cluster, cluster.withTrust(trust));
     String without = lagging.isEmpty() ? "" : " without " + names(lagging);
-    return tx.event(cluster, "RootRotationFinished", "root CA rotation finished" + without).build();
+    return tx.event(
+            cluster, EventReason.ROOT_ROTATION_FINISHED, "root CA rotation finished" + without)
+        .build();
   }
 
   private static void checkExclusion(ClusterState state, List<Node> lagging) {

@@ -3,6 +3,7 @@ package dev.skep.admission.notification;
 import dev.skep.admission.decision.AdmittedRequest;
 import dev.skep.admission.decision.Request;
 import dev.skep.admission.decision.TransactionBuilder;
+import dev.skep.api.model.EventReason;
 import dev.skep.api.model.Notification;
 import dev.skep.api.state.ClusterState;
 import java.util.List;
@@ -36,7 +37,7 @@ public final class NotificationAdmission {
     if (!updated.equals(stored)) {
       tx.update(stored, updated);
       if (stored.problem().isEmpty() && !updated.problem().isEmpty()) {
-        tx.event(stored, "NotificationFailed", updated.problem());
+        tx.event(stored, EventReason.NOTIFICATION_FAILED, updated.problem());
       }
     }
   }

@@ -11,6 +11,7 @@ import dev.skep.api.Id;
 import dev.skep.api.model.Access;
 import dev.skep.api.model.Blob;
 import dev.skep.api.model.ContainerSpec.FileReference;
+import dev.skep.api.model.EventReason;
 import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Payload;
 import dev.skep.api.model.Resource;
@@ -60,7 +61,9 @@ public final class PayloadAdmission {
     Metadata meta = tx.newMetadata(kind, desired.name(), desired.labels());
     Payload payload = Payload.of(kind, meta, desired.version(), desired.templateDriver());
     tx.create(payload);
-    return tx.event(payload, reasonPrefix(kind) + "Created", "created").build();
+    EventReason reason =
+        kind == Kind.SECRET ? EventReason.SECRET_CREATED : EventReason.CONFIG_CREATED;
+    return tx.event(payload, reason, "created").build();
   }
 
   private static void check(ClusterState state, NewPayload desired) {
@@ -96,7 +99,9 @@ public final class PayloadAdmission {
     }
     Resource after = payload.with(payload.meta().withLabels(labels));
     tx.update(payload, after);
-    return tx.event(after, reasonPrefix(payload.kind()) + "Updated", "labels updated").build();
+    EventReason reason =
+        payload.kind() == Kind.SECRET ? EventReason.SECRET_UPDATED : EventReason.CONFIG_UPDATED;
+    return tx.event(after, reason, "labels updated").build();
   }
 
   /** Removes a secret or config. The request is rejected if it is in use. */
@@ -107,7 +112,9 @@ public final class PayloadAdmission {
     Ownership.checkNotOwned(state, payload);
     TransactionBuilder tx = new TransactionBuilder(request, payload.kind().displayName() + " rm");
     tx.delete(payload);
-    return tx.event(payload, reasonPrefix(payload.kind()) + "Removed", "removed").build();
+    EventReason reason =
+        payload.kind() == Kind.SECRET ? EventReason.SECRET_REMOVED : EventReason.CONFIG_REMOVED;
+    return tx.event(payload, reason, "removed").build();
   }
 
   /**
@@ -141,9 +148,5 @@ public final class PayloadAdmission {
               ? Rejection.temporary(use)
               : Rejection.failedPrecondition(use);
         });
-  }
-
-  private static String reasonPrefix(Kind kind) {
-    return kind == Kind.SECRET ? "Secret" : "Config";
   }
 }

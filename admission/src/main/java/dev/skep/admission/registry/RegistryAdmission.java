@@ -5,6 +5,7 @@ import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.decision.Request;
 import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.api.model.Cluster;
+import dev.skep.api.model.EventReason;
 import dev.skep.api.model.Service;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
@@ -50,7 +51,7 @@ public final class RegistryAdmission {
     RegistryLogin login = new RegistryLogin(registry.host(), credentials);
     tx.update(
         cluster, cluster.withLogins(Stream.concat(others.stream(), Stream.of(login)).toList()));
-    return tx.event(cluster, "RegistryLogin", "logged in to " + registry).build();
+    return tx.event(cluster, EventReason.REGISTRY_LOGIN, "logged in to " + registry).build();
   }
 
   /** Removes all credentials for a registry, including those stored with individual services. */
@@ -74,6 +75,6 @@ public final class RegistryAdmission {
     if (tx.changesNothing()) {
       throw Rejection.notFound("not logged in to " + registry);
     }
-    return tx.event(cluster, "RegistryLogout", "logged out of " + registry).build();
+    return tx.event(cluster, EventReason.REGISTRY_LOGOUT, "logged out of " + registry).build();
   }
 }

@@ -13,6 +13,7 @@ import dev.skep.admission.volume.MoveAdmission;
 import dev.skep.api.Id;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.Event;
+import dev.skep.api.model.EventReason;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
@@ -110,7 +111,7 @@ public final class RestoreAdmission {
     Loss loss =
         new Loss(
             backup.createdAt(),
-            Event.of(OPERATION, backup.cluster(), "ClusterRestored", message),
+            Event.of(OPERATION, backup.cluster(), EventReason.CLUSTER_RESTORED, message),
             ReasonCode.CLUSTER_RESTORED.of(),
             manager.id(),
             request.receivedAt().plus(reconnectTimeout),
@@ -145,7 +146,7 @@ public final class RestoreAdmission {
     Loss loss =
         new Loss(
             state.time(),
-            Event.of(OPERATION, cluster, "ClusterForced", message),
+            Event.of(OPERATION, cluster, EventReason.CLUSTER_FORCED, message),
             ReasonCode.CLUSTER_FORCED.of(),
             manager,
             now.plus(FORCED_RECONNECT_TIMEOUT),

@@ -6,6 +6,7 @@ import dev.skep.admission.decision.Request;
 import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.admission.network.IpCapacityCheck;
 import dev.skep.api.model.Autoscale;
+import dev.skep.api.model.EventReason;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.state.ClusterState;
@@ -43,14 +44,16 @@ public final class AutoscaleAdmission {
     String message =
         "scaled from %s to %s replicas: %s"
             .formatted(spec.replicas().orElseThrow(), replicas, load);
-    return tx.event(service, "ServiceAutoscaled", message).build();
+    return tx.event(service, EventReason.SERVICE_AUTOSCALED, message).build();
   }
 
   /** Records a warning event with the reason why a service cannot be scaled. */
   public static AdmittedRequest blocked(
       ClusterState state, Request request, Service observed, String reason) {
     TransactionBuilder tx = new TransactionBuilder(request, Autoscale.OPERATION);
-    state.service(observed.id()).ifPresent(live -> tx.event(live, "AutoscaleBlocked", reason));
+    state
+        .service(observed.id())
+        .ifPresent(live -> tx.event(live, EventReason.AUTOSCALE_BLOCKED, reason));
     return tx.build();
   }
 

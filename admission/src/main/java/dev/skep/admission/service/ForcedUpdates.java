@@ -2,6 +2,7 @@ package dev.skep.admission.service;
 
 import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.admission.diff.FieldDiff;
+import dev.skep.api.model.EventReason;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.Dependency;
@@ -67,7 +68,7 @@ public final class ForcedUpdates {
                 state, tx, service, next, FieldDiff.changed(state, service, next, null));
             tx.event(
                 service,
-                "ServiceRestarted",
+                EventReason.SERVICE_RESTARTED,
                 "restarting because its dependency " + name + " was updated");
           }
         });

@@ -5,6 +5,7 @@ import dev.skep.admission.decision.ObjectLookup;
 import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.decision.Request;
 import dev.skep.admission.decision.TransactionBuilder;
+import dev.skep.api.model.EventReason;
 import dev.skep.api.model.JobHistory;
 import dev.skep.api.model.JobSpec;
 import dev.skep.api.model.Service;
@@ -59,7 +60,10 @@ public final class JobAdmission {
     JobHistory queued = history.enqueue(null);
     TransactionBuilder tx = new TransactionBuilder(request, "job run");
     tx.update(service, service.withJobHistory(queued), false, List.of());
-    return tx.event(service, "JobRunRequested", "requested run " + queued.runs().getLast().number())
+    return tx.event(
+            service,
+            EventReason.JOB_RUN_REQUESTED,
+            "requested run " + queued.runs().getLast().number())
         .build();
   }
 
@@ -76,7 +80,10 @@ public final class JobAdmission {
             .finish(JobHistory.State.FAILED, request.receivedAt(), "it was canceled");
     TransactionBuilder tx = new TransactionBuilder(request, "job cancel");
     tx.update(service, service.withJobHistory(history.replace(run)));
-    return tx.event(service, "JobRunFailed", "run " + run.number() + " failed: " + run.message())
+    return tx.event(
+            service,
+            EventReason.JOB_RUN_FAILED,
+            "run " + run.number() + " failed: " + run.message())
         .build();
   }
 
@@ -93,7 +100,7 @@ public final class JobAdmission {
     }
     tx.update(service, service.withJobHistory(history.withSuspended(suspended)), false, List.of());
     return suspended
-        ? tx.event(service, "JobSuspended", "suspended the schedule").build()
-        : tx.event(service, "JobResumed", "resumed the schedule").build();
+        ? tx.event(service, EventReason.JOB_SUSPENDED, "suspended the schedule").build()
+        : tx.event(service, EventReason.JOB_RESUMED, "resumed the schedule").build();
   }
 }

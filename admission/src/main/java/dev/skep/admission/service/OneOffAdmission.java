@@ -11,6 +11,7 @@ import dev.skep.api.engine.PlaceholderContext;
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.ContainerSpec.HealthCheck;
 import dev.skep.api.model.ContainerSpec.Mount;
+import dev.skep.api.model.EventReason;
 import dev.skep.api.model.Metadata;
 import dev.skep.api.model.ProxyService;
 import dev.skep.api.model.Quota;
@@ -100,7 +101,9 @@ public final class OneOffAdmission {
     tx.mutate(new Mutation.Put(revision));
     tx.create(job);
     return tx.event(
-            job, "ServiceCreated", "created to run a one-off task of service " + current.name())
+            job,
+            EventReason.SERVICE_CREATED,
+            "created to run a one-off task of service " + current.name())
         .build();
   }
 

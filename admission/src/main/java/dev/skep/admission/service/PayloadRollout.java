@@ -7,6 +7,7 @@ import dev.skep.admission.diff.FieldChange;
 import dev.skep.admission.diff.FieldDiff;
 import dev.skep.api.Id;
 import dev.skep.api.model.ContainerSpec.FileReference;
+import dev.skep.api.model.EventReason;
 import dev.skep.api.model.Payload;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
@@ -153,7 +154,7 @@ public final class PayloadRollout {
     List<FieldChange> fields = FieldDiff.changed(state, service, spec, null);
     if (!fields.isEmpty()) {
       ServiceWriter.revise(state, tx, service, spec, fields);
-      tx.event(service, "ServiceUpdated", FieldChange.describeAll(fields));
+      tx.event(service, EventReason.SERVICE_UPDATED, FieldChange.describeAll(fields));
     }
   }
 

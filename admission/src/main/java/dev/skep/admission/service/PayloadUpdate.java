@@ -10,6 +10,7 @@ import dev.skep.admission.payload.BackupPasswords;
 import dev.skep.admission.payload.StackPayloads;
 import dev.skep.api.model.Access;
 import dev.skep.api.model.ApplySet;
+import dev.skep.api.model.EventReason;
 import dev.skep.api.model.GitSource;
 import dev.skep.api.model.Payload;
 import dev.skep.api.model.ServiceRevision;
@@ -36,7 +37,10 @@ public final class PayloadUpdate {
     StackPayloads.update(tx, payload, payload.meta().labels(), version);
     Payload after = tx.written(Payload.class).findFirst().orElse(payload);
     if (!tx.changesNothing()) {
-      tx.event(after, kind == Kind.SECRET ? "SecretUpdated" : "ConfigUpdated", "content updated");
+      tx.event(
+          after,
+          kind == Kind.SECRET ? EventReason.SECRET_UPDATED : EventReason.CONFIG_UPDATED,
+          "content updated");
       warnAboutOwner(state, tx, payload);
     }
     PayloadRollout.apply(

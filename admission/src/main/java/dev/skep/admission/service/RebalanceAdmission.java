@@ -4,6 +4,7 @@ import dev.skep.admission.decision.AdmittedRequest;
 import dev.skep.admission.decision.ObjectChange;
 import dev.skep.admission.decision.Request;
 import dev.skep.admission.decision.TransactionBuilder;
+import dev.skep.api.model.EventReason;
 import dev.skep.api.model.RebalanceStatus;
 import dev.skep.api.model.Service;
 import dev.skep.api.state.Mutation;
@@ -27,7 +28,7 @@ public final class RebalanceAdmission {
         tx.requireUnchanged(service);
         tx.mutate(new Mutation.ReportRebalance(service.id(), RebalanceStatus.REQUESTED));
         tx.reportChange(service, ObjectChange.Action.UPDATED);
-        tx.event(service, "RebalanceStarted", "rebalance requested");
+        tx.event(service, EventReason.REBALANCE_STARTED, "rebalance requested");
       }
     }
     return tx.build();

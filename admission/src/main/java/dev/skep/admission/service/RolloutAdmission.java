@@ -5,6 +5,7 @@ import dev.skep.admission.decision.ObjectLookup;
 import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.decision.Request;
 import dev.skep.admission.decision.TransactionBuilder;
+import dev.skep.api.model.EventReason;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.RolloutReview;
 import dev.skep.api.model.Service;
@@ -48,7 +49,7 @@ public final class RolloutAdmission {
     }
     tx.update(service, service.withReview(review.withPromoted(true)));
     String message = "requested the promotion of service revision " + service.number();
-    return tx.event(service, "CanaryPromotionRequested", message).build();
+    return tx.event(service, EventReason.CANARY_PROMOTION_REQUESTED, message).build();
   }
 
   /**

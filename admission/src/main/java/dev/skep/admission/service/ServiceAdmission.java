@@ -13,6 +13,7 @@ import dev.skep.admission.diff.Removals;
 import dev.skep.admission.network.IpCapacityCheck;
 import dev.skep.admission.network.StackNetworks;
 import dev.skep.admission.payload.StackPayloads;
+import dev.skep.api.model.EventReason;
 import dev.skep.api.model.LoopbackPorts;
 import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Resource;
@@ -63,7 +64,7 @@ public final class ServiceAdmission {
     StandbyCheck.check(state, tx);
     Resource created = tx.written(Kind.SERVICE, spec.name()).orElseThrow();
     String image = ImageName.of(spec.task().container().image()).displayName();
-    return tx.event(created, "ServiceCreated", "created with image " + image).build();
+    return tx.event(created, EventReason.SERVICE_CREATED, "created with image " + image).build();
   }
 
   /** Returns the rejection for a duplicate service name. */
@@ -105,7 +106,7 @@ public final class ServiceAdmission {
     PortTransfers.checkAndReorder(state, tx);
     IpCapacityCheck.check(state, tx);
     StandbyCheck.check(state, tx);
-    return tx.event(service, "ServiceUpdated", FieldChange.describeAll(fields)).build();
+    return tx.event(service, EventReason.SERVICE_UPDATED, FieldChange.describeAll(fields)).build();
   }
 
   /** The Docker CLI deploys a stack one service at a time, and cannot show that it expires. */
@@ -155,7 +156,7 @@ public final class ServiceAdmission {
         service.startRollout(revision).withPreviousRevision(service.previousRevision()),
         true,
         List.of());
-    return tx.event(service, "UpdateResumed", "update resumed").build();
+    return tx.event(service, EventReason.UPDATE_RESUMED, "update resumed").build();
   }
 
   /**
@@ -196,7 +197,7 @@ public final class ServiceAdmission {
     IpCapacityCheck.check(state, tx);
     StandbyCheck.check(state, tx);
     String unit = spec.isJob() ? " completions" : " replicas";
-    return tx.event(service, "ServiceScaled", "scaled to " + replicas + unit).build();
+    return tx.event(service, EventReason.SERVICE_SCALED, "scaled to " + replicas + unit).build();
   }
 
   private static Mode scaled(Mode mode, long number) {
@@ -220,7 +221,7 @@ public final class ServiceAdmission {
   public static void remove(TransactionBuilder tx, Service service) {
     RouteAdmission.checkRemoval(service);
     tx.remove(service, service.markRemoving());
-    tx.event(service, "ServiceRemoved", "removed");
+    tx.event(service, EventReason.SERVICE_REMOVED, "removed");
   }
 
   /**
@@ -263,7 +264,7 @@ public final class ServiceAdmission {
       ForcedUpdates.restartDependents(state, tx, service);
     }
     PortTransfers.checkAndReorder(state, tx);
-    return tx.event(service, "ServiceRolledBack", "rolled back to the previous spec")
+    return tx.event(service, EventReason.SERVICE_ROLLED_BACK, "rolled back to the previous spec")
         .build()
         .withRestoresPriorState(true);
   }

@@ -8,6 +8,7 @@ import dev.skep.admission.decision.Request;
 import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.api.intent.DesiredStack;
 import dev.skep.api.model.ContainerSpec.Mount;
+import dev.skep.api.model.EventReason;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Resource;
 import dev.skep.api.model.ServiceSpec;
@@ -222,7 +223,7 @@ public final class ExpiryRules {
             tx.update(stack, ((Stack) stack).withExpiry(expiry));
             tx.event(
                 stack,
-                "ExpiryPostponed",
+                EventReason.EXPIRY_POSTPONED,
                 "expires in %s, because the cluster was recovered; its existing volumes will be kept"
                     .formatted(expiry.ttlText()));
           });
@@ -237,7 +238,7 @@ public final class ExpiryRules {
     return new TransactionBuilder(request, CLEANUP)
         .event(
             cleanup.asStack(),
-            "VolumeCleanedUp",
+            EventReason.VOLUME_CLEANED_UP,
             "deleted volume %s on node %s".formatted(copy.name(), copy.node().meta().name()))
         .build();
   }
@@ -248,7 +249,7 @@ public final class ExpiryRules {
     return new TransactionBuilder(request, CLEANUP)
         .event(
             cleanup.asStack(),
-            "VolumeCleanupFailed",
+            EventReason.VOLUME_CLEANUP_FAILED,
             "cannot delete volume %s, and will retry: %s".formatted(copy.name(), error))
         .build();
   }

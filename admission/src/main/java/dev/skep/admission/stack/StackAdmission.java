@@ -14,6 +14,7 @@ import dev.skep.admission.service.PortTransfers;
 import dev.skep.admission.service.ServiceAdmission;
 import dev.skep.admission.service.StandbyCheck;
 import dev.skep.api.Id;
+import dev.skep.api.model.EventReason;
 import dev.skep.api.model.RemovedStack;
 import dev.skep.api.model.Resource;
 import dev.skep.api.model.Service;
@@ -105,7 +106,7 @@ public final class StackAdmission {
     }
     copy.ifPresent(found -> {
       StackRetention.discard(tx, found);
-      tx.event(found.asStack(), "StackPurged", "can no longer be restored: purged");
+      tx.event(found.asStack(), EventReason.STACK_PURGED, "can no longer be restored: purged");
     });
     return tx.build();
   }
@@ -210,7 +211,7 @@ public final class StackAdmission {
     }
     tx.event(
         stack,
-        "StackRemoved",
+        EventReason.STACK_REMOVED,
         "removed, including "
             + services.size()
             + (services.size() == 1 ? " service" : " services"));

@@ -11,6 +11,7 @@ import dev.skep.admission.service.ForcedUpdates;
 import dev.skep.admission.service.ServiceAdmission;
 import dev.skep.admission.service.ServiceWriter;
 import dev.skep.api.Id;
+import dev.skep.api.model.EventReason;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
@@ -144,7 +145,7 @@ final class StackServices {
     List<FieldChange> fields = FieldDiff.changed(state, service, next, applied.get(spec.name()));
     revisions.put(spec.name(), ServiceWriter.revise(state, tx, service, next, fields, resume).id());
     if (resume) {
-      tx.event(service, "UpdateResumed", "update resumed");
+      tx.event(service, EventReason.UPDATE_RESUMED, "update resumed");
     }
   }
 

@@ -4,6 +4,7 @@ import dev.skep.admission.decision.ObjectChange;
 import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.api.Id;
 import dev.skep.api.intent.DesiredStack;
+import dev.skep.api.model.EventReason;
 import dev.skep.api.model.Resource;
 import dev.skep.api.model.RolloutOutcome;
 import dev.skep.api.model.Service;
@@ -58,12 +59,14 @@ final class StackWriter {
    * @param eventReason the event reason
    * @param prefix the prefix of the event message and the revision summary
    */
-  record Cause(String eventReason, String prefix) {
-    static final Cause APPLIED = new Cause("StackApplied", "");
-    static final Cause RESTORED = new Cause("StackRestored", "restored after its removal; ");
+  record Cause(EventReason eventReason, String prefix) {
+    static final Cause APPLIED = new Cause(EventReason.STACK_APPLIED, "");
+    static final Cause RESTORED =
+        new Cause(EventReason.STACK_RESTORED, "restored after its removal; ");
 
     static Cause rolledBackTo(Stack.Revision earlier) {
-      return new Cause("StackRolledBack", "rolled back to revision " + earlier.number() + "; ");
+      return new Cause(
+          EventReason.STACK_ROLLED_BACK, "rolled back to revision " + earlier.number() + "; ");
     }
   }
 

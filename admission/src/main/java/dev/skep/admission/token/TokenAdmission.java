@@ -8,6 +8,7 @@ import dev.skep.admission.decision.Request;
 import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.api.Id;
 import dev.skep.api.model.Access;
+import dev.skep.api.model.EventReason;
 import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Token;
 import dev.skep.api.state.ClusterState;
@@ -75,7 +76,7 @@ public final class TokenAdmission {
             desired.ttl().isZero() ? null : request.receivedAt().plus(desired.ttl()));
     tx.create(token);
     String message = "created with the role " + desired.access().role().wireName();
-    return tx.event(token, "TokenCreated", message).build();
+    return tx.event(token, EventReason.TOKEN_CREATED, message).build();
   }
 
   /**
@@ -85,7 +86,7 @@ public final class TokenAdmission {
   public static AdmittedRequest revoke(ClusterState state, Request request, String name) {
     Token token = find(state, name).orElseThrow(() -> ObjectLookup.notFound(Kind.TOKEN, name));
     TransactionBuilder tx = new TransactionBuilder(request, "token revoke");
-    delete(tx.event(token, "TokenRevoked", "revoked"), token);
+    delete(tx.event(token, EventReason.TOKEN_REVOKED, "revoked"), token);
     return tx.build();
   }
 

@@ -6,6 +6,7 @@ import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.decision.Request;
 import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.api.Id;
+import dev.skep.api.model.EventReason;
 import dev.skep.api.model.JobHistory;
 import dev.skep.api.model.JobHistory.Run;
 import dev.skep.api.model.JobSpec;
@@ -54,7 +55,10 @@ public final class BackupAdmission {
     JobHistory queued = enqueue(backup, "run", backup.history());
     TransactionBuilder tx = builder(request);
     tx.update(backup, backup.withHistory(queued));
-    return tx.event(backup, "BackupRequested", "requested run " + queued.runs().getLast().number())
+    return tx.event(
+            backup,
+            EventReason.BACKUP_REQUESTED,
+            "requested run " + queued.runs().getLast().number())
         .build();
   }
 
@@ -71,7 +75,7 @@ public final class BackupAdmission {
     TransactionBuilder tx = builder(request);
     tx.update(backup, backup.withVerification(backup.verification().withHistory(queued)));
     String message = "requested verification " + queued.runs().getLast().number();
-    return tx.event(backup, "VerificationRequested", message).build();
+    return tx.event(backup, EventReason.VERIFICATION_REQUESTED, message).build();
   }
 
   private static void requireTargets(ClusterState state, ScheduledBackup backup) {
@@ -127,13 +131,14 @@ public final class BackupAdmission {
       TransactionBuilder tx, ScheduledBackup backup, String cause) {
     Verification verification = backup.verification();
     unfinished(backup.history())
-        .ifPresent(
-            run -> tx.event(backup, "BackupFailed", "run " + run.number() + " failed: " + cause));
+        .ifPresent(run ->
+            tx.event(
+                backup, EventReason.BACKUP_FAILED, "run " + run.number() + " failed: " + cause));
     unfinished(verification.history())
         .ifPresent(run ->
             tx.event(
                 backup,
-                "VerificationFailed",
+                EventReason.VERIFICATION_FAILED,
                 "verification " + run.number() + " failed: " + cause));
     Instant now = tx.request().receivedAt();
     return backup

@@ -8,6 +8,7 @@ import dev.skep.admission.decision.Request;
 import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.api.Id;
 import dev.skep.api.model.DivergedCopy;
+import dev.skep.api.model.EventReason;
 import dev.skep.api.model.Failover;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Reason;
@@ -219,7 +220,7 @@ public final class FailoverAdmission {
     for (Volume volume : group) {
       tx.update(
           volume, Failovers.started(state, volume, request.transaction(), false, preview.risks()));
-      tx.event(volume, "VolumeFailoverStarted", Failovers.describeStart(state, group));
+      tx.event(volume, EventReason.VOLUME_FAILOVER_STARTED, Failovers.describeStart(state, group));
     }
     return tx.build();
   }
@@ -276,7 +277,7 @@ public final class FailoverAdmission {
                 state, volume, bound, capturedAt, lastWrite(state, volume, request)));
         tx.event(
             volume,
-            "VolumeFailedOver",
+            EventReason.VOLUME_FAILED_OVER,
             ReasonCode.VOLUME_FAILED_OVER.of(
                 volume.hostname(), target.meta().name(), Failovers.seconds(capturedAt)));
       }
@@ -326,7 +327,7 @@ public final class FailoverAdmission {
             volume, Failbacks.failedBack(state, volume, primary, request.transaction(), unchanged));
         tx.event(
             volume,
-            "VolumeFailedBack",
+            EventReason.VOLUME_FAILED_BACK,
             ReasonCode.VOLUME_FAILED_BACK.of(primary.meta().name(), volume.hostname()));
       } else {
         tx.update(volume, volume.withFormer(null));
@@ -350,7 +351,7 @@ public final class FailoverAdmission {
     Reason failure = ReasonCode.VOLUME_FAILOVER_FAILED.of().causedBy(cause);
     for (Volume volume : VolumeMoves.of(state, attempt)) {
       tx.update(volume, Failovers.aborted(volume, failure));
-      tx.event(volume, "VolumeFailoverFailed", failure);
+      tx.event(volume, EventReason.VOLUME_FAILOVER_FAILED, failure);
     }
     return tx.build();
   }
@@ -383,7 +384,7 @@ public final class FailoverAdmission {
           if (node.description().hasLocalVolume(copy.nameFor(name))) {
             tx.event(
                 volume,
-                "VolumeDiverged",
+                EventReason.VOLUME_DIVERGED,
                 ReasonCode.VOLUME_DIVERGED.of(
                     copy.nameFor(name), node.meta().name(), Failovers.seconds(copy.capturedAt())));
           }

@@ -6,6 +6,7 @@ import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.decision.Request;
 import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.api.Id;
+import dev.skep.api.model.EventReason;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
@@ -107,7 +108,8 @@ public final class MoveAdmission {
         && target.description().hasLocalVolume(name)
         && (!replace || others.isEmpty())) {
       VolumeLookup.store(state, tx, volume.boundTo(target));
-      return tx.event(volume, "VolumeBound", "bound to the copy on node " + target.meta().name())
+      return tx.event(
+              volume, EventReason.VOLUME_BOUND, "bound to the copy on node " + target.meta().name())
           .build();
     }
     Node source = source(state, volume, others);
@@ -169,7 +171,7 @@ public final class MoveAdmission {
     VolumeLookup.store(state, tx, VolumeMoves.begin(state, volume, source, move));
     tx.event(
         volume,
-        "VolumeMoveStarted",
+        EventReason.VOLUME_MOVE_STARTED,
         "moving from node %s to node %s".formatted(source.meta().name(), target.meta().name()));
   }
 
@@ -181,7 +183,10 @@ public final class MoveAdmission {
     Volume bound = volume.boundTo(target).withLineage(0).withRetiredStandby();
     tx.update(
         volume, DivergedCopies.recordIfFailedOver(state, volume, bound, tx.request().receivedAt()));
-    tx.event(volume, "VolumeBound", "bound to the newer copy on node " + target.meta().name());
+    tx.event(
+        volume,
+        EventReason.VOLUME_BOUND,
+        "bound to the newer copy on node " + target.meta().name());
   }
 
   /** An outdated volume cannot be copied, so the move would separate it from the others. */
@@ -337,7 +342,10 @@ public final class MoveAdmission {
                 || VolumeMoves.findRunningJob(state, volume).isPresent())) {
       for (Volume volume : volumes) {
         tx.update(volume, volume.withMove(moveOf(volume).withPhase(Phase.STOPPING)));
-        tx.event(volume, "VolumeMoveStopping", "stopping its tasks to copy the last changes");
+        tx.event(
+            volume,
+            EventReason.VOLUME_MOVE_STOPPING,
+            "stopping its tasks to copy the last changes");
       }
     }
     return tx.build();
@@ -374,7 +382,7 @@ public final class MoveAdmission {
         failure = ReasonCode.SWITCHOVER_FAILED.of(volume.name()).causedBy(failure);
       }
       tx.update(volume, volume.withMove(null).withNetworks(List.of()).withMoveFailure(failure));
-      tx.event(volume, "VolumeMoveFailed", failure);
+      tx.event(volume, EventReason.VOLUME_MOVE_FAILED, failure);
     }
     return tx.build();
   }
@@ -420,7 +428,7 @@ public final class MoveAdmission {
               : moved);
       tx.event(
           volume,
-          "VolumeMoved",
+          EventReason.VOLUME_MOVED,
           (switchover
                   ? "switched over to node %s; node %s becomes the standby"
                   : "moved to node %s; the previous copy remains on node %s")

@@ -4,6 +4,7 @@ import dev.skep.admission.decision.AdmittedRequest;
 import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.decision.Request;
 import dev.skep.admission.decision.TransactionBuilder;
+import dev.skep.api.model.EventReason;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Standby;
 import dev.skep.api.model.Volume;
@@ -70,7 +71,7 @@ public final class StandbyAdmission {
     newName.ifPresent(it ->
         tx.event(
             volume,
-            "StandbyKept",
+            EventReason.STANDBY_KEPT,
             "the standby copy of its earlier data is now volume %s on node %s"
                 .formatted(it, round.copy().hostname())));
     return tx.build();
@@ -119,22 +120,24 @@ public final class StandbyAdmission {
     Standby.@Nullable Copy target = after.target();
     Standby.@Nullable Round latest = after.latest();
     if (volume.standby() == null && before.copies().findAny().isPresent()) {
-      tx.event(volume, "StandbyRemoved", "no service asks for a standby any longer");
+      tx.event(volume, EventReason.STANDBY_REMOVED, "no service asks for a standby any longer");
     } else if (target != null && !target.equals(before.target())) {
-      tx.event(volume, "StandbyAssigned", "copying to node " + target.hostname());
+      tx.event(volume, EventReason.STANDBY_ASSIGNED, "copying to node " + target.hostname());
     } else if (after.problem() != null) {
       // The arguments of a problem, such as a duration, can differ in every round.
       if (after.failure().isPresent()
           && (before.problem() == null
               || !before.problem().code().equals(after.problem().code()))) {
-        tx.event(volume, "StandbyRoundFailed", after.problem());
+        tx.event(volume, EventReason.STANDBY_ROUND_FAILED, after.problem());
       }
     } else if (latest != null
         && (before.failure().isPresent()
             || before.latest() == null
             || !before.latest().copy().equals(latest.copy()))) {
       tx.event(
-          volume, "StandbyReady", "the copy on node " + latest.copy().hostname() + " is complete");
+          volume,
+          EventReason.STANDBY_READY,
+          "the copy on node " + latest.copy().hostname() + " is complete");
     }
   }
 }

@@ -8,6 +8,7 @@ import dev.skep.admission.decision.Request;
 import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.api.Id;
 import dev.skep.api.model.DivergedCopy;
+import dev.skep.api.model.EventReason;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.Task;
@@ -51,7 +52,8 @@ public final class VolumeAdmission {
       Volume released = volume.released(live.isPresent() ? List.of() : List.of(bound));
       DataLossWarnings.ofRelease(state, volume, released.releasedNodes()).ifPresent(tx::warn);
       tx.update(volume, released);
-      return tx.event(volume, "VolumeReleased", "released on node " + volume.hostname()).build();
+      return tx.event(volume, EventReason.VOLUME_RELEASED, "released on node " + volume.hostname())
+          .build();
     }
     List<Node> holders = VolumeLookup.holders(state, name);
     List<Node> lost = holders.stream().filter(VolumeLookup::isDown).toList();
@@ -65,7 +67,8 @@ public final class VolumeAdmission {
     if (!released.equals(volume)) {
       DataLossWarnings.ofRelease(state, volume, released.releasedNodes()).ifPresent(tx::warn);
       VolumeLookup.store(state, tx, released);
-      tx.event(volume, "VolumeReleased", "released on node " + VolumeLookup.hostnames(lost));
+      tx.event(
+          volume, EventReason.VOLUME_RELEASED, "released on node " + VolumeLookup.hostnames(lost));
     }
     return tx.build();
   }
@@ -221,6 +224,7 @@ public final class VolumeAdmission {
         tx.update(volume, rest);
       }
     }
-    return tx.event(volume, "VolumeRemoved", "deleted on node " + node.meta().name()).build();
+    return tx.event(volume, EventReason.VOLUME_REMOVED, "deleted on node " + node.meta().name())
+        .build();
   }
 }

@@ -8,6 +8,7 @@ import dev.skep.admission.decision.Request;
 import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.api.engine.VolumeOptions;
 import dev.skep.api.model.ContainerSpec;
+import dev.skep.api.model.EventReason;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
@@ -134,7 +135,7 @@ public final class VolumeRestoreAdmission {
     tx.update(backup, backup.withRestores(restores));
     return tx.event(
             backup,
-            "VolumeRestoreStarted",
+            EventReason.VOLUME_RESTORE_STARTED,
             "restoring volume %s on node %s from snapshot %s"
                 .formatted(name, node.meta().name(), selection.snapshot()))
         .build();

@@ -9,6 +9,7 @@ import dev.skep.admission.payload.StagedPayloads;
 import dev.skep.api.intent.DesiredNotification;
 import dev.skep.api.intent.DesiredObjects;
 import dev.skep.api.model.Event;
+import dev.skep.api.model.EventReason;
 import dev.skep.api.model.Notification;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
@@ -22,7 +23,8 @@ class NotificationAdmissionTest {
   private final AdmissionFixture fixture =
       AdmissionFixture.with(
           new Mutation.EmitEvent(
-              Event.of("test", Kind.NODE, Samples.id("n"), "n", "Tested", "once")));
+              Event.of("test", Kind.NODE, Samples.id("n"), "n", EventReason.SCALED_UP, "once")
+                  .withReason("Tested")));
 
   private void apply(String url) {
     Notification.Spec spec =

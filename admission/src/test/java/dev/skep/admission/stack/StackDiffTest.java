@@ -16,6 +16,7 @@ import dev.skep.api.intent.DesiredStack;
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.ContainerSpec.FileReference;
 import dev.skep.api.model.Event;
+import dev.skep.api.model.EventReason;
 import dev.skep.api.model.IsolationPolicy;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.Endpoint;
@@ -199,7 +200,7 @@ class StackDiffTest {
                 Kind.SERVICE,
                 fixture.service("shop_web").id(),
                 "shop_web",
-                "TaskRestarted",
+                EventReason.TASK_REPLACED,
                 "slot 1")));
     commit.addAll(scaled.transaction().mutations());
     fixture.and(commit);

@@ -7,6 +7,7 @@ import dev.skep.api.value.Kind;
 import dev.skep.api.value.Strings;
 import java.time.Instant;
 import java.util.Map;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * @param kind the kind of the affected object
  * @param object the ID of the affected object
  * @param name the object's display name, for example {@code web.3}
- * @param reason a machine-readable CamelCase reason code, for example {@code TaskAssigned}
+ * @param reason the name of an {@link EventReason}, which may be one of a later release
  * @param text a description of at most {@link #MAX_MESSAGE_LENGTH} characters, or empty if the
  *     event has a detail instead; use {@link #message} for display
  * @param detail the wait reason or failure that the event reports, or null if it reports neither
@@ -52,18 +53,18 @@ public record Event(
 
   /** Creates an uncommitted event whose actor is its source. */
   public static Event of(
-      String source, Kind kind, Id object, String name, String reason, String message) {
+      String source, Kind kind, Id object, String name, EventReason reason, String message) {
     return new Event(
-        0, 0, Instant.EPOCH, source, source, kind, object, name, reason, message, null);
+        0, 0, Instant.EPOCH, source, source, kind, object, name, reason.wireName(), message, null);
   }
 
   /** Creates an uncommitted event for a named resource. */
-  public static Event of(String source, Resource resource, String reason, String message) {
+  public static Event of(String source, Resource resource, EventReason reason, String message) {
     return of(source, resource.kind(), resource.id(), resource.meta().name(), reason, message);
   }
 
   /** Creates an uncommitted event that reports a wait or a failure of a named resource. */
-  public static Event of(String source, Resource resource, String reason, Reason detail) {
+  public static Event of(String source, Resource resource, EventReason reason, Reason detail) {
     return of(source, resource, reason, "").withDetail(detail);
   }
 
@@ -75,6 +76,26 @@ public record Event(
     String prefix = actor.equals(source) ? "" : actor + ": ";
     return Strings.truncate(
         prefix + (detail == null ? text : detail.message()), MAX_MESSAGE_LENGTH);
+  }
+
+  /** Returns the reason, or empty if this release does not know it. */
+  public Optional<EventReason> knownReason() {
+    return EventReason.named(reason);
+  }
+
+  /** Returns whether the event has the given reason. */
+  public boolean is(EventReason expected) {
+    return reason.equals(expected.wireName());
+  }
+
+  /** Returns whether the event is a warning. An unknown reason is not. */
+  public boolean isWarning() {
+    return knownReason().filter(EventReason::isWarning).isPresent();
+  }
+
+  /** Returns the category of the reason. An unknown reason is routine. */
+  public EventReason.Category category() {
+    return knownReason().map(EventReason::category).orElse(EventReason.Category.ROUTINE);
   }
 
   /** Returns a copy with the given sequence number, commit revision, and commit time. */

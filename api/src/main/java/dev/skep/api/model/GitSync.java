@@ -83,6 +83,16 @@ public record GitSync(
     String text =
         "commit %s %s%s"
             .formatted(commit.shortId(), outcome.phrase(), message.isEmpty() ? "" : ": " + message);
-    return Event.of(GitSource.EVENT_SOURCE, source, "Commit" + outcome.wireName(), text);
+    EventReason reason =
+        switch (outcome) {
+          case PROGRESSING -> EventReason.COMMIT_APPLIED;
+          case CONVERGED -> EventReason.COMMIT_CONVERGED;
+          case ROLLED_BACK -> EventReason.COMMIT_ROLLED_BACK;
+          case FAILED -> EventReason.COMMIT_FAILED;
+          case SUPERSEDED -> EventReason.COMMIT_SUPERSEDED;
+          case REJECTED -> EventReason.COMMIT_REJECTED;
+          case BLOCKED -> EventReason.COMMIT_BLOCKED;
+        };
+    return Event.of(GitSource.EVENT_SOURCE, source, reason, text);
   }
 }

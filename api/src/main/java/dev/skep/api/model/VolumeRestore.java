@@ -112,8 +112,10 @@ public record VolumeRestore(
   }
 
   /** Returns the reason of the event that reports the outcome. */
-  public String eventReason() {
-    return phase == Phase.SUCCEEDED ? "VolumeRestored" : "VolumeRestoreFailed";
+  public EventReason eventReason() {
+    return phase == Phase.SUCCEEDED
+        ? EventReason.VOLUME_RESTORED
+        : EventReason.VOLUME_RESTORE_FAILED;
   }
 
   /** Returns a copy that has failed, with a reason that includes the effect on the volume. */

@@ -2,6 +2,7 @@ package dev.skep.api.state;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Event;
+import dev.skep.api.model.EventReason;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.RebalanceStatus;
 import dev.skep.api.model.Resource;
@@ -295,7 +296,7 @@ final class Commit {
     Node.Status unknown =
         node.status().withState(Node.State.UNKNOWN).withMessage(message).withClockSkewed(false);
     draft.replace(node, node.withStatus(unknown));
-    draft.emit(Event.of("managers", node, "NodeUnknown", message));
+    draft.emit(Event.of("managers", node, EventReason.NODE_UNKNOWN, message));
   }
 
   private @Nullable String report(Mutation.ReportNode report) {

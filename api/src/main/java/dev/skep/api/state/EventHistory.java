@@ -2,7 +2,7 @@ package dev.skep.api.state;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Event;
-import dev.skep.api.model.EventReasons;
+import dev.skep.api.model.EventReason;
 import dev.skep.api.state.index.PersistentIterators;
 import dev.skep.api.value.Kind;
 import io.vavr.collection.HashMap;
@@ -77,11 +77,11 @@ public final class EventHistory {
     }
 
     boolean isWarning() {
-      return EventReasons.isWarning(event().reason());
+      return event().isWarning();
     }
 
     boolean isRestartStep() {
-      return EventReasons.isRestartStep(event().reason());
+      return event().knownReason().filter(EventReason::isRestartStep).isPresent();
     }
 
     boolean isFoldable() {

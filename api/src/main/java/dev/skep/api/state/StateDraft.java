@@ -2,6 +2,7 @@ package dev.skep.api.state;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Event;
+import dev.skep.api.model.EventReason;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Reason;
@@ -317,7 +318,7 @@ final class StateDraft {
                     Kind.CLUSTER,
                     cluster.id(),
                     cluster.meta().name(),
-                    "TimeCorrected",
+                    EventReason.TIME_CORRECTED,
                     message)));
   }
 

@@ -1,6 +1,7 @@
 package dev.skep.api.state;
 
 import dev.skep.api.model.Event;
+import dev.skep.api.model.EventReason;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.TaskSpec.RestartPolicy;
@@ -31,7 +32,7 @@ final class TaskEvents {
               .formatted(
                   kills == 1 ? "a process" : kills + " processes",
                   limit == 0 ? "the task has no memory limit" : "limit: " + (limit >> 20) + " MiB");
-      emit(draft, after, "TaskOutOfMemory", "ran out of memory", cause);
+      emit(draft, after, EventReason.TASK_OUT_OF_MEMORY, "ran out of memory", cause);
     }
     // One replica is enough to report the image.
     if (after.state() == TaskState.RUNNING
@@ -46,20 +47,26 @@ final class TaskEvents {
                       Kind.SERVICE,
                       after.service(),
                       spec.name(),
-                      "UnmountedVolume",
+                      EventReason.UNMOUNTED_VOLUME,
                       message)));
     } else if (after.state() == TaskState.FAILED || after.state() == TaskState.REJECTED) {
       Task.Status status = after.status();
       String cause = status.error().isEmpty() ? status.message() : status.error();
-      emit(draft, after, "TaskFailed", after.state().wireName(), cause);
+      emit(draft, after, EventReason.TASK_FAILED, after.state().wireName(), cause);
     } else if (after.state() == TaskState.COMPLETE
         && after.desired() == TaskState.RUNNING
         && draft.specOf(after.revision()).restart().condition() == RestartPolicy.Condition.ANY) {
-      emit(draft, after, "TaskExited", "exited", "exit code 0, but the task must keep running");
+      emit(
+          draft,
+          after,
+          EventReason.TASK_EXITED,
+          "exited",
+          "exit code 0, but the task must keep running");
     }
   }
 
-  private static void emit(StateDraft draft, Task task, String reason, String verb, String cause) {
+  private static void emit(
+      StateDraft draft, Task task, EventReason reason, String verb, String cause) {
     String service = draft.findService(task.service()).map(found -> found.meta().name()).orElse("");
     String location =
         Optional.ofNullable(task.node())

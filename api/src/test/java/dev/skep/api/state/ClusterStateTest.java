@@ -8,6 +8,7 @@ import dev.skep.api.model.Blob;
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.ContainerSpec.FileReference;
 import dev.skep.api.model.Event;
+import dev.skep.api.model.EventReason;
 import dev.skep.api.model.IsolationPolicy;
 import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Network;
@@ -465,7 +466,9 @@ class ClusterStateTest {
 
   @Test
   void timestampsEventsAndLimitsHistorySize() {
-    Event event = Event.of("test", Kind.NODE, Samples.id("n"), "n", "Tested", "because");
+    Event event =
+        Event.of("test", Kind.NODE, Samples.id("n"), "n", EventReason.SCALED_UP, "because")
+            .withReason("Tested");
     for (int i = 0; i < ClusterState.MAX_EVENTS + 5; i++) {
       apply(new Mutation.EmitEvent(event));
     }

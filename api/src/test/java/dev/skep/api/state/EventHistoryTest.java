@@ -3,20 +3,17 @@ package dev.skep.api.state;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.model.Event;
-import dev.skep.api.model.EventReasons;
+import dev.skep.api.model.EventReason;
 import dev.skep.api.model.ReasonCode;
 import dev.skep.api.value.Kind;
 import dev.skep.api.wire.codec.StoreCodec;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.regex.Pattern;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -45,7 +42,7 @@ class EventHistoryTest {
   @Test
   void foldsEventsWithADetailOnlyIfTheDetailsAndActorsAreEqual() {
     Event down =
-        Event.of("test", Kind.SERVICE, Samples.id("web"), "web", "WaitingForVolume", "")
+        Event.of("test", Kind.SERVICE, Samples.id("web"), "web", EventReason.WAITING_FOR_VOLUME, "")
             .withDetail(ReasonCode.VOLUME_NODE_DOWN.of("data", "a"));
     Event missing = down.withDetail(ReasonCode.VOLUME_MISSING.of("data", "a"));
 
@@ -130,15 +127,6 @@ class EventHistoryTest {
     assertThat(history()).containsExactly("a NodeJoined 1", "web.2 TaskFailed 2");
   }
 
-  @Test
-  void referenceListsExactlyTheWarningReasons() throws IOException {
-    String page = Files.readString(Path.of("../docs/reference/events.md"));
-    String section = page.substring(page.indexOf("## Warnings"), page.indexOf("## Repeats"));
-    assertThat(Pattern.compile("`([A-Z]\\w+)`").matcher(section).results().map(m -> m.group(1)))
-        .containsExactlyInAnyOrderElementsOf(EventReasons.WARNINGS)
-        .allMatch(reason -> page.contains("| `" + reason + "` |"));
-  }
-
   private void task(int slot, String reason, String message) {
     emit(Kind.TASK, "web." + slot, reason, message);
   }
@@ -148,7 +136,9 @@ class EventHistoryTest {
   }
 
   private void emit(Kind kind, String name, String reason, String message) {
-    Event event = Event.of("test", kind, Samples.id(name), name, reason, message);
+    Event event =
+        Event.of("test", kind, Samples.id(name), name, EventReason.SCALED_UP, message)
+            .withReason(reason);
     apply(List.of(new Mutation.EmitEvent(event)));
   }
 

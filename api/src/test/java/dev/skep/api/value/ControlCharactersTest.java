@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Event;
+import dev.skep.api.model.EventReason;
 import org.junit.jupiter.api.Test;
 
 class ControlCharactersTest {
@@ -23,7 +24,9 @@ class ControlCharactersTest {
 
   @Test
   void notificationFieldsAreEscaped() {
-    Event event = Event.of("agent", Kind.NODE, new Id(0, 1), "a\nb", "Reason", "c\u0007");
+    Event event =
+        Event.of("agent", Kind.NODE, new Id(0, 1), "a\nb", EventReason.SCALED_UP, "c\u0007")
+            .withReason("Reason");
     assertThat(event.templateFields())
         .containsEntry("name", "a\\nb")
         .containsEntry("message", "c\\u0007");

@@ -106,6 +106,7 @@ class TextFormattingTest {
             1,
             false,
             "",
+            "",
             null);
     assertThat(new WatchFormatter(entry.at().atZone(ZoneOffset.UTC), false).format(entry))
         .hasValue(
@@ -129,6 +130,7 @@ class TextFormattingTest {
             1,
             false,
             "",
+            "",
             null);
     assertThat(new WatchFormatter(entry.at().atZone(ZoneOffset.UTC), false).format(entry))
         .hasValue("00:00:00.000  updated  service web: no longer waiting");
@@ -149,6 +151,7 @@ class TextFormattingTest {
             "",
             4,
             true,
+            "",
             "",
             null);
     assertThat(

@@ -1,6 +1,7 @@
 package dev.skep.controllers.backup;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.EventReason;
 import dev.skep.api.model.JobHistory;
 import dev.skep.api.model.JobHistory.Run;
 import dev.skep.api.model.JobHistory.State;
@@ -85,7 +86,8 @@ public final class BackupController implements Controller<Id, BackupController.V
     }
     int limit = backup.spec().job().history();
     DueTimes due = advance(view, backup.history(), backup.spec().job(), now);
-    due.skipped().ifPresent(message -> mutations.add(event(before, "BackupSkipped", message)));
+    due.skipped()
+        .ifPresent(message -> mutations.add(event(before, EventReason.BACKUP_SKIPPED, message)));
     // The first verification is delayed until there is a snapshot.
     JobSpec verifyJob = backup.spec().verifyJob();
     DueTimes dueVerification =
@@ -96,7 +98,8 @@ public final class BackupController implements Controller<Id, BackupController.V
             now);
     dueVerification
         .skipped()
-        .ifPresent(message -> mutations.add(event(before, "VerificationSkipped", message)));
+        .ifPresent(
+            message -> mutations.add(event(before, EventReason.VERIFICATION_SKIPPED, message)));
     backup =
         backup
             .withHistory(due.history().trim(limit))
@@ -137,7 +140,7 @@ public final class BackupController implements Controller<Id, BackupController.V
       return backup;
     }
     Run run = backup.history().find(State.QUEUED).orElseThrow();
-    events.add(event(backup, "BackupStarted", "started run " + describe(run)));
+    events.add(event(backup, EventReason.BACKUP_STARTED, "started run " + describe(run)));
     return backup.withHistory(backup.history().replace(run.start(now))).withResults(List.of());
   }
 
@@ -153,7 +156,8 @@ public final class BackupController implements Controller<Id, BackupController.V
       return backup;
     }
     Run run = verification.history().find(State.QUEUED).orElseThrow();
-    events.add(event(backup, "VerificationStarted", "started verification " + describe(run)));
+    events.add(
+        event(backup, EventReason.VERIFICATION_STARTED, "started verification " + describe(run)));
     return backup.withVerification(
         verification
             .withHistory(verification.history().replace(run.start(now)))
@@ -222,15 +226,21 @@ public final class BackupController implements Controller<Id, BackupController.V
     if (!warnings.isEmpty()) {
       events.add(
           event(
-              backup, "BackupWarning", "run " + run.number() + ": " + String.join(". ", warnings)));
+              backup,
+              EventReason.BACKUP_WARNING,
+              "run " + run.number() + ": " + String.join(". ", warnings)));
     }
     if (run.state() != State.SUCCEEDED) {
       events.add(
-          event(backup, "BackupFailed", "run " + run.number() + " failed: " + run.message()));
+          event(
+              backup,
+              EventReason.BACKUP_FAILED,
+              "run " + run.number() + " failed: " + run.message()));
       return after;
     }
     String saved = Strings.pluralize(backup.results().size(), "snapshot");
-    events.add(event(backup, "BackupSucceeded", "run " + run.number() + " saved " + saved));
+    events.add(
+        event(backup, EventReason.BACKUP_SUCCEEDED, "run " + run.number() + " saved " + saved));
     return after.withLastSuccess(now);
   }
 
@@ -263,11 +273,12 @@ public final class BackupController implements Controller<Id, BackupController.V
     Verification after = verification.withHistory(verification.history().replace(run));
     String name = "verification " + run.number();
     if (run.state() != State.SUCCEEDED) {
-      events.add(event(backup, "VerificationFailed", name + " failed: " + run.message()));
+      events.add(
+          event(backup, EventReason.VERIFICATION_FAILED, name + " failed: " + run.message()));
       return backup.withVerification(after);
     }
     String restored = Strings.pluralize(verification.results().size(), "snapshot");
-    events.add(event(backup, "VerificationSucceeded", name + " restored " + restored));
+    events.add(event(backup, EventReason.VERIFICATION_SUCCEEDED, name + " restored " + restored));
     return backup.withVerification(after.withLastSuccess(now));
   }
 

@@ -3,6 +3,7 @@ package dev.skep.controllers.gc;
 import dev.skep.api.Id;
 import dev.skep.api.model.ApplySet;
 import dev.skep.api.model.ApplySet.Member;
+import dev.skep.api.model.EventReason;
 import dev.skep.api.model.Ingress;
 import dev.skep.api.model.Resource;
 import dev.skep.api.model.ScheduledBackup;
@@ -142,7 +143,8 @@ public final class ApplySetGcController implements Controller<Id, ApplySetGcCont
     }
     if (remaining.isEmpty()) {
       mutations.add(new Mutation.Delete(Kind.SET, set.id()));
-      mutations.add(event(set, "SetDeleted", "deleted after its last member was removed"));
+      mutations.add(
+          event(set, EventReason.SET_DELETED, "deleted after its last member was removed"));
     } else {
       mutations.add(new Mutation.Put(set.withMembers(remaining)));
     }

@@ -1,6 +1,7 @@
 package dev.skep.controllers.gc;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.EventReason;
 import dev.skep.api.model.Service;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
@@ -76,6 +77,6 @@ public final class OneOffGcController implements Controller<Id, OneOffGcControll
         List.of(Precondition.unchanged(job)),
         List.of(
             new Mutation.Put(job.markRemoving()),
-            event(job, "ServiceRemoved", "removed the one-off task, because " + cause)));
+            event(job, EventReason.SERVICE_REMOVED, "removed the one-off task, because " + cause)));
   }
 }

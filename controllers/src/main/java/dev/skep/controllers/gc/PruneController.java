@@ -2,6 +2,7 @@ package dev.skep.controllers.gc;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Cluster;
+import dev.skep.api.model.EventReason;
 import dev.skep.api.model.Ingress;
 import dev.skep.api.model.Resource;
 import dev.skep.api.model.ScheduledBackup;
@@ -164,7 +165,7 @@ public final class PruneController implements Controller<Id, PruneController.Vie
         view.unused().stream()
             .map(resource -> resource.kind().displayName() + " " + resource.meta().name())
             .collect(Collectors.joining(", "));
-    mutations.add(event(stack, "StackPruned", "deleted unused objects: " + names));
+    mutations.add(event(stack, EventReason.STACK_PRUNED, "deleted unused objects: " + names));
     // A concurrent apply might add the objects back to the stack.
     return Plan.of(List.of(Precondition.unchanged(stack)), mutations);
   }

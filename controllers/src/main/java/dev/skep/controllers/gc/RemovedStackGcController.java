@@ -1,6 +1,7 @@
 package dev.skep.controllers.gc;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.EventReason;
 import dev.skep.api.model.RemovedStack;
 import dev.skep.api.model.Resource;
 import dev.skep.api.model.Service;
@@ -124,7 +125,8 @@ public final class RemovedStackGcController
       mutations.add(new Mutation.Delete(Kind.REMOVED_STACK, copy.id()));
       if (restorable) {
         String cause = expired ? "the retention period ended" : "newer removals needed the space";
-        mutations.add(event(copy.asStack(), "StackPurged", "can no longer be restored: " + cause));
+        mutations.add(
+            event(copy.asStack(), EventReason.STACK_PURGED, "can no longer be restored: " + cause));
       }
     }
     return Plan.of(mutations).withRequeueAt(deadlines.stream().min(Instant::compareTo));

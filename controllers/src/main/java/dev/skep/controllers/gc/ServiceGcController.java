@@ -1,6 +1,7 @@
 package dev.skep.controllers.gc;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.EventReason;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.Stack;
@@ -124,7 +125,8 @@ public final class ServiceGcController implements Controller<Id, ServiceGcContro
     if (view.isDeletable()) {
       Service service = view.service().orElseThrow();
       mutations.add(new Mutation.Delete(Kind.SERVICE, service.id()));
-      mutations.add(event(service, "ServiceDeleted", "deleted after its last task was removed"));
+      mutations.add(
+          event(service, EventReason.SERVICE_DELETED, "deleted after its last task was removed"));
     } else {
       view.service().map(Service::revision).ifPresent(inUse::add);
       view.service().map(Service::previousRevision).ifPresent(inUse::add);

@@ -1,6 +1,7 @@
 package dev.skep.controllers.gc;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.EventReason;
 import dev.skep.api.model.Resource;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.Stack;
@@ -86,7 +87,7 @@ public final class StackGcController implements Controller<Id, StackGcController
     mutations.add(
         event(
             stack,
-            "StackDeleted",
+            EventReason.STACK_DELETED,
             ("deleted after its last service was removed; networks, secrets and configs"
                     + " deleted: %s")
                 .formatted(view.unused().size())));

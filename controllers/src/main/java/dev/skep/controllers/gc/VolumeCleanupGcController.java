@@ -1,6 +1,7 @@
 package dev.skep.controllers.gc;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.EventReason;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.RemovedStack;
 import dev.skep.api.model.ScheduledBackup;
@@ -148,7 +149,7 @@ public final class VolumeCleanupGcController
         mutations.add(
             event(
                 cleanup.asStack(),
-                "VolumeKept",
+                EventReason.VOLUME_KEPT,
                 "volume %s is kept, because %s uses it".formatted(name, user))));
     return mutations;
   }

@@ -7,6 +7,7 @@ import static dev.skep.api.wire.rest.HealthView.progressing;
 import dev.skep.api.Id;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.DiskPressure;
+import dev.skep.api.model.EventReason;
 import dev.skep.api.model.HealthReason;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.NodeNetworkStatus.Condition;
@@ -49,11 +50,10 @@ final class NodeHealth {
         .filter(event -> event.kind() == Kind.NODE)
         .forEach(event -> {
           lastEvents.merge(event.object(), event.at(), NodeHealth::latest);
-          switch (event.reason()) {
-            case "ManagerReady" ->
-                registrations.merge(event.object(), event.at(), NodeHealth::latest);
-            case "NodeReady" -> readyTimes.merge(event.object(), event.at(), NodeHealth::latest);
-            default -> {}
+          if (event.is(EventReason.MANAGER_READY)) {
+            registrations.merge(event.object(), event.at(), NodeHealth::latest);
+          } else if (event.is(EventReason.NODE_READY)) {
+            readyTimes.merge(event.object(), event.at(), NodeHealth::latest);
           }
         });
   }

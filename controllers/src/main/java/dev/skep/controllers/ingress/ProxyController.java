@@ -2,6 +2,7 @@ package dev.skep.controllers.ingress;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Cluster;
+import dev.skep.api.model.EventReason;
 import dev.skep.api.model.Ingress;
 import dev.skep.api.model.Metadata;
 import dev.skep.api.model.ProxyService;
@@ -99,7 +100,7 @@ public final class ProxyController implements Controller<String, ProxyController
             .orElseGet(() ->
                 List.of(
                     new Mutation.Put(service.markRemoving()),
-                    event(service, "ServiceRemoved", "removed with the last route"))));
+                    event(service, EventReason.SERVICE_REMOVED, "removed with the last route"))));
   }
 
   private Plan create(ServiceSpec spec, Id seed) {
@@ -113,7 +114,7 @@ public final class ProxyController implements Controller<String, ProxyController
             new Mutation.Put(service),
             event(
                 service,
-                "ServiceCreated",
+                EventReason.SERVICE_CREATED,
                 "created for the first route, with image " + spec.task().container().image())));
   }
 
@@ -126,7 +127,7 @@ public final class ProxyController implements Controller<String, ProxyController
         new Mutation.Put(next),
         // The settings are the only source of the spec, so the service has no rollback target.
         new Mutation.Put(updated.withPreviousRevision(null)),
-        event(service, "ServiceUpdated", "updated to match the ingress settings"));
+        event(service, EventReason.SERVICE_UPDATED, "updated to match the ingress settings"));
   }
 
   private ServiceRevision revision(

@@ -3,6 +3,7 @@ package dev.skep.controllers.network;
 import dev.skep.api.Id;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.Event;
+import dev.skep.api.model.EventReason;
 import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.Network.LoadBalancer;
@@ -131,7 +132,7 @@ final class AllocationRound {
     mutations.add(new Mutation.AllocateNetwork(network.id(), vni.get(), subnets));
     event(
         network,
-        "NetworkAllocated",
+        EventReason.NETWORK_ALLOCATED,
         "VNI "
             + vni.get()
             + ", "
@@ -284,7 +285,7 @@ final class AllocationRound {
             service.id(), service.revision(), new ServiceEndpoint(addresses, numbered.get())));
     numbered.get().stream()
         .filter(port -> !existing.ports().contains(port))
-        .forEach(port -> event(service, "PortAssigned", describe(port)));
+        .forEach(port -> event(service, EventReason.PORT_ASSIGNED, describe(port)));
   }
 
   private static String describe(PublishedPort port) {
@@ -347,7 +348,10 @@ final class AllocationRound {
         mutations.add(
             new Mutation.EmitEvent(
                 Event.of(
-                    AllocationController.EVENT_SOURCE, service, "AddressesExhausted", reason))));
+                    AllocationController.EVENT_SOURCE,
+                    service,
+                    EventReason.ADDRESSES_EXHAUSTED,
+                    reason))));
   }
 
   // ---- wait reasons and events
@@ -361,7 +365,7 @@ final class AllocationRound {
     return changed;
   }
 
-  private void event(Resource subject, String reason, String message) {
+  private void event(Resource subject, EventReason reason, String message) {
     mutations.add(
         new Mutation.EmitEvent(
             Event.of(AllocationController.EVENT_SOURCE, subject, reason, message)));

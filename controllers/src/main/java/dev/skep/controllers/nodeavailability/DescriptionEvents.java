@@ -1,6 +1,7 @@
 package dev.skep.controllers.nodeavailability;
 
 import dev.skep.api.model.DiskPressure;
+import dev.skep.api.model.EventReason;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.NodeNetworkStatus.Condition;
 import dev.skep.api.state.Mutation;
@@ -32,23 +33,29 @@ final class DescriptionEvents {
           && !reported.reachedOpenFileLimit()
           && events.size() < MAX_PORT_EVENTS) {
         String message = "another process on this node is using published port " + port;
-        events.add(source.event(node, "PortConflict", message));
+        events.add(source.event(node, EventReason.PORT_CONFLICT, message));
       }
     }
     List<Condition> before = stored.networkConditions();
     List<Condition> after = reported.networkConditions();
     for (Condition resolved : Condition.resolved(before, after)) {
-      events.add(source.event(node, "NetworkProblemResolved", "resolved: " + resolved.message()));
+      events.add(
+          source.event(
+              node, EventReason.NETWORK_PROBLEM_RESOLVED, "resolved: " + resolved.message()));
     }
     for (Condition added : Condition.added(before, after)) {
-      events.add(source.event(node, "NetworkProblem", added.message()));
+      events.add(source.event(node, EventReason.NETWORK_PROBLEM, added.message()));
     }
     @Nullable DiskPressure pressure = reported.diskPressure();
     if (!Objects.equals(pressure, stored.diskPressure())) {
       events.add(
           pressure == null
-              ? source.event(node, "DiskPressureResolved", "all disks have enough free space again")
-              : source.event(node, "DiskPressure", pressure.message(node.meta().name())));
+              ? source.event(
+                  node,
+                  EventReason.DISK_PRESSURE_RESOLVED,
+                  "all disks have enough free space again")
+              : source.event(
+                  node, EventReason.DISK_PRESSURE, pressure.message(node.meta().name())));
     }
     return events;
   }

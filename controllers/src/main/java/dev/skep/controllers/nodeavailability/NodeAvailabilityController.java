@@ -1,6 +1,7 @@
 package dev.skep.controllers.nodeavailability;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.EventReason;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Node.Departure;
 import dev.skep.api.model.NodeNetworkStatus;
@@ -209,7 +210,11 @@ public final class NodeAvailabilityController
         switch (view.node().status().state()) {
           case DISCONNECTED, DOWN -> Plan.empty();
           case READY, UNKNOWN ->
-              transition(view.node(), Node.State.DISCONNECTED, "NodeDisconnected", SESSION_ENDED);
+              transition(
+                  view.node(),
+                  Node.State.DISCONNECTED,
+                  EventReason.NODE_DISCONNECTED,
+                  SESSION_ENDED);
         };
     return plan.withRequeueAt(Optional.of(observation.leaseExpiry()));
   }
@@ -223,7 +228,7 @@ public final class NodeAvailabilityController
     if (node.isShuttingDown()) {
       return node.isDown() || view.stoppingTasks()
           ? Plan.empty()
-          : transition(node, Node.State.DOWN, "NodeDown", SHUT_DOWN);
+          : transition(node, Node.State.DOWN, EventReason.NODE_DOWN, SHUT_DOWN);
     }
     Node.Status status =
         node.isDown()
@@ -236,7 +241,7 @@ public final class NodeAvailabilityController
                 status
                     .withDeparture(departure(node, observation, now))
                     .withReconnectBy(node.status().reconnectBy())),
-            event(node, "NodeShuttingDown", SHUTTING_DOWN)));
+            event(node, EventReason.NODE_SHUTTING_DOWN, SHUTTING_DOWN)));
   }
 
   /** Returns the departure that the node's session has announced, or null if there is none. */
@@ -284,7 +289,9 @@ public final class NodeAvailabilityController
       mutations.add(new Mutation.ReportNode(node.id(), status));
     }
     if (node.status().state() != status.state()) {
-      mutations.add(event(node, down ? "NodeDown" : "NodeDisconnected", outage.error()));
+      mutations.add(
+          event(
+              node, down ? EventReason.NODE_DOWN : EventReason.NODE_DISCONNECTED, outage.error()));
     }
     // Every heartbeat triggers a reconciliation, which repeats the quorum check.
     Instant expiry = observation.leaseExpiry();
@@ -326,10 +333,10 @@ public final class NodeAvailabilityController
       mutations.add(
           event(
               node,
-              "NodeReady",
+              EventReason.NODE_READY,
               "node is ready, connected from " + observation.address() + suffix));
     } else if (readyStatus.clockSkewed() && !node.status().clockSkewed()) {
-      mutations.add(event(node, "ClockSkew", readyStatus.message()));
+      mutations.add(event(node, EventReason.CLOCK_SKEW, readyStatus.message()));
     }
     Instant next =
         Stream.of(observation.leaseExpiry(), readyStatus.heldUntil())
@@ -395,7 +402,8 @@ public final class NodeAvailabilityController
       Plan interim =
           node.status().state() == Node.State.UNKNOWN || node.isShuttingDown()
               ? Plan.empty()
-              : transition(node, Node.State.UNKNOWN, "NodeUnknown", Node.Status.LEADER_CHANGED);
+              : transition(
+                  node, Node.State.UNKNOWN, EventReason.NODE_UNKNOWN, Node.Status.LEADER_CHANGED);
       return interim.withRequeueAt(Optional.of(end));
     }
     Optional<HostProbe> reachable = view.probe().filter(HostProbe::reachable);
@@ -414,7 +422,7 @@ public final class NodeAvailabilityController
       Plan interim =
           node.status().message().equals(message) || node.isShuttingDown()
               ? Plan.empty()
-              : transition(node, Node.State.DISCONNECTED, "NodeDisconnected", message);
+              : transition(node, Node.State.DISCONNECTED, EventReason.NODE_DISCONNECTED, message);
       return interim.withRequeueAt(Optional.of(end));
     }
     if (!hadQuorumAt(view, end)) {
@@ -422,7 +430,7 @@ public final class NodeAvailabilityController
     }
     String failure = leaseExpiredAt.isPresent() ? LEASE_EXPIRED : GRACE_PERIOD_EXPIRED;
     String reason = node.isShuttingDown() ? SHUT_DOWN : failure;
-    return transition(node, Node.State.DOWN, "NodeDown", reason);
+    return transition(node, Node.State.DOWN, EventReason.NODE_DOWN, reason);
   }
 
   /**
@@ -475,7 +483,7 @@ public final class NodeAvailabilityController
         : Optional.of(observation.leaseExpiry());
   }
 
-  private Plan transition(Node node, Node.State state, String reason, String message) {
+  private Plan transition(Node node, Node.State state, EventReason reason, String message) {
     Node.Status previous = node.status();
     @Nullable Instant heldUntil = state == Node.State.DOWN ? null : previous.heldUntil();
     Node.Status status =

@@ -2,6 +2,7 @@ package dev.skep.controllers.nodeavailability;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Cluster;
+import dev.skep.api.model.EventReason;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.Change;
@@ -114,7 +115,8 @@ public final class OrphanedTaskController implements Controller<Id, OrphanedTask
           new Mutation.ReportTask(task.id(), null, Task.Status.of(TaskState.ORPHANED, reason)));
     }
     String count = tasks.size() + (tasks.size() == 1 ? " task" : " tasks");
-    mutations.add(event(view.node(), "TasksOrphaned", "orphaned " + count + "; " + reason));
+    mutations.add(
+        event(view.node(), EventReason.TASKS_ORPHANED, "orphaned " + count + "; " + reason));
     boolean hasMore = view.tasks().size() > tasks.size();
     return Plan.of(mutations).withRequeueAt(hasMore ? Optional.of(now) : Optional.empty());
   }

@@ -3,6 +3,7 @@ package dev.skep.controllers.rollback;
 import dev.skep.api.Id;
 import dev.skep.api.access.Deployers;
 import dev.skep.api.model.Access;
+import dev.skep.api.model.EventReason;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Service;
@@ -159,7 +160,7 @@ public final class RollbackController implements Controller<Id, RollbackControll
         new Mutation.Put(
             restored(service, revision)
                 .withUpdate(UpdateStatus.rollingBack(revision.id(), now, summary))),
-        event(service, "UpdateRolledBack", summary));
+        event(service, EventReason.UPDATE_ROLLED_BACK, summary));
   }
 
   private static ServiceRevision nextRevision(Service service, ServiceSpec spec) {
@@ -178,6 +179,6 @@ public final class RollbackController implements Controller<Id, RollbackControll
             .paused(view.obstacle().map(obstacle -> obstacle.causedBy(failure)).orElse(failure));
     return List.of(
         new Mutation.ReportUpdate(view.service().id(), paused),
-        event(view.service(), "UpdatePaused", paused.reason()));
+        event(view.service(), EventReason.UPDATE_PAUSED, paused.reason()));
   }
 }

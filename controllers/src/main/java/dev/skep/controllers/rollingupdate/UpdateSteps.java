@@ -1,6 +1,7 @@
 package dev.skep.controllers.rollingupdate;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.EventReason;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Service;
@@ -86,7 +87,7 @@ final class UpdateSteps {
     }
     if (service.update() == null && view.spec().canary().isPresent() && !status.hasCanary()) {
       changes.event(
-          "CanarySkipped",
+          EventReason.CANARY_SKIPPED,
           "updating without a canary, because " + Canaries.whySkipped(state, service));
     }
     if (rollout.policy().onFailure() != FailureAction.CONTINUE) {
@@ -146,7 +147,7 @@ final class UpdateSteps {
   private Plan runCanary(UpdateStatus status) {
     if (view.stableRevision().isEmpty()) {
       changes.event(
-          "CanarySkipped",
+          EventReason.CANARY_SKIPPED,
           "the service no longer has "
               + (view.spec().canary().isEmpty() ? "a canary" : "replicas"));
       return endCanary(status);
@@ -154,7 +155,7 @@ final class UpdateSteps {
     CanaryWait wait = CanaryWait.of(view, now);
     Optional<Reason> result = service.reviewOrEmpty().answerTo(status);
     if (wait.isOver() && result.isPresent()) {
-      changes.event("CanaryPromoted", result.get());
+      changes.event(EventReason.CANARY_PROMOTED, result.get());
       return endCanary(status);
     }
     wait.until().ifPresent(this::requeueNoLaterThan);
@@ -163,7 +164,7 @@ final class UpdateSteps {
             .withPhase(Phase.CANARY)
             .withReason(ReasonCode.UPDATE_IN_PROGRESS.of().causedBy(wait.reason()));
     if (wait.isServing() && !waiting.reason().equals(status.reason())) {
-      changes.event("CanaryServing", wait.reason());
+      changes.event(EventReason.CANARY_SERVING, wait.reason());
     }
     report(waiting);
     return waitFor(Optional.of(wait.reason()));
@@ -196,7 +197,7 @@ final class UpdateSteps {
       String image = view.spec().task().container().image();
       Reason pulling = ReasonCode.IMAGE_PULLING.of(image, pull.describePending());
       if (status.pull() == null) {
-        changes.event("ImagePullStarted", pulling);
+        changes.event(EventReason.IMAGE_PULL_STARTED, pulling);
       }
       report(status.withPull(pull.request()));
       requeueNoLaterThan(now.plus(PLACEMENT_RECHECK_INTERVAL));
@@ -204,10 +205,12 @@ final class UpdateSteps {
     }
     if (!pull.failures().isEmpty()) {
       changes.event(
-          "ImagePullFailed", ReasonCode.FAILURE_TOLERATED.of().causedBy(pull.firstFailure()));
+          EventReason.IMAGE_PULL_FAILED,
+          ReasonCode.FAILURE_TOLERATED.of().causedBy(pull.firstFailure()));
     } else if (!pull.pending().isEmpty()) {
       changes.event(
-          "ImagePullTimedOut", "continuing without the image on " + pull.describePending());
+          EventReason.IMAGE_PULL_TIMED_OUT,
+          "continuing without the image on " + pull.describePending());
     }
     report(status.withPull(pull.finish()));
     // The new status triggers the first batch, which replaces the wait reason.
@@ -277,7 +280,7 @@ final class UpdateSteps {
     next.forEach(slot -> replace(slot, rollout.policy()));
     if (!next.isEmpty()) {
       changes.event(
-          "UpdateProgressing",
+          EventReason.UPDATE_PROGRESSING,
           Slot.describe(sorted(next.stream()))
               + ": updating to service revision "
               + service.number());
@@ -375,7 +378,9 @@ final class UpdateSteps {
       }
       done = done.withReason(done.reason().causedBy(result.get()));
     }
-    changes.event(done.isRollback() ? "RollbackCompleted" : "UpdateCompleted", done.message());
+    changes.event(
+        done.isRollback() ? EventReason.ROLLBACK_COMPLETED : EventReason.UPDATE_COMPLETED,
+        done.message());
     return done;
   }
 
@@ -389,7 +394,9 @@ final class UpdateSteps {
       return toPlan(Optional.empty());
     }
     UpdateStatus paused = status.paused(failure);
-    changes.event(paused.isRollback() ? "RollbackPaused" : "UpdatePaused", paused.reason());
+    changes.event(
+        paused.isRollback() ? EventReason.ROLLBACK_PAUSED : EventReason.UPDATE_PAUSED,
+        paused.reason());
     report(paused);
     return toPlan(Optional.of(paused.reason()));
   }

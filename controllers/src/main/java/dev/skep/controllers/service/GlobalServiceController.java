@@ -1,6 +1,7 @@
 package dev.skep.controllers.service;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.EventReason;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec.Mode;
@@ -68,7 +69,7 @@ public final class GlobalServiceController implements Controller<Id, ServiceSlot
   public Plan plan(ServiceSlots view, Instant now) {
     SlotChanges changes = new SlotChanges(eventSource(), view);
     if (view.service().isRemoving()) {
-      changes.remove(view.slots(), "ServiceRemoved", "the service is being removed");
+      changes.remove(view.slots(), EventReason.SERVICE_REMOVED, "the service is being removed");
     } else {
       reconcileNodes(view, changes);
     }
@@ -100,7 +101,7 @@ public final class GlobalServiceController implements Controller<Id, ServiceSlot
             .map(Slot::unused)
             .map(slot -> free.getOrDefault(slot.key(), slot))
             .toList();
-    changes.fill(slots, "TasksCreated", "creating one task per eligible node");
+    changes.fill(slots, EventReason.TASKS_CREATED, "creating one task per eligible node");
   }
 
   /**
@@ -129,8 +130,10 @@ public final class GlobalServiceController implements Controller<Id, ServiceSlot
         kept.add(slot);
       }
     }
-    changes.remove(orphaned, "NodesRemoved", "removing tasks because the node left the cluster");
-    ineligible.forEach((reason, slots) -> changes.shutDown(slots, "NodesIneligible", reason));
+    changes.remove(
+        orphaned, EventReason.NODES_REMOVED, "removing tasks because the node left the cluster");
+    ineligible.forEach(
+        (reason, slots) -> changes.shutDown(slots, EventReason.NODES_INELIGIBLE, reason));
     return kept;
   }
 

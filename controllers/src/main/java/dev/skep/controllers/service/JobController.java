@@ -1,6 +1,7 @@
 package dev.skep.controllers.service;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.EventReason;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Service;
@@ -67,7 +68,7 @@ public final class JobController implements Controller<Id, ServiceSlots> {
   public Plan plan(ServiceSlots view, Instant now) {
     SlotChanges changes = new SlotChanges(eventSource(), view);
     if (view.service().isRemoving()) {
-      changes.remove(view.slots(), "ServiceRemoved", "the service is being removed");
+      changes.remove(view.slots(), EventReason.SERVICE_REMOVED, "the service is being removed");
       return changes.toPlan();
     }
     if (JobRun.isBlocked(view)) {
@@ -97,7 +98,9 @@ public final class JobController implements Controller<Id, ServiceSlots> {
     if (active.size() > desired) {
       List<Slot> surplus = inRemovalOrder(active).subList(0, (int) (active.size() - desired));
       changes.remove(
-          surplus, "JobScaledDown", "removing tasks to reduce the job's concurrency to " + desired);
+          surplus,
+          EventReason.JOB_SCALED_DOWN,
+          "removing tasks to reduce the job's concurrency to " + desired);
       return false;
     } else {
       // Tasks that are still stopping count toward the concurrency limit.
@@ -135,6 +138,6 @@ public final class JobController implements Controller<Id, ServiceSlots> {
             .limit(Math.max(0, tasks))
             .map(slot -> slotsByKey.getOrDefault(slot.key(), slot))
             .toList();
-    changes.fill(free, "JobProgressing", "creating tasks for the remaining completions");
+    changes.fill(free, EventReason.JOB_PROGRESSING, "creating tasks for the remaining completions");
   }
 }

@@ -1,5 +1,6 @@
 package dev.skep.controllers.service;
 
+import dev.skep.api.model.EventReason;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
 import dev.skep.api.value.TaskState;
@@ -48,7 +49,7 @@ record JobRun(ServiceSlots slots) {
     }
     changes.remove(
         old,
-        "JobRunSuperseded",
+        EventReason.JOB_RUN_SUPERSEDED,
         "removing tasks of the previous run because the job's spec changed");
     return new JobRun(view.withSlots(remaining));
   }

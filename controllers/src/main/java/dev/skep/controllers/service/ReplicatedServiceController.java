@@ -1,6 +1,7 @@
 package dev.skep.controllers.service;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.EventReason;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec.Mode;
 import dev.skep.api.state.Change;
@@ -51,7 +52,7 @@ public final class ReplicatedServiceController implements Controller<Id, Service
   public Plan plan(ServiceSlots view, Instant now) {
     SlotChanges changes = new SlotChanges(eventSource(), view);
     if (view.service().isRemoving()) {
-      changes.remove(view.slots(), "ServiceRemoved", "the service is being removed");
+      changes.remove(view.slots(), EventReason.SERVICE_REMOVED, "the service is being removed");
       return changes.toPlan();
     }
     List<Slot> inUse = new ArrayList<>();
@@ -70,12 +71,13 @@ public final class ReplicatedServiceController implements Controller<Id, Service
     if (inUse.size() > desired) {
       List<Slot> ranked = ReplicaScaler.inRetentionOrder(view, inUse);
       String reason = "removing tasks to scale down from " + inUse.size() + " to " + desired;
-      changes.remove(ranked.subList((int) desired, ranked.size()), "ScaledDown", reason);
+      changes.remove(ranked.subList((int) desired, ranked.size()), EventReason.SCALED_DOWN, reason);
     } else if (inUse.size() < desired) {
       List<Slot> taken = Stream.concat(inUse.stream(), canaries.stream()).toList();
       fillSlots(changes, freeSlots(taken, desired - inUse.size()), unused, desired);
     }
-    changes.remove(unused.values(), "SlotsRemoved", "removing the task history of unused slots");
+    changes.remove(
+        unused.values(), EventReason.SLOTS_REMOVED, "removing the task history of unused slots");
     reconcileCanaries(view, canaries, changes);
     return changes.toPlan();
   }
@@ -90,7 +92,7 @@ public final class ReplicatedServiceController implements Controller<Id, Service
     List<Slot> kept = Canaries.currentSlots(view).stream().limit(desired).toList();
     changes.remove(
         existing.stream().filter(slot -> !kept.contains(slot)).toList(),
-        "CanaryRemoved",
+        EventReason.CANARY_REMOVED,
         "removing the canary");
     if (changes.isEmpty()) {
       changes.fillWithCanaries(
@@ -107,7 +109,7 @@ public final class ReplicatedServiceController implements Controller<Id, Service
             .toList();
     changes.fill(
         slots,
-        "ScaledUp",
+        EventReason.SCALED_UP,
         "creating tasks to reach " + desired + (desired == 1 ? " replica" : " replicas"));
   }
 

@@ -1,5 +1,6 @@
 package dev.skep.controllers.service;
 
+import dev.skep.api.model.EventReason;
 import dev.skep.api.model.JobHistory;
 import dev.skep.api.model.JobHistory.Run;
 import dev.skep.api.model.JobHistory.State;
@@ -70,16 +71,16 @@ final class RunPlanner {
       history =
           history.replace(
               run.finish(State.SUCCEEDED, now, describeRetry(slot).orElse(run.message())));
-      changes.event("JobRunSucceeded", "run " + run.number() + " succeeded");
+      changes.event(EventReason.JOB_RUN_SUCCEEDED, "run " + run.number() + " succeeded");
     } else if (slot.desiredTasks().isEmpty()) {
       // The restart controller abandons a task and creates its replacement in one transaction.
       String cause = describeFailure(slot);
       history = history.replace(run.finish(State.FAILED, now, cause));
-      changes.event("JobRunFailed", "run " + run.number() + " failed: " + cause);
+      changes.event(EventReason.JOB_RUN_FAILED, "run " + run.number() + " failed: " + cause);
     } else if (deadline(run).filter(deadline -> !deadline.isAfter(now)).isPresent()) {
       String cause = "not finished within " + ComposeValues.of("timeout", timeout().orElseThrow());
       history = history.replace(run.finish(State.TIMED_OUT, now, cause));
-      changes.event("JobRunTimedOut", "run " + run.number() + " timed out: " + cause);
+      changes.event(EventReason.JOB_RUN_TIMED_OUT, "run " + run.number() + " timed out: " + cause);
     } else {
       describeRetry(slot).ifPresent(note -> history = history.replace(run.withMessage(note)));
     }
@@ -96,7 +97,9 @@ final class RunPlanner {
         && tasks.getFirst().task().node() == null
         && slot.isOutdated(view.attempts())) {
       changes.remove(
-          List.of(slot), "JobRunSuperseded", "the job changed before its task was assigned");
+          List.of(slot),
+          EventReason.JOB_RUN_SUPERSEDED,
+          "the job changed before its task was assigned");
       // The new task waits, because the old one can be assigned before this plan is committed.
       Task newest = slot.tasks().getLast().task();
       changes.add(
@@ -144,7 +147,7 @@ final class RunPlanner {
   private Optional<Instant> handleDueTime() {
     DueTimes due = DueTimes.advance(history, job, now);
     history = due.history();
-    due.skipped().ifPresent(message -> changes.event("JobRunSkipped", message));
+    due.skipped().ifPresent(message -> changes.event(EventReason.JOB_RUN_SKIPPED, message));
     return due.next();
   }
 
@@ -161,7 +164,7 @@ final class RunPlanner {
           String trigger = run.due().map(due -> "for " + due).orElse("on request");
           changes.fill(
               List.of(Slot.unused(run.number())),
-              "JobRunStarted",
+              EventReason.JOB_RUN_STARTED,
               "started run " + run.number() + " " + trigger);
         });
   }

@@ -1,6 +1,7 @@
 package dev.skep.controllers.service;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.EventReason;
 import dev.skep.api.model.JobSpec;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Service;
@@ -63,7 +64,7 @@ public final class TriggeredJobController implements Controller<Id, ServiceSlots
   public Plan plan(ServiceSlots view, Instant now) {
     SlotChanges changes = new SlotChanges(eventSource(), view);
     if (view.service().isRemoving()) {
-      changes.remove(view.slots(), "ServiceRemoved", "the service is being removed");
+      changes.remove(view.slots(), EventReason.SERVICE_REMOVED, "the service is being removed");
       return changes.toPlan();
     }
     return new RunPlanner(view, Objects.requireNonNull(view.spec().job()), changes, now)

@@ -2,6 +2,7 @@ package dev.skep.controllers.slots;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Event;
+import dev.skep.api.model.EventReason;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.Resource;
 import dev.skep.api.model.Service;
@@ -55,7 +56,7 @@ public final class SlotChanges {
   }
 
   /** Marks all tasks in the slots for removal, including their history. */
-  public void remove(Collection<Slot> slots, String reason, String message) {
+  public void remove(Collection<Slot> slots, EventReason reason, String message) {
     emitSlotEvent(
         slots.stream()
             .filter(slot -> setDesiredState(slot.removableTasks(), TaskState.REMOVE))
@@ -65,7 +66,7 @@ public final class SlotChanges {
   }
 
   /** Shuts down the desired tasks in the slots. They are kept as history. */
-  public void shutDown(Collection<Slot> slots, String reason, String message) {
+  public void shutDown(Collection<Slot> slots, EventReason reason, String message) {
     emitSlotEvent(
         slots.stream()
             .filter(slot -> setDesiredState(slot.desiredTasks(), TaskState.SHUTDOWN))
@@ -118,7 +119,7 @@ public final class SlotChanges {
    * be running, so that a slot never has two running tasks. All new tasks wait while the dependency
    * gate is closed, except those that recover the previous revision.
    */
-  public void fill(List<Slot> slots, String reason, String message) {
+  public void fill(List<Slot> slots, EventReason reason, String message) {
     Service service = view.service();
     for (Slot slot : slots) {
       boolean gated = !view.gate().isOpen() && view.revisionToRecover(slot).isEmpty();
@@ -144,10 +145,12 @@ public final class SlotChanges {
     }
     remainingCapacity -= slots.size();
     emitSlotEvent(
-        slots, "CanaryCreated", "starting a canary of service revision " + service.number());
+        slots,
+        EventReason.CANARY_CREATED,
+        "starting a canary of service revision " + service.number());
   }
 
-  private void emitSlotEvent(List<Slot> slots, String reason, String message) {
+  private void emitSlotEvent(List<Slot> slots, EventReason reason, String message) {
     if (!slots.isEmpty()) {
       event(reason, Slot.describe(slots) + ": " + message);
     }
@@ -164,13 +167,13 @@ public final class SlotChanges {
   }
 
   /** Records an event for the service. */
-  public void event(String reason, String message) {
+  public void event(EventReason reason, String message) {
     Service service = view.service();
     add(new Mutation.EmitEvent(Event.of(controller, service, reason, message)));
   }
 
   /** Adds an event that reports a wait or a failure of the service. */
-  public void event(String reason, Reason detail) {
+  public void event(EventReason reason, Reason detail) {
     add(new Mutation.EmitEvent(Event.of(controller, view.service(), reason, detail)));
   }
 

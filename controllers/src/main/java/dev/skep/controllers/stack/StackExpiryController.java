@@ -1,6 +1,7 @@
 package dev.skep.controllers.stack;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.EventReason;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.Stack;
 import dev.skep.api.model.StackExpiry;
@@ -93,7 +94,7 @@ public final class StackExpiryController implements Controller<Id, StackExpiryCo
           preconditions,
           List.of(
               new Mutation.Put(stack.withExpiry(expiry.renewed())),
-              event(stack, "ExpiryPostponed", message)));
+              event(stack, EventReason.EXPIRY_POSTPONED, message)));
     }
     List<Mutation> mutations = new ArrayList<>();
     for (Service service : view.services()) {
@@ -105,7 +106,7 @@ public final class StackExpiryController implements Controller<Id, StackExpiryCo
     mutations.add(
         event(
             stack,
-            "StackExpired",
+            EventReason.STACK_EXPIRED,
             "removed with the volumes that it created, because it was not applied for "
                 + expiry.ttlText()));
     return Plan.of(preconditions, mutations);

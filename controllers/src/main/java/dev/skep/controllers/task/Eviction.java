@@ -1,5 +1,6 @@
 package dev.skep.controllers.task;
 
+import dev.skep.api.model.EventReason;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.ServiceSpec.UpdatePolicy.Order;
 import dev.skep.api.model.Task;
@@ -177,6 +178,7 @@ public record Eviction(SlotView slot, PlacedTask evicted, EvictionReason reason)
 
   private Mutation event(String message) {
     Task task = evicted.task();
-    return slot.event(task, "TaskEvicted", "evicting " + slot.nameOf(task) + ": " + message);
+    return slot.event(
+        task, EventReason.TASK_EVICTED, "evicting " + slot.nameOf(task) + ": " + message);
   }
 }

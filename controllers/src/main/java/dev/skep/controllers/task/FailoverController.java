@@ -1,6 +1,7 @@
 package dev.skep.controllers.task;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.EventReason;
 import dev.skep.api.model.Failover;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Reason;
@@ -140,7 +141,8 @@ public final class FailoverController implements Controller<Id, FailoverControll
             wait.until() == null ? Plan.empty() : Plan.requeueAt(wait.until());
         case Decision.Refuse(Reason cause) -> {
           Reason reason = ReasonCode.VOLUME_FAILOVER_REFUSED.of().causedBy(cause);
-          yield update(view, it -> it.withMoveFailure(reason), "VolumeFailoverRefused", reason);
+          yield update(
+              view, it -> it.withMoveFailure(reason), EventReason.VOLUME_FAILOVER_REFUSED, reason);
         }
         case Decision.Start _ -> planStart(view);
       };
@@ -150,7 +152,11 @@ public final class FailoverController implements Controller<Id, FailoverControll
         .findCancellation(operation)
         .map(ReasonCode.VOLUME_FAILOVER_CANCELED.of()::causedBy)
         .map(reason ->
-            update(view, it -> Failovers.aborted(it, reason), "VolumeFailoverCanceled", reason))
+            update(
+                view,
+                it -> Failovers.aborted(it, reason),
+                EventReason.VOLUME_FAILOVER_CANCELED,
+                reason))
         .orElseGet(() -> failover.fenced() ? Plan.empty() : planFence(view, failover, now));
   }
 
@@ -160,7 +166,7 @@ public final class FailoverController implements Controller<Id, FailoverControll
     return update(
         view,
         volume -> Failovers.started(state, volume, attempt, true, List.of()),
-        "VolumeFailoverStarted",
+        EventReason.VOLUME_FAILOVER_STARTED,
         Failovers.describeStart(state, view.group()));
   }
 
@@ -195,7 +201,7 @@ public final class FailoverController implements Controller<Id, FailoverControll
   }
 
   /** Changes the volumes, and records an event for each one that changes. */
-  private Plan update(View view, UnaryOperator<Volume> change, String event, Reason detail) {
+  private Plan update(View view, UnaryOperator<Volume> change, EventReason event, Reason detail) {
     Plan plan = update(view, change);
     Stream<Mutation> events =
         view.group().stream()

@@ -1,6 +1,7 @@
 package dev.skep.controllers.task;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.EventReason;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.RebalanceStatus;
 import dev.skep.api.model.Service;
@@ -133,6 +134,9 @@ public final class RebalanceController implements Controller<Id, RebalanceContro
     return Plan.of(
         List.of(
             new Mutation.ReportRebalance(service.id(), RebalanceStatus.REQUESTED.stamped(now)),
-            event(service, "RebalanceStarted", "rebalancing because a node joined or returned")));
+            event(
+                service,
+                EventReason.REBALANCE_STARTED,
+                "rebalancing because a node joined or returned")));
   }
 }

@@ -1,6 +1,7 @@
 package dev.skep.controllers.task;
 
 import dev.skep.api.model.Event;
+import dev.skep.api.model.EventReason;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.RebalanceStatus;
 import dev.skep.api.model.Service;
@@ -118,7 +119,7 @@ final class RebalanceSteps {
     }
     next.node().map(Precondition::unchanged).ifPresent(preconditions::add);
     stop(old, EvictionCause.REBALANCED);
-    event("TaskMoved", "moved " + describe(next.task()));
+    event(EventReason.TASK_MOVED, "moved " + describe(next.task()));
     status = status.afterMove();
     return true;
   }
@@ -199,7 +200,7 @@ final class RebalanceSteps {
       if (monitorEnds.isEmpty()) {
         end(
             RebalanceStatus.State.COMPLETED,
-            "RebalanceCompleted",
+            EventReason.REBALANCE_COMPLETED,
             "rebalanced; " + describeCount());
       }
     } else if (status.moved() + moving < replicas * MAX_MOVES_PER_REPLICA) {
@@ -233,7 +234,7 @@ final class RebalanceSteps {
     preconditions.add(Precondition.unchanged(move.target()));
     mutations.add(new Mutation.Put(next));
     event(
-        "TaskMoving",
+        EventReason.TASK_MOVING,
         "moving %s; the task on node %s stops once the new task is running"
             .formatted(describe(next), move.source().meta().name()));
   }
@@ -241,11 +242,11 @@ final class RebalanceSteps {
   private void fail(String reason) {
     end(
         RebalanceStatus.State.FAILED,
-        "RebalanceFailed",
+        EventReason.REBALANCE_FAILED,
         "rebalance stopped (" + describeCount() + "): " + reason);
   }
 
-  private void end(RebalanceStatus.State outcome, String reason, String message) {
+  private void end(RebalanceStatus.State outcome, EventReason reason, String message) {
     status = status.ended(outcome, message);
     event(reason, message);
   }
@@ -262,7 +263,7 @@ final class RebalanceSteps {
             .orElse(" to a node that left the cluster");
   }
 
-  private void event(String reason, String message) {
+  private void event(EventReason reason, String message) {
     mutations.add(
         new Mutation.EmitEvent(Event.of(RestartController.EVENT_SOURCE, service, reason, message)));
   }

@@ -2,6 +2,7 @@ package dev.skep.controllers.task;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Cluster;
+import dev.skep.api.model.EventReason;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
@@ -237,7 +238,7 @@ public final class RestartController implements Controller<SlotId, SlotView> {
       Plan plan =
           view.waitReason().equals(Optional.of(reason))
               ? Plan.empty()
-              : Plan.of(List.of(view.event(task, "EvictionDeferred", reason)));
+              : Plan.of(List.of(view.event(task, EventReason.EVICTION_DEFERRED, reason)));
       return withWaitReason(
           view, task, Optional.of(reason), plan.withRequeueAt(Optional.of(deadline)));
     }
@@ -253,7 +254,7 @@ public final class RestartController implements Controller<SlotId, SlotView> {
     mutations.add(
         view.event(
             task,
-            "TaskInterrupted",
+            EventReason.TASK_INTERRUPTED,
             "stopping task "
                 + view.nameOf(task)
                 + " before it has finished, because "
@@ -288,7 +289,7 @@ public final class RestartController implements Controller<SlotId, SlotView> {
 
   private static Plan waitForVolumeNode(SlotView view, PlacedTask placed) {
     Reason reason = view.volumeWait().orElseThrow();
-    Plan plan = Plan.of(List.of(view.event(placed.task(), "WaitingForVolume", reason)));
+    Plan plan = Plan.of(List.of(view.event(placed.task(), EventReason.WAITING_FOR_VOLUME, reason)));
     return view.waitReason().equals(Optional.of(reason))
         ? Plan.empty()
         : withWaitReason(view, placed.task(), Optional.of(reason), plan);
@@ -312,7 +313,9 @@ public final class RestartController implements Controller<SlotId, SlotView> {
     if (view.hasHealthyAlternative(old)) {
       mutations.add(
           view.event(
-              task, "AttemptFailed", describeCause(view, old) + "; keeping the previous task"));
+              task,
+              EventReason.ATTEMPT_FAILED,
+              describeCause(view, old) + "; keeping the previous task"));
     } else if (view.mayReplace(old)) {
       Duration delay = view.delayAfter(old);
       TaskState desired =
@@ -320,12 +323,13 @@ public final class RestartController implements Controller<SlotId, SlotView> {
       Task next = view.createReplacement(task, desired).withDisplacement(view.isDisplacement(old));
       mutations.add(new Mutation.Put(next));
       String startNote = describeStart(view, old, desired, delay);
-      mutations.add(view.event(next, "TaskReplaced", describeCause(view, old) + startNote));
+      mutations.add(
+          view.event(next, EventReason.TASK_REPLACED, describeCause(view, old) + startNote));
     } else {
       String message =
           describeCause(view, old)
               + "; not restarting because the restart policy allows no further attempts";
-      mutations.add(view.event(task, "RestartSkipped", message));
+      mutations.add(view.event(task, EventReason.RESTART_SKIPPED, message));
     }
     // Do not replace a task that was concurrently deleted along with its node, because the slot
     // might no longer be needed.
@@ -399,7 +403,7 @@ public final class RestartController implements Controller<SlotId, SlotView> {
         Plan.of(
             List.of(
                 new Mutation.SetDesiredState(task.id(), view.spec().targetState()),
-                view.event(task, "TaskStarting", message)));
+                view.event(task, EventReason.TASK_STARTING, message)));
     return withWaitReason(view, task, startPlan);
   }
 

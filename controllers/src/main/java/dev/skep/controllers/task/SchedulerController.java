@@ -2,6 +2,7 @@ package dev.skep.controllers.task;
 
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.Event;
+import dev.skep.api.model.EventReason;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
@@ -151,14 +152,16 @@ public final class SchedulerController
               + describeVolumes(assignment.volumes());
       events.add(
           new Mutation.EmitEvent(
-              Event.of(EVENT_SOURCE, Kind.TASK, task.id(), name, "TaskAssigned", message)));
+              Event.of(
+                  EVENT_SOURCE, Kind.TASK, task.id(), name, EventReason.TASK_ASSIGNED, message)));
     }
     int more = assignments.size() - MAX_EVENTS;
     if (more > 0) {
       Task last = assignments.getLast().task();
       String message =
           "assigned " + more + (more == 1 ? " more task" : " more tasks") + " in the same batch";
-      events.add(new Mutation.EmitEvent(serviceEvent(state, last, "TasksAssigned", message)));
+      events.add(
+          new Mutation.EmitEvent(serviceEvent(state, last, EventReason.TASKS_ASSIGNED, message)));
     }
     return events;
   }
@@ -210,12 +213,15 @@ public final class SchedulerController
   private static Mutation pendingEvent(ClusterState state, Unschedulable group) {
     Task first = group.tasks().getFirst();
     Reason detail = ReasonCode.TASKS_PENDING.of(group.tasks().size()).causedBy(group.reason());
-    String reason =
-        group.obstacle() == Obstacle.NO_SUITABLE_NODE ? "NoSuitableNode" : "WaitingForVolume";
+    EventReason reason =
+        group.obstacle() == Obstacle.NO_SUITABLE_NODE
+            ? EventReason.NO_SUITABLE_NODE
+            : EventReason.WAITING_FOR_VOLUME;
     return new Mutation.EmitEvent(serviceEvent(state, first, reason, "").withDetail(detail));
   }
 
-  private static Event serviceEvent(ClusterState state, Task task, String reason, String message) {
+  private static Event serviceEvent(
+      ClusterState state, Task task, EventReason reason, String message) {
     String name = serviceName(state, task);
     return Event.of(EVENT_SOURCE, Kind.SERVICE, task.service(), name, reason, message);
   }

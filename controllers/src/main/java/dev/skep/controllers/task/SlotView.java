@@ -2,6 +2,7 @@ package dev.skep.controllers.task;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Event;
+import dev.skep.api.model.EventReason;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
@@ -256,16 +257,16 @@ public record SlotView(
   }
 
   /** Returns a mutation that records an event about a task in this slot. */
-  Mutation event(Task task, String reason, String message) {
+  Mutation event(Task task, EventReason reason, String message) {
     return new Mutation.EmitEvent(newEvent(task, reason, message));
   }
 
   /** Returns a mutation that records an event about the wait of a task in this slot. */
-  Mutation event(Task task, String reason, Reason detail) {
+  Mutation event(Task task, EventReason reason, Reason detail) {
     return new Mutation.EmitEvent(newEvent(task, reason, "").withDetail(detail));
   }
 
-  private Event newEvent(Task task, String reason, String message) {
+  private Event newEvent(Task task, EventReason reason, String message) {
     return Event.of(
         RestartController.EVENT_SOURCE, Kind.TASK, task.id(), nameOf(task), reason, message);
   }

@@ -1,6 +1,7 @@
 package dev.skep.controllers.task;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.EventReason;
 import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Service;
@@ -147,6 +148,6 @@ public final class VolumeAdoptionController
         List.of(
             new Precondition(Kind.VOLUME, volume.id(), volume.meta().version()),
             Precondition.unchanged(view.service())),
-        List.of(new Mutation.Put(bound), event(bound, "VolumeBound", message)));
+        List.of(new Mutation.Put(bound), event(bound, EventReason.VOLUME_BOUND, message)));
   }
 }

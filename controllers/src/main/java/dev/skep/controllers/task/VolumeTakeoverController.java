@@ -1,6 +1,7 @@
 package dev.skep.controllers.task;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.EventReason;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.Change;
@@ -89,6 +90,6 @@ public final class VolumeTakeoverController
             .formatted(bound.hostname(), view.successor().id());
     return Plan.of(
         List.of(Precondition.unchanged(volume)),
-        List.of(new Mutation.Put(bound), event(bound, "VolumeBound", message)));
+        List.of(new Mutation.Put(bound), event(bound, EventReason.VOLUME_BOUND, message)));
   }
 }

@@ -1,6 +1,7 @@
 package dev.skep.controllers.volume;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.EventReason;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
@@ -144,7 +145,9 @@ public final class StandbyHealthController implements Controller<Id, StandbyHeal
     if (view.health().isEmpty()) {
       String message = "the volume is not bound, or no service asks for a standby copy of it";
       return mark(
-          List.of(volume), Optional.empty(), List.of(event(volume, "StandbyDisabled", message)));
+          List.of(volume),
+          Optional.empty(),
+          List.of(event(volume, EventReason.STANDBY_DISABLED, message)));
     }
     StandbyHealth health = view.health().get();
     HealthView condition = health.at(now);
@@ -152,7 +155,7 @@ public final class StandbyHealthController implements Controller<Id, StandbyHeal
     boolean degraded =
         condition.is(HealthView.DEGRADED)
             || (condition.is(HealthView.PROGRESSING) && health.isReported());
-    String reason = degraded ? "StandbyDegraded" : "StandbyRecovered";
+    EventReason reason = degraded ? EventReason.STANDBY_DEGRADED : EventReason.STANDBY_RECOVERED;
     List<Mutation> events =
         degraded == health.isReported()
             ? List.of()

@@ -2,6 +2,7 @@ package dev.skep.controllers.volume;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Event;
+import dev.skep.api.model.EventReason;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
@@ -155,7 +156,7 @@ public final class SwitchoverController implements Controller<Id, SwitchoverCont
             ReasonCode.SWITCHOVER_UNAVAILABLE.of(volume.name()).causedBy(switchover.obstacle());
         if (!reason.equals(volume.moveFailure())) {
           update(view, volume, volume.withMoveFailure(reason));
-          view.events.add(event(volume, "SwitchoverUnavailable", "").withDetail(reason));
+          view.events.add(event(volume, EventReason.SWITCHOVER_UNAVAILABLE, "").withDetail(reason));
         }
       } else {
         Node target = Objects.requireNonNull(switchover.target());
@@ -167,7 +168,7 @@ public final class SwitchoverController implements Controller<Id, SwitchoverCont
         view.events.add(
             event(
                 volume,
-                "VolumeMoveStarted",
+                EventReason.VOLUME_MOVE_STARTED,
                 "switching over from drained node %s to node %s"
                     .formatted(source.meta().name(), target.meta().name())));
       }
@@ -179,7 +180,7 @@ public final class SwitchoverController implements Controller<Id, SwitchoverCont
     view.updated.add(after);
   }
 
-  private static Event event(Volume volume, String reason, String message) {
+  private static Event event(Volume volume, EventReason reason, String message) {
     return Event.of(EVENT_SOURCE, Kind.VOLUME, volume.id(), volume.name(), reason, message);
   }
 

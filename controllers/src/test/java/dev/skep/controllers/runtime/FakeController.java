@@ -2,6 +2,7 @@ package dev.skep.controllers.runtime;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Event;
+import dev.skep.api.model.EventReason;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
@@ -57,7 +58,14 @@ final class FakeController implements Controller<String, FakeController.View> {
 
   static Mutation event(String name) {
     return new Mutation.EmitEvent(
-        Event.of("keys", Kind.CLUSTER, Samples.id("cluster"), name, "Once", "happened"));
+        Event.of(
+                "keys",
+                Kind.CLUSTER,
+                Samples.id("cluster"),
+                name,
+                EventReason.SCALED_UP,
+                "happened")
+            .withReason("Once"));
   }
 
   /** Returns the names of all events, oldest first. */

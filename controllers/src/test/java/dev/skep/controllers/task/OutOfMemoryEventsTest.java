@@ -2,7 +2,6 @@ package dev.skep.controllers.task;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.skep.api.model.EventReasons;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.HistoryEntry;
 import dev.skep.api.state.Mutation;
@@ -29,7 +28,7 @@ class OutOfMemoryEventsTest {
                 .history()
                 .entries()
                 .map(HistoryEntry::event)
-                .filter(event -> EventReasons.isWarning(event.reason()))
+                .filter(event -> event.isWarning())
                 .map(event -> event.message()))
         .containsExactlyInAnyOrder(
             "ran out of memory on node a: the kernel killed a process (the task has no memory limit)",

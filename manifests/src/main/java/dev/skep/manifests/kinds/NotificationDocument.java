@@ -4,6 +4,7 @@ import dev.skep.api.Id;
 import dev.skep.api.intent.DesiredNotification;
 import dev.skep.api.model.AlertMessage;
 import dev.skep.api.model.Event;
+import dev.skep.api.model.EventReason;
 import dev.skep.api.model.Notification;
 import dev.skep.api.model.Notification.Email.Tls;
 import dev.skep.api.value.Kind;
@@ -35,7 +36,10 @@ import java.util.stream.Stream;
 final class NotificationDocument {
   /** Names of the event fields that templates can use as placeholders. */
   private static final Set<String> EVENT_FIELDS =
-      new TreeSet<>(Event.of("", Kind.SET, new Id(0, 0), "", "", "").templateFields().keySet());
+      new TreeSet<>(
+          Event.of("", Kind.SET, new Id(0, 0), "", EventReason.SET_APPLIED, "")
+              .templateFields()
+              .keySet());
 
   private static final Set<String> ALERT_FIELDS =
       new TreeSet<>(AlertMessage.test("", Instant.EPOCH).templateFields().keySet());

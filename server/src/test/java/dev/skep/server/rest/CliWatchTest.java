@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Event;
+import dev.skep.api.model.EventReason;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.ServiceSpec;
@@ -203,7 +204,8 @@ class CliWatchTest {
     deploy("shop", "web:1");
     manager.commit(
         new Mutation.EmitEvent(
-            Event.of("test", Kind.NODE, InMemoryManager.OTHER, "node-2", "NodeDown", END)));
+            Event.of(
+                "test", Kind.NODE, InMemoryManager.OTHER, "node-2", EventReason.NODE_DOWN, END)));
     assertThat(watch("node-2 --after " + start))
         .isNotEmpty()
         .allMatch(line -> line.endsWith("running on node-2"));
@@ -232,7 +234,8 @@ class CliWatchTest {
   void objectOfAnyManifestKindCanBeWatched() {
     deploy("shop", "web:1");
     Network network = manager.store().state().networkByName("shop_default").orElseThrow();
-    manager.commit(new Mutation.EmitEvent(Event.of("test", network, "NoSuitableNode", END)));
+    manager.commit(
+        new Mutation.EmitEvent(Event.of("test", network, EventReason.NO_SUITABLE_NODE, END)));
 
     assertThat(watch("network/shop_default --after " + start))
         .singleElement()
@@ -249,8 +252,12 @@ class CliWatchTest {
     for (Kind kind : List.of(Kind.VOLUME, Kind.TOKEN, Kind.DECRYPTION_KEY, Kind.SET)) {
       Id id = Samples.id(kind.name());
       manager.commit(
-          new Mutation.EmitEvent(Event.of("test", kind, id, "data", "Created", kind.name())),
-          new Mutation.EmitEvent(Event.of("test", kind, id, "data", "Removed", END)));
+          new Mutation.EmitEvent(
+              Event.of("test", kind, id, "data", EventReason.SCALED_UP, kind.name())
+                  .withReason("Created")),
+          new Mutation.EmitEvent(
+              Event.of("test", kind, id, "data", EventReason.SCALED_UP, END)
+                  .withReason("Removed")));
 
       assertThat(watch(kind.argumentName() + "/data --after " + start))
           .singleElement()
@@ -265,7 +272,7 @@ class CliWatchTest {
     Task task = ServiceRoutes.task(manager.store().state(), "shop_web.2");
     manager.commit(
         new Mutation.EmitEvent(
-            Event.of("test", Kind.TASK, task.id(), "shop_web.2", "TaskFailed", END)));
+            Event.of("test", Kind.TASK, task.id(), "shop_web.2", EventReason.TASK_FAILED, END)));
 
     assertThat(watch("task/shop_web.2 --all --after " + start))
         .isNotEmpty()
@@ -342,7 +349,8 @@ class CliWatchTest {
 
   private void markEnd(String name) {
     var service = manager.store().state().serviceByName(name).orElseThrow();
-    manager.commit(new Mutation.EmitEvent(Event.of("test", service, "NoSuitableNode", END)));
+    manager.commit(
+        new Mutation.EmitEvent(Event.of("test", service, EventReason.NO_SUITABLE_NODE, END)));
   }
 
   /** Returns the count of each event that the dashboard's stream contains. */

@@ -19,6 +19,8 @@ import org.jspecify.annotations.Nullable;
  * @param count the number of occurrences that this entry represents; 1 unless repeats of an event
  *     were folded, in which case the other components describe the latest occurrence
  * @param warning whether the entry is an event that reports a problem
+ * @param category {@code deployment}, {@code change}, {@code problem}, {@code recovery}, or {@code
+ *     routine} (events only)
  * @param actor the user, token or component that caused the change (events only)
  * @param detail the code, arguments and remedies of the wait reason or failure that the entry
  *     reports, or null if it reports neither
@@ -35,5 +37,6 @@ public record WatchEntry(
     String source,
     int count,
     boolean warning,
+    String category,
     String actor,
     @Nullable ReasonView detail) {}

@@ -19,6 +19,7 @@ import dev.skep.api.model.ContainerSpec.Mount;
 import dev.skep.api.model.DecryptionKey;
 import dev.skep.api.model.EngineOptions;
 import dev.skep.api.model.Event;
+import dev.skep.api.model.EventReason;
 import dev.skep.api.model.GitSource;
 import dev.skep.api.model.GitSourceSpec;
 import dev.skep.api.model.GitSync;
@@ -207,7 +208,8 @@ class StoreCodecTest {
                 .causedBy(ReasonCode.NODE_DOWN.of(1))));
     all.add(
         new Mutation.EmitEvent(
-            Event.of("test", Kind.TASK, Samples.id("t"), "web.1", "Tested", "because")));
+            Event.of("test", Kind.TASK, Samples.id("t"), "web.1", EventReason.SCALED_UP, "because")
+                .withReason("Tested")));
     all.add(new Mutation.SetTaskRevision(Samples.id("t"), Samples.id("web@1")));
     all.add(new Mutation.StartTerm(2, Samples.id("n")));
     all.add(new Mutation.RaiseFeatureLevel(1));
@@ -685,7 +687,8 @@ class StoreCodecTest {
     Id task = Samples.id("task");
     List<Mutation> mutations =
         List.of(
-            new Mutation.EmitEvent(Event.of("task", Kind.TASK, task, "web.1", "TaskFailed", text)),
+            new Mutation.EmitEvent(
+                Event.of("task", Kind.TASK, task, "web.1", EventReason.TASK_FAILED, text)),
             new Mutation.ReportTask(
                 task, null, Task.Status.of(TaskState.FAILED, "").withError(text)));
     LogEntry entry = new LogEntry(Transaction.of(task, mutations), Instant.EPOCH);

@@ -1,6 +1,7 @@
 package dev.skep.server.leader.webhook;
 
 import dev.skep.api.model.Event;
+import dev.skep.api.model.EventReason;
 import dev.skep.api.model.Notification;
 import dev.skep.api.util.Backoff;
 import java.time.Duration;
@@ -76,7 +77,7 @@ record DeliveryState(
     return Event.of(
             "notifications",
             notification,
-            "EventsLost",
+            EventReason.EVENTS_LOST,
             "up to %s events were dropped from the history before they could be sent"
                 .formatted(last - notification.lastSentEvent()))
         .committed(last, oldest.revision(), oldest.at());

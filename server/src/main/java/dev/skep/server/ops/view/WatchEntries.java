@@ -2,7 +2,6 @@ package dev.skep.server.ops.view;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Event;
-import dev.skep.api.model.EventReasons;
 import dev.skep.api.model.Notification;
 import dev.skep.api.model.Resource;
 import dev.skep.api.model.Task;
@@ -98,7 +97,8 @@ public final class WatchEntries {
         event.message(),
         event.source(),
         entry.count(),
-        EventReasons.isWarning(event.reason()),
+        event.isWarning(),
+        event.category().wireName(),
         event.actor(),
         ReasonView.ofNullable(event.detail()));
   }
@@ -119,6 +119,7 @@ public final class WatchEntries {
         "",
         1,
         false,
+        "",
         "",
         reason);
   }
@@ -155,6 +156,7 @@ public final class WatchEntries {
         "",
         1,
         false,
+        "",
         "",
         null);
   }

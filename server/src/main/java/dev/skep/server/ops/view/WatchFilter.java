@@ -1,7 +1,8 @@
 package dev.skep.server.ops.view;
 
 import dev.skep.api.Id;
-import dev.skep.api.model.EventReasons;
+import dev.skep.api.model.Event;
+import dev.skep.api.model.EventReason;
 import dev.skep.api.model.Resource;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.Change;
@@ -28,10 +29,10 @@ public record WatchFilter(
 
   /** Returns whether an entry of the event history is selected. */
   public boolean accepts(HistoryEntry entry) {
-    String reason = entry.event().reason();
-    return (!warnings || EventReasons.isWarning(reason))
-        && !(summary && EventReasons.isIntermediate(reason))
-        && scope.map(matcher -> matcher.test(entry.event().object(), entry.scope())).orElse(true);
+    Event event = entry.event();
+    return (!warnings || event.isWarning())
+        && !(summary && event.knownReason().filter(EventReason::isIntermediate).isPresent())
+        && scope.map(matcher -> matcher.test(event.object(), entry.scope())).orElse(true);
   }
 
   /** Returns whether a change is selected, given the state after its commit. */

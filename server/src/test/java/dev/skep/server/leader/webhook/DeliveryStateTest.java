@@ -3,6 +3,7 @@ package dev.skep.server.leader.webhook;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.model.Event;
+import dev.skep.api.model.EventReason;
 import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Notification;
 import dev.skep.api.state.Samples;
@@ -32,7 +33,9 @@ class DeliveryStateTest {
   }
 
   private static Event event(int number, String name, String reason) {
-    return Event.of("test", Kind.SERVICE, Samples.id(name), name, reason, "m" + number)
+    return Event.of(
+            "test", Kind.SERVICE, Samples.id(name), name, EventReason.SCALED_UP, "m" + number)
+        .withReason(reason)
         .committed(number, number, NOW);
   }
 

@@ -7,6 +7,7 @@ import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import dev.skep.api.Bytes;
 import dev.skep.api.model.Event;
+import dev.skep.api.model.EventReason;
 import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Notification;
 import dev.skep.api.model.Secret;
@@ -103,7 +104,8 @@ class NotificationTaskTest {
   private void emitEvent(String message) {
     leader.commit(
         new Mutation.EmitEvent(
-            Event.of("test", Kind.SERVICE, Samples.id("web"), "web", "Tested", message)));
+            Event.of("test", Kind.SERVICE, Samples.id("web"), "web", EventReason.SCALED_UP, message)
+                .withReason("Tested")));
   }
 
   private void createNotification(String name, String url, String key) {

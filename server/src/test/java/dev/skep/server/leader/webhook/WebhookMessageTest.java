@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.skep.api.Bytes;
 import dev.skep.api.model.Event;
+import dev.skep.api.model.EventReason;
 import dev.skep.api.model.Notification;
 import dev.skep.api.state.Samples;
 import dev.skep.api.value.Kind;
@@ -17,7 +18,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class WebhookMessageTest {
   private static final Event EVENT =
-      Event.of("test", Kind.NODE, Samples.id("n"), "n", "NodeDown", "says \"no\"\n{{name}}");
+      Event.of(
+          "test", Kind.NODE, Samples.id("n"), "n", EventReason.NODE_DOWN, "says \"no\"\n{{name}}");
   private static final Notification.Spec SPEC =
       DeliveryStateTest.spec("https://chat.example.com/hook");
 

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.skep.api.Id;
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.Event;
+import dev.skep.api.model.EventReason;
 import dev.skep.api.model.HealthReason;
 import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Node;
@@ -536,11 +537,11 @@ class ClusterHealthTest {
     commit(new Mutation.ReportNode(NODE, new Node.Status(Node.State.DOWN, "", "")));
     assertThat(health().of(node(), List.of()).message()).doesNotContain("reconnect");
 
-    commit(new Mutation.EmitEvent(Event.of("managers", manager, "ManagerReady", "")));
+    commit(new Mutation.EmitEvent(Event.of("managers", manager, EventReason.MANAGER_READY, "")));
     assertThat(health().of(node(), List.of()).message()).contains("'skep swarm reconnect a:1'");
 
     now = now.plusSeconds(1);
-    commit(new Mutation.EmitEvent(Event.of("nodes", node(), "NodeReady", "")));
+    commit(new Mutation.EmitEvent(Event.of("nodes", node(), EventReason.NODE_READY, "")));
     assertThat(health().of(node(), List.of()).message()).doesNotContain("reconnect");
   }
 

@@ -1,0 +1,330 @@
+package dev.skep.api.model;
+
+import static dev.skep.api.model.EventReason.Category.CHANGE;
+import static dev.skep.api.model.EventReason.Category.DEPLOYMENT;
+import static dev.skep.api.model.EventReason.Category.PROBLEM;
+import static dev.skep.api.model.EventReason.Category.RECOVERY;
+import static dev.skep.api.model.EventReason.Category.ROUTINE;
+import static dev.skep.api.model.EventReason.Severity.NORMAL;
+import static dev.skep.api.model.EventReason.Severity.WARNING;
+
+import java.util.HashMap;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * The catalog of the reasons of {@linkplain Event events}. docs/reference/events.md describes each
+ * reason. An event stores the {@link #wireName}, and a name that this release does not know counts
+ * as normal and routine.
+ *
+ * <p>The state machine folds and retains events by their severity and category, so the declaration
+ * of a released reason must not change. A new reason declares the current {@link #level}.
+ */
+public enum EventReason {
+  // ---- stacks and apply sets
+  STACK_APPLIED(DEPLOYMENT, NORMAL),
+  STACK_ROLLED_BACK(DEPLOYMENT, NORMAL),
+  STACK_PRUNED(ROUTINE, NORMAL),
+  STACK_REMOVED(DEPLOYMENT, NORMAL),
+  STACK_EXPIRED(DEPLOYMENT, NORMAL),
+  EXPIRY_POSTPONED(PROBLEM, WARNING),
+  VOLUME_CLEANED_UP(CHANGE, NORMAL),
+  VOLUME_CLEANUP_FAILED(PROBLEM, WARNING),
+  VOLUME_KEPT(ROUTINE, NORMAL),
+  STACK_DELETED(ROUTINE, NORMAL),
+  STACK_RESTORED(DEPLOYMENT, NORMAL),
+  STACK_PURGED(CHANGE, NORMAL),
+  SET_APPLIED(DEPLOYMENT, NORMAL),
+  SET_REMOVED(DEPLOYMENT, NORMAL),
+  SET_DELETED(ROUTINE, NORMAL),
+
+  // ---- certificates
+  CERTIFICATE_ISSUED(RECOVERY, NORMAL),
+  CERTIFICATE_RENEWAL_REQUESTED(ROUTINE, NORMAL),
+  CERTIFICATE_FAILED(PROBLEM, WARNING),
+  CERTIFICATE_EXPIRING(PROBLEM, WARNING),
+
+  // ---- Git sources
+  SOURCE_CREATED(CHANGE, NORMAL),
+  SOURCE_UPDATED(CHANGE, NORMAL),
+  SOURCE_REMOVED(CHANGE, NORMAL),
+  SYNC_REQUESTED(ROUTINE, NORMAL),
+  COMMIT_APPLIED(DEPLOYMENT, NORMAL),
+  COMMIT_CONVERGED(DEPLOYMENT, NORMAL),
+  COMMIT_ROLLED_BACK(DEPLOYMENT, WARNING),
+  COMMIT_FAILED(DEPLOYMENT, WARNING),
+  COMMIT_SUPERSEDED(DEPLOYMENT, NORMAL),
+  COMMIT_REJECTED(PROBLEM, WARNING),
+  COMMIT_BLOCKED(PROBLEM, WARNING),
+  FETCH_FAILED(PROBLEM, WARNING),
+  FETCH_RECOVERED(RECOVERY, NORMAL),
+  DRIFT_DETECTED(PROBLEM, WARNING),
+  DRIFT_REVERTED(DEPLOYMENT, NORMAL),
+
+  // ---- services
+  SERVICE_CREATED(DEPLOYMENT, NORMAL),
+  SERVICE_UPDATED(DEPLOYMENT, NORMAL),
+  SERVICE_SCALED(CHANGE, NORMAL),
+  SERVICE_AUTOSCALED(ROUTINE, NORMAL),
+  AUTOSCALE_BLOCKED(PROBLEM, WARNING),
+  SERVICE_RESTARTED(DEPLOYMENT, NORMAL),
+  SERVICE_ROLLED_BACK(DEPLOYMENT, NORMAL),
+  SERVICE_REMOVED(DEPLOYMENT, NORMAL),
+  SERVICE_DELETED(ROUTINE, NORMAL),
+
+  // ---- scaling and jobs
+  SCALED_UP(ROUTINE, NORMAL),
+  SCALED_DOWN(ROUTINE, NORMAL),
+  SLOTS_REMOVED(ROUTINE, NORMAL),
+  TASKS_CREATED(ROUTINE, NORMAL),
+  NODES_INELIGIBLE(ROUTINE, NORMAL),
+  NODES_REMOVED(ROUTINE, NORMAL),
+  JOB_PROGRESSING(ROUTINE, NORMAL),
+  JOB_SCALED_DOWN(ROUTINE, NORMAL),
+  JOB_RUN_SUPERSEDED(ROUTINE, NORMAL),
+  JOB_RUN_REQUESTED(ROUTINE, NORMAL),
+  JOB_RUN_STARTED(ROUTINE, NORMAL),
+  JOB_RUN_SUCCEEDED(RECOVERY, NORMAL),
+  JOB_RUN_FAILED(PROBLEM, WARNING),
+  JOB_RUN_TIMED_OUT(PROBLEM, WARNING),
+  JOB_RUN_SKIPPED(PROBLEM, WARNING),
+  JOB_SUSPENDED(CHANGE, NORMAL),
+  JOB_RESUMED(CHANGE, NORMAL),
+
+  // ---- updates and rollbacks
+  IMAGE_PULL_STARTED(ROUTINE, NORMAL),
+  IMAGE_PULL_FAILED(PROBLEM, WARNING),
+  IMAGE_PULL_TIMED_OUT(PROBLEM, WARNING),
+  CANARY_CREATED(ROUTINE, NORMAL),
+  CANARY_SERVING(ROUTINE, NORMAL),
+  CANARY_PROMOTION_REQUESTED(DEPLOYMENT, NORMAL),
+  CANARY_PROMOTED(DEPLOYMENT, NORMAL),
+  CANARY_REMOVED(ROUTINE, NORMAL),
+  CANARY_SKIPPED(DEPLOYMENT, WARNING),
+  UPDATE_PROGRESSING(ROUTINE, NORMAL),
+  UPDATE_COMPLETED(DEPLOYMENT, NORMAL),
+  UPDATE_PAUSED(DEPLOYMENT, WARNING),
+  UPDATE_RESUMED(DEPLOYMENT, NORMAL),
+  UPDATE_ROLLED_BACK(DEPLOYMENT, WARNING),
+  ROLLBACK_COMPLETED(DEPLOYMENT, NORMAL),
+  ROLLBACK_PAUSED(DEPLOYMENT, WARNING),
+
+  // ---- scheduling and restarts
+  TASK_ASSIGNED(ROUTINE, NORMAL),
+  TASKS_ASSIGNED(ROUTINE, NORMAL),
+  NO_SUITABLE_NODE(PROBLEM, WARNING),
+  WAITING_FOR_VOLUME(PROBLEM, WARNING),
+  UNMOUNTED_VOLUME(PROBLEM, WARNING),
+  TASK_OUT_OF_MEMORY(PROBLEM, WARNING),
+  TASK_FAILED(PROBLEM, WARNING),
+  TASK_EXITED(PROBLEM, WARNING),
+  REBALANCE_STARTED(ROUTINE, NORMAL),
+  TASK_MOVING(ROUTINE, NORMAL),
+  TASK_MOVED(ROUTINE, NORMAL),
+  REBALANCE_COMPLETED(ROUTINE, NORMAL),
+  REBALANCE_FAILED(PROBLEM, WARNING),
+  EVICTION_DEFERRED(ROUTINE, NORMAL),
+  TASK_INTERRUPTED(PROBLEM, WARNING),
+  TASK_EVICTED(ROUTINE, NORMAL),
+  TASK_REPLACED(ROUTINE, NORMAL),
+  TASK_STARTING(ROUTINE, NORMAL),
+  ATTEMPT_FAILED(PROBLEM, WARNING),
+  RESTART_SKIPPED(PROBLEM, NORMAL),
+
+  // ---- volumes
+  VOLUME_BOUND(ROUTINE, NORMAL),
+  VOLUME_MOVE_STARTED(ROUTINE, NORMAL),
+  VOLUME_MOVE_STOPPING(ROUTINE, NORMAL),
+  VOLUME_MOVED(CHANGE, NORMAL),
+  VOLUME_MOVE_FAILED(PROBLEM, WARNING),
+  STANDBY_ASSIGNED(ROUTINE, NORMAL),
+  STANDBY_READY(RECOVERY, NORMAL),
+  STANDBY_ROUND_FAILED(PROBLEM, NORMAL),
+  STANDBY_REMOVED(ROUTINE, NORMAL),
+  STANDBY_KEPT(CHANGE, NORMAL),
+  SWITCHOVER_UNAVAILABLE(PROBLEM, NORMAL),
+  VOLUME_FAILOVER_STARTED(PROBLEM, WARNING),
+  VOLUME_FAILED_OVER(PROBLEM, WARNING),
+  VOLUME_FAILED_BACK(PROBLEM, WARNING, 2),
+  VOLUME_FAILOVER_REFUSED(PROBLEM, WARNING),
+  VOLUME_FAILOVER_CANCELED(RECOVERY, NORMAL),
+  VOLUME_FAILOVER_FAILED(PROBLEM, WARNING),
+  VOLUME_DIVERGED(PROBLEM, WARNING),
+  STANDBY_DEGRADED(PROBLEM, WARNING),
+  STANDBY_RECOVERED(RECOVERY, NORMAL),
+  STANDBY_DISABLED(RECOVERY, NORMAL),
+  VOLUME_RELEASED(CHANGE, NORMAL),
+  VOLUME_REMOVED(CHANGE, NORMAL),
+
+  // ---- backups
+  BACKUP_REQUESTED(ROUTINE, NORMAL),
+  BACKUP_STARTED(ROUTINE, NORMAL),
+  BACKUP_SUCCEEDED(RECOVERY, NORMAL),
+  BACKUP_FAILED(PROBLEM, WARNING),
+  BACKUP_SKIPPED(PROBLEM, WARNING),
+  BACKUP_WARNING(PROBLEM, WARNING),
+  VERIFICATION_REQUESTED(ROUTINE, NORMAL),
+  VERIFICATION_STARTED(ROUTINE, NORMAL),
+  VERIFICATION_SUCCEEDED(RECOVERY, NORMAL),
+  VERIFICATION_FAILED(PROBLEM, WARNING),
+  VERIFICATION_SKIPPED(PROBLEM, WARNING),
+  VOLUME_RESTORE_STARTED(ROUTINE, NORMAL),
+  VOLUME_RESTORED(CHANGE, NORMAL),
+  VOLUME_RESTORE_FAILED(PROBLEM, WARNING),
+
+  // ---- nodes
+  NODE_JOINED(CHANGE, NORMAL),
+  NODE_UPDATED(CHANGE, NORMAL),
+  NODE_REMOVED(CHANGE, NORMAL),
+  NODE_READY(RECOVERY, NORMAL),
+  NODE_DISCONNECTED(PROBLEM, WARNING),
+  NODE_UNKNOWN(ROUTINE, NORMAL),
+  NODE_SHUTTING_DOWN(CHANGE, NORMAL),
+  NODE_DOWN(PROBLEM, WARNING),
+  CLOCK_SKEW(PROBLEM, WARNING),
+  TASKS_ORPHANED(PROBLEM, WARNING),
+  PORT_CONFLICT(PROBLEM, WARNING),
+  DISK_PRESSURE(PROBLEM, WARNING),
+  DISK_PRESSURE_RESOLVED(RECOVERY, NORMAL),
+  NETWORK_PROBLEM(PROBLEM, WARNING),
+  NETWORK_PROBLEM_RESOLVED(RECOVERY, NORMAL),
+
+  // ---- managers
+  MANAGER_READY(CHANGE, NORMAL),
+  PROMOTION_REJECTED(PROBLEM, WARNING),
+  MANAGER_UNREACHABLE(PROBLEM, WARNING),
+  MANAGER_REACHABLE(RECOVERY, NORMAL),
+  MANAGER_LEFT(CHANGE, NORMAL),
+  MANAGER_RETIRED(CHANGE, NORMAL),
+  MANAGER_FORCE_DEMOTED(PROBLEM, WARNING),
+
+  // ---- networks
+  NETWORK_CREATED(CHANGE, NORMAL),
+  NETWORK_ALLOCATED(ROUTINE, NORMAL),
+  NETWORK_REMOVED(CHANGE, NORMAL),
+  PORT_ASSIGNED(ROUTINE, NORMAL),
+  ADDRESSES_EXHAUSTED(PROBLEM, WARNING),
+
+  // ---- secrets and configs
+  SECRET_CREATED(CHANGE, NORMAL),
+  CONFIG_CREATED(CHANGE, NORMAL),
+  SECRET_UPDATED(CHANGE, NORMAL),
+  CONFIG_UPDATED(CHANGE, NORMAL),
+  SECRET_REMOVED(CHANGE, NORMAL),
+  CONFIG_REMOVED(CHANGE, NORMAL),
+  KEY_CREATED(CHANGE, NORMAL),
+  KEY_REMOVED(CHANGE, NORMAL),
+
+  // ---- cluster
+  CLUSTER_FORCED(CHANGE, NORMAL, 2),
+  CLUSTER_INITIALIZED(CHANGE, NORMAL),
+  CLUSTER_RESTORED(CHANGE, NORMAL),
+  CLUSTER_UPDATED(CHANGE, NORMAL),
+  FEATURE_LEVEL_RAISED(CHANGE, NORMAL),
+  TIME_CORRECTED(PROBLEM, WARNING),
+  JOIN_TOKEN_ROTATED(CHANGE, NORMAL),
+  AUTOLOCK_ENABLED(CHANGE, NORMAL),
+  UNLOCK_KEY_ROTATED(CHANGE, NORMAL),
+  AUTOLOCK_DISABLED(CHANGE, NORMAL),
+  ROOT_ROTATION_STARTED(CHANGE, NORMAL),
+  ROOT_ROTATION_FINISHED(CHANGE, NORMAL),
+  REGISTRY_LOGIN(CHANGE, NORMAL),
+  REGISTRY_LOGOUT(CHANGE, NORMAL),
+  TOKEN_CREATED(CHANGE, NORMAL),
+  TOKEN_REVOKED(CHANGE, NORMAL),
+
+  // ---- notifications
+  NOTIFICATION_FAILED(PROBLEM, WARNING),
+  EVENTS_LOST(PROBLEM, WARNING);
+
+  /** Whether an event needs attention. */
+  public enum Severity {
+    NORMAL,
+    WARNING
+  }
+
+  /** The subject of an event. */
+  public enum Category {
+    /** A deployment, rollback, or removal was requested, or had a result. */
+    DEPLOYMENT,
+    /** The configuration, the nodes, or a volume changed in another way. */
+    CHANGE,
+    /** Something failed or cannot proceed. */
+    PROBLEM,
+    /** Something works, which ends a problem if there was one. */
+    RECOVERY,
+    /** Any other step. */
+    ROUTINE;
+
+    /** Returns the lowercase name that the API uses. */
+    public String wireName() {
+      return name().toLowerCase(Locale.ROOT);
+    }
+  }
+
+  private static final Map<String, EventReason> BY_NAME = new HashMap<>();
+
+  static {
+    for (EventReason reason : values()) {
+      BY_NAME.put(reason.wireName, reason);
+    }
+  }
+
+  private final String wireName;
+  private final Category category;
+  private final Severity severity;
+  private final int level;
+
+  /** Declares a reason of skep 0.1. */
+  EventReason(Category category, Severity severity) {
+    this(category, severity, 1);
+  }
+
+  EventReason(Category category, Severity severity, int level) {
+    StringBuilder camelCase = new StringBuilder();
+    for (String word : name().split("_", -1)) {
+      camelCase.append(word.charAt(0)).append(word.substring(1).toLowerCase(Locale.ROOT));
+    }
+    this.wireName = camelCase.toString();
+    this.category = category;
+    this.severity = severity;
+    this.level = level;
+  }
+
+  /** Returns the reason with the given {@link #wireName}, or empty if this release has none. */
+  public static Optional<EventReason> named(String wireName) {
+    return Optional.ofNullable(BY_NAME.get(wireName));
+  }
+
+  /** Returns the CamelCase name that is stored, and that the API uses. */
+  public String wireName() {
+    return wireName;
+  }
+
+  public Category category() {
+    return category;
+  }
+
+  public boolean isWarning() {
+    return severity == WARNING;
+  }
+
+  /**
+   * Returns the feature level from which all managers know the reason. Its events can be recorded
+   * at any level.
+   */
+  public int level() {
+    return level;
+  }
+
+  /** Returns whether this is an intermediate step between a task's creation and start. */
+  public boolean isIntermediate() {
+    return this == TASK_ASSIGNED || this == TASKS_ASSIGNED || this == TASK_STARTING;
+  }
+
+  /** Returns whether this reason is normal and recurs with each restart of a task. */
+  public boolean isRestartStep() {
+    return isIntermediate() || this == TASK_REPLACED;
+  }
+}
