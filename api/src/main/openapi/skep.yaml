@@ -3671,6 +3671,10 @@ components:
           type: array
           items: { $ref: "#/components/schemas/ReasonViewRemedy" }
           description: The commands that resolve or diagnose a degraded condition. The first one never loses data.
+        warnings:
+          type: array
+          items: { type: string }
+          description: What a healthy condition does not prove, such as the error rate of an update with few requests.
     ReasonView:
       description: >-
         The reason why an object is waiting or an operation has failed. The codes are listed in
@@ -4586,7 +4590,7 @@ components:
       properties:
         action:
           type: string
-          enum: [stop, pending, move, replace, start]
+          enum: [stop, pending, move, replace, start, canary]
           description: The effect on the slot.
         service:
           type: string
@@ -4602,7 +4606,7 @@ components:
           description: The hostname of the node on which a task starts, or empty if none starts.
         reason:
           type: string
-          description: Why the slot's new task cannot be scheduled, or empty if there is no such task.
+          description: Why the slot's new task cannot be scheduled, or what a canary does; otherwise empty.
     ChangeReportObjectChange:
       description: The change to one object.
       type: object
@@ -7831,7 +7835,7 @@ components:
     UpdateCountsViewResponses:
       type: object
       description: A number of requests, and how many of them failed.
-      required: [requests, errors]
+      required: [requests, errors, brokenRequests]
       properties:
         requests:
           description: The number of requests.
@@ -7841,6 +7845,12 @@ components:
           description: The requests that got status 5xx, or no valid response.
           type: integer
           format: int64
+        brokenRequests:
+          description: >-
+            The errors of requests that no task has recently answered successfully, by a hash of their client, method
+            and URL.
+          type: object
+          additionalProperties: { type: integer, format: int64 }
     TaskUsageView:
       type: object
       description: A task's resource usage over the last hour.

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Renders the backend of one valid route, without servers. */
 final class BackendSection {
-  /** The name of the section through which a reload passes on the counters of rate limits. */
+  /** The name of the section through which a reload passes on stick tables. */
   static final String PEERS = "reloads";
 
   /** Number of addresses that a rate limit remembers. The least recent ones are dropped first. */
@@ -66,6 +66,7 @@ final class BackendSection {
             users.isEmpty()
                 ? " if TRUE"
                 : " unless { http_auth(" + RenderedConfig.hash(users) + ") }")
+        + (entry.checksUpdates() && route.forwards() ? BrokenRequests.RULES : "")
         + stripPrefix(route)
         + (route.forwards()
             ? (route.idempotent() ? "" : AT_MOST_ONCE)

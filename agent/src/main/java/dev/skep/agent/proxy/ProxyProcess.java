@@ -102,6 +102,12 @@ final class ProxyProcess {
   private WorkerProcessStats stats(WorkerProcess worker) throws IOException {
     WorkerProcessStats stats =
         WorkerProcessStats.parse(socket.send(worker, WorkerProcessStats.COMMAND));
+    if (meter.checksUpdates()) {
+      // The table is read last, so that it includes every error in the counters.
+      stats =
+          new WorkerProcessStats(
+              stats.backends(), BrokenRequests.parse(socket.send(worker, BrokenRequests.COMMAND)));
+    }
     meter.record(task, worker, stats);
     return stats;
   }

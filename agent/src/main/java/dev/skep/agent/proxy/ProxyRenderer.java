@@ -114,7 +114,11 @@ final class ProxyRenderer {
             restrictions.isEmpty() ? "" : addFile(".map", restrictions.stream()));
     files.put(ServerSync.OVERRIDES_FILE, Bytes.EMPTY);
     StringBuilder body = new StringBuilder(GLOBAL).append(frontend.render());
-    if (routes.stream().anyMatch(entry -> entry.route().rateLimit() != null)) {
+    boolean checksUpdates = routes.stream().anyMatch(ProxyRoute::checksUpdates);
+    if (checksUpdates) {
+      body.append(BrokenRequests.TABLES);
+    }
+    if (checksUpdates || routes.stream().anyMatch(entry -> entry.route().rateLimit() != null)) {
       body.append("\npeers %s\n".formatted(BackendSection.PEERS))
           .append("  peer local abns@skep-proxy%s\n".formatted(layout.bindAddress()));
     }

@@ -4,6 +4,7 @@ import dev.skep.api.Id;
 import dev.skep.api.wire.agent.NodeNetworks;
 import dev.skep.api.wire.agent.ProxyConfig;
 import dev.skep.api.wire.agent.ProxyConfig.ProxyRoute;
+import dev.skep.api.wire.rest.UpdateCountsView;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -42,6 +43,11 @@ final class TrafficMeter {
     return updates.setServices(services);
   }
 
+  /** Returns whether the updates of a routed service compare error rates. */
+  synchronized boolean checksUpdates() {
+    return routes.values().stream().anyMatch(ProxyRoute::checksUpdates);
+  }
+
   /** Records a worker process's counters. Samples are ignored until the routes are known. */
   synchronized void record(Id task, MasterSocket.WorkerProcess worker, WorkerProcessStats sample) {
     if (routes.isEmpty()) {
@@ -49,6 +55,7 @@ final class TrafficMeter {
     }
     WorkerProcessStats previous =
         samples.computeIfAbsent(task, _ -> new HashMap<>()).put(worker.pid(), sample);
+    updates.record(previous, sample);
     sample
         .backends()
         .forEach((name, stats) -> {
@@ -57,10 +64,7 @@ final class TrafficMeter {
           }
           WorkerProcessStats.BackendStats before =
               previous == null ? null : previous.backends().get(name);
-          // A first sample can include requests from long before this agent started.
-          if (before != null) {
-            updates.record(name.service(), before.servers(), stats.servers());
-          }
+
           RouteCounts total = totals.getOrDefault(name.route(), RouteCounts.ZERO);
           totals.put(
               name.route(),
@@ -122,7 +126,12 @@ final class TrafficMeter {
                 totals.getOrDefault(key, RouteCounts.ZERO),
                 responseTimes.getOrDefault(key, Duration.ZERO))));
     all.sort(Comparator.comparing(ProxyTraffic.RouteTraffic::route));
-    return new ProxyTraffic(all, reloads, updates.counts(this::pendingRequests));
+    return new ProxyTraffic(all, reloads, updateCounts());
+  }
+
+  /** A restarted agent reports nothing, instead of no errors, until it has read the counters. */
+  private List<UpdateCountsView.Update> updateCounts() {
+    return samples.isEmpty() ? List.of() : updates.counts(this::pendingRequests);
   }
 
   private long pendingRequests(Id task) {

@@ -56,7 +56,7 @@ final class UpdateMeter {
       return task != null && !task.updated() && !task.rejected();
     }
 
-    void add(Id id, Responses responses, long retries) {
+    void add(Id id, Responses responses, long retries, boolean firstSample) {
       @Nullable Backend task = tasks.get(id);
       if (task == null) {
         return;
@@ -65,7 +65,7 @@ final class UpdateMeter {
       if (task.updated()) {
         updated = updated.plus(responses);
         refused += retries;
-      } else if (isBaseline(task) && hasServed) {
+      } else if (isBaseline(task) && hasServed && !firstSample) {
         concurrent = concurrent.plus(responses);
       } else if (isBaseline(task)) {
         earlier = limit(earlier.plus(responses));
@@ -73,9 +73,13 @@ final class UpdateMeter {
     }
 
     private static Responses limit(Responses all) {
-      return all.requests() > MAX_EARLIER_REQUESTS
-          ? limit(new Responses(all.requests() / 2, all.errors() / 2))
-          : all;
+      if (all.requests() <= MAX_EARLIER_REQUESTS) {
+        return all;
+      }
+      Map<String, Long> broken = new HashMap<>(all.brokenRequests());
+      broken.replaceAll((_, count) -> count / 2);
+      broken.values().removeIf(count -> count == 0);
+      return limit(new Responses(all.requests() / 2, all.errors() / 2, broken));
     }
   }
 
@@ -104,8 +108,33 @@ final class UpdateMeter {
         && (task.state() == Backend.State.SERVING || task.state() == Backend.State.CANARY);
   }
 
-  /** Adds the increase between two samples of the servers of one backend. */
-  void record(Id service, Map<Id, ServerStats> before, Map<Id, ServerStats> after) {
+  /**
+   * Adds the increase between two samples of a worker process.
+   *
+   * @param before null for the first sample, which restores the counts after a restart of the
+   *     agent. Its responses of old tasks can be from long ago, so they do not count as concurrent.
+   */
+  void record(@Nullable WorkerProcessStats before, WorkerProcessStats after) {
+    boolean first = before == null;
+    WorkerProcessStats known = before == null ? new WorkerProcessStats(Map.of()) : before;
+    for (Id task : after.broken().byTask().keySet()) {
+      Responses broken = new Responses(0, 0, after.broken().since(known.broken(), task));
+      services.values().forEach(counts -> counts.add(task, broken, 0, first));
+    }
+    after
+        .backends()
+        .forEach((name, stats) -> {
+          WorkerProcessStats.BackendStats previous = known.backends().get(name);
+          recordServers(
+              name.service(),
+              previous == null ? Map.of() : previous.servers(),
+              stats.servers(),
+              first);
+        });
+  }
+
+  private void recordServers(
+      Id service, Map<Id, ServerStats> before, Map<Id, ServerStats> after, boolean firstSample) {
     @Nullable ServiceCounts counts = services.get(service);
     if (counts == null) {
       return;
@@ -124,7 +153,8 @@ final class UpdateMeter {
         counts.add(
             task,
             new Responses(requests + failed, errors + failed),
-            Math.max(0, server.retries() - previous.retries()));
+            Math.max(0, server.retries() - previous.retries()),
+            firstSample);
       }
     });
   }

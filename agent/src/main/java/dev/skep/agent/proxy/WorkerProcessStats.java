@@ -14,9 +14,13 @@ import java.util.Set;
  *
  * @param backends the state of each backend
  */
-record WorkerProcessStats(Map<BackendName, BackendStats> backends) {
+record WorkerProcessStats(Map<BackendName, BackendStats> backends, BrokenRequests broken) {
   /** The command that lists all backends and servers as CSV. */
   static final String COMMAND = "show stat -1 6 -1";
+
+  WorkerProcessStats(Map<BackendName, BackendStats> backends) {
+    this(backends, BrokenRequests.NONE);
+  }
 
   /**
    * A backend.

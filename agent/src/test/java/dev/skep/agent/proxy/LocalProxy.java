@@ -112,6 +112,8 @@ final class LocalProxy implements ProxyHost, ProxyTasks, AutoCloseable {
       server.createContext("/page", LocalProxy::page);
       server.createContext("/missing", exchange -> exchange.sendResponseHeaders(404, -1));
       server.createContext("/error", exchange -> exchange.sendResponseHeaders(500, -1));
+      server.createContext(
+          "/regression", exchange -> exchange.sendResponseHeaders(number == 1 ? 200 : 500, -1));
       server.createContext("/abort", HttpExchange::close);
       server.setExecutor(threads);
       server.start();

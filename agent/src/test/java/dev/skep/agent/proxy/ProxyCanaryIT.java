@@ -11,6 +11,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.skep.api.model.ProxyService;
 import dev.skep.api.model.Route;
+import dev.skep.api.value.PasswordFile;
 import dev.skep.api.wire.agent.NodeNetworks;
 import dev.skep.api.wire.agent.NodeNetworks.Backend;
 import dev.skep.api.wire.agent.NodeNetworks.Overlay;
@@ -68,12 +69,12 @@ class ProxyCanaryIT {
       setCanary(proxy, 10, DRAINING, CANARY);
 
       assertThat(send(proxy, "POST", "/abort").status()).isEqualTo(502);
-      awaitCounts(proxy, counts -> counts.updated().equals(new Responses(1, 1)));
+      awaitCounts(proxy, counts -> hasBrokenErrors(counts, 1, 1));
       assertThat(send(proxy, "GET", "/missing").status()).isEqualTo(404);
       assertThat(send(proxy, "GET", "/error").status()).isEqualTo(500);
-      awaitCounts(proxy, counts -> counts.updated().equals(new Responses(3, 2)));
+      awaitCounts(proxy, counts -> hasBrokenErrors(counts, 3, 2));
       assertThat(send(proxy, "GET", "/slow").status()).isEqualTo(504);
-      awaitCounts(proxy, counts -> counts.updated().equals(new Responses(4, 3)));
+      awaitCounts(proxy, counts -> hasBrokenErrors(counts, 4, 3));
 
       // Nothing listens on the address of task 3, and the proxy tries task 1 instead.
       setCanary(proxy, 50, SERVING, DRAINING, CANARY);
@@ -82,9 +83,42 @@ class ProxyCanaryIT {
     }
   }
 
+  @Test
+  void onlyRequestsThatNeverSucceededAreBrokenEvenAfterAReload() throws IOException {
+    try (LocalProxy proxy = new LocalProxy(directory)) {
+      proxy.start(new ProxyUpdate(routes(proxy, Duration.ofSeconds(30)), List.of()), SERVING);
+      setCanary(proxy, 10, SERVING, STARTING);
+      assertThat(send(proxy, "GET", "/regression").status()).isEqualTo(200);
+      assertThat(send(proxy, "GET", "/error").status()).isEqualTo(500);
+      proxy.reload(routes(proxy, Duration.ofSeconds(31)));
+      setCanary(proxy, 10, DRAINING, CANARY);
+
+      for (int i = 0; i < 5; i++) {
+        assertThat(send(proxy, "GET", "/regression").status()).isEqualTo(500);
+        assertThat(send(proxy, "GET", "/error").status()).isEqualTo(500);
+      }
+
+      awaitCounts(proxy, counts -> counts.updated().errors() == 10);
+      UpdateCountsView.Update counts = proxy.traffic().updates().getFirst();
+      assertThat(counts.updated().brokenRequests())
+          .hasSize(1)
+          .containsValue(5L)
+          .containsOnlyKeys(counts.earlier().brokenRequests().keySet());
+    }
+  }
+
+  private static boolean hasBrokenErrors(UpdateCountsView.Update counts, int requests, int errors) {
+    Responses updated = counts.updated();
+    return updated.requests() == requests
+        && updated.errors() == errors
+        && updated.brokenRequests().size() == errors;
+  }
+
   private static ProxyConfig routes(LocalProxy proxy, Duration timeout) {
     Route route = Route.of(HOST, proxy.port()).withTls(Route.Tls.NONE).withTimeout(timeout);
-    return ProxyFixtures.config(ProxyFixtures.host("", ProxyFixtures.entry(route)));
+    var entry =
+        new ProxyConfig.ProxyRoute(ProxyFixtures.SERVICE, "web", route, PasswordFile.EMPTY, true);
+    return ProxyFixtures.config(ProxyFixtures.host("", entry));
   }
 
   /** Starts or changes an update in which all tasks except the first are new. */

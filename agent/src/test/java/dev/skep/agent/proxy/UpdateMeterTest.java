@@ -39,7 +39,10 @@ class UpdateMeterTest {
 
   private void respond(int task, Responses responses) {
     ServerStats stats = new ServerStats(true, 0, 1, responses, 0, 0, responses.requests());
-    meter.record(SERVICE, Map.of(), Map.of(task(task), stats));
+    BackendName name = new BackendName("route", SERVICE, 80, BackendName.Transport.H1);
+    var backend =
+        new WorkerProcessStats.BackendStats(Map.of(task(task), stats), RouteCounts.ZERO, 0);
+    meter.record(null, new WorkerProcessStats(Map.of(name, backend)));
   }
 
   private UpdateCountsView.Update counts() {
@@ -70,5 +73,15 @@ class UpdateMeterTest {
 
     assertThat(counts().earlier().plus(counts().concurrent())).isEqualTo(Responses.NONE);
     assertThat(counts().updated()).isEqualTo(BAD);
+  }
+
+  @Test
+  void firstSampleAfterARestartRestoresTheCounts() {
+    set(7, accepted, next);
+    respond(1, GOOD);
+    respond(3, BAD);
+
+    assertThat(counts().updated()).isEqualTo(BAD);
+    assertThat(counts().earlier()).isEqualTo(GOOD);
   }
 }

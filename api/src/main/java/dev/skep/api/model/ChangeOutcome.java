@@ -78,7 +78,7 @@ public record ChangeOutcome(
         .filter(change -> change.commit() > requested.commit() && change.supersedes(requested))
         .findFirst()
         .map(change -> endedBy(change, requested.replacesTasks()))
-        .orElseGet(() -> currentOutcome(service.update(), requested.replacesTasks()));
+        .orElseGet(() -> currentOutcome(service, requested.replacesTasks()));
   }
 
   private static SpecChange syntheticChange(long commit, boolean replacesTasks) {
@@ -104,9 +104,9 @@ public record ChangeOutcome(
    * Returns the outcome of a spec change that is still in effect. A change that did not replace
    * tasks is never reported as paused.
    */
-  private static ChangeOutcome currentOutcome(
-      @Nullable UpdateStatus update, boolean replacesTasks) {
-    return update != null && update.isPaused() && replacesTasks
+  private static ChangeOutcome currentOutcome(Service service, boolean replacesTasks) {
+    @Nullable UpdateStatus update = service.update();
+    return update != null && service.hasPausedUpdate() && replacesTasks
         ? failure(State.PAUSED, update.reason(), true)
         : new ChangeOutcome(State.CURRENT, "", replacesTasks);
   }

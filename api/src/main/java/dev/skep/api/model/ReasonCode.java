@@ -883,11 +883,39 @@ public enum ReasonCode {
       "new tasks failed {newErrors} of {newRequests} requests, old tasks {oldErrors} of "
           + "{oldRequests}"),
   ERROR_RATE_UNKNOWN(
-      "There were too few requests for a result, or a proxy did not report. The update continues.",
+      "There were too few requests for a result, or a proxy did not report. The update continues with a warning.",
       "newErrors, newRequests, oldErrors, oldRequests",
       "not enough data to compare error rates: "
           + "new tasks failed {newErrors} of {newRequests} requests, old tasks {oldErrors} of "
           + "{oldRequests}"),
+  ERROR_RATE_IMPROVED(
+      "The old tasks fail and the new ones do not, so the update skips its canary and delays.",
+      "newErrors, newRequests, oldErrors, oldRequests",
+      "only the old tasks fail: "
+          + "new tasks failed {newErrors} of {newRequests} requests, old tasks {oldErrors} of "
+          + "{oldRequests}"),
+  ERROR_RATE_ELEVATED(
+      "The new tasks have more errors than the old tasks, but the result is not clear.",
+      "newErrors, newRequests, oldErrors, oldRequests",
+      "new tasks failed {newErrors} of {newRequests} requests, old tasks {oldErrors} of "
+          + "{oldRequests}"),
+  ERROR_RATE_CHECK_EXTENDED(
+      "The update waits for more requests, because its error rate is elevated.",
+      "service, until",
+      "waiting for more requests until {until}, because {causes}",
+      safe("skep service rollback {service}", "Abort the update"),
+      safe("skep service promote {service}", "Accept the errors and continue the update")),
+  ERROR_RATE_UNDECIDED(
+      "The error rate was still elevated after the extension, so a user must decide.",
+      "service",
+      "an undecided error rate: {causes}; abort with 'skep service rollback {service}', or "
+          + "continue with 'skep service promote {service}'",
+      safe("skep service rollback {service}", "Abort the update"),
+      safe("skep service promote {service}", "Accept the errors and continue the update")),
+  ERROR_RATE_OVERRIDDEN(
+      "A user has promoted an update whose error rate was elevated.",
+      "",
+      "promoted manually although {causes}"),
   FAILURE_TOLERATED(
       "The update policy allows the update to continue after a failure.",
       "",

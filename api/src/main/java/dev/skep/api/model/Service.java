@@ -7,6 +7,7 @@ import dev.skep.api.value.Immutable;
 import dev.skep.api.value.RegistryLogin;
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -136,9 +137,19 @@ public record Service(
     return update != null && update.isWatched();
   }
 
-  /** Returns whether an update or a rollback is paused because of failures. */
+  /** Returns whether an update or a rollback is paused, and no user has promoted it since. */
   public boolean hasPausedUpdate() {
-    return update != null && update.isPaused();
+    return update != null
+        && update.isPaused()
+        && !(update.reason().has(ReasonCode.ERROR_RATE_UNDECIDED)
+            && reviewOrEmpty().answerTo(update).isPresent());
+  }
+
+  /** Returns the comparison with which the latest update completed, if it lacked evidence. */
+  public Optional<Reason> updateWarning() {
+    return reviewOrEmpty()
+        .result(ReasonCode.ERROR_RATE_UNKNOWN, ReasonCode.ERROR_RATE_OVERRIDDEN)
+        .filter(_ -> update == null || update.state() == UpdateStatus.State.COMPLETED);
   }
 
   /** Returns whether the service is being removed. */

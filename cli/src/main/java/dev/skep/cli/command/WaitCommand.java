@@ -110,7 +110,10 @@ final class WaitCommand extends ClientCommand {
     timeout
         .waiter(invocation())
         .await(Waiter.continuation("Reconciliation", "skep status"), _ -> check(conditions.get()))
-        .forEach(condition -> println(condition.line()));
+        .forEach(condition -> {
+          println(condition.line());
+          condition.health().warnings().forEach(it -> invocation().printNotice("warning: " + it));
+        });
     return ok();
   }
 

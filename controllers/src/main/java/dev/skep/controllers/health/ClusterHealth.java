@@ -85,7 +85,8 @@ public final class ClusterHealth {
               .max(Comparator.naturalOrder())
               .orElse(stack.meta().updatedAt());
       String message = "%1$d/%1$d services are healthy".formatted(members.size());
-      return HealthView.healthy(HealthReason.SERVICES_HEALTHY, message, since);
+      return HealthView.healthy(HealthReason.SERVICES_HEALTHY, message, since)
+          .withWarnings(warningsOf(members));
     }
     // Prefer the cause of a failure to the services that wait for it.
     Service worst =
@@ -139,6 +140,11 @@ public final class ClusterHealth {
       case ScheduledBackup backup -> of(backup);
       default -> throw new IllegalArgumentException(object.kind() + " has no health condition");
     };
+  }
+
+  /** Returns the sorted warnings of some services. */
+  List<String> warningsOf(List<Service> members) {
+    return members.stream().flatMap(service -> of(service).warnings().stream()).sorted().toList();
   }
 
   /** Returns the services of a stack, excluding those that are being removed. */

@@ -27,7 +27,8 @@ import org.jspecify.annotations.Nullable;
  * recorded failure ends only when the services are healthy with the specs that were applied.
  *
  * @param outcome the outcome to record
- * @param message the condition of the service that determines the outcome, or empty if converged
+ * @param message the condition of the service that determines the outcome, or the warnings of a
+ *     converged commit
  * @param broken the applied revisions of the services that were healthy and that the rollout broke
  */
 public record RolloutProgress(RolloutOutcome outcome, String message, List<Id> broken) {
@@ -61,6 +62,11 @@ public record RolloutProgress(RolloutOutcome outcome, String message, List<Id> b
       progress =
           new RegressionCheck(health, sync.at(), rolledOutAt, timeout)
               .of(find(health, sync.monitored()), sync.monitor());
+    }
+    if (progress.outcome == CONVERGED) {
+      List<Service> changed =
+          find(health, sync.services()).stream().map(AppliedService::service).toList();
+      return new RolloutProgress(CONVERGED, String.join("; ", health.warningsOf(changed)));
     }
     return progress.after(recorded, sync.message());
   }

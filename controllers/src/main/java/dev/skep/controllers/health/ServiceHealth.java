@@ -131,7 +131,15 @@ final class ServiceHealth {
         .or(this::update)
         .or(this::incompleteJob)
         .or(() -> worstSlot(HealthView.PROGRESSING))
-        .orElseGet(this::settled);
+        .orElseGet(() -> settled().withWarnings(warnings()));
+  }
+
+  private List<String> warnings() {
+    return service
+        .updateWarning()
+        .map(it -> "service " + spec.name() + ": " + it.message())
+        .stream()
+        .toList();
   }
 
   /** Returns the condition of a triggered job whose run cannot continue without an operator. */
@@ -158,10 +166,10 @@ final class ServiceHealth {
 
   private Optional<HealthView> failedUpdate() {
     @Nullable UpdateStatus update = service.update();
-    if (update != null && update.isPaused()) {
+    if (update != null && service.hasPausedUpdate()) {
       HealthReason reason =
           update.isRollback() ? HealthReason.ROLLBACK_PAUSED : HealthReason.UPDATE_PAUSED;
-      return Optional.of(degraded(reason, update.message(), update.startedAt()));
+      return Optional.of(degraded(reason, update.reason(), update.startedAt()));
     }
     // The service runs, but not with the spec that was requested.
     boolean rolledBack = update != null && update.isCompleted() && revision.cause().failure();
@@ -249,7 +257,7 @@ final class ServiceHealth {
 
   private Optional<HealthView> update() {
     @Nullable UpdateStatus update = service.update();
-    boolean inProgress = update != null && update.isInProgress();
+    boolean inProgress = update != null && !update.isCompleted();
     if (outdated.isEmpty() && !inProgress) {
       return Optional.empty();
     }

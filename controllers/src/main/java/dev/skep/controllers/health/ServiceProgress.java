@@ -26,6 +26,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -75,7 +76,7 @@ public final class ServiceProgress {
     this.waitReason = ServiceWaitReason.of(state, service, spec);
     this.portConflict = ServiceWaitReason.portConflict(state, service, spec);
     this.global = spec.mode() instanceof Mode.Global || spec.mode() instanceof Mode.GlobalJob;
-    this.awaitsUpdate = !scaling && isWatched(service.update());
+    this.awaitsUpdate = !scaling && isWatched(service);
     // The runs of a triggered job are not part of a deployment.
     this.slots = spec.isTriggeredJob() ? List.of() : findSlots();
     TaskCounts counts = TaskCounts.of(state, service, spec);
@@ -111,9 +112,10 @@ public final class ServiceProgress {
         : new ServiceProgress(state, service, change.orElse(CURRENT_SPEC), scaling).view(taskViews);
   }
 
-  /** Includes an update that has failed and is about to be rolled back. */
-  private static boolean isWatched(@Nullable UpdateStatus update) {
-    return update != null && update.phase() != null && update.isInProgress();
+  /** Includes an update that is about to be rolled back or resumed. */
+  private static boolean isWatched(Service service) {
+    @Nullable UpdateStatus update = service.update();
+    return update != null && update.phase() != null && !service.hasPausedUpdate();
   }
 
   private List<SlotProgress> findSlots() {
@@ -177,7 +179,7 @@ public final class ServiceProgress {
             ? update.message()
             : "",
         slots.isEmpty() ? waitMessage() : "",
-        portConflict(ReasonCode.PORT_UNAVAILABLE_ON_NODE).orElse(""),
+        warning(),
         errorRates(),
         listedSlots(),
         failedTasks()
@@ -190,7 +192,18 @@ public final class ServiceProgress {
             .toList());
   }
 
-  /** Returns the comparison of error rates with which the update's last phase ended. */
+  private String warning() {
+    Optional<String> unverified =
+        service
+            .updateWarning()
+            .filter(_ -> outcome.state() == ChangeOutcome.State.CURRENT && outcome.replacesTasks())
+            .map(Reason::message);
+    return Stream.concat(
+            portConflict(ReasonCode.PORT_UNAVAILABLE_ON_NODE).stream(), unverified.stream())
+        .collect(Collectors.joining("; "));
+  }
+
+  /** Returns the update's latest comparison of error rates. */
   private String errorRates() {
     @Nullable UpdateStatus update = service.update();
     @Nullable Reason result = service.reviewOrEmpty().errorRate();
@@ -265,7 +278,8 @@ public final class ServiceProgress {
 
   /** Returns why the service has not converged. */
   private String message() {
-    if (outcome.state() == ChangeOutcome.State.PAUSED) {
+    if (outcome.state() == ChangeOutcome.State.PAUSED
+        && failure(ReasonCode.ERROR_RATE_UNDECIDED).isEmpty()) {
       return "%s (retry with 'skep service update %s')"
           .formatted(outcome.message(), service.meta().name());
     } else if (outcome.state() != ChangeOutcome.State.CURRENT) {

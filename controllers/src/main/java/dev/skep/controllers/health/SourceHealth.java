@@ -3,6 +3,7 @@ package dev.skep.controllers.health;
 import dev.skep.api.model.GitSource;
 import dev.skep.api.model.GitSync;
 import dev.skep.api.model.HealthReason;
+import dev.skep.api.model.RolloutOutcome;
 import dev.skep.api.wire.rest.HealthView;
 import java.time.Instant;
 import java.util.List;
@@ -43,10 +44,16 @@ final class SourceHealth {
       case ROLLED_BACK, FAILED, REJECTED, BLOCKED ->
           HealthView.degraded(reason, message, sync.at());
       case CONVERGED, SUPERSEDED ->
-          source.drift().isEmpty()
-              ? HealthView.healthy(reason, message, sync.at())
-              : drifted(source);
+          source.drift().isEmpty() ? healthy(reason, summary, message, sync) : drifted(source);
     };
+  }
+
+  /** The message of a converged commit holds the warnings of its services. */
+  private static HealthView healthy(
+      HealthReason reason, String summary, String message, GitSync sync) {
+    return sync.outcome() == RolloutOutcome.CONVERGED && !sync.message().isEmpty()
+        ? HealthView.healthy(reason, summary, sync.at()).withWarnings(List.of(sync.message()))
+        : HealthView.healthy(reason, message, sync.at());
   }
 
   private static HealthView drifted(GitSource source) {

@@ -1,15 +1,19 @@
 package dev.skep.controllers.preview;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.RolloutSpec;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Transaction;
+import dev.skep.api.value.TaskState;
+import dev.skep.api.wire.compose.ComposeValues;
 import dev.skep.controllers.runtime.Speculation;
 import dev.skep.controllers.slots.PlacedTask;
 import dev.skep.controllers.slots.Slot;
 import dev.skep.controllers.slots.SlotId;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -48,7 +52,9 @@ public record TaskPreview(List<TaskChange> changes, boolean complete) {
     /** The task is replaced on the same node. */
     REPLACE,
     /** A task starts in a slot that had none on a node. */
-    START
+    START,
+    /** A canary task runs before the replicas are replaced, and then stops. */
+    CANARY
   }
 
   /**
@@ -58,7 +64,8 @@ public record TaskPreview(List<TaskChange> changes, boolean complete) {
    * @param slot the slot number, or the hostname for a global service
    * @param from the hostname of the node on which a task stops, or empty if none stops
    * @param to the hostname of the node on which a task starts, or empty if none starts
-   * @param reason why the slot's new task cannot be scheduled, or empty if there is no such task
+   * @param reason why the slot's new task cannot be scheduled, or what a canary does; otherwise
+   *     empty
    */
   public record TaskChange(
       Action action, String service, String slot, String from, String to, String reason) {}
@@ -105,7 +112,24 @@ public record TaskPreview(List<TaskChange> changes, boolean complete) {
             .ifPresent(outcome -> outcomes.put(new SlotId(service, slot.key()), outcome));
       }
     }
+    for (Task task : speculation.canaries()) {
+      ServiceSpec spec = after.serviceRevision(task.revision()).orElseThrow().spec();
+      String description = spec.canary().map(TaskPreview::describe).orElse("");
+      TaskChange change =
+          new TaskChange(
+              Action.CANARY, spec.name(), String.valueOf(task.slot()), "", "", description);
+      outcomes.putIfAbsent(
+          new SlotId(task.service(), task.slotKey()), new Outcome(change, Optional.of(spec)));
+    }
     return outcomes;
+  }
+
+  private static String describe(RolloutSpec.Canary canary) {
+    @Nullable Duration duration = canary.duration();
+    return "receives %d%% of the requests %s, before any replica is replaced"
+        .formatted(
+            canary.trafficPercent(),
+            duration == null ? "until it is promoted" : "for " + ComposeValues.duration(duration));
   }
 
   private static Optional<Outcome> outcome(ClusterState before, ClusterState after, Slot slot) {
@@ -120,7 +144,7 @@ public record TaskPreview(List<TaskChange> changes, boolean complete) {
       String host = placed.node().map(node -> node.meta().name()).orElse("");
       if (wasPlaced && !isDesired(task)) {
         from = host;
-      } else if (!wasPlaced && isDesired(task)) {
+      } else if (!wasPlaced && (isDesired(task) || hasRun(before, task))) {
         to = host;
         reason = task.node() == null ? after.waitMessage(task.id()) : "";
         next = task;
@@ -131,12 +155,18 @@ public record TaskPreview(List<TaskChange> changes, boolean complete) {
     }
     String service =
         after.service(slot.tasks().getFirst().task().service()).orElseThrow().meta().name();
+    Optional<ServiceSpec> spec =
+        Optional.ofNullable(next)
+            .flatMap(task -> after.serviceRevision(task.revision()))
+            .map(ServiceRevision::spec);
     return Optional.of(
         new Outcome(
-            new TaskChange(action(from, to), service, slot.label(), from, to, reason),
-            Optional.ofNullable(next)
-                .flatMap(task -> after.serviceRevision(task.revision()))
-                .map(ServiceRevision::spec)));
+            new TaskChange(action(from, to), service, slot.label(), from, to, reason), spec));
+  }
+
+  /** Returns whether a task was placed and has completed during the prediction. */
+  private static boolean hasRun(ClusterState before, Task task) {
+    return task.state() == TaskState.COMPLETE && before.task(task.id()).map(Task::node).isEmpty();
   }
 
   private static boolean isDesired(Task task) {

@@ -2,6 +2,7 @@ package dev.skep.controllers.rollingupdate;
 
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
+import dev.skep.api.model.RolloutReview;
 import dev.skep.api.model.RolloutSpec;
 import dev.skep.api.value.TaskState;
 import dev.skep.controllers.slots.Canaries;
@@ -25,7 +26,8 @@ record CanaryWait(Reason reason, Optional<Instant> until) {
   /** Evaluates the canary of a service whose spec has one. */
   static CanaryWait of(ServiceSlots view, Instant now) {
     CanaryWait over = new CanaryWait(ReasonCode.ERROR_RATE_PENDING.of(), Optional.empty());
-    if (view.service().reviewOrEmpty().promoted()) {
+    RolloutReview review = view.service().reviewOrEmpty();
+    if (review.promoted() || review.result(ReasonCode.ERROR_RATE_IMPROVED).isPresent()) {
       return over;
     }
     RolloutSpec.Canary canary = view.spec().canary().orElseThrow();

@@ -3,24 +3,32 @@ package dev.skep.controllers.rollingupdate;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
 import dev.skep.api.wire.rest.UpdateCountsView.Responses;
+import java.util.HashSet;
+import java.util.Set;
 
 /**
  * Compares the error rates of the new and old tasks of an update.
  *
  * <p>The comparison is repeated while the counts grow, so a test for a fixed sample would fail good
- * releases far too often. This one is a mixture likelihood ratio test: by Ville's inequality, the
- * probability that it <em>ever</em> rejects a true hypothesis is at most {@link #ALPHA}. See
- * docs/internals/services.md#error-rates.
+ * releases far too often. This one is a mixture likelihood ratio test (Robbins, 1970): by Ville's
+ * inequality, the probability that it <em>ever</em> rejects a true hypothesis is at most {@link
+ * #ALPHA}. See docs/internals/services.md#error-rates.
  */
 final class ErrorRateComparison {
   /** The probability that a release fails although its error rate is that of its predecessor. */
   private static final double ALPHA = 0.001;
 
-  /** The probability that a release at the limit is reported as accepted by one check. */
-  private static final double BETA = 0.05;
+  /** The significance level of the tests that cannot fail an update. */
+  private static final double WEAK_ALPHA = 0.05;
 
-  /** Minimum number of requests of each group for a comparison. */
-  private static final long MIN_REQUESTS = 20;
+  /**
+   * The likelihood ratio below which an elevated error rate is attributed to chance. With a limit
+   * of 1%, one error in 10 requests reaches it, and so do five in 200.
+   */
+  private static final double CHANCE_RATIO = 4;
+
+  /** The error rate above which the old tasks count as failing. Static files often still work. */
+  private static final double FAILING_RATE = 0.1;
 
   /** The number of concurrent requests of the old tasks from which earlier ones are ignored. */
   private static final long SUFFICIENT_BASELINE = 100;
@@ -28,72 +36,120 @@ final class ErrorRateComparison {
   /** The error rate above which a release fails even without a baseline. */
   private static final double OUTAGE_RATE = 0.5;
 
-  private ErrorRateComparison() {}
+  private final double limit;
+  private final Responses reportedNew;
+  private final Responses reportedOld;
+
+  /** The responses of the new tasks, except for requests that are also broken in the old ones. */
+  private final Responses updated;
+
+  /** The same responses, in which each broken request counts once. */
+  private final Responses independent;
+
+  private final Responses concurrent;
+  private final Responses old;
 
   /**
-   * Returns the responses of the old tasks to compare with. Concurrent ones are preferred, because
-   * they include an outage that affects both releases. A fast update leaves few of them.
+   * Creates a comparison. It prefers the concurrent responses of the old tasks, because they
+   * include an outage that affects both releases. A fast update leaves few of them.
+   *
+   * @param limit the value of {@code max_error_rate}
    */
-  static Responses baseline(Responses concurrent, Responses earlier) {
-    boolean showsOutage =
-        concurrent.requests() >= MIN_REQUESTS && concurrent.errorRate() > earlier.errorRate();
-    return concurrent.requests() >= SUFFICIENT_BASELINE || showsOutage
-        ? concurrent
-        : concurrent.plus(earlier);
+  ErrorRateComparison(Responses updated, Responses concurrent, Responses earlier, double limit) {
+    Responses allOld = concurrent.plus(earlier);
+    Set<String> shared = new HashSet<>(updated.brokenRequests().keySet());
+    shared.retainAll(allOld.brokenRequests().keySet());
+    this.limit = limit;
+    this.reportedNew = updated;
+    this.updated = discount(updated, shared, Long.MAX_VALUE);
+    this.independent = discount(updated, shared, 1);
+    this.concurrent = discount(concurrent, shared, 1);
+    Responses before = discount(earlier, shared, 1);
+    boolean onlyConcurrent =
+        this.concurrent.requests() >= SUFFICIENT_BASELINE
+            || isWorse(this.concurrent, before, WEAK_ALPHA)
+            || isWorse(before, this.concurrent, WEAK_ALPHA);
+    this.reportedOld = onlyConcurrent ? concurrent : allOld;
+    this.old = discount(reportedOld, shared, 1);
+  }
+
+  /** Removes the shared broken requests, and limits how often each other one counts. */
+  private static Responses discount(Responses sample, Set<String> shared, long maxCount) {
+    long excess =
+        sample.brokenRequests().entrySet().stream()
+            .mapToLong(
+                it -> Math.max(0, it.getValue() - (shared.contains(it.getKey()) ? 0 : maxCount)))
+            .sum();
+    long removed = Math.min(excess, sample.errors());
+    return new Responses(sample.requests() - removed, sample.errors() - removed);
   }
 
   /**
    * Returns the result with both counts.
    *
-   * @param complete whether every proxy has reported. Partial counts can fail an update, because
+   * @param complete whether all responses are known. Partial counts can fail an update, because
    *     each proxy samples both groups, but they are never accepted.
    */
-  static Reason compare(Responses updated, Responses old, double maxErrorRate, boolean complete) {
-    ReasonCode code = ReasonCode.ERROR_RATE_UNKNOWN;
-    if (isExceeded(updated, old, maxErrorRate)) {
-      code = ReasonCode.ERROR_RATE_EXCEEDED;
-    } else if (complete
-        && suffice(updated, old)
-        && isBelow(updated, old.errorRate() + maxErrorRate)) {
-      code = ReasonCode.ERROR_RATE_ACCEPTED;
+  Reason result(boolean complete) {
+    if (isExceeded()) {
+      return describe(ReasonCode.ERROR_RATE_EXCEEDED);
+    } else if (updated.errorRate() > toleratedRate()) {
+      return describe(ReasonCode.ERROR_RATE_ELEVATED);
+    } else if (complete && isImproved()) {
+      return describe(ReasonCode.ERROR_RATE_IMPROVED);
     }
-    return code.of(updated.errors(), updated.requests(), old.errors(), old.requests());
+    boolean accepted =
+        complete && isBelow(updated, Math.min(toleratedRate(), Math.max(limit, OUTAGE_RATE)));
+    return describe(accepted ? ReasonCode.ERROR_RATE_ACCEPTED : ReasonCode.ERROR_RATE_UNKNOWN);
   }
 
-  /**
-   * Returns whether the new tasks clearly exceed both the limit and the rate of the old tasks. If
-   * the old tasks have too few requests and no outage, the new ones must clearly fail most of
-   * theirs.
-   */
-  static boolean isExceeded(Responses updated, Responses old, double maxErrorRate) {
-    return suffice(updated, old)
-        ? exceeds(updated, maxErrorRate) && isWorse(updated, old)
-        : updated.requests() >= MIN_REQUESTS
-            && old.errorRate() < OUTAGE_RATE
-            && exceeds(updated, Math.max(maxErrorRate, OUTAGE_RATE));
+  /** Returns a reason with the counts that the proxies have reported. */
+  Reason describe(ReasonCode code) {
+    return code.of(
+        reportedNew.errors(), reportedNew.requests(), reportedOld.errors(), reportedOld.requests());
   }
 
-  private static boolean suffice(Responses updated, Responses old) {
-    return updated.requests() >= MIN_REQUESTS && old.requests() >= MIN_REQUESTS;
+  /** Returns whether a release with the tolerated error rate would often have such counts. */
+  boolean isLikelyChance() {
+    return evidence(updated, toleratedRate()) < StrictMath.log(CHANCE_RATIO);
   }
 
-  private static boolean exceeds(Responses sample, double rate) {
+  /** A single error of the old tasks, which can be one in two requests, excuses nothing. */
+  private double toleratedRate() {
+    return limit + (old.errors() > 1 ? old.errorRate() : 0);
+  }
+
+  /** If the old tasks have too few requests and no errors, most new requests must clearly fail. */
+  boolean isExceeded() {
+    return exceeds(independent, limit, ALPHA)
+        && (isWorse(independent, old, ALPHA)
+            || (old.errors() == 0 && exceeds(independent, OUTAGE_RATE, ALPHA)));
+  }
+
+  private boolean isImproved() {
+    return updated.errorRate() <= limit
+        && exceeds(concurrent, Math.max(limit, FAILING_RATE), WEAK_ALPHA)
+        && isWorse(concurrent, updated, WEAK_ALPHA);
+  }
+
+  private static boolean exceeds(Responses sample, double rate, double alpha) {
     return sample.errorRate() > rate
-        && evidence(sample, rate) - penalty(sample) > -StrictMath.log(ALPHA);
+        && evidence(sample, rate) - penalty(sample) > -StrictMath.log(alpha);
   }
 
   /** The pooled rate is the common rate that explains both samples best. */
-  private static boolean isWorse(Responses updated, Responses old) {
-    double pooled = updated.plus(old).errorRate();
-    return updated.errorRate() > old.errorRate()
-        && evidence(updated, pooled) + evidence(old, pooled) - penalty(updated) - penalty(old)
-            > -StrictMath.log(ALPHA);
+  private static boolean isWorse(Responses sample, Responses other, double alpha) {
+    double pooled = sample.plus(other).errorRate();
+    return other.requests() > 0
+        && sample.errorRate() > other.errorRate()
+        && evidence(sample, pooled) + evidence(other, pooled) - penalty(sample) - penalty(other)
+            > -StrictMath.log(alpha);
   }
 
   /** Uses the Chernoff bound. Without errors, a limit of 1% takes 299 requests. */
   private static boolean isBelow(Responses sample, double rate) {
     return rate >= 1
-        || (sample.errorRate() < rate && evidence(sample, rate) >= -StrictMath.log(BETA));
+        || (sample.errorRate() < rate && evidence(sample, rate) >= -StrictMath.log(WEAK_ALPHA));
   }
 
   /** Returns the log-likelihood ratio of the sample's own error rate to the given one. */

@@ -145,7 +145,9 @@ public final class RollingUpdateController implements Controller<Id, RollingUpda
         UpdateStatus.updating(slots.service().revision(), now, 0).withPhase(firstPhase(slots));
     UpdateStatus current = stored.orElse(initial);
     if (current.isPaused()) {
-      return steps.stayPaused(Rollout.of(slots, current));
+      return slots.service().hasPausedUpdate()
+          ? steps.stayPaused(Rollout.of(slots, current))
+          : steps.resume(current);
     }
     UpdateStatus status = current.isInProgress() ? current : initial;
     Rollout rollout = Rollout.of(slots, status);

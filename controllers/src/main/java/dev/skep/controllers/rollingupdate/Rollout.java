@@ -180,8 +180,15 @@ record Rollout(
         .filter(task -> task.node() == null && task.partOfRollout() && attempts().includes(task));
   }
 
+  /** Returns the delay between replacements, which is zero if only the old tasks fail requests. */
+  Duration delay() {
+    return service.service().reviewOrEmpty().result(ReasonCode.ERROR_RATE_IMPROVED).isPresent()
+        ? Duration.ZERO
+        : policy.delay();
+  }
+
   private boolean isSettled(Task task, Instant now) {
-    return settledAt(task, policy.delay()).filter(at -> !at.isAfter(now)).isPresent();
+    return settledAt(task, delay()).filter(at -> !at.isAfter(now)).isPresent();
   }
 
   /**
@@ -191,7 +198,7 @@ record Rollout(
   Optional<Instant> nextDelayEnd(Instant now) {
     return slots.stream()
         .flatMap(slot -> firstUpdatedTask(slot).stream())
-        .flatMap(task -> settledAt(task, policy.delay()).stream())
+        .flatMap(task -> settledAt(task, delay()).stream())
         .filter(now::isBefore)
         .min(Comparator.naturalOrder());
   }
@@ -202,8 +209,7 @@ record Rollout(
    */
   Optional<Instant> monitorDeadline() {
     List<Task> all = slots.stream().flatMap(slot -> firstUpdatedTask(slot).stream()).toList();
-    Duration monitorPeriod =
-        policy.delay().compareTo(policy.monitor()) > 0 ? policy.delay() : policy.monitor();
+    Duration monitorPeriod = delay().compareTo(policy.monitor()) > 0 ? delay() : policy.monitor();
     List<Instant> ends =
         all.stream().flatMap(task -> settledAt(task, monitorPeriod).stream()).toList();
     return ends.size() < all.size()

@@ -101,6 +101,11 @@ final class UpdateSteps {
         return handleFailure(rollout, status, taskFailure(rollout, failed.getLast()));
       }
     }
+    Optional<Reason> undecided = service.reviewOrEmpty().result(ReasonCode.ERROR_RATE_UNDECIDED);
+    if (undecided.isPresent() && status.isWatched()) {
+      // Nothing justifies a rollback. A user's promotion answers the request.
+      return pause(requestCheck(status), undecided.get());
+    }
     Optional<Reason> unsatisfiable = whyUnsatisfiable(rollout);
     if (unsatisfiable.isPresent()
         && !now.isBefore(status.startedAt().plus(UNSATISFIABLE_TIMEOUT))) {
@@ -120,7 +125,7 @@ final class UpdateSteps {
         rollout.hasSurplus() ? Optional.empty() : updateNextBatch(rollout);
     if (rollout.outdated().isEmpty() && changes.isEmpty()) {
       status = completeIfMonitored(rollout, status);
-      waitReason = rollout.stalledSlotsReason();
+      waitReason = extension(status).or(rollout::stalledSlotsReason);
     } else {
       status = status.withCheckRequestedAt(null);
     }
@@ -159,15 +164,33 @@ final class UpdateSteps {
       return endCanary(status);
     }
     wait.until().ifPresent(this::requeueNoLaterThan);
+    Reason cause = extension(status).filter(_ -> wait.isOver()).orElse(wait.reason());
     UpdateStatus waiting =
         (wait.isOver() ? requestCheck(status) : status.withCheckRequestedAt(null))
             .withPhase(Phase.CANARY)
-            .withReason(ReasonCode.UPDATE_IN_PROGRESS.of().causedBy(wait.reason()));
+            .withReason(ReasonCode.UPDATE_IN_PROGRESS.of().causedBy(cause));
     if (wait.isServing() && !waiting.reason().equals(status.reason())) {
       changes.event(EventReason.CANARY_SERVING, wait.reason());
     }
     report(waiting);
-    return waitFor(Optional.of(wait.reason()));
+    return waitFor(Optional.of(cause));
+  }
+
+  /** Returns why the requested comparison needs more requests, if it does. */
+  private Optional<Reason> extension(UpdateStatus status) {
+    return service
+        .reviewOrEmpty()
+        .result(ReasonCode.ERROR_RATE_CHECK_EXTENDED)
+        .filter(_ -> status.checkRequestedAt() != null);
+  }
+
+  /** Continues an undecided update that a user has promoted. */
+  Plan resume(UpdateStatus paused) {
+    report(
+        paused
+            .withState(UpdateStatus.State.UPDATING)
+            .withReason(ReasonCode.UPDATE_IN_PROGRESS.of()));
+    return waitFor(Optional.of(ReasonCode.ERROR_RATE_PENDING.of()));
   }
 
   /** The new status triggers the first batch, which replaces the wait reason. */
@@ -307,7 +330,7 @@ final class UpdateSteps {
     List<Slot> waitedFor =
         Stream.concat(sorted(inProgress.stream()).stream(), sorted(next.stream()).stream())
             .toList();
-    Duration delay = rollout.policy().delay();
+    Duration delay = rollout.delay();
     return Optional.of(
         ReasonCode.BATCH_STARTING.of(
             remaining,
@@ -393,6 +416,10 @@ final class UpdateSteps {
       report(status.awaitingRollback(failure));
       return toPlan(Optional.empty());
     }
+    return pause(status, failure);
+  }
+
+  private Plan pause(UpdateStatus status, Reason failure) {
     UpdateStatus paused = status.paused(failure);
     changes.event(
         paused.isRollback() ? EventReason.ROLLBACK_PAUSED : EventReason.UPDATE_PAUSED,

@@ -14,7 +14,7 @@
  *       needs have pulled the image. Rollbacks do not wait.
  *   <li>If only the constraints changed, running tasks on nodes that satisfy them are kept.
  *   <li>A paused update changes no slots until a user requests new tasks or changes the update
- *       policy.
+ *       policy, or promotes it after an undecided comparison of error rates.
  *   <li>A failed rollback is paused, so rollbacks cannot loop.
  *   <li>The task of a global service is not updated while its node is paused.
  *   <li>No replica gets the new spec until the canary has been promoted.

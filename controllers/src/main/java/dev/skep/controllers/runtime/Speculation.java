@@ -14,6 +14,7 @@ import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.LogEntry;
 import dev.skep.api.state.Mutation;
+import dev.skep.api.state.OneTimeWork;
 import dev.skep.api.state.Transaction;
 import dev.skep.api.state.TransactionOutcome;
 import dev.skep.api.value.Kind;
@@ -42,9 +43,9 @@ import java.util.stream.Stream;
 
 /**
  * Runs the controllers on a private copy of the cluster state, with a virtual clock and ideal
- * nodes: no node fails, every canary is promoted, and every container starts and stops immediately.
- * Only the work that follows from the given changes is performed, so the cost does not depend on
- * the rest of the cluster. Instances are not thread-safe.
+ * nodes: no node fails, every canary is promoted, every migration completes, and every container
+ * starts and stops immediately. Only the work that follows from the given changes is performed, so
+ * the cost does not depend on the rest of the cluster. Instances are not thread-safe.
  */
 public final class Speculation {
   /**
@@ -70,6 +71,7 @@ public final class Speculation {
   private final Set<WorkItem<?, ?>> reconciled = new LinkedHashSet<>();
   private final Set<Id> services = new LinkedHashSet<>();
   private final List<Mutation> reports = new ArrayList<>();
+  private final List<Task> canaries = new ArrayList<>();
   private ClusterState state;
   private Instant now;
 
@@ -113,6 +115,11 @@ public final class Speculation {
     return Collections.unmodifiableSet(services);
   }
 
+  /** Returns the canary tasks that have been created so far. */
+  public List<Task> canaries() {
+    return List.copyOf(canaries);
+  }
+
   /** Applies mutations and queues the work that they cause. Returns false if they are rejected. */
   public boolean commit(List<Mutation> mutations) {
     ApplyResult result = apply(state, mutations, now);
@@ -123,6 +130,9 @@ public final class Speculation {
     for (Change change : result.changes()) {
       if (!(change instanceof Change.EventRecorded)) {
         enqueueAffected(change);
+      }
+      if (change instanceof Change.Created(Task task) && task.canary()) {
+        canaries.add(task);
       }
       switch (change.resource()) {
         case Service service -> involve(service.id());
@@ -174,7 +184,7 @@ public final class Speculation {
   private boolean passReviews() {
     List<Mutation> answers = new ArrayList<>();
     for (Service service : services.stream().flatMap(id -> state.service(id).stream()).toList()) {
-      if (service.hasWatchedUpdate() && service.reviewOrEmpty().failure().isEmpty()) {
+      if (service.hasWatchedUpdate() && !service.reviewOrEmpty().isFinal()) {
         RolloutReview passed =
             new RolloutReview(
                 true,
@@ -245,6 +255,9 @@ public final class Speculation {
   /** Queues the status report with which the task's node would confirm its desired state. */
   private void simulateNode(Task task) {
     TaskState target = task.desired() == TaskState.REMOVE ? TaskState.SHUTDOWN : task.desired();
+    if (target == TaskState.RUNNING && OneTimeWork.isPerformedBy(state, task.service())) {
+      target = TaskState.COMPLETE;
+    }
     if (PlacedTask.of(task, state).mayBeRunning() && target.isAfter(task.state())) {
       reports.add(new Mutation.ReportTask(task.id(), task.node(), Task.Status.of(target, "")));
     }

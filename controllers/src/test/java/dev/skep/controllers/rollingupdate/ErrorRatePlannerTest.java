@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.skep.api.Id;
 import dev.skep.api.model.ProxyService;
 import dev.skep.api.model.Reason;
+import dev.skep.api.model.ReasonCode;
+import dev.skep.api.model.RolloutReview;
 import dev.skep.api.model.RolloutSpec;
 import dev.skep.api.model.Route;
 import dev.skep.api.model.Service;
@@ -61,7 +63,8 @@ class ErrorRatePlannerTest {
       Duration waited, UpdateCountsView fromA, String other, UpdateCountsView fromOther) {
     Map<Id, UpdateCountsView> reports =
         Map.of(Samples.id("a"), fromA, Samples.id(other), fromOther);
-    return ErrorRatePlanner.plan(fixture.state(), fixture.service("web"), reports, waited)
+    return ErrorRatePlanner.plan(
+            fixture.state(), fixture.service("web"), reports, waited, fixture.now())
         .map(Reason::code)
         .orElse("");
   }
@@ -112,5 +115,36 @@ class ErrorRatePlannerTest {
     assertThat(plan(Duration.ZERO, refused, "b", refused)).isEqualTo("ErrorRateExceeded");
     assertThat(plan(Duration.ZERO, refused, "b", counts(GOOD, 0, 50)))
         .isEqualTo("ErrorRateAccepted");
+  }
+
+  @Test
+  void recordedErrorsOutlastTheCountsOfTheProxies() {
+    UpdateCountsView none = counts(Responses.NONE, 0, 0);
+    UpdateCountsView elevated = counts(new Responses(5, 2), 0, 0);
+    update(null);
+    assertThat(plan(Duration.ZERO, elevated, "b", none)).isEqualTo("ErrorRateElevated");
+    record(ReasonCode.ERROR_RATE_ELEVATED.of(2, 5, 0, 2000));
+    assertThat(plan(Duration.ZERO, elevated, "b", none)).isEmpty();
+
+    update(fixture.now());
+    assertThat(plan(Duration.ZERO, none, "b", none)).isEqualTo("ErrorRateCheckExtended");
+    assertThat(plan(Duration.ZERO, none, "b", counts(GOOD, 0, 0))).isEqualTo("ErrorRateAccepted");
+    fixture.advanceTime(ErrorRatePlanner.MIN_EXTENSION);
+    assertThat(plan(Duration.ZERO, none, "b", none)).isEqualTo("ErrorRateUndecided");
+  }
+
+  @Test
+  void fewRefusedConnectionsExtendTheCheckUntilTheTaskResponds() {
+    UpdateCountsView refused = counts(Responses.NONE, 0, 3);
+    update(fixture.now());
+    assertThat(plan(Duration.ZERO, refused, "b", refused)).isEqualTo("ErrorRateCheckExtended");
+    record(ReasonCode.ERROR_RATE_ELEVATED.of(6, 6, 0, 2000));
+
+    assertThat(plan(Duration.ZERO, refused, "b", counts(new Responses(1, 0), 0, 3)))
+        .isEqualTo("ErrorRateUnknown");
+  }
+
+  private void record(Reason result) {
+    fixture.put(fixture.service("web").withReview(RolloutReview.NONE.withErrorRate(result)));
   }
 }

@@ -90,7 +90,7 @@ public record StandardLeaderTasks(
                 new BackupTask(volumes, captures, new BackupTask.Manager(node, clock, export)),
                 new CertificateTask(node, volumes, httpProxy, clock, random),
                 new DivergedCopyTask(standbyCopies, captures),
-                new ErrorRateTask(load::updates),
+                new ErrorRateTask(load::updates, clock),
                 new FailoverTask(volumes, standbyCopies),
                 new GitSyncTask(gitSync, clock),
                 replication,

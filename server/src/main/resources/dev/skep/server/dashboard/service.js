@@ -32,6 +32,7 @@ export function ServiceView({ feed, cluster, name }) {
   const triggered = service.mode === 'triggered-job';
   const failed = lastFailure(tasks);
   const hasCanary = service.update?.state === 'updating' && tasks.some((task) => task.canary && task.desired === 'running');
+  const undecided = service.waitReason?.causes.some(({ code }) => ['ErrorRateCheckExtended', 'ErrorRateUndecided'].includes(code));
   return html`
     <div class="title">
       <h1>${service.name}</h1>
@@ -41,7 +42,7 @@ export function ServiceView({ feed, cluster, name }) {
         ${service.mode === 'replicated' && html`<${ScaleButton} service=${service} />`}
         <${UpdateImageButton} service=${service} />
         <${triggered ? RunButton : RestartButton} service=${service} />
-        ${hasCanary && html`<${PromoteButton} service=${service} />`}
+        ${(hasCanary || undecided) && html`<${PromoteButton} service=${service} />`}
         <${RollbackButton} service=${service} />
       </p>`}
     </div>
@@ -103,9 +104,9 @@ const RestartButton = ({ service }) => html`<${DialogButton} label="Restart" tit
   `}
 <//>`;
 
-const PromoteButton = ({ service }) => html`<${DialogButton} label="Promote" title=${`Promote the canary of ${service.name}`}>
+const PromoteButton = ({ service }) => html`<${DialogButton} label="Promote" title=${`Promote the update of ${service.name}`}>
   ${(close) => html`
-    <p>All tasks will be replaced with the release that the canary runs, unless its error rate is too high.</p>
+    <p>All tasks will run the new release, unless its error rate is clearly too high.</p>
     <${ActionButtons} label="Promote" cli=${command('service', 'promote', service.name)} close=${close}
       action=${() => post(path`/services/${service.id}/promote`)} />
   `}

@@ -18,6 +18,7 @@ import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
 import dev.skep.api.state.index.ObjectUsage;
 import dev.skep.api.state.index.Usage;
@@ -66,6 +67,7 @@ class CliCanaryTest {
       """;
   private static final Responses GOOD = new Responses(400, 0);
   private static final Responses BAD = new Responses(100, 20);
+  private static final Responses ELEVATED = new Responses(5, 1);
 
   private final CliFixture cli;
 
@@ -138,16 +140,22 @@ class CliCanaryTest {
 
   /** Reports the counts from each of the two proxies until the planner records a result. */
   private void report(Responses updated) {
+    report(updated, GOOD, Duration.ZERO);
+  }
+
+  private void report(Responses updated, Responses old, Duration later) {
     waitUntil(() -> {
       ClusterState state = state();
       Service service = state.serviceByName(WEB).orElseThrow();
       var counts =
           new UpdateCountsView.Update(
-              service.id().toString(), service.rollout(), updated, GOOD, Responses.NONE, 0, 0);
+              service.id().toString(), service.rollout(), updated, old, Responses.NONE, 0, 0);
       Map<Id, UpdateCountsView> reports =
           ErrorRatePlanner.proxyNodes(state).stream()
               .collect(Collectors.toMap(node -> node, _ -> new UpdateCountsView(List.of(counts))));
-      Optional<Reason> result = ErrorRatePlanner.plan(state, service, reports, Duration.ZERO);
+      Optional<Reason> result =
+          ErrorRatePlanner.plan(
+              state, service, reports, Duration.ZERO, cli.manager().clock().instant().plus(later));
       assertThat(result).isPresent();
       cli.manager()
           .cluster()
@@ -286,6 +294,117 @@ class CliCanaryTest {
     awaitCanary("web:1", "web:1", "web:2 canary");
     cli.runOk("stack", "rollback", "shop", "--wait");
     awaitTasks("web:1", "web:1");
+  }
+
+  /** Extends an update whose new tasks have failed 2 of 10 requests, and optionally pauses it. */
+  private void startUndecidedUpdate(boolean canary, boolean paused) throws IOException {
+    String stack =
+        STACK.replace(", canary: {traffic: 20%}", canary ? ", canary: {duration: 10ms}" : "");
+    deploy(stack);
+    apply(stack, "web:2");
+    waitUntil(() -> assertThat(ErrorRatePlanner.isRequested(service())).isTrue());
+    report(ELEVATED);
+    waitUntil(() ->
+        assertThat(cli.skep("status").out()).contains("waiting for more requests", "2 of 10"));
+    if (paused) {
+      report(ELEVATED, GOOD, ErrorRatePlanner.MIN_EXTENSION);
+      assertThat(cli.skep("wait", WEB).err())
+          .contains(
+              "Degraded",
+              "2 of 10",
+              "skep service rollback shop_web",
+              "skep service promote shop_web");
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"true, true", "true, false", "false, true"})
+  void undecidedUpdateCompletesWithAWarningAfterOnePromotion(boolean canary, boolean paused)
+      throws IOException {
+    startUndecidedUpdate(canary, paused);
+
+    var promotion = inBackground("service", "promote", WEB);
+    awaitTasks("web:2", "web:2");
+    if (canary) {
+      report(ELEVATED);
+    }
+
+    assertThat(promotion.join().code()).isZero();
+    assertThat(promotion.join().err()).contains("warning: service shop_web: promoted manually");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"true", "false"})
+  void undecidedUpdateCanBeRolledBack(boolean canary) throws IOException {
+    startUndecidedUpdate(canary, true);
+
+    cli.runOk("service", "rollback", WEB);
+
+    awaitTasks("web:1", "web:1");
+  }
+
+  @Test
+  void everyWaitWarnsAboutAResultWithoutEvidence() throws IOException {
+    String stack = STACK.replace(", canary: {traffic: 20%}", "");
+    deploy(stack);
+    var update = inBackground("service", "update", "--quiet", "--image", "web:2", WEB);
+    report(new Responses(3, 0));
+    String warning = "warning: service shop_web: not enough data to compare error rates";
+    assertThat(update.join().err()).contains(warning);
+    GitSync sync =
+        Samples.sync(RolloutOutcome.PROGRESSING).withServices(List.of(service().revision()));
+    cli.manager().commit(new Mutation.Put(Samples.source("prod").withSyncs(List.of(sync))));
+
+    for (String command :
+        List.of(
+            "wait gitsource prod",
+            "wait gitsource prod --commit " + sync.commit().shortId(),
+            "wait shop_web",
+            "wait stack shop")) {
+      CliFixture.CliResult result = cli.skep(command.split(" ", -1));
+      assertThat(result.err()).as(command).containsOnlyOnce(warning);
+      assertThat(result.code()).as(command).isZero();
+    }
+    cli.write("stack.yml", stack.replace("web:1", "web:3"));
+    var apply = inBackground("apply", "-f", "stack.yml", "--wait");
+    report(Responses.NONE);
+    assertThat(apply.join().err()).contains(warning);
+  }
+
+  @Test
+  void updateSkipsItsCanaryAndDelayIfOnlyTheOldTasksFail() throws IOException {
+    startCanary(
+        STACK.replace("20%", "20%, duration: 1h").replace("monitor:", "delay: 1h, monitor:"));
+
+    // The first comparison ends the wait, and the second answers the last check.
+    report(new Responses(2, 0), new Responses(5, 5), Duration.ZERO);
+    report(new Responses(2, 0), new Responses(5, 5), Duration.ZERO);
+
+    awaitTasks("web:2", "web:2");
+  }
+
+  @Test
+  void dryRunListsTheCanaryAndTheServicesThatFollowAMigration() throws IOException {
+    cli.write("password", "one");
+    cli.runOk("secret", "create", "password", "password");
+    cli.write(
+        "stack.yml",
+        STACK.replace("20%", "20%, duration: 45s")
+            + """
+                secrets: [password]
+                depends_on: {migrate: {condition: service_completed_successfully}}
+              migrate: {image: 'web:1', restart: 'no', secrets: [password]}
+            secrets: {password: {external: true}}
+            """);
+    cli.runOk("apply", "-f", "stack.yml");
+    waitUntil(() -> assertThat(running(state(), "shop_migrate")).hasSize(1));
+    cli.manager().completeRunningTasks("shop_migrate");
+    awaitTasks("web:1", "web:1");
+    cli.write("password", "two");
+
+    assertThat(cli.runOk("secret", "update", "--dry-run", "password", "password"))
+        .contains("shop_migrate.1", "shop_web.1", "shop_web.2")
+        .containsPattern("canary +shop_web.3 +receives 20% of the requests for 45s");
   }
 
   @Test

@@ -1,5 +1,7 @@
 package dev.skep.simulation;
 
+import dev.skep.api.model.Reason;
+import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.RolloutReview;
 import dev.skep.api.model.RolloutSpec;
 import dev.skep.api.model.Service;
@@ -57,20 +59,43 @@ record CanaryInvariant(Set<String> observed) implements Invariant {
         observed.add("canary superseded");
       }
     } else if (from != null && to != null && from.isWatched()) {
+      checkEvidence(before.reviewOrEmpty(), after);
       boolean promoted = from.hasCanary() && !to.hasCanary();
       if (promoted || to.isCompleted()) {
         RolloutReview review = before.reviewOrEmpty();
         require(review.failure().isEmpty(), "a high error rate fails the update", after);
+        require(review.elevated().isEmpty(), "an elevated error rate holds the update", after);
         require(
             from.checkRequestedAt() != null && from.checkRequestedAt().equals(review.answers()),
             "each phase ends with its own comparison of error rates",
             after);
         observed.add(promoted ? "promoted" : "completed");
       }
-      if (from.hasCanary() && to.checkRequestedAt() != null && !before.reviewOrEmpty().promoted()) {
+      if (from.hasCanary()
+          && to.checkRequestedAt() != null
+          && !before.reviewOrEmpty().promoted()
+          && before.reviewOrEmpty().result(ReasonCode.ERROR_RATE_IMPROVED).isEmpty()) {
         checkDuration(after, to.checkRequestedAt(), from, planned);
       }
     }
+  }
+
+  private static void checkEvidence(RolloutReview before, Service after) {
+    @Nullable Reason result = after.reviewOrEmpty().errorRate();
+    before
+        .elevated()
+        .ifPresent(recorded ->
+            require(
+                result != null
+                    && (result.is(ReasonCode.ERROR_RATE_EXCEEDED)
+                        || errors(result) >= errors(recorded)),
+                "recorded errors outlast the counts of the proxies",
+                after));
+  }
+
+  private static long errors(Reason result) {
+    return Long.parseLong(
+        result.find(ReasonCode.ERROR_RATE_ELEVATED).orElse(result).argument("newErrors"));
   }
 
   private static void checkDuration(
@@ -87,7 +112,7 @@ record CanaryInvariant(Set<String> observed) implements Invariant {
             .count();
     require(
         from.checkRequestedAt() != null || served >= canary.replicas(),
-        "a canary runs for its duration, or until a user promotes it",
+        "a canary runs for its duration, unless a user promotes it or only the old tasks fail",
         service);
   }
 

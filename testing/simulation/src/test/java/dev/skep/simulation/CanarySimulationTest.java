@@ -56,7 +56,12 @@ class CanarySimulationTest implements FeatureSimulation {
 
   @Test
   void onlyBadReleasesFailAndNoReplicaChangesBeforeThePromotion() {
-    checkOutcomes("promoted", "completed", "bad release failed", "replica created during a canary");
+    checkOutcomes(
+        "promoted",
+        "completed",
+        "bad release failed",
+        "elevated error rate",
+        "replica created during a canary");
   }
 
   @Override
@@ -79,6 +84,7 @@ class CanarySimulationTest implements FeatureSimulation {
     private @Nullable Instant request;
     private long requestSeenAt;
     private int release;
+    private int requestsPerRound = REQUESTS_PER_ROUND;
 
     Scenario(SimWorld world, Set<String> observed) {
       this.world = world;
@@ -94,8 +100,11 @@ class CanarySimulationTest implements FeatureSimulation {
       world.runFor(FAULT_PHASE_DURATION);
       world.stopFaults();
       world.runFor(SETTLE_TIME / 2);
-      promote();
-      world.runFor(SETTLE_TIME / 2);
+      // The canary, its extension and that of the last check can each need a promotion.
+      for (int i = 0; i < 3; i++) {
+        promote();
+        world.runFor(SETTLE_TIME / 4);
+      }
       ClusterState state = world.consensus().state();
       assertThat(state.serviceByName(WEB)).as("the service was admitted").isPresent();
       Service web = state.serviceByName(WEB).orElseThrow();
@@ -154,6 +163,7 @@ class CanarySimulationTest implements FeatureSimulation {
     }
 
     private void deploy(boolean bad, boolean manual) {
+      requestsPerRound = world.random().withProbability(0.5) ? 1 : REQUESTS_PER_ROUND;
       var canary =
           new RolloutSpec.Canary(
               1 + world.random().below(2), 20, manual ? null : Duration.ofSeconds(20));
@@ -199,11 +209,15 @@ class CanarySimulationTest implements FeatureSimulation {
         assertThat(canaries).as("a failed canary gets no requests").isEmpty();
         return;
       }
+      if (!world.isFaultFree() && world.random().withProbability(0.02)) {
+        // The agent and the proxy have restarted.
+        counts.remove(node);
+      }
       Optional<Update> before =
           Optional.ofNullable(counts.get(node)).filter(it -> it.rollout() == web.rollout());
       Responses updated = before.map(Update::updated).orElse(Responses.NONE);
       Responses old = before.map(Update::concurrent).orElse(Responses.NONE);
-      for (int i = 0; i < REQUESTS_PER_ROUND && !replicas.isEmpty(); i++) {
+      for (int i = 0; i < requestsPerRound && !replicas.isEmpty(); i++) {
         Backend task =
             world
                 .random()
@@ -255,13 +269,20 @@ class CanarySimulationTest implements FeatureSimulation {
           reports.put(node, new UpdateCountsView(List.of(counts.get(node))));
         }
       }
-      ErrorRatePlanner.plan(state, web, reports, waited)
+      Instant now = world.eventQueue().now();
+      ErrorRatePlanner.plan(state, web, reports, waited, now)
           .ifPresent(result -> {
             if (result.is(ReasonCode.ERROR_RATE_EXCEEDED)) {
               assertThat(isBad(state, web.revision()))
                   .as("a release as good as its predecessor does not fail")
                   .isTrue();
               observed.add("bad release failed");
+            } else if (result.is(ReasonCode.ERROR_RATE_UNDECIDED)) {
+              assertThat(requestedAt)
+                  .as("an update is extended before it pauses")
+                  .isBeforeOrEqualTo(now.minus(ErrorRatePlanner.MIN_EXTENSION));
+            } else if (result.has(ReasonCode.ERROR_RATE_ELEVATED)) {
+              observed.add("elevated error rate");
             } else if (reports.size() < proxies.size()) {
               assertThat(waited)
                   .as("a leader waits for all proxies")

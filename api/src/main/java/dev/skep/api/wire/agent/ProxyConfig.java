@@ -56,6 +56,13 @@ public record ProxyConfig(
    *
    * @param users the users of a route with basic authentication. If there are none because the
    *     secret is invalid, the route rejects all requests.
+   * @param checksUpdates whether the service's updates compare error rates
    */
-  public record ProxyRoute(Id service, String serviceName, Route route, PasswordFile users) {}
+  public record ProxyRoute(
+      Id service, String serviceName, Route route, PasswordFile users, boolean checksUpdates) {
+    /** Creates the route of a service whose updates do not compare error rates. */
+    public ProxyRoute(Id service, String serviceName, Route route, PasswordFile users) {
+      this(service, serviceName, route, users, false);
+    }
+  }
 }

@@ -92,12 +92,14 @@ public record ChangeReport(
   /**
    * The predicted change to one slot of a service.
    *
-   * @param action {@code stop}, {@code pending}, {@code move}, {@code replace}, or {@code start}
+   * @param action {@code stop}, {@code pending}, {@code move}, {@code replace}, {@code start}, or
+   *     {@code canary}
    * @param service the service name
    * @param slot the slot number, or the hostname for a global service
    * @param from the hostname of the node on which a task stops, or empty if none stops
    * @param to the hostname of the node on which a task starts, or empty if none starts
-   * @param reason why the slot's new task cannot be scheduled, or empty if there is no such task
+   * @param reason why the slot's new task cannot be scheduled, or what a canary does; otherwise
+   *     empty
    */
   public record TaskChange(
       String action, String service, String slot, String from, String to, String reason) {}

@@ -54,7 +54,7 @@ public record GitSourceView(
    * @param at the time of the attempt
    * @param outcome {@code Progressing}, {@code Converged}, {@code RolledBack}, {@code Failed},
    *     {@code Superseded}, {@code Rejected}, or {@code Blocked}
-   * @param message the reason for the outcome, or empty
+   * @param message the reason for the outcome, the warnings of a converged commit, or empty
    * @param changes summaries of the changed objects
    * @param problems the errors and warnings, each as {@code file:line:column: message}
    */

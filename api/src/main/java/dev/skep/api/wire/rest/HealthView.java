@@ -21,9 +21,16 @@ import java.util.stream.Stream;
  * @param since the time at which the condition began, as far as the cluster has a record of it
  * @param remedies the commands that resolve or diagnose a degraded condition. The first one never
  *     loses data. A manager of an earlier release sends none.
+ * @param warnings what a healthy condition does not prove, such as the error rate of an update that
+ *     had too few requests. Commands that wait for the object print them.
  */
 public record HealthView(
-    String state, String reason, String message, Instant since, List<ReasonView.Remedy> remedies) {
+    String state,
+    String reason,
+    String message,
+    Instant since,
+    List<ReasonView.Remedy> remedies,
+    List<String> warnings) {
   /** The object is in its desired state. */
   public static final String HEALTHY = "Healthy";
 
@@ -42,6 +49,17 @@ public record HealthView(
 
   public HealthView {
     remedies = Immutable.list(remedies);
+    warnings = Immutable.list(warnings);
+  }
+
+  /** Creates a condition without warnings. */
+  public HealthView(
+      String state,
+      String reason,
+      String message,
+      Instant since,
+      List<ReasonView.Remedy> remedies) {
+    this(state, reason, message, since, remedies, List.of());
   }
 
   public static HealthView healthy(HealthReason reason, String message, Instant since) {
@@ -83,12 +101,17 @@ public record HealthView(
 
   /** Returns a copy whose message starts with the given text. */
   public HealthView withPrefix(String prefix) {
-    return new HealthView(state, reason, prefix + message, since, remedies);
+    return new HealthView(state, reason, prefix + message, since, remedies, warnings);
+  }
+
+  /** Returns a copy that has the given warnings. */
+  public HealthView withWarnings(List<String> replacement) {
+    return new HealthView(state, reason, message, since, remedies, replacement);
   }
 
   /** Returns a copy whose message ends with the given text. */
   public HealthView withSuffix(String suffix) {
-    return new HealthView(state, reason, message + suffix, since, remedies);
+    return new HealthView(state, reason, message + suffix, since, remedies, warnings);
   }
 
   /** Returns a copy that also has a remedy that cannot lose data. */
@@ -107,7 +130,7 @@ public record HealthView(
             .distinct()
             .sorted(Comparator.comparing(ReasonView.Remedy::losesData))
             .toList();
-    return new HealthView(state, reason, message, since, all);
+    return new HealthView(state, reason, message, since, all, warnings);
   }
 
   /**

@@ -1,7 +1,11 @@
 package dev.skep.api.wire.rest;
 
 import dev.skep.api.value.Immutable;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * The responses that a node's proxy has counted for the updates that are in progress.
@@ -37,14 +41,46 @@ public record UpdateCountsView(List<Update> updates) {
    * A number of requests, and how many of them failed.
    *
    * @param errors the requests that got status 5xx, or no valid response
+   * @param brokenRequests the errors of requests that no task has recently answered successfully,
+   *     by a hash of their client, method and URL. A node of an earlier release reports none.
    */
-  public record Responses(long requests, long errors) {
+  public record Responses(long requests, long errors, Map<String, Long> brokenRequests) {
     /** No requests. */
     public static final Responses NONE = new Responses(0, 0);
 
-    /** Returns the sum of both counts. */
+    /** Maximum size of {@link #brokenRequests} in a sum. */
+    private static final int MAX_BROKEN_REQUESTS = 64;
+
+    public Responses {
+      brokenRequests = Immutable.map(brokenRequests);
+    }
+
+    /** Creates counts without broken requests. */
+    public Responses(long requests, long errors) {
+      this(requests, errors, Map.of());
+    }
+
+    /**
+     * Returns the sum of both counts. It keeps the most frequent broken requests of each, so that a
+     * new one can overtake the earlier ones.
+     */
     public Responses plus(Responses other) {
-      return new Responses(requests + other.requests, errors + other.errors);
+      Map<String, Long> broken = new HashMap<>(brokenRequests);
+      other.brokenRequests.forEach((hash, count) -> broken.merge(hash, count, Long::sum));
+      if (broken.size() > MAX_BROKEN_REQUESTS) {
+        broken
+            .keySet()
+            .retainAll(
+                Stream.concat(mostFrequent(), other.mostFrequent()).collect(Collectors.toSet()));
+      }
+      return new Responses(requests + other.requests, errors + other.errors, broken);
+    }
+
+    private Stream<String> mostFrequent() {
+      return brokenRequests.entrySet().stream()
+          .sorted(Map.Entry.<String, Long>comparingByValue().reversed())
+          .limit(MAX_BROKEN_REQUESTS / 2)
+          .map(Map.Entry::getKey);
     }
 
     /** Returns the fraction of the requests that failed, or 0 if there are none. */

@@ -138,6 +138,9 @@ public final class SyncCheck implements WaitCheck<GitSourceView.Sync> {
     String summary = "commit " + GitCommit.abbreviate(sync.commit()) + " " + outcome.phrase();
     if (outcome == RolloutOutcome.CONVERGED) {
       printOnce(summary);
+      if (!sync.message().isEmpty()) {
+        command.invocation().printNotice("warning: " + sync.message());
+      }
     } else if (outcome != RolloutOutcome.PROGRESSING) {
       throw new CliException(
           outcome.isApplied() ? ExitCode.NOT_CONVERGED : ifRejected,

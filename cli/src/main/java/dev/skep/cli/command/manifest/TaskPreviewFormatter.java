@@ -37,7 +37,7 @@ final class TaskPreviewFormatter {
   private static String details(TaskChange change) {
     return switch (change.action()) {
       case "move" -> change.from() + " → " + change.to();
-      case "pending" -> change.reason();
+      case "pending", "canary" -> change.reason();
       case "stop" ->
           change.from() + (change.reason().isEmpty() ? "" : "; then pending: " + change.reason());
       default -> change.to();

@@ -10,6 +10,7 @@ import dev.skep.api.model.Route;
 import dev.skep.api.model.RouteCertificate;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRoute;
+import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.state.CertificateNames;
 import dev.skep.api.state.CertificateSource;
 import dev.skep.api.state.Change;
@@ -170,7 +171,9 @@ record ProxySnapshot(long revision, ProxyConfig config, Map<String, Bytes> certi
                     .flatMap(found -> found.version(secret.digest())))
             .map(version -> users(version, decryptor))
             .orElse(PasswordFile.EMPTY);
-    return new ProxyRoute(entry.service(), entry.serviceName(), entry.route(), users);
+    boolean checksUpdates = state.spec(entry.service()).map(ServiceSpec::rollout).isPresent();
+    return new ProxyRoute(
+        entry.service(), entry.serviceName(), entry.route(), users, checksUpdates);
   }
 
   private static PasswordFile users(PayloadVersion version, Decryptor decryptor) {

@@ -13,6 +13,7 @@ import dev.skep.server.leader.runtime.NextStep;
 import dev.skep.server.leader.runtime.TermContext;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -39,13 +40,16 @@ public final class ErrorRateTask implements LeaderTask<ErrorRateTask.Scope> {
   }
 
   private final Function<Id, CompletionStage<UpdateCountsView>> source;
+  private final InstantSource clock;
 
   /**
    * Creates the task.
    *
    * @param source reads the counts of a node's proxy; it completes or fails within a few seconds
    */
-  public ErrorRateTask(Function<Id, CompletionStage<UpdateCountsView>> source) {
+  public ErrorRateTask(
+      Function<Id, CompletionStage<UpdateCountsView>> source, InstantSource clock) {
+    this.clock = clock;
     this.source = source;
   }
 
@@ -96,7 +100,8 @@ public final class ErrorRateTask implements LeaderTask<ErrorRateTask.Scope> {
     for (Service service : services) {
       long since = firstSeenNanos.computeIfAbsent(CheckRequest.of(service), _ -> now);
       Optional<Reason> result =
-          ErrorRatePlanner.plan(state, service, reports, Duration.ofNanos(now - since));
+          ErrorRatePlanner.plan(
+              state, service, reports, Duration.ofNanos(now - since), clock.instant());
       if (result.isPresent()) {
         context.commit(
             ACTOR,

@@ -49,12 +49,14 @@ class ErrorRateTaskTest {
       AtomicInteger queries = new AtomicInteger();
       AtomicBoolean reachable = new AtomicBoolean();
       ErrorRateTask task =
-          new ErrorRateTask(_ -> {
-            queries.incrementAndGet();
-            return reachable.get()
-                ? CompletableFuture.completedStage(new UpdateCountsView(List.of(counts)))
-                : CompletableFuture.failedStage(new IllegalStateException("unreachable"));
-          });
+          new ErrorRateTask(
+              _ -> {
+                queries.incrementAndGet();
+                return reachable.get()
+                    ? CompletableFuture.completedStage(new UpdateCountsView(List.of(counts)))
+                    : CompletableFuture.failedStage(new IllegalStateException("unreachable"));
+              },
+              Instant::now);
       leader.run(task);
       leader.elect();
       assertThat(task.keys(leader.state())).isEmpty();
