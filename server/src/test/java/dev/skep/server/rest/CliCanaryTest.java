@@ -351,6 +351,7 @@ class CliCanaryTest {
     report(new Responses(3, 0));
     String warning = "warning: service shop_web: not enough data to compare error rates";
     assertThat(update.join().err()).contains(warning);
+    assertThat(state().events().map(Event::reason)).contains("UpdateUnverified");
     GitSync sync =
         Samples.sync(RolloutOutcome.PROGRESSING).withServices(List.of(service().revision()));
     cli.manager().commit(new Mutation.Put(Samples.source("prod").withSyncs(List.of(sync))));
