@@ -2,6 +2,7 @@ package dev.skep.api.model;
 
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.Strings;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -60,6 +61,10 @@ public enum HealthReason {
   ROOT_ROTATION_PENDING,
   UNKNOWN,
 
+  // ---- any object that has missed its progress deadline
+
+  STALLED,
+
   // ---- degraded services
 
   CRASH_LOOP("skep service logs --tail 50 {name}", "see the errors in the logs"),
@@ -81,6 +86,7 @@ public enum HealthReason {
   UPDATE_PAUSED("skep service ps --no-trunc {name}", "see the error of each task"),
   ROLLBACK_PAUSED("skep service ps --no-trunc {name}", "see the error of each task"),
   ROLLED_BACK,
+  PROMOTION_REQUIRED("skep service promote {name}", "continue the update"),
   REQUESTS_FAILING("skep service logs --tail 50 {name}", "see the errors in the logs"),
   IMAGE_LOST("skep image ls", "see which nodes have the pushed images"),
 
@@ -167,6 +173,26 @@ public enum HealthReason {
   /** Returns the name that the API shows, such as {@code CrashLoop}. */
   public String wireName() {
     return wireName;
+  }
+
+  /**
+   * Returns how long an object can have this reason without progress before it is {@link #STALLED}.
+   * Configured delays do not count. A reason is exempt only if something else limits it.
+   */
+  public Optional<Duration> progressDeadline() {
+    return switch (this) {
+      // The node is marked down at the end of its grace period.
+      case CONNECTING, SHUTTING_DOWN, WAITING_FOR_NODE -> Optional.empty();
+      // These follow the condition of a service, which has its own deadline.
+      case PROGRESSING, PROXY_STARTING, SERVICE_STARTING -> Optional.empty();
+      // A first copy that takes too long makes the standby unavailable.
+      case STANDBY_COPYING -> Optional.empty();
+      // A replica is missing, so clients may be affected.
+      case STARTING, RESTARTING, SCALING, RESCHEDULING, WAITING_FOR_DEPENDENCY ->
+          Optional.of(Duration.ofMinutes(5));
+      // This exceeds the timeouts of single steps, such as an update's image pull.
+      default -> Optional.of(Duration.ofMinutes(15));
+    };
   }
 
   /** Returns the first step for an object that is degraded for this reason. It loses no data. */

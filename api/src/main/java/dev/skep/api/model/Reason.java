@@ -2,6 +2,8 @@ package dev.skep.api.model;
 
 import dev.skep.api.value.Immutable;
 import dev.skep.api.value.Strings;
+import java.time.Instant;
+import java.time.format.DateTimeParseException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -86,6 +88,22 @@ public record Reason(String code, Map<String, String> arguments, List<Reason> ca
   /** Returns the value of an argument, or an empty string if it is omitted. */
   public String argument(String name) {
     return arguments.getOrDefault(name, "");
+  }
+
+  /**
+   * Returns the announced end of the wait, which is the {@code until} argument of it or a cause.
+   */
+  public Optional<Instant> until() {
+    try {
+      return flatten()
+          .map(reason -> reason.argument("until"))
+          .filter(time -> !time.isEmpty())
+          .findFirst()
+          .map(Instant::parse);
+    } catch (DateTimeParseException _) {
+      // The reason of another release can have another format.
+      return Optional.empty();
+    }
   }
 
   /**

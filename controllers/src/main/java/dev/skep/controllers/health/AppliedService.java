@@ -90,7 +90,7 @@ record AppliedService(ClusterHealth health, ServiceRevision applied, Service ser
     }
     HealthView view = condition();
     boolean failed =
-        view.is(HealthView.DEGRADED) && (view.isAny(FINAL_REASONS) || isFailure.test(service));
+        ServiceHealth.hasFailed(view) && (view.isAny(FINAL_REASONS) || isFailure.test(service));
     // The runs of a triggered job are not part of a rollout.
     return view.is(HealthView.HEALTHY) || service.jobHistory() != null
         ? RolloutProgress.DONE

@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * and cached, so use one instance for all objects of a response. Not thread-safe.
  */
 public final class ClusterHealth {
-  /** Maximum time after the last commit at which a condition can still change. */
+  /** Maximum time after the last commit at which a task can become stable. */
   public static final Duration MAX_SETTLE_TIME = Duration.ofMinutes(2);
 
   /** Maximum length of a {@code depends_on} chain through which a failure is propagated. */
@@ -59,7 +59,7 @@ public final class ClusterHealth {
   public HealthView of(Service service) {
     @Nullable HealthView health = services.get(service.id());
     if (health == null) {
-      health = withRemedy(service, new ServiceHealth(this, service).evaluate());
+      health = complete(service, new ServiceHealth(this, service).evaluate());
       services.put(service.id(), health);
     }
     return health;
@@ -108,21 +108,24 @@ public final class ClusterHealth {
     if (nodes == null) {
       nodes = new NodeHealth(state);
     }
-    return withRemedy(node, nodes.evaluate(node, alarms));
+    return complete(node, nodes.evaluate(node, alarms));
   }
 
   /** Returns the condition of a Git source. */
   public HealthView of(GitSource source) {
-    return withRemedy(source, SourceHealth.of(this, source));
+    return complete(source, SourceHealth.of(this, source));
   }
 
   /** Returns the condition of a backup. */
   public HealthView of(ScheduledBackup backup) {
-    return withRemedy(backup, BackupHealth.of(state, backup));
+    return complete(backup, BackupHealth.of(state, backup));
   }
 
-  private static HealthView withRemedy(Resource object, HealthView health) {
-    return health.withDefaultRemedy(object.kind(), object.meta().name());
+  /** Applies the rules that all kinds share. */
+  private HealthView complete(Resource object, HealthView health) {
+    return new ProgressDeadline(this)
+        .apply(object, health)
+        .withDefaultRemedy(object.kind(), object.meta().name());
   }
 
   /**

@@ -1,6 +1,7 @@
 package dev.skep.controllers.health;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.HealthReason;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Resource;
 import dev.skep.api.model.Service;
@@ -16,6 +17,7 @@ import dev.skep.controllers.placement.NodeEligibility;
 import dev.skep.controllers.slots.RestartRule;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -54,6 +56,7 @@ public final class HealthChanges {
     changes.forEach(affected::add);
     affected.addNodeDependentServices();
     affected.addSettledSince(previous);
+    affected.addOverdueSince(previous);
     return affected.conditions();
   }
 
@@ -116,6 +119,24 @@ public final class HealthChanges {
           addService(service);
         }
       }
+    }
+  }
+
+  /** Returns whether progress deadlines are checked again, which happens once a minute. */
+  public static boolean checksDeadlines(Instant previous, Instant now) {
+    return previous.isBefore(now.truncatedTo(ChronoUnit.MINUTES));
+  }
+
+  /** Adds the objects that have missed a progress deadline, which happens without a commit. */
+  private void addOverdueSince(Instant previous) {
+    if (checksDeadlines(previous, health.now())) {
+      List<HealthReason> overdue = List.of(HealthReason.STALLED, HealthReason.PROMOTION_REQUIRED);
+      state.services().filter(it -> health.of(it).isAny(overdue)).forEach(this::addService);
+      state
+          .nodes()
+          .filter(it -> health.ofObject(it).isAny(overdue))
+          .map(Node::id)
+          .forEach(nodes::add);
     }
   }
 

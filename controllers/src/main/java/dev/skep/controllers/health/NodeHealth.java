@@ -49,11 +49,11 @@ final class NodeHealth {
         .map(HistoryEntry::event)
         .filter(event -> event.kind() == Kind.NODE)
         .forEach(event -> {
-          lastEvents.merge(event.object(), event.at(), NodeHealth::latest);
+          lastEvents.merge(event.object(), event.at(), ProgressDeadline::latest);
           if (event.is(EventReason.MANAGER_READY)) {
-            registrations.merge(event.object(), event.at(), NodeHealth::latest);
+            registrations.merge(event.object(), event.at(), ProgressDeadline::latest);
           } else if (event.is(EventReason.NODE_READY)) {
-            readyTimes.merge(event.object(), event.at(), NodeHealth::latest);
+            readyTimes.merge(event.object(), event.at(), ProgressDeadline::latest);
           }
         });
   }
@@ -62,7 +62,7 @@ final class NodeHealth {
     Node.Status status = node.status();
     Instant since =
         Stream.concat(status.downTimes().stream(), Stream.ofNullable(lastEvents.get(node.id())))
-            .reduce(node.meta().updatedAt(), NodeHealth::latest);
+            .reduce(node.meta().updatedAt(), ProgressDeadline::latest);
     return switch (status.state()) {
       case DOWN ->
           degraded(
@@ -172,9 +172,5 @@ final class NodeHealth {
                 since);
       }
     };
-  }
-
-  private static Instant latest(Instant first, Instant second) {
-    return first.isAfter(second) ? first : second;
   }
 }

@@ -193,7 +193,7 @@ public final class RegressionCheck {
    */
   boolean isCausedByOutage(Service service) {
     return switch (health.of(service).knownReason()) {
-      case VOLUME_UNAVAILABLE, NODE_UNAVAILABLE, UNSCHEDULABLE, UPDATE_BLOCKED ->
+      case VOLUME_UNAVAILABLE, NODE_UNAVAILABLE, UNSCHEDULABLE, UPDATE_BLOCKED, STALLED ->
           awaitsNode(service);
       case CRASH_LOOP, DEPENDENCY_FAILED -> {
         List<Service> neighbors = displacedNeighbors(service);

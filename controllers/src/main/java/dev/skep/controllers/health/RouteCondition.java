@@ -1,8 +1,8 @@
 package dev.skep.controllers.health;
 
+import dev.skep.api.model.ContainerSpec.FileReference;
 import dev.skep.api.model.HealthReason;
 import dev.skep.api.model.ProxyService;
-import dev.skep.api.model.Route;
 import dev.skep.api.model.ServiceRoute;
 import dev.skep.api.value.Kind;
 import dev.skep.api.wire.rest.HealthView;
@@ -10,6 +10,7 @@ import dev.skep.api.wire.rest.RouteView;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The status of a route.
@@ -55,12 +56,12 @@ public record RouteCondition(String state, HealthReason reason, String message, 
    */
   public HealthView asProblem(ServiceRoute route) {
     HealthView health = HealthView.degraded(reason, message, since);
+    @Nullable FileReference certificate = route.route().tlsCertificate();
     return switch (reason) {
-      case CERTIFICATE_FAILED, RENEWAL_FAILED, CERTIFICATE_EXPIRED, CERTIFICATE_EXPIRING ->
-          route.route().issuer() == Route.Issuer.USER
+      case CERTIFICATE_FAILED, RENEWAL_FAILED, CERTIFICATE_EXPIRED, CERTIFICATE_EXPIRING, STALLED ->
+          certificate != null
               ? health.withRemedy(
-                  "skep service inspect --pretty " + route.serviceName(),
-                  "see the route's settings")
+                  "skep secret update " + certificate.name() + " FILE", "replace the certificate")
               : health.withRemedy(
                   "skep route renew " + route.route().host(),
                   "retry after you have fixed the cause");

@@ -10,6 +10,7 @@ import dev.skep.api.model.ContainerSpec.FileReference;
 import dev.skep.api.model.HealthReason;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.NodeNetworkStatus;
+import dev.skep.api.model.Resource;
 import dev.skep.api.model.Route;
 import dev.skep.api.model.RouteCertificate;
 import dev.skep.api.model.RouteCertificate.Failure;
@@ -20,9 +21,11 @@ import dev.skep.api.model.ServiceRoute;
 import dev.skep.api.state.CertificateNames;
 import dev.skep.api.state.CertificateSource;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.value.Kind;
 import dev.skep.api.value.PasswordFile;
 import dev.skep.api.value.PayloadVersion;
 import dev.skep.api.wire.rest.HealthView;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.HashMap;
@@ -42,6 +45,9 @@ import org.jspecify.annotations.Nullable;
  * routes of a response. Not thread-safe.
  */
 public final class RouteHealth {
+  /** The additional time for a DNS-01 order, whose records must propagate. */
+  private static final Duration DNS_ORDER_TIME = Duration.ofMinutes(30);
+
   private final ClusterHealth cluster;
   private final ClusterState state;
   private final Function<PayloadVersion, Optional<Bytes>> secrets;
@@ -114,7 +120,7 @@ public final class RouteHealth {
       return Optional.of(failed(HealthReason.CERTIFICATE_EXPIRED, message, issued.notAfter()));
     } else if (issued == null && failure.filter(Failure::mayBePremature).isPresent()) {
       String message = "waiting for a certificate: " + describe(failure.orElseThrow());
-      return Optional.of(pending(HealthReason.CERTIFICATE_PENDING, message, since));
+      return Optional.of(awaitCertificate(route, message, since));
     } else if (failure.isPresent()) {
       String cause = describe(failure.get());
       return Optional.of(
@@ -126,13 +132,38 @@ public final class RouteHealth {
                       .formatted(format(issued.notAfter()), cause),
                   since));
     } else if (issued == null || !issued.source().equals(source)) {
-      return Optional.of(
-          pending(HealthReason.CERTIFICATE_PENDING, "waiting for a certificate", since));
+      return Optional.of(awaitCertificate(route, "waiting for a certificate", since));
     } else if (own && !cluster.now().isBefore(issued.renewAt())) {
       String message = "the certificate expires at " + format(issued.notAfter()) + "; " + replace;
       return Optional.of(degraded(HealthReason.CERTIFICATE_EXPIRING, message, issued.renewAt()));
     }
     return Optional.empty();
+  }
+
+  /** The wait began no later than the last change to an object that determines the certificate. */
+  private RouteCondition awaitCertificate(Route route, String message, Instant since) {
+    String name = CertificateNames.neededBy(state, route);
+    Instant progress =
+        Stream.<Stream<? extends Resource>>of(
+                state.certificate(name).stream(),
+                state.cluster().stream(),
+                state.resources(Kind.INGRESS),
+                state.routes(route.host()).stream()
+                    .flatMap(it -> state.service(it.service()).stream()))
+            .flatMap(objects -> objects.map(it -> it.meta().updatedAt()))
+            .reduce(Instant.EPOCH, ProgressDeadline::latest)
+            .plus(CertificateNames.usesDns(name) ? DNS_ORDER_TIME : Duration.ZERO);
+    HealthView health =
+        ProgressDeadline.apply(
+            HealthView.progressing(HealthReason.CERTIFICATE_PENDING, message, since),
+            progress,
+            cluster.now());
+    if (health.is(HealthView.PROGRESSING)) {
+      return pending(HealthReason.CERTIFICATE_PENDING, message, since);
+    }
+    return CertificateNames.servedFor(state, route).map(RouteCertificate::issued).isPresent()
+        ? degraded(HealthReason.STALLED, health.message(), health.since())
+        : failed(HealthReason.STALLED, health.message(), health.since());
   }
 
   private Instant created(String host) {

@@ -218,8 +218,7 @@ final class ServiceHealth {
       return Optional.empty();
     }
     DependencyGate failed =
-        new DependencyGate(
-            gate.unmet().stream().filter(unmet -> isMissingOrDegraded(unmet.service())).toList());
+        new DependencyGate(gate.unmet().stream().filter(this::needsOperator).toList());
     return Optional.of(
         failed.isOpen()
             ? progressing(
@@ -238,10 +237,22 @@ final class ServiceHealth {
         List.of(HealthReason.DEPENDENCY_FAILED, HealthReason.WAITING_FOR_DEPENDENCY));
   }
 
-  private boolean isMissingOrDegraded(String dependency) {
-    Optional<Service> found = state.serviceByName(dependency);
+  private boolean needsOperator(DependencyGate.Unmet unmet) {
+    Optional<Service> found = state.serviceByName(unmet.service());
+    // A dependency that has completed, or runs its previous spec, can be healthy.
+    boolean settled =
+        unmet.reason().has(ReasonCode.TASK_NOT_RESTARTED)
+            || unmet.reason().is(ReasonCode.DEPENDENCY_ROLLED_BACK);
     return found.isEmpty()
-        || found.flatMap(cluster::ofDependency).filter(h -> h.is(HealthView.DEGRADED)).isPresent();
+        || found
+            .flatMap(cluster::ofDependency)
+            .filter(it -> hasFailed(it) || (settled && it.is(HealthView.HEALTHY)))
+            .isPresent();
+  }
+
+  /** Returns whether a service is degraded by more than a canary that awaits a decision. */
+  static boolean hasFailed(HealthView health) {
+    return health.is(HealthView.DEGRADED) && !health.is(HealthReason.PROMOTION_REQUIRED);
   }
 
   /** Returns a message prefix that names the image of the outdated tasks, if there are any. */

@@ -115,7 +115,8 @@ record MaintenanceRules(boolean allowDowntime, boolean allowQuorumLoss, Set<Stri
             .collect(Collectors.toSet());
     return checked(after)
         .filter(it -> !allowDowntime && running.contains(it.id()))
-        .filter(it -> it.running() == 0 && it.desired() > 0)
+        .filter(
+            it -> it.running() == 0 && it.desired() > 0 && !it.health().is(HealthReason.COMPLETED))
         .findFirst()
         .map(it ->
             "service %s does not run on the other nodes: %s; to accept that, add --allow-downtime"
@@ -127,7 +128,9 @@ record MaintenanceRules(boolean allowDowntime, boolean allowQuorumLoss, Set<Stri
     return UpgradeRules.quorumProblem(node.id(), nodes)
         .or(() ->
             nodes.stream()
-                .filter(it -> !it.id().equals(node.id()) && it.health().is(HealthView.PROGRESSING))
+                .filter(it -> !it.id().equals(node.id()))
+                .filter(it ->
+                    it.health().is(HealthView.PROGRESSING) || it.health().is(HealthReason.STALLED))
                 .flatMap(it -> problem("node", it.hostname(), it.health()))
                 .findFirst());
   }

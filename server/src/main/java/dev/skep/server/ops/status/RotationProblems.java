@@ -7,6 +7,7 @@ import dev.skep.api.pki.ClusterRoots;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.wire.rest.HealthView;
 import dev.skep.api.wire.rest.StatusView.Problem;
+import dev.skep.controllers.health.ProgressDeadline;
 import java.time.Instant;
 import java.util.List;
 import java.util.stream.Stream;
@@ -15,11 +16,11 @@ import java.util.stream.Stream;
 final class RotationProblems {
   private RotationProblems() {}
 
-  static List<Problem> of(ClusterState state) {
-    return state.cluster().stream().flatMap(cluster -> of(state, cluster)).toList();
+  static List<Problem> of(ClusterState state, Instant now) {
+    return state.cluster().stream().flatMap(cluster -> of(state, cluster, now)).toList();
   }
 
-  private static Stream<Problem> of(ClusterState state, Cluster cluster) {
+  private static Stream<Problem> of(ClusterState state, Cluster cluster, Instant now) {
     ClusterRoots roots = new ClusterRoots(cluster.trust());
     Cluster.Rotation rotation = cluster.trust().rotation();
     Instant since = rotation == null ? cluster.meta().updatedAt() : rotation.startedAt();
@@ -30,7 +31,10 @@ final class RotationProblems {
             since);
     return Stream.concat(
         roots.nodes(state, ClusterRoots.Status.LAGGING).stream()
-            .map(node -> problem(node, lagging(node, since))),
+            .map(node ->
+                problem(
+                    node,
+                    ProgressDeadline.apply(lagging(node, since), cluster.meta().updatedAt(), now))),
         roots.nodes(state, ClusterRoots.Status.EXCLUDED).stream()
             .map(node -> problem(node, excluded)));
   }

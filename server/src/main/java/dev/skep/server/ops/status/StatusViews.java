@@ -107,7 +107,7 @@ public final class StatusViews {
                 quorumProblem(health, quorum, alarms),
                 nodes,
                 checks.problems(),
-                RotationProblems.of(state),
+                RotationProblems.of(state, health.now()),
                 OTHER_KINDS.stream()
                     .flatMap(state::resources)
                     .map(object -> entry(object, health.ofObject(object)))

@@ -7,6 +7,7 @@ import dev.skep.api.store.StoreException;
 import dev.skep.api.store.Subscription;
 import dev.skep.api.util.CoalescingTask;
 import dev.skep.controllers.health.ClusterHealth;
+import dev.skep.controllers.health.HealthChanges;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -217,7 +218,11 @@ public final class ObjectFeed {
       boolean settling = viewer.evaluatedAt.isBefore(settledAt);
       flushPending |= settling;
       int order = viewer.after.compareTo(state.revision());
-      if (order > 0 || (order == 0 && (!settling || viewer.evaluatedAt.equals(now)))) {
+      boolean outdated =
+          settling
+              ? !viewer.evaluatedAt.equals(now)
+              : HealthChanges.checksDeadlines(viewer.evaluatedAt, now);
+      if (order > 0 || (order == 0 && !outdated)) {
         continue;
       }
       if (viewer.reading) {
@@ -295,6 +300,9 @@ public final class ObjectFeed {
   }
 
   private void ping() {
+    if (viewers.stream().anyMatch(it -> HealthChanges.checksDeadlines(it.evaluatedAt, now()))) {
+      requestFlush();
+    }
     for (Subscriber viewer : List.copyOf(viewers)) {
       if (!viewer.sink.isFull()) {
         viewer.skippedPings = 0;

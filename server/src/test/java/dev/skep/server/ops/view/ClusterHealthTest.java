@@ -7,11 +7,13 @@ import dev.skep.api.Id;
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.Event;
 import dev.skep.api.model.EventReason;
+import dev.skep.api.model.GitSync;
 import dev.skep.api.model.HealthReason;
 import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
+import dev.skep.api.model.RolloutOutcome;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
@@ -35,6 +37,7 @@ import dev.skep.api.value.TaskState;
 import dev.skep.api.wire.rest.HealthView;
 import dev.skep.controllers.health.ClusterHealth;
 import dev.skep.controllers.health.HealthChanges;
+import dev.skep.controllers.health.RolloutProgress;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -572,5 +575,159 @@ class ClusterHealthTest {
     String message = "another process is using port 8080 on node-2";
     assertThat(condition("web"))
         .isEqualTo(degradedWeb(HealthReason.PORT_UNAVAILABLE, message, now));
+  }
+
+  @Test
+  void waitThatANodeReportsStallsUntilTheTaskStarts() {
+    create(Samples.spec("db", 1));
+    Id task = pendingTask("db", TaskState.RUNNING);
+    Task.Status held =
+        Task.Status.of(TaskState.READY, "waiting for a lease")
+            .withCause(Task.StatusCause.START_DELAYED);
+    commit(
+        new Mutation.AssignTask(task, NODE, "assigned"), new Mutation.ReportTask(task, NODE, held));
+    assertStallsAfter("db", 300);
+    assertThat(condition("db").since()).isEqualTo(now);
+    assertThat(condition("db").message())
+        .isEqualTo("no progress since 2026-11-20T12:00:00Z: waiting for a lease");
+    assertThat(HealthChanges.of(health(), List.of(), now.minusSeconds(1))).hasSize(1);
+
+    commit(report(task, TaskState.RUNNING, ""));
+    assertService("db", "Progressing Starting");
+  }
+
+  private void assertStallsAfter(String name, int seconds) {
+    elapse(seconds - 1);
+    assertThat(condition(name).state()).isEqualTo(HealthView.PROGRESSING);
+    elapse(1);
+    assertService(name, "Degraded Stalled");
+  }
+
+  @Test
+  void startPeriodExtendsTheDeadline() {
+    ServiceSpec spec = Samples.spec("db", 1);
+    var check = new ContainerSpec.HealthCheck(List.of(), null, null, Duration.ofHours(1), null, 0);
+    create(
+        spec.withTask(spec.task().withContainer(spec.task().container().withHealthCheck(check))));
+    Id task = pendingTask("db", TaskState.RUNNING);
+    commit(new Mutation.AssignTask(task, NODE, "assigned"), report(task, TaskState.STARTING, ""));
+    assertStallsAfter("db", 3600 + 600 + 300);
+  }
+
+  @Test
+  void restartDelayExtendsTheDeadline() {
+    ServiceSpec spec = Samples.spec("web", 1);
+    create(
+        spec.withTask(
+            spec.task()
+                .withRestart(
+                    new RestartPolicy(
+                        RestartPolicy.Condition.ANY, Duration.ofHours(1), 0, Duration.ZERO))));
+    crash(start("web"), 100);
+    Id next = pendingTask("web", TaskState.READY);
+    assertStallsAfter("web", 3600 + 300);
+    commit(new Mutation.SetDesiredState(next, TaskState.RUNNING));
+    assertStallsAfter("web", 300);
+  }
+
+  @Test
+  void longMigrationStallsNeitherItselfNorItsDependents() {
+    create(job("migrate").withMode(new Mode.Replicated(1)));
+    create(job("seed"));
+    create(Samples.spec("web", 1).withDependencies(List.of(completionOf("migrate"))));
+    pendingTask("web", TaskState.READY);
+    Id migration = start("migrate");
+    start("seed");
+    elapse(36_000);
+    assertService("seed", "Progressing JobRunning");
+    assertService("web", "Progressing WaitingForDependency");
+    commit(report(migration, TaskState.COMPLETE, ""));
+    assertService("web", "Progressing Starting");
+  }
+
+  @Test
+  void healthyDependencyThatCannotMeetItsConditionIsReported() {
+    create(Samples.spec("server", 1));
+    create(Samples.spec("web", 1).withDependencies(List.of(completionOf("server"))));
+    start("server");
+    assertStallsAfter("web", 300);
+
+    create(job("seed"));
+    commit(report(start("seed"), TaskState.COMPLETE, ""));
+    create(
+        Samples.spec("api", 1)
+            .withDependencies(
+                List.of(
+                    new Dependency("seed", Dependency.Condition.SERVICE_HEALTHY, true, false))));
+    assertService("api", "Degraded DependencyFailed");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"VOLUME_MOVING, Progressing WaitingForVolume", "VOLUME_NOT_LISTED, Degraded Stalled"})
+  void onlyATransferCanHoldAVolumeForHours(ReasonCode code, String expected) {
+    create(Samples.spec("db", 1));
+    commit(
+        new Mutation.SetWaitReason(
+            Kind.TASK, pendingTask("db", TaskState.RUNNING), code.of("data", "a")));
+    elapse(36_000);
+    assertService("db", expected);
+  }
+
+  private void updateWaitsFor(Reason reason) {
+    ServiceSpec spec = Samples.spec("web", 1);
+    create(spec);
+    start("web");
+    rollOut(nextRevision(spec, "web:2"));
+    commit(
+        new Mutation.ReportUpdate(id("web"), UpdateStatus.updating(id("web:2"), now, 1)),
+        new Mutation.SetWaitReason(
+            Kind.SERVICE, id("web"), ReasonCode.UPDATE_WAITING.of().causedBy(reason)));
+  }
+
+  @Test
+  void deadlineStartsAtTheAnnouncedEndOfAWait() {
+    updateWaitsFor(ReasonCode.CANARY_SERVING.of("web", 10, now.plusSeconds(7200)));
+    assertStallsAfter("web", 7200 + 900);
+  }
+
+  @Test
+  void forgottenCanaryIsDegradedButFailsNeitherItsCommitNorItsDependents() {
+    updateWaitsFor(ReasonCode.CANARY_AWAITS_PROMOTION.of("web", 10));
+    create(
+        Samples.spec("api", 1)
+            .withDependencies(
+                List.of(new Dependency("web", Dependency.Condition.SERVICE_HEALTHY, true, false))));
+    GitSync sync =
+        Samples.sync(RolloutOutcome.PROGRESSING).withAt(now).withServices(List.of(id("web:2")));
+    elapse(36_000);
+    assertService("web", "Degraded PromotionRequired");
+    assertService("api", "Progressing WaitingForDependency");
+    assertThat(RolloutProgress.of(health(), Samples.source("prod"), sync).outcome())
+        .isEqualTo(RolloutOutcome.PROGRESSING);
+  }
+
+  @Test
+  void newNodeDoesNotStallAnOldGlobalService() {
+    setAvailability(id("node-1"), Node.Availability.DRAIN);
+    create(Samples.spec("agent", 1).withMode(new Mode.Global()));
+    startGlobal("agent");
+    elapse(36_000);
+    commit(new Mutation.Put(Samples.node("node-3")));
+    assertStallsAfter("agent", 300);
+  }
+
+  @Test
+  void drainAndGitSourceHaveADeadline() {
+    create(Samples.spec("web", 1));
+    start("web");
+    setAvailability(NODE, Node.Availability.DRAIN);
+    commit(new Mutation.Put(Samples.source("prod")));
+    elapse(899);
+    assertNode("Progressing Draining");
+    elapse(1);
+    assertNode("Degraded Stalled");
+    assertThat(store.state().resources(Kind.GITSOURCE).map(health()::ofObject))
+        .extracting(ClusterHealthTest::summary)
+        .containsExactly("Degraded Stalled");
   }
 }

@@ -443,4 +443,14 @@ class RouteHealthTest {
     report("web", "node-2", TaskState.RUNNING, "");
     assertRoute("degraded", "PortClosed", "on node-2, service web does not listen on port 80");
   }
+
+  @Test
+  void routeDoesNotRemainPending() {
+    createWeb(1, HTTPS);
+    startProxy();
+    now = now.plus(Duration.ofMinutes(15));
+    assertRoute("failed", "Stalled", "waiting for a certificate");
+    store(issued(), null);
+    assertRoute("failed", "ServiceUnavailable", "no progress since");
+  }
 }
