@@ -1,5 +1,6 @@
 package dev.skep.cli.text;
 
+import dev.skep.api.model.HealthReason;
 import dev.skep.api.wire.rest.ServiceView;
 import dev.skep.cli.text.TextTable.Column;
 import java.util.Comparator;
@@ -56,10 +57,14 @@ public final class ServiceTable {
       case "replicated-job" -> count + completed(service, service.total());
       case ServiceView.TRIGGERED_JOB -> service.running() == 0 ? "idle" : "running";
       case "global-job" -> count + completed(service, service.desired() + service.completed());
-      default ->
-          service.maxPerNode() == 0
-              ? count
-              : count + " (max " + service.maxPerNode() + " per node)";
+      default -> {
+        if (service.health().is(HealthReason.COMPLETED)) {
+          yield "completed";
+        }
+        yield service.maxPerNode() == 0
+            ? count
+            : count + " (max " + service.maxPerNode() + " per node)";
+      }
     };
   }
 

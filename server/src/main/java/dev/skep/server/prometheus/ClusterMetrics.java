@@ -1,6 +1,7 @@
 package dev.skep.server.prometheus;
 
 import dev.skep.api.model.GitSource;
+import dev.skep.api.model.HealthReason;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.Service;
@@ -279,7 +280,7 @@ final class ClusterMetrics {
     String[] labels = {ObjectViews.stackOf(service), service.meta().name(), mode};
     TaskCounts count = TaskCounts.of(state, service);
     Optional<UpdateStatus> update = Optional.ofNullable(service.update());
-    desired.addSeries(count.desired(), labels);
+    desired.addSeries(condition.is(HealthReason.COMPLETED) ? 0 : count.desired(), labels);
     running.addSeries(count.running(), labels);
     updating.addSeries(update.filter(UpdateStatus::isInProgress).isPresent() ? 1 : 0, labels);
     paused.addSeries(update.filter(UpdateStatus::isPaused).isPresent() ? 1 : 0, labels);

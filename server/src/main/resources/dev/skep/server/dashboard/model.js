@@ -143,11 +143,10 @@ export function groupByStack(cluster) {
   return [...stacks].sort(([a], [b]) => (a === '') - (b === '') || a.localeCompare(b));
 }
 
-/** Returns 'idle' or 'done' for a job that needs no tasks at the moment, and otherwise undefined. */
+/** Returns 'idle' or 'done' for a job or migration that needs no tasks at the moment, and otherwise undefined. */
 export function idleState(service) {
   if (service.mode === 'triggered-job' && service.running === 0) return 'idle';
-  const total = service.mode === 'global-job' ? service.desired + service.completed : service.total;
-  return service.completed > 0 && service.completed >= total ? 'done' : undefined;
+  return service.health.reason === 'Completed' ? 'done' : undefined;
 }
 
 /** Formats the running and desired tasks of a service or stack, such as 2/3. */

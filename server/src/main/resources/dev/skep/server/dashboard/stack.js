@@ -4,7 +4,7 @@ import { Diff } from './diff.js';
 import { Timeline } from './events.js';
 import { manages } from './identity.js';
 import { LogsOnRequest } from './logs.js';
-import { hue, severity, statusClass, tasksOf } from './model.js';
+import { hue, idleState, severity, statusClass, tasksOf } from './model.js';
 import { Age, Health, HealthNotice, NotFound, Outcome, Ports, Remaining, usePolling, useRequest } from './components.js';
 import { html } from './preact.js';
 import { RouteLinks } from './routes.js';
@@ -58,7 +58,7 @@ function Topology({ cluster, services }) {
   </table></div>`;
 }
 
-const runningLabel = ({ running, desired }) => `${running} of ${desired} tasks running`;
+const runningLabel = (service) => idleState(service) ?? `${service.running} of ${service.desired} tasks running`;
 
 const networksOf = ({ addresses, swarm }) =>
   addresses.length > 0

@@ -1,7 +1,7 @@
 import { get } from './api.js';
 import { ErrorMessage } from './actions.js';
 import { Age, Health, Link, usePolling, WithAges } from './components.js';
-import { healthClass } from './model.js';
+import { healthClass, idleState } from './model.js';
 import { html, useState } from './preact.js';
 
 /** Number of problems that are listed until the user asks for all of them, so that the nodes stay in view. */
@@ -30,7 +30,7 @@ function Summary({ cluster, quorum }) {
   const nodes = [...cluster.nodes.values()];
   const services = [...cluster.services.values()];
   const managers = quorum?.managers ?? nodes.filter((node) => node.role === 'manager').length;
-  const longRunning = services.filter((service) => !service.mode.endsWith('-job'));
+  const longRunning = services.filter((service) => !service.mode.endsWith('-job') && !idleState(service));
   const total = longRunning.reduce((sum, { desired }) => sum + desired, 0);
   const missing = longRunning.reduce((sum, { running, desired }) => sum + Math.max(0, desired - running), 0);
   return html`<ul class="summary" aria-label="Summary">

@@ -16,6 +16,7 @@ import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Standby;
 import dev.skep.api.model.StandbySpec;
+import dev.skep.api.model.Task;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
@@ -23,6 +24,7 @@ import dev.skep.api.state.SpecModifier;
 import dev.skep.api.state.Transaction;
 import dev.skep.api.store.InMemoryStore;
 import dev.skep.api.value.Kind;
+import dev.skep.api.value.TaskState;
 import dev.skep.api.wire.rest.RouteView;
 import dev.skep.controllers.health.ClusterHealth;
 import java.time.Duration;
@@ -172,5 +174,32 @@ class ClusterMetricsTest {
             health -> assertThat(health).contains("nightly", "Degraded"),
             success -> assertThat(success).isEqualTo("{backup=\"nightly\"} 9.0"),
             verification -> assertThat(verification).isEqualTo("{backup=\"nightly\"} 0.0"));
+  }
+
+  @Test
+  void completedJobNeedsNoReplicas() {
+    InMemoryStore store = new InMemoryStore(Samples.id("a"), () -> Instant.EPOCH, Runnable::run);
+    Task task = Samples.task("migrate", 0).withDesired(TaskState.COMPLETE);
+    store.commit(
+        Transaction.of(
+            Samples.id("1"),
+            Samples.create(
+                Samples.spec("migrate", 1).withMode(new ServiceSpec.Mode.ReplicatedJob(1, 1)))));
+    store.commit(
+        Transaction.of(
+            Samples.id("2"), List.of(new Mutation.Put(Samples.node("a")), new Mutation.Put(task))));
+    store.commit(
+        Transaction.of(
+            Samples.id("3"),
+            List.of(
+                new Mutation.AssignTask(task.id(), Samples.id("a"), ""),
+                new Mutation.ReportTask(
+                    task.id(), Samples.id("a"), Task.Status.of(TaskState.COMPLETE, "")))));
+
+    assertThat(ClusterMetrics.of(new ClusterHealth(store.state(), Instant.EPOCH), List.of()))
+        .filteredOn(gauge -> gauge.getMetadata().getName().equals("skep_service_replicas_desired"))
+        .flatExtracting(gauge -> gauge.getDataPoints())
+        .extracting(point -> point.getValue())
+        .containsExactly(0.0);
   }
 }

@@ -1,5 +1,6 @@
 package dev.skep.cli.command.top;
 
+import dev.skep.api.model.HealthReason;
 import dev.skep.api.wire.rest.ServiceView;
 import dev.skep.api.wire.rest.TaskView;
 import dev.skep.api.wire.rest.UsageView;
@@ -56,16 +57,14 @@ record UsageSnapshot(List<Row> nodes, List<Row> services) {
         "");
   }
 
-  /** A job that needs no tasks is not shown as {@code 0/1}, which looks like a failure. */
+  /**
+   * A job or migration that needs no tasks is not shown as {@code 0/1}, which looks like a failure.
+   */
   private static String taskCount(ServiceView service) {
     if (service.running() == 0 && service.mode().equals(ServiceView.TRIGGERED_JOB)) {
       return "idle";
     }
-    long total =
-        service.mode().equals("global-job")
-            ? service.desired() + service.completed()
-            : service.total();
-    return service.completed() > 0 && service.completed() >= total
+    return service.health().is(HealthReason.COMPLETED)
         ? "done"
         : service.running() + "/" + service.desired();
   }

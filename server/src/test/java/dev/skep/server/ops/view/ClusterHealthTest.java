@@ -35,13 +35,16 @@ import dev.skep.api.value.Protocol;
 import dev.skep.api.value.SlotKey;
 import dev.skep.api.value.TaskState;
 import dev.skep.api.wire.rest.HealthView;
+import dev.skep.cli.text.ServiceTable;
 import dev.skep.controllers.health.ClusterHealth;
 import dev.skep.controllers.health.HealthChanges;
 import dev.skep.controllers.health.RolloutProgress;
+import dev.skep.controllers.health.TaskCounts;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -586,11 +589,11 @@ class ClusterHealthTest {
             .withCause(Task.StatusCause.START_DELAYED);
     commit(
         new Mutation.AssignTask(task, NODE, "assigned"), new Mutation.ReportTask(task, NODE, held));
-    assertStallsAfter("db", 300);
+    assertStallsAfter("db", 5 + 300);
     assertThat(condition("db").since()).isEqualTo(now);
     assertThat(condition("db").message())
-        .isEqualTo("no progress since 2026-11-20T12:00:00Z: waiting for a lease");
-    assertThat(HealthChanges.of(health(), List.of(), now.minusSeconds(1))).hasSize(1);
+        .isEqualTo("no progress since 2026-11-20T12:00:05Z: waiting for a lease");
+    assertThat(HealthChanges.of(health(), List.of(), now.minusSeconds(60))).hasSize(1);
 
     commit(report(task, TaskState.RUNNING, ""));
     assertService("db", "Progressing Starting");
@@ -625,7 +628,8 @@ class ClusterHealthTest {
                         RestartPolicy.Condition.ANY, Duration.ofHours(1), 0, Duration.ZERO))));
     crash(start("web"), 100);
     Id next = pendingTask("web", TaskState.READY);
-    assertStallsAfter("web", 3600 + 300);
+    commit(new Mutation.AssignTask(next, NODE, "assigned"), report(next, TaskState.READY, ""));
+    elapse(3600);
     commit(new Mutation.SetDesiredState(next, TaskState.RUNNING));
     assertStallsAfter("web", 300);
   }
@@ -729,5 +733,22 @@ class ClusterHealthTest {
     assertThat(store.state().resources(Kind.GITSOURCE).map(health()::ofObject))
         .extracting(ClusterHealthTest::summary)
         .containsExactly("Degraded Stalled");
+  }
+
+  @Test
+  void completedMigrationIsNotListedAsAMissingReplica() {
+    create(job("migrate").withMode(new Mode.Replicated(1)));
+    Id task = start("migrate");
+    commit(
+        report(task, TaskState.COMPLETE, ""),
+        new Mutation.SetDesiredState(task, TaskState.SHUTDOWN));
+
+    assertThat(
+            ServiceTable.of(ServiceViews.all(health(), _ -> true, _ -> Optional.empty()), false)
+                .toString())
+        .contains(" completed ", "Healthy (Completed)")
+        .doesNotContain("0/1");
+    // The Docker API reports these counts, as Swarm does.
+    assertThat(TaskCounts.of(store.state(), service("migrate"))).isEqualTo(new TaskCounts(0, 1, 0));
   }
 }
