@@ -5,6 +5,7 @@ import com.fasterxml.jackson.annotation.JsonValue;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * An IPv4 CIDR block (RFC 4632).
@@ -94,5 +95,11 @@ public record Cidr(Ipv4 first, int prefix) {
   @JsonValue
   public String toString() {
     return first + "/" + prefix;
+  }
+
+  /** Returns whether an address is private (RFC 1918), or in the range that VPNs use (RFC 6598). */
+  public static boolean isPrivate(Ipv4 address) {
+    return Stream.of("10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "100.64.0.0/10")
+        .anyMatch(range -> parse(range).contains(address));
   }
 }

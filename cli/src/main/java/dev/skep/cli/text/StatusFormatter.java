@@ -14,8 +14,11 @@ import org.jspecify.annotations.Nullable;
 
 /** Formats the output of {@code skep status}: the problems, followed by a summary. */
 public final class StatusFormatter {
-  /** Maximum number of listed problems. At two lines each, the output fits on 24 lines. */
+  /** Maximum number of listed problems. Each has up to three lines. */
   private static final int MAX_PROBLEMS = 7;
+
+  /** Maximum number of listed warnings. It fits the checklist of a new cluster. */
+  private static final int MAX_WARNINGS = 12;
 
   private StatusFormatter() {}
 
@@ -72,6 +75,10 @@ public final class StatusFormatter {
                   HumanDuration.since(health.since(), now)));
       // The message is not truncated, because it ends with the remedy.
       out.add("  " + HumanDuration.withAges(HealthFormatter.problem(health, true), now));
+      health
+          .unmentionedRemedy()
+          .map(it -> Strings.oneLine(it.command()) + "  # " + Strings.oneLine(it.description()))
+          .ifPresent(step -> out.add("  Next step: " + step));
     }
     int more = problems.size() + status.omittedProblems() - MAX_PROBLEMS;
     out.addIf(more > 0, "... and " + more + " more; for a longer list, run 'skep status -o json'");
@@ -81,10 +88,14 @@ public final class StatusFormatter {
   private static void warnings(List<StatusView.Warning> warnings, Instant now, LineBuilder out) {
     out.addIf(!warnings.isEmpty(), "");
     warnings.stream()
-        .limit(MAX_PROBLEMS)
+        .limit(MAX_WARNINGS)
         .forEach(warning ->
-            out.add("Warning: " + HumanDuration.withAges(Strings.oneLine(warning.message()), now)));
-    int more = warnings.size() - MAX_PROBLEMS;
+            out.add(
+                "Warning ("
+                    + warning.reason()
+                    + "): "
+                    + HumanDuration.withAges(Strings.oneLine(warning.message()), now)));
+    int more = warnings.size() - MAX_WARNINGS;
     out.addIf(more > 0, "... and " + more + " more; for a longer list, run 'skep status -o json'");
   }
 

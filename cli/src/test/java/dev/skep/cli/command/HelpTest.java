@@ -3,6 +3,8 @@ package dev.skep.cli.command;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.skep.api.model.HealthReason;
+import dev.skep.api.value.Kind;
 import dev.skep.api.value.SkepVersion;
 import dev.skep.cli.client.ScriptedDaemon;
 import dev.skep.cli.command.base.Invocation;
@@ -146,11 +148,26 @@ public class HelpTest {
             .toList();
     assertThat(calls).isNotEmpty().allMatch(call -> (" " + call).startsWith(words));
     for (String call : calls) {
-      String[] arguments = CommandLine.split(call).toArray(String[]::new);
-      root()
-          .commandLineFor(arguments)
-          .setCaseInsensitiveEnumValuesAllowed(true)
-          .parseArgs(arguments);
+      parse(call);
+    }
+  }
+
+  private void parse(String call) throws Exception {
+    String[] arguments = CommandLine.split(call).toArray(String[]::new);
+    root().commandLineFor(arguments).setCaseInsensitiveEnumValuesAllowed(true).parseArgs(arguments);
+  }
+
+  @Test
+  void remediesOfHealthReasonsAreValidCommands() throws Exception {
+    List<String> commands =
+        Stream.of(HealthReason.values())
+            .map(reason -> reason.remedy(Kind.SERVICE, "web").command())
+            .filter(command -> command.startsWith("skep "))
+            .distinct()
+            .toList();
+    assertThat(commands).isNotEmpty();
+    for (String command : commands) {
+      parse(command.substring("skep ".length()));
     }
   }
 

@@ -71,7 +71,8 @@ class CliHealthTest {
     CliResult status = cli.skep("status");
     assertThat(status.code()).isEqualTo(1);
     assertThat(status.out())
-        .contains("service shop_web: Degraded (CrashLoop)", "non-zero exit (1)");
+        .contains("service shop_web: Degraded (CrashLoop)", "non-zero exit (1)")
+        .containsOnlyOnce("skep service logs --tail 50 shop_web");
     assertThat(cli.skep("wait", "service", "shop_web", "--timeout", "0s").code()).isEqualTo(3);
     assertThat(cli.skep("wait", "service", "missing").code()).isEqualTo(1);
     assertThat(cli.skep("wait", "secret").code()).isEqualTo(2);

@@ -131,7 +131,8 @@ class CliStandbyStatusTest {
   void staleStandbyDegradesTheClusterButNotARollout() throws IOException {
     Standby skipped = withRound(Duration.ZERO).withProblem(ReasonCode.NO_ELIGIBLE_NODE.of());
     commit(skipped);
-    assertThat(output("status")).contains("Warning: the standby copy of volume shop_data was not");
+    assertThat(output("status"))
+        .contains("Warning (StandbyRoundSkipped): the standby copy of volume shop_data was not");
 
     commit(withRound(Duration.ofHours(3)).withProblem(skipped.problem()));
     CliResult status = cli.skep("status");

@@ -36,11 +36,6 @@ record HostProvisioner(
     ReleaseFiles release,
     JoinPreflight preflight,
     Predicate<RemoteHost> isManager) {
-  /** The private ranges of RFC 1918, and the shared range of RFC 6598, which VPNs use. */
-  private static final List<Cidr> PRIVATE_RANGES =
-      Stream.of("10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "100.64.0.0/10")
-          .map(Cidr::parse)
-          .toList();
 
   /** A network test can fail once while the other nodes add their tunnels to a new node. */
   private static final int MAX_NETWORK_TESTS = 3;
@@ -85,10 +80,7 @@ record HostProvisioner(
       }
     }
     boolean exposed =
-        newHosts()
-            .map(this::address)
-            .map(Ipv4::parse)
-            .anyMatch(ip -> PRIVATE_RANGES.stream().noneMatch(range -> range.contains(ip)));
+        newHosts().map(this::address).map(Ipv4::parse).anyMatch(ip -> !Cidr.isPrivate(ip));
     if (exposed && !encrypted) {
       invocation.printNotice(
           "warning: container traffic between public addresses is not encrypted; to encrypt it,"

@@ -2,22 +2,32 @@ package dev.skep.server.ops.status;
 
 import dev.skep.api.model.BackupSpec;
 import dev.skep.api.model.ContainerSpec.FileReference;
+import dev.skep.api.model.HealthReason;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.ProxyService;
 import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.Service;
+import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.ServiceSpec.PublishedPort.PublishMode;
+import dev.skep.api.model.ServiceSpec.UpdatePolicy;
 import dev.skep.api.model.Stack;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.Token;
 import dev.skep.api.model.Volume;
 import dev.skep.api.model.WarningReason;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.OneTimeWork;
 import dev.skep.api.state.VolumeUse;
+import dev.skep.api.value.Cidr;
+import dev.skep.api.value.Ipv4;
 import dev.skep.api.value.Kind;
 import dev.skep.api.volume.BackupTargets;
 import dev.skep.api.wire.rest.StatusView.Warning;
 import dev.skep.controllers.health.ClusterHealth;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 
 /**
@@ -30,6 +40,8 @@ final class ChecklistWarnings {
 
   private static final int MAX_NAMES = 3;
 
+  private static final Cidr LOOPBACK = Cidr.parse("127.0.0.0/8");
+
   private ChecklistWarnings() {}
 
   static Stream<Warning> of(ClusterState state) {
@@ -41,6 +53,8 @@ final class ChecklistWarnings {
             unsavedVolumes(state, scheduled),
             unsavedSecrets(state, scheduled),
             untestedBackups(state),
+            unencryptedTraffic(state),
+            spareMemory(state),
             outdatedSecrets(state),
             permanentAdminTokens(state))
         .flatMap(warnings -> warnings);
@@ -122,18 +136,137 @@ final class ChecklistWarnings {
                 WarningReason.VOLUME_NOT_BACKED_UP,
                 ("no scheduled backup saves %s; add %s to the 'volumes' of a Backup that has a"
                         + " schedule, or set 'x-skep.pin: false' on a volume that can start empty")
-                    .formatted(describe(volumes), volumes.size() == 1 ? "it" : "them")));
+                    .formatted(describe("volume", volumes), volumes.size() == 1 ? "it" : "them")));
   }
 
   private static boolean expires(ClusterState state, Service service) {
     return state.stackByName(ClusterHealth.stackName(service)).map(Stack::expiry).isPresent();
   }
 
-  private static String describe(List<String> volumes) {
-    int more = volumes.size() - MAX_NAMES;
-    return (volumes.size() == 1 ? "volume " : "volumes ")
-        + String.join(", ", volumes.stream().limit(MAX_NAMES).toList())
+  private static String describe(String noun, List<String> names) {
+    int more = names.size() - MAX_NAMES;
+    return noun
+        + (names.size() == 1 ? " " : "s ")
+        + String.join(", ", names.stream().limit(MAX_NAMES).toList())
         + (more > 0 ? " and " + more + " more" : "");
+  }
+
+  /** Returns one warning for all objects, whose names replace the {@code %s} in the message. */
+  private static Stream<Warning> grouped(
+      WarningReason reason, String noun, Stream<String> names, String message) {
+    List<String> sorted = names.sorted().toList();
+    return sorted.isEmpty()
+        ? Stream.empty()
+        : Stream.of(Warning.of(reason, message.formatted(describe(noun, sorted))));
+  }
+
+  /** Returns the advice on availability. It skips settings that a service cannot have. */
+  static Stream<Warning> ofServices(ClusterHealth health) {
+    ClusterState state = health.state();
+    List<ServiceSpec> specs =
+        state
+            .activeServices()
+            .filter(it -> !ProxyService.isProxy(it.meta().name()) && !expires(state, it))
+            .filter(it ->
+                !OneTimeWork.isPerformedBy(state, it.id())
+                    && !health.of(it).is(HealthReason.COMPLETED))
+            .flatMap(it -> state.spec(it.id()).stream())
+            .filter(spec -> spec.replicas().orElse(1) > 0)
+            .toList();
+    List<ServiceSpec> exposed =
+        specs.stream()
+            .filter(spec -> spec.isProxied() || !spec.endpoint().ports().isEmpty())
+            .toList();
+    List<ServiceSpec> scalable = exposed.stream().filter(ChecklistWarnings::canOverlap).toList();
+    return Stream.of(
+            services(
+                WarningReason.NO_HEALTH_CHECK,
+                specs,
+                spec -> spec.task().container().healthCheck() == null,
+                "no health check is configured for %s; add a 'healthcheck'"),
+            services(
+                WarningReason.SINGLE_REPLICA,
+                scalable,
+                spec -> spec.replicas().orElse(0) == 1,
+                "one failed task interrupts %s; run at least 2 replicas"),
+            services(
+                WarningReason.STOP_FIRST_UPDATE,
+                scalable,
+                spec -> spec.update().order() != UpdatePolicy.Order.START_FIRST,
+                "updates of %s stop tasks before they are replaced; set 'update_config.order: start-first'"),
+            services(
+                WarningReason.NO_AUTOMATIC_ROLLBACK,
+                exposed,
+                spec -> spec.update().onFailure() != UpdatePolicy.FailureAction.ROLLBACK,
+                "failed updates of %s are not undone; set 'update_config.failure_action: rollback'"))
+        .flatMap(warnings -> warnings);
+  }
+
+  private static Stream<Warning> services(
+      WarningReason reason,
+      List<ServiceSpec> specs,
+      Predicate<ServiceSpec> affected,
+      String message) {
+    return grouped(
+        reason, "service", specs.stream().filter(affected).map(ServiceSpec::name), message);
+  }
+
+  /** Returns whether a second task can run next to the first one. */
+  private static boolean canOverlap(ServiceSpec spec) {
+    return !VolumeUse.pinsVolumes(spec)
+        && spec.task().isolation().singletonLease().isEmpty()
+        && spec.endpoint().ports().stream().allMatch(port -> port.mode() == PublishMode.INGRESS);
+  }
+
+  /** Compares sums of reservations, so it misses a shortage that placement constraints cause. */
+  private static Stream<Warning> spareMemory(ClusterState state) {
+    List<Node> nodes = state.nodes().filter(node -> !node.isDown() && !node.isDrained()).toList();
+    ToLongFunction<Node> free =
+        node ->
+            Math.max(0, node.description().memoryBytes() - reservedMemory(state, node, _ -> true));
+    long total = nodes.stream().mapToLong(free).sum();
+    Predicate<ServiceSpec> movable =
+        spec ->
+            spec.replicas().isPresent() && (spec.standby() != null || !VolumeUse.pinsVolumes(spec));
+    return grouped(
+        WarningReason.NO_SPARE_MEMORY,
+        "node",
+        nodes.stream()
+            .filter(node ->
+                nodes.size() > 1
+                    && reservedMemory(state, node, movable) > total - free.applyAsLong(node))
+            .map(node -> node.meta().name()),
+        "the other nodes lack the memory to take over from %s; add a node, or reduce the reservations");
+  }
+
+  private static long reservedMemory(
+      ClusterState state, Node node, Predicate<ServiceSpec> included) {
+    return state
+        .tasksOnNode(node.id())
+        .filter(Task::shouldRun)
+        .flatMap(task -> state.spec(task.service()).stream())
+        .filter(included)
+        .mapToLong(spec -> spec.task().resources().reservations().memoryBytes())
+        .sum();
+  }
+
+  private static Stream<Warning> unencryptedTraffic(ClusterState state) {
+    return state.settings().encryptNetworks() || state.count(Kind.NODE) < 2
+        ? Stream.empty()
+        : grouped(
+            WarningReason.UNENCRYPTED_NETWORK,
+            "node",
+            state
+                .nodes()
+                .filter(ChecklistWarnings::hasPublicDataPath)
+                .map(node -> node.meta().name()),
+            "container traffic uses the public address of %s; run 'skep swarm update --encrypt-networks'");
+  }
+
+  private static boolean hasPublicDataPath(Node node) {
+    return Ipv4.tryParse(node.description().dataPathAddress())
+        .filter(address -> !Cidr.isPrivate(address) && !LOOPBACK.contains(address))
+        .isPresent();
   }
 
   /** Services can be applied again from their files, but secrets often exist nowhere else. */

@@ -70,7 +70,8 @@ final class StatusWarnings {
             // These copies are protected, so they must not hide the data that is at risk.
             divergedCopies(state),
             replacedVolumes(state),
-            abandonedCopies(state))
+            abandonedCopies(state),
+            ChecklistWarnings.ofServices(health))
         .flatMap(warnings -> warnings)
         .limit(StatusView.MAX_PROBLEMS)
         .toList();

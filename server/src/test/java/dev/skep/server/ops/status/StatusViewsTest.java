@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.model.Access;
 import dev.skep.api.model.BackupSpec;
+import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.ContainerSpec.Mount;
 import dev.skep.api.model.HealthReason;
 import dev.skep.api.model.Ingress;
@@ -14,8 +15,11 @@ import dev.skep.api.model.RouteCertificate;
 import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.Secret;
 import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.ServiceSpec.PublishedPort;
+import dev.skep.api.model.ServiceSpec.UpdatePolicy;
 import dev.skep.api.model.Stack;
 import dev.skep.api.model.StackExpiry;
+import dev.skep.api.model.Task;
 import dev.skep.api.model.TaskSpec;
 import dev.skep.api.model.Token;
 import dev.skep.api.model.Volume;
@@ -24,6 +28,7 @@ import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
 import dev.skep.api.state.Transaction;
 import dev.skep.api.store.InMemoryStore;
+import dev.skep.api.value.Protocol;
 import dev.skep.api.value.PushedImage;
 import dev.skep.api.wire.rest.HealthView;
 import dev.skep.api.wire.rest.NodeStatusView;
@@ -107,7 +112,7 @@ class StatusViewsTest {
     IntStream.range(0, 210).forEach(i -> commit("s" + i, Samples.create(Samples.spec("s" + i, 1))));
     StatusView status = status(true, NodeChecks.NONE);
     assertThat(status.problems()).hasSize(StatusView.MAX_PROBLEMS);
-    assertThat(StatusFormatter.format(status, NOW)).contains("and 203 more").hasLineCount(24);
+    assertThat(StatusFormatter.format(status, NOW)).contains("and 203 more").hasLineCount(26);
   }
 
   @Test
@@ -202,7 +207,9 @@ class StatusViewsTest {
     StatusView two = status(true, NodeChecks.NONE);
     assertThat(two.state()).isEqualTo(HealthView.HEALTHY);
     assertThat(StatusFormatter.format(two, NOW))
-        .contains("Warning: 2 managers tolerate no more failures than 1", "'skep node promote c'");
+        .contains(
+            "Warning (EvenManagerCount): 2 managers tolerate no more failures than 1",
+            "'skep node promote c'");
 
     demote("b");
     assertThat(warnings()).singleElement().asString().contains("'skep node promote b c'");
@@ -223,7 +230,8 @@ class StatusViewsTest {
   }
 
   private void deployDatabase() {
-    ServiceSpec spec = Samples.spec("db", 1).withLabels(Map.of(Stack.NAMESPACE_LABEL, "shop"));
+    ServiceSpec spec =
+        checked(Samples.spec("db", 1)).withLabels(Map.of(Stack.NAMESPACE_LABEL, "shop"));
     Mount mount = Mount.of(Mount.Type.VOLUME, "data", "/data", false);
     TaskSpec task = spec.task().withContainer(spec.task().container().withMounts(List.of(mount)));
     commit("db", Samples.create(spec.withTask(task)));
@@ -329,5 +337,93 @@ class StatusViewsTest {
         NodeChecks.NONE.plus(List.of(new StatusView.Problem("service", "d", "db", health)));
 
     assertThat(StatusFormatter.format(status(true, checks), NOW)).contains(message);
+  }
+
+  private static ServiceSpec checked(ServiceSpec spec) {
+    var check = new ContainerSpec.HealthCheck(List.of("CMD", "true"), null, null, null, null, 0);
+    return spec.withTask(spec.task().withContainer(spec.task().container().withHealthCheck(check)));
+  }
+
+  private static ServiceSpec published(String name, int replicas, int port) {
+    return Samples.spec(
+        name,
+        replicas,
+        new PublishedPort(Protocol.TCP, 80, port, PublishedPort.PublishMode.INGRESS));
+  }
+
+  @Test
+  void groupsTheServicesThatMissAChecklistItem() {
+    UpdatePolicy safe =
+        new UpdatePolicy(
+            1,
+            Duration.ZERO,
+            UpdatePolicy.FailureAction.ROLLBACK,
+            Duration.ZERO,
+            0,
+            UpdatePolicy.Order.START_FIRST);
+    commit("good", Samples.create(checked(published("good", 2, 80)).withUpdate(safe)));
+    commit(
+        "job",
+        Samples.create(Samples.spec("job", 1).withMode(new ServiceSpec.Mode.ReplicatedJob(1, 1))));
+    assertThat(warnings()).isEmpty();
+
+    IntStream.range(0, 5)
+        .forEach(i -> commit("s" + i, Samples.create(published("s" + i, 1, 81 + i))));
+    assertThat(status(true, NodeChecks.NONE).warnings())
+        .allMatch(it -> it.message().contains("services s0, s1, s2 and 2 more"))
+        .extracting(StatusView.Warning::reason)
+        .containsExactly(
+            "NoHealthCheck", "SingleReplica", "StopFirstUpdate", "NoAutomaticRollback");
+  }
+
+  @Test
+  void doesNotAdviseASecondTaskForAServiceWithAVolume() {
+    ServiceSpec spec = checked(published("wiki", 1, 80));
+    Mount mount = Mount.of(Mount.Type.VOLUME, "uploads", "/data", false);
+    commit(
+        "wiki",
+        Samples.create(
+            spec.withTask(
+                spec.task().withContainer(spec.task().container().withMounts(List.of(mount))))));
+    assertThat(warnings()).singleElement().asString().startsWith("NoAutomaticRollback");
+  }
+
+  @Test
+  void warnsIfTheOtherNodesCannotTakeOverTheReservations() {
+    ServiceSpec spec = checked(Samples.spec("big", 3));
+    var amount = new TaskSpec.Amount(0, 6L << 30, 0, Map.of());
+    commit(
+        "big",
+        Samples.create(
+            spec.withTask(spec.task().withResources(new TaskSpec.Resources(amount, amount)))));
+    List<String> nodes = List.of("a", "b", "c");
+    for (String node : nodes) {
+      assertThat(warnings()).isEmpty();
+      Task task = Samples.task("big", nodes.indexOf(node) + 1);
+      put("task for " + node, task);
+      commit("assign " + node, List.of(new Mutation.AssignTask(task.id(), Samples.id(node), "")));
+    }
+    assertThat(warnings()).singleElement().asString().contains("NoSpareMemory", "nodes a, b, c");
+  }
+
+  @Test
+  void warnsAboutUnencryptedTrafficOnPublicAddresses() {
+    Node node = Samples.node("d").withRole(Node.Role.WORKER).withManager(null);
+    put("private", node.withDescription(node.description().withDataPathAddress("100.64.0.1")));
+    assertThat(warnings()).isEmpty();
+    commit(
+        "public",
+        List.of(
+            new Mutation.DescribeNode(
+                node.id(), node.description().withDataPathAddress("203.0.113.1"))));
+    assertThat(warnings()).singleElement().asString().contains("UnencryptedNetwork", "node d");
+  }
+
+  @Test
+  void remedyThatTheMessageQuotesIsNotRepeated() {
+    HealthView health = HealthView.degraded(HealthReason.IMAGE_LOST, "see 'skep image ls'", NOW);
+    NodeChecks checks =
+        NodeChecks.NONE.plus(List.of(new StatusView.Problem("service", "d", "db", health)));
+    assertThat(StatusFormatter.format(status(true, checks), NOW)).containsOnlyOnce("skep image ls");
   }
 }
