@@ -138,11 +138,19 @@ export const Swatch = ({ hue }) => html`<i class="swatch" style=${{ '--hue': hue
 
 export const Health = ({ health }) => html`<span class=${`health ${healthClass(health)}`}>${health.state}</span>`;
 
+/** The first remedy of a condition, unless its message already quotes the command. */
+export function NextStep({ health }) {
+  const remedy = health.remedies?.[0];
+  const quoted = `'${remedy?.command}'`;
+  return remedy && !health.message.includes(quoted) && html`<span class="next-step"><code>${remedy.command}</code> <span class="muted">${remedy.description}</span></span>`;
+}
+
 /** Explains why an object is not healthy. Renders nothing for a healthy object. */
 export const HealthNotice = ({ health }) =>
   severity(health) > 0 &&
   html`<p class=${`warning ${healthClass(health)}`}>
     <b>${health.reason}</b> <${WithAges} text=${health.message} /> <span class="muted">(for <${Age} time=${health.since} />)</span>
+    <${NextStep} health=${health} />
   </p>`;
 
 export const TaskState = ({ task }) => html`<span class=${`state ${statusClass(task)}`}>${displayState(task)}</span>`;

@@ -1,6 +1,6 @@
 import { get } from './api.js';
 import { ErrorMessage } from './actions.js';
-import { Age, Health, Link, usePolling, WithAges } from './components.js';
+import { Age, Health, Link, NextStep, usePolling, WithAges } from './components.js';
 import { healthClass, idleState } from './model.js';
 import { html, useState } from './preact.js';
 
@@ -15,6 +15,7 @@ export function ClusterStatus({ cluster }) {
     <div class="title"><h1>Overview</h1>${value && html`<${Verdict} status=${value} />`}</div>
     ${error && html`<${ErrorMessage} error=${error} />`}
     <${Summary} cluster=${cluster} quorum=${value?.quorum} />
+    ${!value && !error && html`<p class="muted" role="status">Checking for problems…</p>`}
     ${problems.length > 0 && html`<${Problems} problems=${problems} omitted=${value.omittedProblems} />`}
     ${value?.warnings.length > 0 && html`<${Warnings} warnings=${value.warnings} />`}
   `;
@@ -60,9 +61,9 @@ function Tile({ title, href, total, adjective, issues }) {
   </li>`;
 }
 
-const Warnings = ({ warnings }) => html`<section aria-label="Warnings">
+const Warnings = ({ warnings }) => html`<section class="warnings" aria-label="Warnings">
   <header><h2>Warnings</h2></header>
-  ${warnings.map(({ message }) => html`<p key=${message} class="warning"><${WithAges} text=${message} /></p>`)}
+  ${warnings.map(({ reason, message }) => html`<p key=${message} class="warning"><b>${reason}</b> <${WithAges} text=${message} /></p>`)}
 </section>`;
 
 /** The kinds of problems that concern a part of a node, and are identified by that node. */
@@ -78,7 +79,7 @@ function Problems({ problems, omitted }) {
         ({ kind, id, name, health }) => html`<li key=${`${kind} ${id} ${health.reason}`} class=${healthClass(health)}>
           <${Health} health=${health} />
           <span class="object"><span class="muted">${kind}</span> <${Link} kind=${NODE_PARTS.has(kind) ? 'node' : kind} id=${id} name=${name} /></span>
-          <span class="message"><b>${health.reason}</b> <${WithAges} text=${health.message} /></span>
+          <span class="message"><b>${health.reason}</b> <${WithAges} text=${health.message} /><${NextStep} health=${health} /></span>
           <span class="muted">for <${Age} time=${health.since} /></span>
         </li>`,
       )}

@@ -375,7 +375,9 @@ class DashboardIT {
     String service = "{image: crash:1, deploy: {restart_policy: {delay: 100ms}}}";
     show("");
     bed.manager().breakImage("crash:1");
-    bed.apply("loop", "services: {a: %s, b: %s}".formatted(service, service));
+    String migration =
+        "{image: %s, deploy: {mode: replicated-job}}".formatted(InMemoryManager.COMPLETING_IMAGE);
+    bed.apply("loop", "services: {a: %s, b: %s, c: %s}".formatted(service, service, migration));
     try {
       for (String name : List.of("loop_a", "loop_b")) {
         browser.await(name, "document.querySelector('.problems .error [href$=" + name + "]')");
@@ -387,6 +389,17 @@ class DashboardIT {
                   .isTrue())
           .as("the problems are visible without scrolling")
           .isTrue();
+      browser.awaitText("skep service logs --tail 50 loop_a");
+      browser.await(
+          "the completed migration",
+          "document.querySelector('nav [href$=loop_c] .count')?.innerText === 'done'");
+      browser.awaitText("NoHealthCheck");
+      browser.await(
+          "warnings that do not overlap",
+          """
+          [...document.querySelectorAll('.warnings .warning')].map((it) => it.getBoundingClientRect())
+            .every((box, i, all) => all.length > 1 && (i === 0 || box.top >= all[i - 1].bottom))
+          """);
       bed.timeOutFailureRequests(1);
       browser.click("loop_b");
       browser.awaitText(DashboardFixture.HEALTH_OUTPUT);

@@ -52,7 +52,10 @@ class ClusterTutorialIT {
       hosts.ann("rm release; ln -s /test/next release; skep wait service").orThrow();
 
       run(hosts, "runbooks/production-checklist.md", "");
-      assertThat(hosts.ann("skep status").text()).doesNotContain("Warning");
+      // The tutorial protects its data, but keeps its example services minimal.
+      assertThat(hosts.ann("skep status").text())
+          .doesNotContainPattern(
+              "Warning \\((?!NoHealthCheck|SingleReplica|StopFirstUpdate|NoAutomaticRollback)");
       run(hosts, "runbooks/disk-full.md", "");
       run(hosts, "runbooks/inspect-snapshot.md", "");
       investigateCrash(hosts);
