@@ -8,6 +8,7 @@ import ch.qos.logback.classic.spi.Configurator;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.classic.spi.LoggingEvent;
 import ch.qos.logback.core.ConsoleAppender;
+import io.vertx.ext.mail.impl.MailClientImpl;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.List;
@@ -45,6 +46,13 @@ class LoggingConfiguratorTest {
     assertThat(loggers.getLogger("dev.skep.server").isInfoEnabled()).isTrue();
     assertThat(loggers.getLogger("io.netty").isInfoEnabled()).isFalse();
     assertThat(loggers.getLogger("io.netty").isWarnEnabled()).isTrue();
+  }
+
+  @Test
+  void mailClientCannotLogTheRepliesOfAServer() {
+    new LoggingConfigurator().configure(loggers);
+
+    assertThat(loggers.getLogger(MailClientImpl.class).isErrorEnabled()).isFalse();
   }
 
   private ConsoleAppender<ILoggingEvent> console() {

@@ -92,13 +92,12 @@ final class SmtpClient {
         new MailConfig(email.host(), email.port())
             .setSsl(email.tls() == Email.Tls.IMPLICIT)
             .setStarttls(StartTLSOptions.REQUIRED)
-            .setHostnameVerificationAlgorithm("HTTPS")
+            // Keep the library's default for host name verification, which SmtpClientIT checks.
             .setTrustOptions(trust)
             // Many servers require a fully qualified name in the greeting, which few hosts have.
             .setOwnHostname(domain(email))
             .setKeepAlive(false)
-            // With pipelining, the library can report success although every recipient was
-            // rejected.
+            // Without pipelining, the rejection of all recipients is an error of its own.
             .setPipelining(false)
             .setAllowRcptErrors(email.to().size() > 1);
     return email.username().isEmpty()

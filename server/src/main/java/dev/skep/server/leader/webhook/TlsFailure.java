@@ -8,7 +8,7 @@ import java.util.regex.Pattern;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
-/** The reason why a TLS connection to a webhook receiver failed. */
+/** The reason why a TLS connection to a webhook receiver or an SMTP server failed. */
 enum TlsFailure {
   UNKNOWN_AUTHORITY(
       "has a certificate signed by an untrusted authority; set 'ca' to the authority's"
