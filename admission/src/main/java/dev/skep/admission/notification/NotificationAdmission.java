@@ -41,4 +41,22 @@ public final class NotificationAdmission {
       }
     }
   }
+
+  /**
+   * Records why heartbeats fail, or clears the error if the problem is empty. Does nothing if the
+   * notification was deleted or its spec has changed.
+   */
+  public static AdmittedRequest recordHeartbeat(
+      ClusterState state, Request request, Notification attempted, String problem) {
+    TransactionBuilder tx = new TransactionBuilder(request, "notifications");
+    if (state.resource(attempted.kind(), attempted.id()).orElse(null) instanceof Notification stored
+        && stored.spec().equals(attempted.spec())
+        && !stored.heartbeatProblem().equals(problem)) {
+      tx.update(stored, stored.withHeartbeatProblem(problem));
+      if (stored.heartbeatProblem().isEmpty()) {
+        tx.event(stored, EventReason.NOTIFICATION_FAILED, "heartbeat: " + problem);
+      }
+    }
+    return tx.build();
+  }
 }

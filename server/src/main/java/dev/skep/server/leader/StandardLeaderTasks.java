@@ -35,6 +35,7 @@ import dev.skep.server.leader.volume.VolumeCaptures;
 import dev.skep.server.leader.volume.VolumeCleanupTask;
 import dev.skep.server.leader.volume.VolumeMoveTask;
 import dev.skep.server.leader.volume.VolumeTransfer;
+import dev.skep.server.leader.webhook.HeartbeatTask;
 import dev.skep.server.leader.webhook.NotificationTask;
 import dev.skep.server.metrics.MetricGroup;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
@@ -80,6 +81,7 @@ public record StandardLeaderTasks(
     AutoscaleTask autoscaler = new AutoscaleTask(load, clock);
     ImageTransferTask transfers = new ImageTransferTask(images);
     NotificationTask notifications = new NotificationTask(vertx, httpProxy, clock);
+    HeartbeatTask heartbeats = new HeartbeatTask(vertx, httpProxy, clock, System::nanoTime);
     VolumeMoveTask moves = new VolumeMoveTask(volumes, transfer, standbyCopies);
     ImageReplicationTask replication = new ImageReplicationTask(images, clock);
     LeaderTaskRunner runner =
@@ -93,6 +95,7 @@ public record StandardLeaderTasks(
                 new ErrorRateTask(load::updates, clock),
                 new FailoverTask(volumes, standbyCopies),
                 new GitSyncTask(gitSync, clock),
+                heartbeats,
                 replication,
                 transfers,
                 notifications,
@@ -145,6 +148,7 @@ public record StandardLeaderTasks(
         gauges.close();
         runner.close();
         notifications.close();
+        heartbeats.close();
       }
     };
   }

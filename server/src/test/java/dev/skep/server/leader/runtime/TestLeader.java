@@ -114,13 +114,18 @@ public final class TestLeader implements AutoCloseable {
     setView(startTerm(Samples.id("other")), false);
   }
 
+  /** Sets whether a quorum confirms this manager, without a change of its view. */
+  public void setQuorum(boolean hasQuorum) {
+    store.hasQuorum = hasQuorum;
+  }
+
   /** Wakes up all activities, for example after the test has advanced the clock. */
   public void wakeUp() {
     store.setView(store.leadership().view());
   }
 
   /** Starts the next term in the state without a change of this manager's view, and returns it. */
-  long startTerm(Id leader) {
+  public long startTerm(Id leader) {
     long term = state().term() + 1;
     Transaction start =
         Transaction.of(Id.random(random), List.of(new Mutation.StartTerm(term, leader)));

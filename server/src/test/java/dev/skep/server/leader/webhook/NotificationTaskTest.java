@@ -11,8 +11,10 @@ import dev.skep.api.model.EventReason;
 import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Notification;
 import dev.skep.api.model.Secret;
+import dev.skep.api.state.FeatureLevel;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
+import dev.skep.api.state.Transaction;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.PayloadVersion;
 import dev.skep.server.cluster.store.ClusterAccess;
@@ -244,6 +246,22 @@ class NotificationTaskTest {
       unresponsive.accept().getInputStream().read();
       createNotification("chat", hookUrl(), "");
       assertThat(next().event()).isEqualTo("1");
+    }
+  }
+
+  @Test
+  void alertsAndHeartbeatsRequireFeatureLevelTwo() {
+    Notification.Spec events = DeliveryStateTest.spec(hookUrl());
+    Metadata meta = Metadata.of(Samples.id("chat"), "chat", Map.of());
+    for (Notification.Spec spec :
+        List.of(
+            events.withAlerts(true),
+            events.withHeartbeat(
+                new Notification.Heartbeat(hookUrl(), Duration.ofMinutes(1), "")))) {
+      Transaction put =
+          Transaction.of(meta.id(), List.of(new Mutation.Put(new Notification(meta, spec, 0, ""))));
+      assertThat(FeatureLevel.checkTransaction(leader.state(), put).orElseThrow())
+          .contains("requires feature level 2", "skep cluster finalize");
     }
   }
 }
