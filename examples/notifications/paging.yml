@@ -1,17 +1,19 @@
-# Sends critical events to PagerDuty or a compatible service.
+# Opens and resolves incidents in PagerDuty or a compatible service.
 apiVersion: skep.dev/v1
 kind: Notification
 metadata:
   name: paging
 spec:
+  alerts: true
   url: https://events.pagerduty.com/v2/enqueue
-  reasons: [NodeDown, ManagerUnreachable, UpdatePaused, RollbackPaused, StandbyDegraded]
   body:
     routing_key: "{{secret:pager-key}}"
-    event_action: trigger
-    dedup_key: "{{kind}}/{{name}}/{{reason}}"
+    event_action: "{{action}}"
+    dedup_key: "{{id}}"
     payload:
-      summary: "{{kind}} {{name}}: {{message}}"
-      source: "{{name}}"
+      summary: "{{summary}}"
+      source: skep
       severity: critical
       timestamp: "{{at}}"
+      custom_details:
+        message: "{{text}}"

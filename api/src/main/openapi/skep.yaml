@@ -1948,6 +1948,31 @@ paths:
             application/json:
               schema: { $ref: "#/components/schemas/NotificationView" }
         default: { $ref: "#/components/responses/Error" }
+  /notifications/{ref}/test:
+    post:
+      tags: [notifications]
+      operationId: testNotification
+      summary: Send a test message
+      description: >-
+        The leader sends one message to the destination, and requests the heartbeat URL. The response can take up to 50
+        seconds. Only for administrators.
+      parameters:
+        - name: ref
+          in: path
+          required: true
+          description: The ID, unique ID prefix, or name of the notification.
+          schema: { type: string }
+        - name: local
+          in: query
+          description: Whether to fail instead of forwarding the request if this manager is not the leader.
+          schema: { type: boolean, default: false }
+      responses:
+        "200":
+          description: The results, which include failed deliveries.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/NotificationTestView" }
+        default: { $ref: "#/components/responses/Error" }
   /ingress:
     get:
       tags: [ingress]
@@ -6669,8 +6694,31 @@ components:
           type: object
           additionalProperties: { type: string }
           description: The network's labels.
+    NotificationTestView:
+      description: The results of testing a notification.
+      type: object
+      required: [node]
+      properties:
+        node:
+          type: string
+          description: The name of the leader, which sent the messages.
+        results:
+          type: array
+          items: { $ref: "#/components/schemas/NotificationTestViewResult" }
+          description: One result for the destination and one for the heartbeat, if they are configured.
+    NotificationTestViewResult:
+      description: The result of one attempt.
+      type: object
+      required: [type, problem]
+      properties:
+        type:
+          type: string
+          description: One of `email`, `webhook`, or `heartbeat`.
+        problem:
+          type: string
+          description: The reason why it failed, or empty if it succeeded.
     NotificationView:
-      description: A webhook notification and its delivery status. Secrets appear only by name.
+      description: A notification and its delivery status. Secrets appear only by name.
       type: object
       required: [id, name, spec, problem, version, createdAt, updatedAt]
       properties:
@@ -6687,11 +6735,14 @@ components:
         spec:
           type: object
           description: >-
-            The `spec` of the notification's manifest. The URL, header values, and body are hidden unless the client is an
-            administrator.
+            The `spec` of the notification's manifest. The URLs, header values, body, SMTP login, and recipients are
+            hidden unless the client is an administrator.
         problem:
           type: string
           description: The reason why delivery is failing, or empty if it is healthy.
+        heartbeatProblem:
+          type: string
+          description: The reason why heartbeats are failing, or empty.
         version:
           type: integer
           format: int64

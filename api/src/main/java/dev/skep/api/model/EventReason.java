@@ -237,6 +237,7 @@ public enum EventReason {
 
   // ---- notifications
   NOTIFICATION_FAILED(PROBLEM, WARNING),
+  NOTIFICATION_TESTED(ROUTINE, NORMAL, 2),
   EVENTS_LOST(PROBLEM, WARNING);
 
   /** Whether an event needs attention. */

@@ -13,6 +13,7 @@ import dev.skep.cli.command.base.Subcommand;
 import dev.skep.cli.command.cluster.ConfigCommands;
 import dev.skep.cli.command.cluster.NetworkCommands;
 import dev.skep.cli.command.cluster.NodeCommands;
+import dev.skep.cli.command.cluster.NotificationCommands;
 import dev.skep.cli.command.cluster.RouteCommands;
 import dev.skep.cli.command.cluster.SecretCommands;
 import dev.skep.cli.command.cluster.SwarmCommands;
@@ -113,6 +114,7 @@ public final class RootCommand extends CommandGroup {
     add("registry", RegistryCommands::new);
     add("token", TokenCommands::new);
     add("backup", BackupCommands::new);
+    add("notification", NotificationCommands::new);
     group("Other Commands");
     add("context", ContextCommands::new);
     add("audit", AuditCommand::new);

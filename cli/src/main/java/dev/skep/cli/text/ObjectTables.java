@@ -1,6 +1,7 @@
 package dev.skep.cli.text;
 
 import dev.skep.api.value.PushedImage;
+import dev.skep.api.wire.json.Tree;
 import dev.skep.api.wire.rest.ApplySetView;
 import dev.skep.api.wire.rest.ClusterView;
 import dev.skep.api.wire.rest.NotificationView;
@@ -14,6 +15,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -41,15 +43,32 @@ public final class ObjectTables {
 
   /** Builds the notification table, including any delivery error. */
   public static TextTable notifications(List<NotificationView> notifications) {
-    TextTable table = TextTable.of("NAME", "KINDS", "NAMES", "REASONS", "STATUS");
-    notifications.forEach(notification ->
-        table.addRow(
-            notification.name(),
-            joinOrAll(notification.spec().at("kinds").strings()),
-            joinOrAll(notification.spec().at("names").strings()),
-            joinOrAll(notification.spec().at("reasons").strings()),
-            notification.problem().isEmpty() ? "ok" : notification.problem()));
+    TextTable table = TextTable.of("NAME", "SENDS", "KINDS", "NAMES", "REASONS", "STATUS");
+    for (NotificationView notification : notifications) {
+      Tree spec = notification.spec();
+      boolean alerts = !spec.at("alerts").isNull();
+      boolean events = !alerts && !spec.at("url").isNull();
+      String heartbeat = notification.heartbeatProblem();
+      String problems =
+          joinPresent(
+              "; ", notification.problem(), heartbeat.isEmpty() ? "" : "heartbeat: " + heartbeat);
+      table.addRow(
+          notification.name(),
+          joinPresent(
+              ",",
+              alerts ? "alerts" : "",
+              events ? "events" : "",
+              spec.at("heartbeat").isNull() ? "" : "heartbeat"),
+          events ? joinOrAll(spec.at("kinds").strings()) : "-",
+          events ? joinOrAll(spec.at("names").strings()) : "-",
+          events ? joinOrAll(spec.at("reasons").strings()) : "-",
+          problems.isEmpty() ? "ok" : problems);
+    }
     return table;
+  }
+
+  private static String joinPresent(String separator, String... values) {
+    return Stream.of(values).filter(it -> !it.isEmpty()).collect(Collectors.joining(separator));
   }
 
   private static String joinOrAll(List<String> values) {

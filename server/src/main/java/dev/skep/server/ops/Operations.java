@@ -3,6 +3,7 @@ package dev.skep.server.ops;
 import dev.skep.server.cluster.membership.NodeLifecycle;
 import dev.skep.server.leader.git.GitClient;
 import dev.skep.server.leader.volume.VolumeTransfer;
+import dev.skep.server.leader.webhook.NotificationTester;
 import dev.skep.server.ops.containers.TerminalHangup;
 import dev.skep.server.ops.daemons.NodeApiClient;
 import dev.skep.server.ops.images.ImageLookup;
@@ -41,6 +42,7 @@ public record Operations(
     KeyOperations keys,
     RouteOperations routes,
     JobOperations jobs,
+    NotificationOperations notifications,
     NetworkCheckOperations networkCheck) {
 
   /** Provides the operations of a node to its clients. */
@@ -72,6 +74,7 @@ public record Operations(
     LostImageChecker lostImages = new LostImageChecker(endpoints.images(), clock);
     RollbackImageCheck rollbackImages = new RollbackImageCheck(endpoints.images());
     ImageOperations.Limits imageLimits = new ImageOperations.Limits();
+    NotificationTester tester = new NotificationTester(vertx, endpoints.httpProxy(), clock);
     return principal -> {
       Authorizer authorizer = new Authorizer(lifecycle, principal);
       VolumeOperations volumes =
@@ -99,6 +102,7 @@ public record Operations(
           new KeyOperations(authorizer),
           new RouteOperations(authorizer),
           new JobOperations(authorizer),
+          new NotificationOperations(authorizer, daemons, tester),
           new NetworkCheckOperations(authorizer, networkChecker));
     };
   }

@@ -75,13 +75,18 @@ final class ObjectRoutes {
                     state,
                     Kind.NOTIFICATION,
                     Notification.class,
-                    found -> ObjectViews.of(found, context.redaction()))),
+                    found -> ObjectViews.of(state, found, context.redaction()))),
         new Read(
             "/notifications/{ref}",
             (state, context) ->
                 ObjectViews.of(
+                    state,
                     ObjectLookup.named(state, Kind.NOTIFICATION, Notification.class, context.ref()),
                     context.redaction())),
+        new Command(
+            POST,
+            "/notifications/{ref}/test",
+            context -> context.ops().notifications().test(context.ref(), context.isSet("local"))),
         new Read("/ingress", (state, context) -> ObjectViews.ingress(state)),
         new Read("/registries", (state, context) -> ObjectViews.logins(state)),
         new Command(

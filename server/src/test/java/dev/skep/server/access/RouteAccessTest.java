@@ -91,9 +91,16 @@ class RouteAccessTest {
       kind: Notification
       metadata: {name: chat}
       spec:
-        url: https://chat.example.com/canary-url
+        url: https://127.0.0.1:1/canary-url
         headers: {Authorization: canary-header}
         body: {key: canary-body}
+        heartbeat: {url: "https://127.0.0.1:1/canary-url"}
+      ---
+      apiVersion: skep.dev/v1
+      kind: Notification
+      metadata: {name: mail}
+      spec:
+        email: {host: 127.0.0.1, username: canary-user, password: canary-name, from: a@b, to: [canary-to@b]}
       ---
       apiVersion: skep.dev/v1
       kind: Policy

@@ -3,15 +3,22 @@ package dev.skep.server.daemon;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import com.sun.net.httpserver.HttpServer;
+import dev.skep.api.wire.json.RecordMapper;
 import dev.skep.api.wire.rest.ChangeReport;
 import dev.skep.api.wire.rest.DaemonInfo;
+import dev.skep.api.wire.rest.NotificationTestView;
 import dev.skep.api.wire.rest.ServiceView;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -156,6 +163,58 @@ class SkepdIT {
         .until(() ->
             daemons.stream().allMatch(SkepdProcess::isReady) && third.countNodes("ready") == 3);
     eventually().until(() -> third.runningTasks() >= 6);
+  }
+
+  @Test
+  void heartbeatsContinueWhileAReceiverHangsAndEndWithTheQuorum() throws Exception {
+    AtomicInteger heartbeats = new AtomicInteger();
+    HttpServer monitor =
+        HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+    monitor.createContext(
+        "/",
+        request -> {
+          heartbeats.incrementAndGet();
+          request.sendResponseHeaders(204, -1);
+          request.close();
+        });
+    monitor.start();
+    try (ServerSocket silent = new ServerSocket(0, 5, InetAddress.getLoopbackAddress())) {
+      SkepdProcess leader = launch("a");
+      SkepdProcess follower = launch("b");
+      eventually().until(() -> leader.isReady() && follower.isReady());
+      leader.init();
+      follower.join(leader, "manager");
+      eventually().until(() -> leader.countNodes("ready") == 2);
+      follower.applyAt(
+          "/sets/alerts",
+          """
+          apiVersion: skep.dev/v1
+          kind: Notification
+          metadata: {name: mail}
+          spec:
+            email: {host: 127.0.0.1, port: %d, from: a@b, to: [a@b]}
+            heartbeat: {url: "http://127.0.0.1:%d/", interval: 5s}
+          """
+              .formatted(silent.getLocalPort(), monitor.getAddress().getPort()));
+
+      NotificationTestView test =
+          RecordMapper.read(
+              follower.api.post("/notifications/mail/test"), NotificationTestView.class);
+
+      assertThat(test.results().getFirst().problem()).contains("did not respond within 20 s");
+      assertThat(test.results().getLast().problem()).isEmpty();
+      assertThat(heartbeats).hasValueGreaterThan(3);
+      assertThat(leader.log()).doesNotContain("ERROR");
+
+      follower.kill();
+      eventually().until(() -> !leader.info().leader());
+      int last = heartbeats.get();
+      eventually().during(Duration.ofSeconds(6)).until(() -> heartbeats.get() == last);
+      follower.restart();
+      eventually().until(() -> heartbeats.get() > last);
+    } finally {
+      monitor.stop(0);
+    }
   }
 
   private static String largeStack(int services, int version) {

@@ -161,8 +161,13 @@ final class SkepdProcess implements AutoCloseable {
   }
 
   ChangeReport apply(String stack, String text) {
+    return applyAt("/stacks/" + stack, text);
+  }
+
+  /** Applies a file to the stack or the apply set that has the given API path. */
+  ChangeReport applyAt(String path, String text) {
     return api.post(
-        "/stacks/" + stack,
+        path,
         new ApplyRequest(
             List.of(new ApplyRequest.File("stack.yml", text, "", true)),
             "/",

@@ -6,6 +6,7 @@ import dev.skep.api.value.Kind;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -18,6 +19,8 @@ class CliNotificationsTest {
       Path.of("../examples/notifications").toAbsolutePath().toString();
 
   private final CliFixture cli;
+  private final List<String> received = new CopyOnWriteArrayList<>();
+  private volatile int status = 200;
 
   CliNotificationsTest(@TempDir Path directory) {
     cli = new CliFixture(directory);
@@ -31,7 +34,8 @@ class CliNotificationsTest {
   @Test
   void exportsNotificationsAsManifestsAndDeletesThemByFile() throws IOException {
     cli.runOk("apply", "-R", "-f", EXAMPLES, "--set", "notifications");
-    assertThat(cli.runOk("get", "notifications")).contains("chat", "paging", "NodeDown", "ok");
+    assertThat(cli.runOk("get", "notifications"))
+        .contains("chat", "paging", "mail", "alerts", "heartbeat");
     assertThat(cli.runOk("describe", "notification", "chat")).contains("{{secret:chat-hook}}");
     cli.write("again.yml", cli.runOk("get", "notifications", "-o", "yaml"));
     assertThat(cli.skep("diff", "-f", "again.yml", "--set", "notifications").code()).isZero();
@@ -54,6 +58,19 @@ class CliNotificationsTest {
           {url: "https://a", headers: {"a b": c}}         | has an invalid name or value
           {url: "https://a", headers: {Host: c}}          | is reserved by skep
           {url: "https://a", kinds: [pod]}                | kinds
+          {alerts: true}                                  | has no destination
+          {url: "https://a", alerts: true, reasons: [A]}  | cannot be combined with alerts
+          {url: "https://a", alerts: true, body: {a: "{{actor}}"}} | unknown placeholder {{actor}}
+          {url: "https://a", email: {host: a, from: a@b, to: [a@b]}} | use a separate notification
+          {alerts: false, email: {host: a, from: a@b, to: [a@b]}} | can send only alerts
+          email: {host: "a:25", from: a@b, to: [a@b]}     | without a scheme or port
+          email: {host: a, from: "a@b\\n", to: [a@b]}     | must be an email address
+          email: {host: a, from: a@b, to: ["a@b, c@d"]}   | must be an email address
+          email: {host: a, from: a@b, to: [a@b], tls: none} | starttls
+          email: {host: a, from: a@b, to: [a@b], password: p} | specify both
+          heartbeat: {url: "https://a", interval: 4s}     | must be between 5s and 24h
+          heartbeat: {url: "https://a/{{id}}"}            | unknown placeholder {{id}}
+          {heartbeat: {url: "https://a"}, headers: {A: b}} | does not apply to the heartbeat
           """)
   void rejectsInvalidNotificationWithSourcePosition(String spec, String problem)
       throws IOException {
@@ -76,5 +93,92 @@ class CliNotificationsTest {
     assertThat(cli.runOk("get", "notification", "every", "-o", "yaml"))
         .contains(kinds)
         .contains("volume", "token", "decryption-key");
+  }
+
+  /** Applies the notification "n". In the spec, URL stands for a receiver that echoes its path. */
+  private void applyWithReceiver(String spec) throws IOException {
+    int port =
+        cli.vertx()
+            .createHttpServer()
+            .requestHandler(request ->
+                request.bodyHandler(body -> {
+                  received.add(body.toString());
+                  request.response().setStatusCode(status).end(request.uri());
+                }))
+            .listen(0, "127.0.0.1")
+            .await()
+            .actualPort();
+    cli.write(
+        "n.yml",
+        "{apiVersion: skep.dev/v1, kind: Notification, metadata: {name: n}, spec: {%s}}"
+            .formatted(spec.replace("URL", "'http://127.0.0.1:" + port + "/hunter2'")));
+    cli.runOk("apply", "-f", "n.yml");
+  }
+
+  @Test
+  void failedTestIsAWarningUntilATestSucceeds() throws IOException {
+    applyWithReceiver("alerts: true, url: URL");
+    status = 403;
+
+    CliFixture.CliResult failed = cli.skep("notification", "test", "n");
+
+    assertThat(failed.code()).isEqualTo(1);
+    assertThat(failed.err())
+        .contains("webhook from node-1 failed", "status 403")
+        .doesNotContain("hunter2");
+    assertThat(cli.skep("status").out())
+        .contains("alerts may not reach anybody", "403")
+        .doesNotContain("hunter2");
+    assertThat(cli.runOk("audit")).contains("/notifications/n/test", "webhook failed");
+
+    status = 200;
+    assertThat(cli.runOk("notification", "test", "n")).contains("was accepted");
+    assertThat(cli.skep("status").out()).doesNotContain("anybody", "notification");
+    assertThat(received.getLast())
+        .contains(
+            "\"status\":\"notice\"",
+            "\"objects\":[{",
+            "\"text\":\"[NOTICE] test",
+            "\"remedy\":",
+            "\"link\":");
+  }
+
+  @Test
+  void testUsesTheCustomBodyAndRequestsTheHeartbeat() throws IOException {
+    applyWithReceiver(
+        "alerts: true, url: URL, body: {a: '{{action}} {{text}}'}, heartbeat: {url: URL}");
+
+    assertThat(cli.runOk("notification", "test", "n")).contains("webhook", "heartbeat");
+
+    assertThat(received)
+        .containsExactly(
+            "{\"a\":\"trigger [NOTICE] test message from notification n\\nNo action is required.\"}",
+            "");
+  }
+
+  @Test
+  void eventNotificationCanBeTestedButSendsNoAlerts() throws IOException {
+    applyWithReceiver("url: URL, reasons: [NodeDown], body: {a: '{{reason}}'}");
+
+    cli.runOk("notification", "test", "n");
+
+    assertThat(received).containsExactly("{\"a\":\"NotificationTested\"}");
+    assertThat(cli.runOk("notification", "ls")).contains("events", "NodeDown", "ok");
+    assertThat(cli.skep("status").out()).contains("no alert can reach anybody");
+  }
+
+  @Test
+  void missingSecretIsReportedBeforeTheFirstAlert() throws IOException {
+    applyWithReceiver(
+        "email: {host: 127.0.0.1, port: 465, username: a, password: hunter2, from: a@b, to: [a@b]}");
+
+    assertThat(cli.skep("status").out())
+        .contains("alerts may not reach anybody", "a secret that it uses")
+        .doesNotContain("hunter2");
+    assertThat(cli.skep("notification", "test", "n").err())
+        .contains("'email.password'")
+        .doesNotContain("hunter2");
+    assertThat(cli.runOk("describe", "notification", "n"))
+        .contains("tls: implicit", "alerts: true");
   }
 }

@@ -30,7 +30,7 @@ public final class CommandHints {
       skep | drain | skep node drain NODE
       skep | task tasks container containers pod pods | skep get tasks
       skep | policy policies | skep get policies
-      skep | notification notifications | skep get notifications
+      skep | alert alerts | skep notification ls, skep status
       skep | ingress | skep get ingress
       skep | system | skep info, skep status
       skep | svc | skep service

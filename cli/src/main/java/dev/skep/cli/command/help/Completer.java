@@ -170,7 +170,15 @@ public final class Completer {
   private Stream<String> values(String label, ArgSpec argument) {
     return switch (label) {
       case "NAME" -> names(kindOfName(argument));
-      case "NODE", "SERVICE", "STACK", "NETWORK", "SECRET", "CONFIG", "VOLUME", "BACKUP" ->
+      case "NODE",
+          "SERVICE",
+          "STACK",
+          "NETWORK",
+          "SECRET",
+          "CONFIG",
+          "VOLUME",
+          "BACKUP",
+          "NOTIFICATION" ->
           names(label.toLowerCase(Locale.ROOT));
       case "SERVICE=REPLICAS" -> names("service").map(name -> name + "=");
       // A service name also selects one of the service's tasks.

@@ -1,7 +1,7 @@
 /**
- * Delivers cluster events to the webhooks that notification resources define. {@link
- * dev.skep.server.leader.webhook.DeliveryState} determines which event is due, {@link
- * dev.skep.server.leader.webhook.WebhookMessage} builds the request, and {@link
+ * Delivers events, alerts, and heartbeats to the webhooks and SMTP servers that notification
+ * resources define. {@link dev.skep.server.leader.webhook.DeliveryState} determines which event is
+ * due, {@link dev.skep.server.leader.webhook.WebhookMessage} builds the request, and {@link
  * dev.skep.server.leader.webhook.NotificationTask} sends it.
  *
  * <p>Only the leader sends webhooks. Each webhook receives its events in order, one at a time, and

@@ -23,8 +23,12 @@ public final class NodeApiClient {
   /** Idle timeout for connections, which cleans up after requests that have timed out. */
   private static final int IDLE_TIMEOUT_SECONDS = 15;
 
+  /** Idle timeout for the connections of POST requests, which wait for an action. */
+  private static final int ACTION_TIMEOUT_SECONDS = 60;
+
   private final Vertx vertx;
   private final HttpClientAgent client;
+  private final HttpClientAgent actionClient;
   private final EngineAddressResolver daemons;
 
   /**
@@ -32,7 +36,8 @@ public final class NodeApiClient {
    *
    * @param path the path relative to the API's prefix
    * @param subject the requested data as named in error messages, such as {@code resource usage}
-   * @param timeout the time for connecting and reading the response; less than 15 seconds
+   * @param timeout the time for connecting and reading the response; less than 15 seconds, or less
+   *     than a minute for a POST request
    */
   public record Query<T extends Record>(
       String path, Class<T> type, String subject, Duration timeout) {}
@@ -44,6 +49,9 @@ public final class NodeApiClient {
             new HttpClientOptions()
                 .setIdleTimeout(IDLE_TIMEOUT_SECONDS)
                 .setIdleTimeoutUnit(TimeUnit.SECONDS));
+    this.actionClient =
+        vertx.createHttpClient(
+            new HttpClientOptions().setKeepAlive(false).setIdleTimeout(ACTION_TIMEOUT_SECONDS));
     this.daemons = daemons;
   }
 
@@ -58,6 +66,11 @@ public final class NodeApiClient {
   /** Sends a DELETE request to a node. The stage fails like that of {@link #get}. */
   public <T extends Record> CompletionStage<T> delete(Id node, Query<T> query) {
     return request(HttpMethod.DELETE, node, query);
+  }
+
+  /** Sends a POST request to a node. The stage fails like that of {@link #get}. */
+  public <T extends Record> CompletionStage<T> post(Id node, Query<T> query) {
+    return request(HttpMethod.POST, node, query);
   }
 
   private <T extends Record> CompletionStage<T> request(
@@ -80,7 +93,10 @@ public final class NodeApiClient {
   private CompletionStage<BufferedResponse> send(
       HttpMethod method, EngineAddress daemon, Query<?> query) {
     return BufferedResponse.send(
-            vertx, client, daemon.request(method, "/skep/v1" + query.path()), Buffer.buffer())
+            vertx,
+            method.equals(HttpMethod.POST) ? actionClient : client,
+            daemon.request(method, "/skep/v1" + query.path()),
+            Buffer.buffer())
         .recover(failure -> {
           throw new UnreachableException(
               "cannot get %s from %s: %s"

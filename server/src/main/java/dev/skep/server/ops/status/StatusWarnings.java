@@ -28,6 +28,7 @@ import dev.skep.api.wire.rest.HealthView;
 import dev.skep.api.wire.rest.StatusView;
 import dev.skep.api.wire.rest.StatusView.Warning;
 import dev.skep.controllers.health.ClusterHealth;
+import dev.skep.controllers.health.NotificationHealth;
 import dev.skep.controllers.health.StandbyHealth;
 import java.time.Duration;
 import java.time.Instant;
@@ -67,6 +68,7 @@ final class StatusWarnings {
             slowStops(state, health.now()),
             checks.warnings().stream(),
             ChecklistWarnings.of(state),
+            NotificationHealth.warnings(state),
             // These copies are protected, so they must not hide the data that is at risk.
             divergedCopies(state),
             replacedVolumes(state),

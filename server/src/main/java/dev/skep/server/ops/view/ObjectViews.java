@@ -31,6 +31,7 @@ import dev.skep.api.wire.rest.PolicyView;
 import dev.skep.api.wire.rest.QuotaView;
 import dev.skep.api.wire.rest.ReasonView;
 import dev.skep.api.wire.rest.RegistryView;
+import dev.skep.controllers.health.NotificationHealth;
 import dev.skep.server.cluster.store.ClusterAccess;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
@@ -189,14 +190,15 @@ public final class ObjectViews {
   }
 
   /** Returns the view of a notification, including its delivery status. */
-  public static NotificationView of(Notification notification, Redaction redaction) {
-
+  public static NotificationView of(
+      ClusterState state, Notification notification, Redaction redaction) {
     return new NotificationView(
         notification.id().toString(),
         notification.meta().name(),
         notification.meta().labels(),
         ManifestSpecs.of(notification.withSpec(redaction.of(notification.spec()))),
-        notification.problem(),
+        NotificationHealth.deliveryProblem(state, notification),
+        notification.heartbeatProblem(),
         notification.meta().version(),
         notification.meta().createdAt(),
         notification.meta().updatedAt());

@@ -10,6 +10,7 @@ import dev.skep.api.model.HealthReason;
 import dev.skep.api.model.Ingress;
 import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.Notification;
 import dev.skep.api.model.Resource;
 import dev.skep.api.model.RouteCertificate;
 import dev.skep.api.model.ScheduledBackup;
@@ -57,6 +58,11 @@ class StatusViewsTest {
   StatusViewsTest() {
     Stream.of("a", "b", "c")
         .forEach(name -> commit(name, List.of(new Mutation.Put(Samples.node(name)))));
+    Notification.Spec alerts =
+        new Notification.Spec("https://a", List.of(), List.of(), List.of(), "", Map.of(), "", "")
+            .withAlerts(true);
+    Metadata meta = Metadata.of(Samples.id("alerts"), "alerts", Map.of());
+    commit("alerts", List.of(new Mutation.Put(new Notification(meta, alerts, 0, ""))));
   }
 
   private void commit(String name, List<Mutation> mutations) {

@@ -52,10 +52,11 @@ class ClusterTutorialIT {
       hosts.ann("rm release; ln -s /test/next release; skep wait service").orThrow();
 
       run(hosts, "runbooks/production-checklist.md", "");
-      // The tutorial protects its data, but keeps its example services minimal.
+      // The tutorial protects its data, but sets up no alerts, and keeps its example services
+      // minimal.
       assertThat(hosts.ann("skep status").text())
           .doesNotContainPattern(
-              "Warning \\((?!NoHealthCheck|SingleReplica|StopFirstUpdate|NoAutomaticRollback)");
+              "Warning \\((?!NoAlertDestination|NoHealthCheck|SingleReplica|StopFirstUpdate|NoAutomaticRollback)");
       run(hosts, "runbooks/disk-full.md", "");
       run(hosts, "runbooks/inspect-snapshot.md", "");
       investigateCrash(hosts);

@@ -234,6 +234,13 @@ public final class Prerequisites {
     ensure("the terminal test", () -> findMissing(List.of(TERMINAL)));
   }
 
+  /** Installs aiosmtpd, which is the tests' SMTP server. */
+  public static void ensureForMail() {
+    ensure(
+        "the email test",
+        () -> findMissing(List.of(new Tool(PYTHON_MODULES + "aiosmtpd", "python3-aiosmtpd"))));
+  }
+
   /** Installs Squid, which is the tests' HTTP proxy. */
   public static void ensureForHttpProxy() {
     ensure("the HTTP proxy tests", () -> findMissing(List.of(new Tool("squid", "squid"))));
