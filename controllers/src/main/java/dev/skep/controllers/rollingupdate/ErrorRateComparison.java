@@ -43,7 +43,7 @@ final class ErrorRateComparison {
   /** The responses of the new tasks, except for requests that are also broken in the old ones. */
   private final Responses updated;
 
-  /** The same responses, in which each broken request counts once. */
+  /** A copy of {@link #updated} in which each broken request counts once. */
   private final Responses independent;
 
   private final Responses concurrent;

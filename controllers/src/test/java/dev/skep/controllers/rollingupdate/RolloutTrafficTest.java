@@ -74,7 +74,8 @@ class RolloutTrafficTest {
   }
 
   /**
-   * An update of one replica with the settings of the guide, on a node that starts tasks at once.
+   * An update of one replica with the settings of the guide, on a node that starts tasks
+   * immediately.
    */
   private static final class Release {
     private final ClusterFixture cluster = ClusterFixture.nodes("a");
