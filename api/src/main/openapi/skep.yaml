@@ -2854,8 +2854,30 @@ paths:
           schema: { type: string }
         - name: ref
           in: query
-          description: The ID, unique ID prefix, or name of the object to return events for. Requires `kind`.
+          description: >-
+            The ID, unique ID prefix, or name of the object to return events for. Without `kind`, it has the same syntax
+            as for `/watch`, and also finds a removed object.
           schema: { type: string }
+        - name: since
+          in: query
+          description: Omit the events that last occurred before this time.
+          schema: { type: string, format: date-time }
+        - name: until
+          in: query
+          description: Omit the events that first occurred after this time.
+          schema: { type: string, format: date-time }
+        - name: reason
+          in: query
+          description: Return only events with one of these comma-separated reasons.
+          schema: { type: string }
+        - name: warnings
+          in: query
+          description: Return only warnings.
+          schema: { type: boolean, default: false }
+        - name: summary
+          in: query
+          description: Omit intermediate steps.
+          schema: { type: boolean, default: false }
         - $ref: "#/components/parameters/Fresh"
       responses:
         "200":
@@ -2926,6 +2948,14 @@ paths:
           in: query
           description: First send the stored events since this time. Has no effect with `objects` or when resuming.
           schema: { type: string, format: date-time }
+        - name: until
+          in: query
+          description: With `since`, omit the stored events that first occurred after this time. The stream continues.
+          schema: { type: string, format: date-time }
+        - name: reason
+          in: query
+          description: Send only events with one of these comma-separated reasons. Has no effect with `objects`.
+          schema: { type: string }
       responses:
         "200":
           description: A stream of server-sent events.
@@ -7601,6 +7631,10 @@ components:
         source:
           type: string
           description: The controller or admission operation that caused the change (events only).
+        firstAt:
+          type: [string, "null"]
+          format: date-time
+          description: The time of the first occurrence, or null if there is only one or it is unknown.
         count:
           type: integer
           format: int32

@@ -69,6 +69,7 @@ class FeatureLevelAdmissionTest {
             List.of(),
             List.of(),
             List.of(),
+            List.of(),
             List.of()),
         Stream.<Resource>concat(Stream.of(Samples.cluster()), Stream.of(nodes)).toList());
   }

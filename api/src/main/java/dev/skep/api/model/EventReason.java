@@ -223,6 +223,7 @@ public enum EventReason {
   CLUSTER_RESTORED(CHANGE, NORMAL),
   CLUSTER_UPDATED(CHANGE, NORMAL),
   FEATURE_LEVEL_RAISED(CHANGE, NORMAL),
+  EVENT_ARCHIVE_FULL(PROBLEM, WARNING, 2),
   TIME_CORRECTED(PROBLEM, WARNING),
   JOIN_TOKEN_ROTATED(CHANGE, NORMAL),
   AUTOLOCK_ENABLED(CHANGE, NORMAL),
@@ -318,6 +319,14 @@ public enum EventReason {
    */
   public int level() {
     return level;
+  }
+
+  /** Returns whether this recovery also recurs without a problem, after each run or election. */
+  public boolean isRecurringSuccess() {
+    return this == JOB_RUN_SUCCEEDED
+        || this == BACKUP_SUCCEEDED
+        || this == VERIFICATION_SUCCEEDED
+        || this == NODE_READY;
   }
 
   /** Returns whether this is an intermediate step between a task's creation and start. */

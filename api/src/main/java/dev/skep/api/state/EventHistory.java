@@ -17,9 +17,10 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The immutable event history that users read. It folds repeats into one entry, and is bounded for
- * each {@linkplain EventScope#owner owner} and in total. The cost of adding an event depends only
- * on those bounds, and not on the size of the cluster.
+ * The immutable event history that users read. It folds repeats into one entry. The recent entries
+ * are bounded for each {@linkplain EventScope#owner owner} and in total, and those that they
+ * displace are offered to the {@link EventArchive}. The cost of adding an event depends only on the
+ * bounds, and not on the size of the cluster.
  *
  * <p>Only warnings and the steps of a restart are folded. Any other event of the same owner, such
  * as an update or a node's recovery, starts a new count, so that folding never hides a transition.
@@ -28,13 +29,14 @@ import org.jspecify.annotations.Nullable;
  * machine, all managers send the same stream, and a client can resume it on any of them.
  */
 public final class EventHistory {
-  /** Maximum number of entries for one owner. This is 2% of the history. */
+  /** Maximum number of recent entries for one owner. This is 2% of the total. */
   public static final int MAX_PER_OWNER = 100;
 
-  /** Maximum number of entries in total, which limits the history to a few MiB. */
+  /** Maximum number of recent entries in total, which limits them to a few MiB. */
   public static final int MAX_ENTRIES = 5_000;
 
-  static final EventHistory EMPTY = new EventHistory(TreeMap.empty(), HashMap.empty());
+  static final EventHistory EMPTY =
+      new EventHistory(TreeMap.empty(), HashMap.empty(), EventArchive.EMPTY);
 
   /** Maximum time between two occurrences that are folded. */
   private static final Duration FOLD_WINDOW = Duration.ofMinutes(10);
@@ -53,9 +55,13 @@ public final class EventHistory {
   /** The entries of each owner, newest first. */
   private final Map<Id, List<Item>> byOwner;
 
-  private EventHistory(TreeMap<Long, HistoryEntry> byNumber, Map<Id, List<Item>> byOwner) {
+  private final EventArchive archive;
+
+  private EventHistory(
+      TreeMap<Long, HistoryEntry> byNumber, Map<Id, List<Item>> byOwner, EventArchive archive) {
     this.byNumber = byNumber;
     this.byOwner = byOwner;
+    this.archive = archive;
   }
 
   /**
@@ -84,8 +90,13 @@ public final class EventHistory {
       return event().knownReason().filter(EventReason::isRestartStep).isPresent();
     }
 
-    boolean isFoldable() {
-      return isWarning() || isRestartStep();
+    /** Returns the reason, unless a manager at the given feature level might not know it. */
+    Optional<EventReason> reasonAt(int level) {
+      return event().knownReason().filter(reason -> reason.level() <= level);
+    }
+
+    boolean isFoldable(int level) {
+      return reasonAt(level).filter(it -> it.isWarning() || it.isRestartStep()).isPresent();
     }
 
     boolean isWithin(Duration window, Instant now) {
@@ -103,10 +114,10 @@ public final class EventHistory {
     }
   }
 
-  /** Rebuilds a history from the result of {@link #entries}. */
-  static EventHistory of(Stream<HistoryEntry> entries) {
-    EventHistory history = EMPTY;
-    for (HistoryEntry entry : entries.toList()) {
+  /** Rebuilds a history from the results of {@link #recent} and {@link #archived}. */
+  static EventHistory of(Stream<HistoryEntry> recent, Stream<HistoryEntry> archived) {
+    EventHistory history = EMPTY.withArchive(EventArchive.of(archived));
+    for (HistoryEntry entry : recent.toList()) {
       history = history.with(Item.of(entry));
     }
     return history;
@@ -114,10 +125,21 @@ public final class EventHistory {
 
   /** Returns all entries, ordered by their latest occurrence, oldest first. */
   public Stream<HistoryEntry> entries() {
+    return archive.bytes() == 0
+        ? recent()
+        : Stream.concat(archived(), recent()).sorted(HistoryEntry.OLDEST_FIRST);
+  }
+
+  Stream<HistoryEntry> archived() {
+    return archive.entries();
+  }
+
+  /** Returns the entries that are not archived, oldest first. */
+  public Stream<HistoryEntry> recent() {
     return PersistentIterators.stream(byNumber.valuesIterator());
   }
 
-  /** Returns the name of an owner, even a deleted one, or empty if it has no entries. */
+  /** Returns the name of an owner, even a deleted one, or empty if it has no recent entries. */
   public Optional<String> nameOf(Kind kind, Id owner) {
     return byOwner
         .getOrElse(owner, List.empty())
@@ -128,7 +150,11 @@ public final class EventHistory {
 
   /** Returns whether the tasks of a service have recently failed more than once in the same way. */
   public boolean isCrashLooping(Id service, Instant now) {
-    return foldable(service)
+    return isCrashLooping(service, now, FeatureLevel.supported());
+  }
+
+  private boolean isCrashLooping(Id service, Instant now, int level) {
+    return foldable(service, level)
         .anyMatch(item ->
             item.entry().count() > 1
                 && item.event().kind() == Kind.TASK
@@ -136,14 +162,20 @@ public final class EventHistory {
                 && item.isWithin(CRASH_LOOP_WINDOW, now));
   }
 
-  /** A history after an addition, and the entry that holds the added event. */
-  record Addition(EventHistory history, HistoryEntry entry) {}
+  /**
+   * A history after an addition, the entry that holds the added event, and the number of archived
+   * entries that were dropped before they expired.
+   */
+  record Addition(EventHistory history, HistoryEntry entry, int lost) {}
 
-  /** Adds a committed event, whose number must be higher than all numbers in the history. */
-  Addition add(Event event, EventScope scope) {
+  /**
+   * Adds a committed event by the rules of a feature level. Its number must be higher than all
+   * numbers in the history.
+   */
+  Addition add(Event event, EventScope scope, int level) {
     Item first = Item.of(HistoryEntry.of(event, scope));
     Optional<HistoryEntry> earlier =
-        foldable(scope.owner()).filter(first::repeats).findFirst().map(Item::entry);
+        foldable(scope.owner(), level).filter(first::repeats).findFirst().map(Item::entry);
     int count =
         earlier.map(entry -> Math.clamp(entry.count() + 1L, 1, Integer.MAX_VALUE)).orElse(1);
     Instant announcedAt = earlier.map(HistoryEntry::announcedAt).orElse(event.at());
@@ -151,31 +183,55 @@ public final class EventHistory {
         count <= ANNOUNCED_OCCURRENCES || !event.at().isBefore(announcedAt.plus(ANNOUNCE_INTERVAL));
     // During a crash loop, the warning's count already shows how often the tasks restarted.
     boolean announced =
-        due && !(first.isRestartStep() && isCrashLooping(scope.owner(), event.at()));
+        due && !(first.isRestartStep() && isCrashLooping(scope.owner(), event.at(), level));
+    @Nullable Instant firstAt =
+        level >= FeatureLevel.EVENT_ARCHIVE ? earlier.map(HistoryEntry::start).orElse(null) : null;
     HistoryEntry entry =
-        new HistoryEntry(event, scope, count, announced, announced ? event.at() : announcedAt);
+        new HistoryEntry(
+            event, scope, count, announced, announced ? event.at() : announcedAt, firstAt);
     EventHistory added =
-        earlier.map(this::without).orElse(this).with(new Item(entry, first.signature()));
-    return new Addition(added.trimmed(scope.owner()), entry);
+        earlier
+            .map(this::without)
+            .orElse(this)
+            .with(new Item(entry, first.signature()))
+            .trimmed(scope.owner(), level);
+    EventArchive.Trimmed trimmed = added.archive.trim(event.at());
+    return new Addition(added.withArchive(trimmed.archive()), entry, trimmed.lost());
   }
 
   /** Returns the owner's entries after its latest event that cannot be folded, newest first. */
-  private Stream<Item> foldable(Id owner) {
-    return PersistentIterators.stream(itemsOf(owner).iterator()).takeWhile(Item::isFoldable);
+  private Stream<Item> foldable(Id owner, int level) {
+    return PersistentIterators.stream(itemsOf(owner).iterator())
+        .takeWhile(item -> item.isFoldable(level));
   }
 
   /**
-   * Enforces the bounds. If an owner exceeds its limit, its oldest entry is dropped. Restart steps
-   * are dropped first while they fill more than half of that limit, so that starting many replicas
-   * does not erase a service's updates and warnings.
+   * Enforces the bounds of the recent entries. If an owner exceeds its limit, its oldest entry is
+   * dropped. Restart steps are dropped first while they fill more than half of that limit, so that
+   * starting many replicas does not erase a service's updates and warnings.
    */
-  private EventHistory trimmed(Id owner) {
+  private EventHistory trimmed(Id owner, int level) {
     List<Item> items = itemsOf(owner);
     if (items.size() > MAX_PER_OWNER) {
       boolean dropStep = items.count(Item::isRestartStep) > MAX_PER_OWNER / 2;
-      return without(items.findLast(item -> item.isRestartStep() == dropStep).get().entry());
+      return displace(items.findLast(item -> item.isRestartStep() == dropStep).get(), level);
     }
-    return byNumber.size() > MAX_ENTRIES ? without(byNumber.head()._2()) : this;
+    return byNumber.size() > MAX_ENTRIES
+        ? displace(itemsOf(byNumber.head()._2().scope().owner()).last(), level)
+        : this;
+  }
+
+  private EventHistory displace(Item item, int level) {
+    EventArchive offered =
+        item.reasonAt(level)
+            .filter(_ -> level >= FeatureLevel.EVENT_ARCHIVE)
+            .map(reason -> archive.offer(item.entry(), reason))
+            .orElse(archive);
+    return without(item.entry()).withArchive(offered);
+  }
+
+  private EventHistory withArchive(EventArchive changed) {
+    return new EventHistory(byNumber, byOwner, changed);
   }
 
   private List<Item> itemsOf(Id owner) {
@@ -186,7 +242,8 @@ public final class EventHistory {
     Id owner = item.entry().scope().owner();
     return new EventHistory(
         byNumber.put(item.event().number(), item.entry()),
-        byOwner.put(owner, itemsOf(owner).prepend(item)));
+        byOwner.put(owner, itemsOf(owner).prepend(item)),
+        archive);
   }
 
   private EventHistory without(HistoryEntry entry) {
@@ -194,12 +251,16 @@ public final class EventHistory {
     long number = entry.event().number();
     List<Item> rest = itemsOf(owner).removeFirst(item -> item.event().number() == number);
     return new EventHistory(
-        byNumber.remove(number), rest.isEmpty() ? byOwner.remove(owner) : byOwner.put(owner, rest));
+        byNumber.remove(number),
+        rest.isEmpty() ? byOwner.remove(owner) : byOwner.put(owner, rest),
+        archive);
   }
 
   @Override
   public boolean equals(@Nullable Object other) {
-    return other instanceof EventHistory history && byNumber.equals(history.byNumber);
+    return other instanceof EventHistory history
+        && byNumber.equals(history.byNumber)
+        && archive.equals(history.archive);
   }
 
   @Override

@@ -15,6 +15,9 @@ public final class FeatureLevel {
   /** The level from which a volume records its position and its former primary. */
   public static final int VOLUME_HISTORY = 2;
 
+  /** The level from which the event history has an archive, and records when repeats began. */
+  public static final int EVENT_ARCHIVE = 2;
+
   /** The level from which an unsupported engine setting has its own type of condition. */
   public static final int ENGINE_SETTINGS = 2;
 

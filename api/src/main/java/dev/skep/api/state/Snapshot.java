@@ -1,6 +1,7 @@
 package dev.skep.api.state;
 
 import dev.skep.api.Id;
+import dev.skep.api.SinceLevel;
 import dev.skep.api.model.Event;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.Resource;
@@ -35,7 +36,8 @@ public final class Snapshot {
    * @param time the commit time; see {@link ClusterState#time()}
    * @param waitReasons the wait reasons, sorted by object ID
    * @param events the most recent events, oldest first
-   * @param history the entries of the event history, oldest first
+   * @param history the recent entries of the event history, oldest first
+   * @param archive the archived entries of the event history, oldest first
    * @param window the transaction outcomes in the deduplication window, oldest first
    */
   public record Header(
@@ -47,9 +49,11 @@ public final class Snapshot {
       List<WaitReasonEntry> waitReasons,
       List<Event> events,
       List<HistoryEntry> history,
+      @SinceLevel(2) List<HistoryEntry> archive,
       List<RecordedOutcome> window) {
     public Header {
       history = Immutable.list(history);
+      archive = Immutable.list(archive);
     }
   }
 
@@ -94,7 +98,8 @@ public final class Snapshot {
         tables.time(),
         waitReasons,
         tables.events().toJavaList(),
-        tables.history().entries().toList(),
+        tables.history().recent().toList(),
+        tables.history().archived().toList(),
         window);
   }
 
@@ -136,7 +141,7 @@ public final class Snapshot {
             StateTables.EMPTY.resources(),
             waitReasons(header),
             Queue.ofAll(header.events()),
-            EventHistory.of(header.history().stream()),
+            EventHistory.of(header.history().stream(), header.archive().stream()),
             new DeduplicationWindow(
                 HashMap.ofAll(
                     header.window().stream(),

@@ -264,9 +264,15 @@ final class StateDraft {
     if (events.size() > ClusterState.MAX_EVENTS) {
       events = events.tail();
     }
-    EventHistory.Addition addition = history.add(event, scopeOf(event));
+    EventHistory.Addition addition = history.add(event, scopeOf(event), featureLevel);
     history = addition.history();
     changes.add(new Change.EventRecorded(addition.entry()));
+    if (addition.lost() > 0) {
+      emitForCluster(
+          EventReason.EVENT_ARCHIVE_FULL,
+          "dropped %s events of the last %s days from the stacks and objects that have the most"
+              .formatted(addition.lost(), EventArchive.RETENTION.toDays()));
+    }
   }
 
   /** Returns the scope of an event's object, which this transaction may already have deleted. */
@@ -304,22 +310,17 @@ final class StateDraft {
       }
     }
     events = events.map(rewind::apply);
-    history = EventHistory.of(history.entries().map(rewind::apply));
+    history =
+        EventHistory.of(history.recent().map(rewind::apply), history.archived().map(rewind::apply));
     String message =
         "set back the time of the cluster, because the managers' clocks were "
             + ClusterTime.describeSkew(ClusterTime.skewSeconds(proposedAt, time));
     time = proposedAt;
-    before
-        .cluster()
-        .ifPresent(cluster ->
-            emit(
-                Event.of(
-                    "managers",
-                    Kind.CLUSTER,
-                    cluster.id(),
-                    cluster.meta().name(),
-                    EventReason.TIME_CORRECTED,
-                    message)));
+    emitForCluster(EventReason.TIME_CORRECTED, message);
+  }
+
+  private void emitForCluster(EventReason reason, String message) {
+    before.cluster().ifPresent(cluster -> emit(Event.of("managers", cluster, reason, message)));
   }
 
   int featureLevel() {

@@ -10,6 +10,7 @@ import dev.skep.api.wire.codec.StoreCodec;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -125,6 +126,59 @@ class EventHistoryTest {
     state = restored;
     task(2, "TaskFailed", "exit (1)");
     assertThat(history()).containsExactly("a NodeJoined 1", "web.2 TaskFailed 2");
+  }
+
+  @Test
+  void levelOneStoresAndFoldsLikeTheFirstRelease() throws IOException {
+    crashLoop(2 * EventHistory.MAX_PER_OWNER);
+    for (String reason : List.of("NodeDown", "NodeDown", "VolumeFailedBack", "VolumeFailedBack")) {
+      object("a", reason, "");
+    }
+    assertThat(history()).endsWith("a NodeDown 2", "a VolumeFailedBack 1", "a VolumeFailedBack 1");
+    assertThat(new String(snapshot(), StandardCharsets.ISO_8859_1))
+        .contains("announcedAt")
+        .doesNotContain("archive", "firstAt");
+  }
+
+  @Test
+  void archiveKeepsEventsOfLevelOneThroughAClockStepAndASnapshot() throws IOException {
+    Instant start = now;
+    object("web", "ServiceCreated", "");
+    apply(List.of(new Mutation.RaiseFeatureLevel(FeatureLevel.EVENT_ARCHIVE)));
+    now = start.plus(Duration.ofDays(365));
+    crashLoop(2 * EventHistory.MAX_PER_OWNER);
+    now = start.plusSeconds(10);
+    apply(List.of(new Mutation.StartTerm(2, Samples.id("a"), true)));
+    assertThat(history())
+        .hasSize(1 + 2 * EventHistory.MAX_PER_OWNER)
+        .startsWith("web ServiceCreated 1");
+    assertThat(state.history().entries().map(HistoryEntry::start)).containsOnly(start, now);
+    assertThat(StoreCodec.readSnapshot(new ByteArrayInputStream(snapshot())).history())
+        .isEqualTo(state.history());
+  }
+
+  @Test
+  void fullArchiveIsReported() {
+    apply(
+        List.of(
+            new Mutation.RaiseFeatureLevel(FeatureLevel.EVENT_ARCHIVE),
+            new Mutation.Put(Samples.cluster())));
+    for (int i = 0; i < 5_500; i++) {
+      object("web", "ServiceUpdated", "x".repeat(Event.MAX_MESSAGE_LENGTH));
+    }
+    assertThat(history()).filteredOn(line -> line.contains("EventArchiveFull")).hasSize(1);
+  }
+
+  private void crashLoop(int failures) {
+    for (int i = 0; i < failures; i++) {
+      task(1, "TaskFailed", "exit (" + i + ")");
+    }
+  }
+
+  private byte[] snapshot() throws IOException {
+    ByteArrayOutputStream snapshot = new ByteArrayOutputStream();
+    StoreCodec.writeSnapshot(state, snapshot);
+    return snapshot.toByteArray();
   }
 
   private void task(int slot, String reason, String message) {

@@ -1,6 +1,9 @@
 package dev.skep.cli.command;
 
+import dev.skep.api.wire.json.JsonWriter;
+import dev.skep.api.wire.json.RecordMapper;
 import dev.skep.api.wire.json.Tree;
+import dev.skep.api.wire.rest.WatchEntry;
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.client.EventStream;
 import dev.skep.cli.command.base.CliException;
@@ -20,7 +23,8 @@ final class EventsCommand extends ClientCommand {
   @Parameters(
       arity = "0..1",
       paramLabel = "STACK|SERVICE|NODE",
-      description = "Object whose events to show; write KIND/NAME for another kind of object")
+      description =
+          "Object whose events to show, even a removed one; write KIND/NAME for another kind of object")
   private String target = "";
 
   @Option(
@@ -29,6 +33,19 @@ final class EventsCommand extends ClientCommand {
       description =
           "Show events since a timestamp (such as 2026-01-31T12:00:00Z) or a relative time (such as 1h)")
   private String since = "";
+
+  @Option(
+      names = "--until",
+      paramLabel = "TIME",
+      description = "Show events until a timestamp or a relative time")
+  private String until = "";
+
+  @Option(
+      names = "--reason",
+      paramLabel = "REASON",
+      split = ",",
+      description = "Show only events with one of these reasons, such as TaskFailed")
+  private List<String> reasons = new ArrayList<>();
 
   @Option(names = "--warnings", description = "Show only warnings")
   private boolean warnings;
@@ -39,29 +56,54 @@ final class EventsCommand extends ClientCommand {
   @Option(
       names = {"-o", "--output"},
       paramLabel = "FORMAT",
-      description = "Output format: text, or json (one object per line)")
+      description = "Output format: text or json")
   private WatchCommand.Format format = WatchCommand.Format.text;
 
   @Override
   public Integer call() {
-    Instant start = LogTimeParser.parse("--since", since, now()).orElse(Instant.EPOCH);
-    history(daemon(), target, start, warnings, all)
-        .forEach(entry -> WatchCommand.print(this, format, entry));
+    Instant now = now();
+    Instant start = LogTimeParser.parse("--since", since, now).orElse(Instant.EPOCH);
+    Instant end = LogTimeParser.parse("--until", until, now).orElse(Instant.MAX);
+    if (!since.isEmpty() && end.isBefore(start)) {
+      throw CliException.usage(
+          "--until %s is before --since %s; swap the two values".formatted(until, since));
+    }
+    String query =
+        "since=%s&summary=%s&warnings=%s".formatted(start, !all && reasons.isEmpty(), warnings)
+            + (until.isEmpty() ? "" : "&until=" + end)
+            + (reasons.isEmpty()
+                ? ""
+                : "&reason=" + DaemonClient.encode(String.join(",", reasons)));
+    List<Tree> events =
+        history(daemon(), target, query).stream()
+            .filter(entry -> matches(RecordMapper.read(entry, WatchEntry.class), end))
+            .toList();
+    if (format == WatchCommand.Format.json) {
+      println(JsonWriter.pretty(Tree.of(events)));
+    } else {
+      events.forEach(entry -> WatchCommand.print(this, format, entry));
+    }
     return ok();
+  }
+
+  /** Applies the filters that a manager of skep 0.1 ignores. Its events have no category. */
+  private boolean matches(WatchEntry entry, Instant end) {
+    return !entry.category().isEmpty()
+        || (!entry.at().isAfter(end) && (reasons.isEmpty() || reasons.contains(entry.summary())));
   }
 
   /**
    * Returns past events, oldest first. A watch sends them before its first event ID.
    *
    * @param target the object, or empty for the whole cluster
-   * @param warnings whether to select only warnings
-   * @param all whether to include intermediate steps
    */
-  static List<Tree> history(
-      DaemonClient daemon, String target, Instant since, boolean warnings, boolean all) {
+  static List<Tree> history(DaemonClient daemon, String target) {
+    return history(daemon, target, "summary=true&since=" + Instant.EPOCH);
+  }
+
+  private static List<Tree> history(DaemonClient daemon, String target, String query) {
     String path =
-        "/watch?since=%s&summary=%s&warnings=%s".formatted(since, !all, warnings)
-            + (target.isEmpty() ? "" : "&ref=" + DaemonClient.encode(target));
+        "/watch?" + query + (target.isEmpty() ? "" : "&ref=" + DaemonClient.encode(target));
     List<Tree> entries = new ArrayList<>();
     try (EventStream events = daemon.events(path)) {
       while (true) {

@@ -13,7 +13,6 @@ import dev.skep.cli.command.list.ListCommand;
 import dev.skep.cli.command.list.Listing;
 import dev.skep.cli.command.list.ManifestExporter;
 import dev.skep.manifests.yaml.YamlWriter;
-import java.time.Instant;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -92,7 +91,7 @@ final class GetCommand extends ListCommand {
     if (listsOnlyNames()) {
       throw CliException.usage("events have no names; use -o json instead");
     }
-    List<Tree> events = EventsCommand.history(daemon(), name, Instant.EPOCH, false, false);
+    List<Tree> events = EventsCommand.history(daemon(), name);
     switch (format()) {
       case json -> println(JsonWriter.pretty(Tree.of(events)));
       case yaml -> print(YamlWriter.write(Tree.of(events)));

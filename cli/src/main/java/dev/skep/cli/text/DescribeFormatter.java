@@ -39,6 +39,9 @@ import java.util.stream.Stream;
  * events.
  */
 public final class DescribeFormatter {
+  /** Maximum number of listed events, so that the events of a week do not hide the status. */
+  private static final int MAX_EVENTS = 200;
+
   /** The fields of a view that are not specific to its kind. */
   private static final Set<String> COMMON_FIELDS =
       Set.of("id", "name", "labels", "spec", "health", "version", "createdAt", "updatedAt");
@@ -359,9 +362,15 @@ public final class DescribeFormatter {
 
   private void events(List<WatchEntry> events) {
     out.add("\nEvents:" + (events.isEmpty() ? " none" : ""));
+    int omitted = Math.max(0, events.size() - MAX_EVENTS);
+    if (omitted > 0) {
+      out.add(
+          "(%s omitted; run 'skep events' to see all)"
+              .formatted(Strings.pluralize(omitted, "earlier event")));
+    }
     if (!events.isEmpty()) {
       TextTable table = TextTable.of("TIME", "TYPE", "OBJECT", "REASON", "SOURCE", "MESSAGE");
-      for (WatchEntry event : events) {
+      for (WatchEntry event : events.subList(omitted, events.size())) {
         table.addRow(
             HumanDuration.since(event.at(), now),
             event.warning() ? "Warning" : "Normal",

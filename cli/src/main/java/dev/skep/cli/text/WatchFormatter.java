@@ -2,6 +2,7 @@ package dev.skep.cli.text;
 
 import dev.skep.api.value.ControlCharacters;
 import dev.skep.api.wire.rest.WatchEntry;
+import java.time.Instant;
 import java.time.ZonedDateTime;
 import java.time.format.DateTimeFormatter;
 import java.util.Locale;
@@ -30,7 +31,7 @@ public record WatchFormatter(ZonedDateTime now, boolean colored) {
     }
     String op = op(entry);
     String object = entry.kind() + (entry.name().isEmpty() ? "" : " " + entry.name());
-    StringBuilder line = new StringBuilder(style(DIM, time(entry))).append("  ");
+    StringBuilder line = new StringBuilder(style(DIM, time(entry.at()))).append("  ");
     line.append(style(entry.warning() ? RED : DIM, op));
     line.repeat(' ', Math.max(1, OP_WIDTH + 1 - op.length())).append(style(CYAN, object));
     if (!entry.summary().isEmpty()) {
@@ -41,6 +42,9 @@ public record WatchFormatter(ZonedDateTime now, boolean colored) {
     }
     if (!entry.source().isEmpty()) {
       line.append(' ').append(style(DIM, "[" + entry.source() + "]"));
+    }
+    if (entry.firstAt() != null) {
+      line.append(' ').append(style(DIM, "since " + time(entry.firstAt())));
     }
     return Optional.of(line.toString());
   }
@@ -58,8 +62,8 @@ public record WatchFormatter(ZonedDateTime now, boolean colored) {
     return entry.op().equals("waiting") && entry.reason().isEmpty() ? "updated" : entry.op();
   }
 
-  private String time(WatchEntry entry) {
-    ZonedDateTime at = entry.at().atZone(now.getZone());
+  private String time(Instant instant) {
+    ZonedDateTime at = instant.atZone(now.getZone());
     String date = at.toLocalDate().equals(now.toLocalDate()) ? "" : at.toLocalDate() + " ";
     return date + TIME.format(at);
   }

@@ -45,7 +45,7 @@ final class NodeHealth {
     this.state = state;
     state
         .history()
-        .entries()
+        .recent()
         .map(HistoryEntry::event)
         .filter(event -> event.kind() == Kind.NODE)
         .forEach(event -> {

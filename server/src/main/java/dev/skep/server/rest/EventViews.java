@@ -2,7 +2,9 @@ package dev.skep.server.rest;
 
 import dev.skep.admission.decision.ObjectLookup;
 import dev.skep.api.Id;
+import dev.skep.api.engine.SpellingSuggester;
 import dev.skep.api.intent.ManifestKind;
+import dev.skep.api.model.EventReason;
 import dev.skep.api.model.Resource;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.EventScope;
@@ -10,7 +12,9 @@ import dev.skep.api.state.HistoryEntry;
 import dev.skep.api.value.Kind;
 import dev.skep.api.wire.rest.WatchEntry;
 import dev.skep.server.ops.view.WatchEntries;
-import java.util.Comparator;
+import dev.skep.server.ops.view.WatchFilter;
+import java.time.Instant;
+import java.time.format.DateTimeParseException;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -28,11 +32,86 @@ final class EventViews {
 
   /** Returns the events that match the request, oldest first. */
   static List<WatchEntry> of(ClusterState state, RequestContext context) {
+    Optional<String> kind = context.queryParam("kind");
+    Optional<String> ref = context.queryParam("ref");
+    WatchFilter filter = filter(state, context, ref.filter(_ -> kind.isEmpty()));
+    Predicate<HistoryEntry> selected = filter::accepts;
+    if (kind.isPresent()) {
+      String name =
+          ref.orElseThrow(() ->
+              ApiException.invalid(
+                  "ref is required: specify the %s by ID or name, for example ref=web"
+                      .formatted(kind.get())));
+      selected = selected.and(filterFor(state, context, kind.get(), name));
+    }
+    return history(state, context, selected);
+  }
+
+  /**
+   * Returns the filter that the query parameters describe, apart from the times.
+   *
+   * @param target the object, in the syntax of {@link WatchTargets#resolve}
+   * @throws ApiException if the object or a reason is unknown
+   */
+  static WatchFilter filter(ClusterState state, RequestContext context, Optional<String> target) {
+    Set<String> reasons =
+        context.routing().queryParam("reason").stream()
+            .flatMap(list -> Stream.of(list.split(",", -1)))
+            .map(String::strip)
+            .collect(Collectors.toSet());
+    reasons.forEach(reason -> checkReason(state, reason));
+    return new WatchFilter(
+        target.map(ref -> WatchTargets.matcher(state, ref)),
+        context.isSet("summary"),
+        context.isSet("warnings"),
+        reasons);
+  }
+
+  /** The history can contain the reasons of a leader that runs a later release. */
+  private static void checkReason(ClusterState state, String reason) {
+    if (EventReason.named(reason).isEmpty()
+        && state.history().entries().noneMatch(entry -> entry.event().reason().equals(reason))) {
+      String hint =
+          SpellingSuggester.suggestion(
+              reason, Stream.of(EventReason.values()).map(EventReason::wireName).toList());
+      throw ApiException.invalid(
+          "unknown event reason '%s'%s"
+              .formatted(
+                  reason,
+                  hint.isEmpty()
+                      ? ": use one from the event reference, such as TaskFailed"
+                      : hint));
+    }
+  }
+
+  /**
+   * Returns the selected entries whose occurrences overlap the period from the parameter {@code
+   * since} to the parameter {@code until}, oldest first.
+   */
+  static List<WatchEntry> history(
+      ClusterState state, RequestContext context, Predicate<HistoryEntry> selected) {
+    Instant since = time(context, "since").orElse(Instant.MIN);
+    Instant until = time(context, "until").orElse(Instant.MAX);
+    if (until.isBefore(since)) {
+      throw ApiException.invalid(
+          "until (%s) must not be before since (%s)".formatted(until, since));
+    }
     return Stream.concat(state.history().entries(), foldedTaskEvents(state, context))
-        .filter(requestedFilter(state, context))
-        .sorted(Comparator.comparingLong(entry -> entry.event().number()))
+        .filter(entry -> !entry.event().at().isBefore(since) && !entry.start().isAfter(until))
+        .filter(selected)
+        .sorted(HistoryEntry.OLDEST_FIRST)
         .map(WatchEntries::of)
         .toList();
+  }
+
+  private static Optional<Instant> time(RequestContext context, String name) {
+    try {
+      return context.queryParam(name).map(Instant::parse);
+    } catch (DateTimeParseException e) {
+      throw ApiException.invalid(
+          "invalid %s '%s': use a time such as 2026-01-31T12:00:00Z"
+              .formatted(name, e.getParsedString()));
+    }
   }
 
   /**
@@ -40,7 +119,8 @@ final class EventViews {
    * The history may have folded that task's events into those of a later task.
    */
   private static Stream<HistoryEntry> foldedTaskEvents(ClusterState state, RequestContext context) {
-    if (!context.queryParam("kind").orElse("").equals("task")) {
+    if (!context.queryParam("kind").orElse("").equals("task")
+        && !context.queryParam("ref").orElse("").startsWith(WatchTargets.TASK_PREFIX)) {
       return Stream.empty();
     }
     Set<Long> retained =
@@ -49,28 +129,6 @@ final class EventViews {
         .events()
         .filter(event -> !retained.contains(event.number()))
         .map(event -> HistoryEntry.of(event, EventScope.standalone(event.object())));
-  }
-
-  private static Predicate<HistoryEntry> requestedFilter(
-      ClusterState state, RequestContext context) {
-    Optional<String> kind = context.queryParam("kind");
-    Optional<String> ref = context.queryParam("ref");
-    if (kind.isEmpty() && ref.isEmpty()) {
-      return _ -> true;
-    }
-    return filterFor(
-        state,
-        context,
-        kind.orElseThrow(() ->
-            ApiException.invalid(
-                "kind is required: specify the kind of "
-                    + ref.orElse("")
-                    + ", for example kind=service")),
-        ref.orElseThrow(() ->
-            ApiException.invalid(
-                "ref is required: specify the "
-                    + kind.orElse("")
-                    + " by ID or name, for example ref=web")));
   }
 
   private static Predicate<HistoryEntry> filterFor(

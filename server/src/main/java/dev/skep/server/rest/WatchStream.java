@@ -18,8 +18,6 @@ import io.vertx.core.Context;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpServerRequest;
-import java.time.Instant;
-import java.time.format.DateTimeParseException;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -72,9 +70,13 @@ final class WatchStream {
     ClusterState state = reader.state();
     Optional<Revision> resumeAfter = after(request);
     Revision after = resumeAfter.orElse(state.revision());
-    WatchFilter filter = filter(state, context);
+    WatchFilter filter = EventViews.filter(state, context, context.queryParam("ref"));
     // A client that resumes has already received the history.
-    Optional<Instant> since = since(context).filter(_ -> resumeAfter.isEmpty());
+    Optional<List<WatchEntry>> history =
+        context
+            .queryParam("since")
+            .filter(_ -> resumeAfter.isEmpty())
+            .map(_ -> EventViews.history(state, context, filter::accepts));
     Function<CommitResult, Buffer> encoder =
         filter.equals(WatchFilter.ALL)
             ? context.watchEvents()::get
@@ -86,35 +88,10 @@ final class WatchStream {
           if (objects) {
             reader.watchObjects(after, sink);
           } else {
-            since.ifPresent(start -> sink.write(encode(history(state, filter, start), after)));
+            history.ifPresent(entries -> sink.write(encode(entries, after)));
             startStream(context.routing().vertx(), encoder, reader, after, sink);
           }
         });
-  }
-
-  private static WatchFilter filter(ClusterState state, RequestContext context) {
-    return new WatchFilter(
-        context.queryParam("ref").map(ref -> WatchTargets.matcher(state, ref)),
-        context.isSet("summary"),
-        context.isSet("warnings"));
-  }
-
-  private static Optional<Instant> since(RequestContext context) {
-    try {
-      return context.queryParam("since").map(Instant::parse);
-    } catch (DateTimeParseException e) {
-      throw ApiException.invalid(
-          "invalid since '" + e.getParsedString() + "': use a time such as 2026-01-31T12:00:00Z");
-    }
-  }
-
-  private static List<WatchEntry> history(ClusterState state, WatchFilter filter, Instant since) {
-    return state
-        .history()
-        .entries()
-        .filter(entry -> !entry.event().at().isBefore(since) && filter.accepts(entry))
-        .map(WatchEntries::of)
-        .toList();
   }
 
   /**

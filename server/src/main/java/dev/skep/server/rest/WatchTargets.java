@@ -10,6 +10,7 @@ import dev.skep.api.state.HistoryEntry;
 import dev.skep.api.value.Kind;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.BiPredicate;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -27,7 +28,7 @@ final class WatchTargets {
           .distinct()
           .toList();
 
-  private static final String TASK_PREFIX = Kind.TASK.argumentName() + "/";
+  static final String TASK_PREFIX = Kind.TASK.argumentName() + "/";
 
   private WatchTargets() {}
 
@@ -37,16 +38,39 @@ final class WatchTargets {
    */
   static BiPredicate<Id, EventScope> matcher(ClusterState state, String target) {
     if (target.startsWith(TASK_PREFIX)) {
-      Id task = ServiceRoutes.task(state, target.substring(TASK_PREFIX.length())).id();
-      return (object, _) -> object.equals(task);
+      Set<Id> tasks = tasks(state, target.substring(TASK_PREFIX.length()));
+      return (object, _) -> tasks.contains(object);
     }
     Predicate<EventScope> matcher = resolve(state, target);
     return (_, scope) -> matcher.test(scope);
   }
 
   /**
+   * Returns the ID of an existing task, or else those of the deleted tasks with that name or ID.
+   */
+  private static Set<Id> tasks(ClusterState state, String ref) {
+    try {
+      return Set.of(ServiceRoutes.task(state, ref).id());
+    } catch (ApiException e) {
+      Set<Id> deleted = deleted(state, Kind.TASK, ref);
+      if (deleted.isEmpty()) {
+        throw e;
+      }
+      return deleted;
+    }
+  }
+
+  /** Returns the IDs of the deleted objects that have events, and the given name or ID. */
+  private static Set<Id> deleted(ClusterState state, Kind kind, String ref) {
+    return candidates(state, List.of(kind))
+        .filter(it -> it.matches(ref) && state.resource(kind, it.id()).isEmpty())
+        .map(Candidate::id)
+        .collect(Collectors.toSet());
+  }
+
+  /**
    * Returns a matcher for the events of an object. A deleted object is found for as long as the
-   * history has one of its events.
+   * history has one of its events. A name also matches the deleted objects that had it.
    *
    * @param target a name, an ID or a unique ID prefix, optionally preceded by the kind, as in
    *     {@code node/web}
@@ -64,6 +88,12 @@ final class WatchTargets {
         .or(() ->
             Optional.of(stack(ref))
                 .filter(_ -> kinds.contains(Kind.STACK) && isStackLabel(state, ref)))
+        .or(() ->
+            Optional.of(service(ref))
+                .filter(it ->
+                    kinds.contains(Kind.SERVICE)
+                        && !ref.isEmpty()
+                        && state.history().entries().map(HistoryEntry::scope).anyMatch(it)))
         .or(() -> byId(state, kinds, ref))
         .orElseThrow(() -> notFound(state, kinds, ref));
   }
@@ -89,7 +119,11 @@ final class WatchTargets {
         || state.history().entries().anyMatch(entry -> entry.scope().stack().equals(name));
   }
 
-  private record Candidate(Kind kind, Id id, String name, boolean exists) {}
+  private record Candidate(Kind kind, Id id, String name, boolean exists) {
+    boolean matches(String ref) {
+      return name.equals(ref) || id.toString().equals(ref);
+    }
+  }
 
   /** Returns the existing objects, followed by the objects that have events. */
   private static Stream<Candidate> candidates(ClusterState state, List<Kind> kinds) {
@@ -106,17 +140,18 @@ final class WatchTargets {
   }
 
   private static Predicate<EventScope> byName(ClusterState state, Candidate candidate) {
+    Set<Id> earlier = deleted(state, candidate.kind(), candidate.name());
     return switch (candidate.kind()) {
       case STACK -> stack(candidate.name());
       case SERVICE -> service(candidate.name());
 
       // Hostnames are not unique, so the lookup selects the current node or rejects the name.
       case NODE ->
-          node(
-              candidate.exists()
+          node(candidate.exists()
                   ? ObjectLookup.node(state, candidate.name()).id()
-                  : candidate.id());
-      default -> scope -> scope.owner().equals(candidate.id());
+                  : candidate.id())
+              .or(scope -> scope.node() != null && earlier.contains(scope.node()));
+      default -> scope -> scope.owner().equals(candidate.id()) || earlier.contains(scope.owner());
     };
   }
 
@@ -132,6 +167,7 @@ final class WatchTargets {
     }
     return matches.stream()
         .findFirst()
+        .or(() -> candidates(state, kinds).filter(it -> it.matches(prefix)).findFirst())
         .map(match -> match.kind() == Kind.NODE ? node(match.id()) : byName(state, match));
   }
 

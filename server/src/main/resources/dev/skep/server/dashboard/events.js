@@ -46,6 +46,7 @@ export function Timeline({ feed, kind, objectRef, names = [objectRef] }) {
     </header>
     ${events.length === 0 && html`<p class="muted">No events found.</p>`}
     <ol>${events.slice(-MAX_VISIBLE_EVENTS).reverse().map((event) => html`<${EventRow} key=${eventKey(event)} event=${event} />`)}</ol>
+    ${events.length > MAX_VISIBLE_EVENTS && html`<p class="muted">Showing the latest ${MAX_VISIBLE_EVENTS} of ${events.length} events. Use the filter to find earlier ones.</p>`}
   </section>`;
 }
 

@@ -182,9 +182,7 @@ class CliLogsTest {
     assertThat(cli.runOk("get", "events", "shop_db"))
         .contains("shop_db")
         .doesNotContain("shop_web");
-    assertThat(cli.runOk("events", "shop", "-o", "json").lines())
-        .isNotEmpty()
-        .allMatch(line -> line.startsWith("{"));
+    assertThat(cli.runOk("events", "shop", "-o", "json")).startsWith("[").contains("StackApplied");
     assertThat(cli.runOk("events", "shop", "--warnings")).isEmpty();
     assertThat(cli.runOk("events", "--since", "2999-01-01")).isEmpty();
   }

@@ -12,6 +12,8 @@ import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Stack;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.EventHistory;
+import dev.skep.api.state.FeatureLevel;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
 import dev.skep.api.value.Kind;
@@ -309,6 +311,70 @@ class CliWatchTest {
       assertThat(event.event()).isEqualTo("progress");
       assertThat(Long.parseLong(event.id())).isEqualTo(Long.parseLong(start) + 1);
     }
+  }
+
+  @Test
+  void eventsOfARemovedStackOutliveRoutineEvents() {
+    manager.commit(new Mutation.RaiseFeatureLevel(FeatureLevel.EVENT_ARCHIVE));
+    deploy("shop", "web:1");
+    deploy("other", "web:1");
+    var web = manager.store().state().serviceByName("shop_web").orElseThrow();
+    Task task = manager.store().state().tasksOfService(web.id()).findFirst().orElseThrow();
+    assertThat(pastEvents("shop_web --reason TaskAssigned")).hasSize(3);
+    terminate(task, TaskState.FAILED);
+    for (int i = 0; i < 2 * EventHistory.MAX_PER_OWNER; i++) {
+      manager.commit(new Mutation.EmitEvent(Event.of("test", web, EventReason.SCALED_UP, "")));
+    }
+    assertThat(skep("stack rm shop")).as(text(err)).isZero();
+    runUntil(state -> state.service(web.id()).isEmpty());
+    assertThat(pastEvents("shop --reason StackApplied,TaskFailed --reason StackRemoved"))
+        .extracting(WatchEntry::summary)
+        .containsExactly("StackApplied", "TaskFailed", "StackRemoved");
+    for (String target : List.of("shop_web", "service/" + web.id(), "task/" + task.id())) {
+      assertThat(pastEvents(target + " --reason TaskFailed")).as(target).hasSize(1);
+    }
+  }
+
+  @Test
+  void eventsFindsRepeatsThatContinueAfterThePeriod() {
+    manager.commit(new Mutation.RaiseFeatureLevel(FeatureLevel.EVENT_ARCHIVE));
+    String message = "a \"b\"\n\u001bü";
+    Event event =
+        Event.of(
+            "test", Kind.VOLUME, Samples.id("v"), "data", EventReason.VOLUME_MOVE_FAILED, message);
+    run(Duration.ofSeconds(2), () -> manager.commit(new Mutation.EmitEvent(event)));
+    Instant during = pastEvents("volume/data").getFirst().at().minusSeconds(1);
+    assertThat(pastEvents("volume/data --since %s --until %s".formatted(during, during)))
+        .extracting(WatchEntry::reason)
+        .containsExactly(message);
+    assertThat(pastEvents("volume/data --until " + during.minusSeconds(60))).isEmpty();
+    assertThat(skep("events volume/data")).isZero();
+    assertThat(text(out)).contains("VolumeMoveFailed x10", " since ");
+  }
+
+  @Test
+  void eventsIncludesEarlierObjectsOfTheSameName() {
+    for (String id : List.of("first", "second")) {
+      manager.commit(
+          new Mutation.EmitEvent(
+              Event.of(
+                  "test", Kind.SECRET, Samples.id(id), "key", EventReason.SECRET_REMOVED, "")));
+    }
+    assertThat(pastEvents("secret/key")).hasSize(2);
+  }
+
+  @Test
+  void eventsRejectsFiltersThatCannotMatch() {
+    assertThat(skep("events --reason taskfaild")).isNotZero();
+    assertThat(text(err)).contains("did you mean 'TaskFailed'?");
+    assertThat(skep("events --since 1h --until 2h")).isEqualTo(2);
+    assertThat(text(err)).contains("--until 2h is before --since 1h");
+  }
+
+  private List<WatchEntry> pastEvents(String arguments) {
+    int status = skep("events -o json " + arguments);
+    assertThat(status).as(text(err)).isZero();
+    return RecordMapper.readAll(JsonReader.read(text(out)), WatchEntry.class);
   }
 
   private void deploy(String stack, String image) {

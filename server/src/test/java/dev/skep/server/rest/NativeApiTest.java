@@ -265,13 +265,15 @@ class NativeApiTest {
   }
 
   @Test
-  void eventFilterRequiresBothKindAndRef() {
+  void filtersEventsByObjectReasonAndTime() {
     init();
     apply("app", false, "a");
     Polling.until(() -> !daemon.get("/events?kind=service&ref=app_web").items().isEmpty());
-    DaemonException noKind = catchError(() -> daemon.get("/events?ref=app_web"));
-    assertThat(noKind.hasCode(ErrorResponse.INVALID)).isTrue();
-    assertThat(noKind).hasMessageStartingWith("kind is required: specify the kind of app_web");
+    assertThat(daemon.get("/events?ref=app&reason=StackApplied,NodeDown").items())
+        .extracting(event -> event.at("category").text())
+        .containsExactly("deployment");
+    assertThat(daemon.get("/events?kind=service&ref=app_web&until=2000-01-01T00:00:00Z").items())
+        .isEmpty();
     DaemonException noRef = catchError(() -> daemon.get("/events?kind=service"));
     assertThat(noRef.hasCode(ErrorResponse.INVALID)).isTrue();
     assertThat(noRef).hasMessageStartingWith("ref is required: specify the service");

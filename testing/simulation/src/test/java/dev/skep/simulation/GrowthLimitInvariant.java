@@ -60,7 +60,7 @@ final class GrowthLimitInvariant implements Invariant {
     if (events > ClusterState.MAX_EVENTS) {
       throw new InvariantViolation("the number of events is limited", events + " events");
     }
-    long entries = state.history().entries().count();
+    long entries = state.history().recent().count();
     if (entries > EventHistory.MAX_ENTRIES) {
       throw new InvariantViolation("the number of events is limited", entries + " history entries");
     }

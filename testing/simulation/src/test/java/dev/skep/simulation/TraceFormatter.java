@@ -60,7 +60,7 @@ final class TraceFormatter {
                 names ->
                     names.of(id)
                         + (reason == null ? " is no longer waiting" : " is waiting: " + reason));
-        case Change.EventRecorded(HistoryEntry(var event, _, _, _, _)) ->
+        case Change.EventRecorded(HistoryEntry(var event, _, _, _, _, _)) ->
             trace.log(source, event.source() + ": " + event.name() + " " + event.message());
         case Change.TermStarted(long term, var leader) ->
             trace.log(source, names -> "term " + term + " started with leader " + names.of(leader));

@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param summary a short summary of the change
  * @param reason the reason for the change, or empty if none was recorded
  * @param source the controller or admission operation that caused the change (events only)
+ * @param firstAt the time of the first occurrence, or null if there is only one or it is unknown
  * @param count the number of occurrences that this entry represents; 1 unless repeats of an event
  *     were folded, in which case the other components describe the latest occurrence
  * @param warning whether the entry is an event that reports a problem
@@ -35,6 +36,7 @@ public record WatchEntry(
     String summary,
     String reason,
     String source,
+    @Nullable Instant firstAt,
     int count,
     boolean warning,
     String category,

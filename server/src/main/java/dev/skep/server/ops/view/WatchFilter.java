@@ -12,6 +12,7 @@ import dev.skep.api.state.HistoryEntry;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.TaskState;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.BiPredicate;
 
 /**
@@ -21,17 +22,23 @@ import java.util.function.BiPredicate;
  * @param summary whether to select only events, leader elections and task starts, and to omit
  *     intermediate steps and frequent repeats
  * @param warnings whether to select only warnings
+ * @param reasons the reasons of the events to select, even intermediate ones; empty for no
+ *     restriction
  */
 public record WatchFilter(
-    Optional<BiPredicate<Id, EventScope>> scope, boolean summary, boolean warnings) {
+    Optional<BiPredicate<Id, EventScope>> scope,
+    boolean summary,
+    boolean warnings,
+    Set<String> reasons) {
   /** Selects everything. */
-  public static final WatchFilter ALL = new WatchFilter(Optional.empty(), false, false);
+  public static final WatchFilter ALL = new WatchFilter(Optional.empty(), false, false, Set.of());
 
   /** Returns whether an entry of the event history is selected. */
   public boolean accepts(HistoryEntry entry) {
     Event event = entry.event();
+    boolean intermediate = event.knownReason().filter(EventReason::isIntermediate).isPresent();
     return (!warnings || event.isWarning())
-        && !(summary && event.knownReason().filter(EventReason::isIntermediate).isPresent())
+        && (reasons.isEmpty() ? !(summary && intermediate) : reasons.contains(event.reason()))
         && scope.map(matcher -> matcher.test(event.object(), entry.scope())).orElse(true);
   }
 
@@ -41,6 +48,7 @@ public record WatchFilter(
       return accepts(entry) && (entry.announced() || !summary);
     }
     return !warnings
+        && reasons.isEmpty()
         && (!summary || isMilestone(state, change))
         && (scope.isEmpty()
             || subject(state, change)

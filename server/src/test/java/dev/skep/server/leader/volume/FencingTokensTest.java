@@ -80,6 +80,7 @@ class FencingTokensTest {
             List.of(),
             List.of(),
             List.of(),
+            List.of(),
             List.of());
     state = Snapshot.restore(header, List.of(resources));
   }
