@@ -73,6 +73,7 @@ class LayeringTest {
               "rollback",
               "network",
               "certificate",
+              "alert",
               "autoscale",
               "gitsync",
               "stack",

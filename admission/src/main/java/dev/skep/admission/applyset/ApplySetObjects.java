@@ -80,9 +80,10 @@ record ApplySetObjects(ClusterState state, TransactionBuilder tx, ApplySetMember
     Optional<Notification> existing =
         ObjectLookup.findByName(state, Kind.NOTIFICATION, desired.name())
             .map(Notification.class::cast);
+    long lastEvent = state.events().mapToLong(Event::number).max().orElse(0);
     if (existing.isEmpty()) {
       Metadata meta = tx.newMetadata(Kind.NOTIFICATION, desired.name(), desired.labels());
-      long lastEvent = state.events().mapToLong(Event::number).max().orElse(0);
+
       Notification created = new Notification(meta, desired.spec(), lastEvent, "");
       members.claim(created);
       tx.create(created, FieldDiff.created(created));
@@ -91,6 +92,10 @@ record ApplySetObjects(ClusterState state, TransactionBuilder tx, ApplySetMember
     Notification before = existing.get();
     Notification after =
         before.withMeta(before.meta().withLabels(desired.labels())).withSpec(desired.spec());
+    if (before.spec().alerts() != after.spec().alerts()) {
+      // A switch between events and alerts replays neither.
+      after = after.withAlertState(null).withLastSentEvent(lastEvent);
+    }
     members.claim(after);
     tx.updateIfChanged(
         before,

@@ -32,8 +32,13 @@ public final class NotificationAdmission {
 
   private static void recordDeliveries(
       TransactionBuilder tx, Notification stored, Notification reported) {
-    Notification updated =
-        stored.withLastSentEvent(reported.lastSentEvent()).withProblem(reported.problem());
+    updateStatus(
+        tx,
+        stored,
+        stored.withLastSentEvent(reported.lastSentEvent()).withProblem(reported.problem()));
+  }
+
+  static void updateStatus(TransactionBuilder tx, Notification stored, Notification updated) {
     if (!updated.equals(stored)) {
       tx.update(stored, updated);
       if (stored.problem().isEmpty() && !updated.problem().isEmpty()) {

@@ -88,6 +88,14 @@ public record Event(
     return reason.equals(expected.wireName());
   }
 
+  /**
+   * Returns whether the event only reports a condition, after a delay. It is not evidence of a
+   * change, and a webhook receives it only if its filter names the reason.
+   */
+  public boolean reportsHealth() {
+    return is(EventReason.DEGRADED) || is(EventReason.RECOVERED) || is(EventReason.QUORUM_RESTORED);
+  }
+
   /** Returns whether the event is a warning. An unknown reason is not. */
   public boolean isWarning() {
     return knownReason().filter(EventReason::isWarning).isPresent();

@@ -18,9 +18,11 @@ import org.jspecify.annotations.Nullable;
  * @param meta the metadata, including the name and labels
  * @param spec the event filter, destination, and request format
  * @param lastSentEvent the number of the last event that was delivered or skipped; it is updated
- *     only periodically, so a new leader may redeliver some events
+ *     only periodically, so a new leader may redeliver some events. With alerts, it is the last
+ *     one-time loss that was handled.
  * @param problem the reason why delivery is failing, or empty if it is healthy
  * @param heartbeatProblem the reason why heartbeats are failing, or empty
+ * @param alertState the open alerts and undelivered messages, or null if there are none
  */
 @Withers
 public record Notification(
@@ -28,7 +30,8 @@ public record Notification(
     Spec spec,
     long lastSentEvent,
     String problem,
-    @SinceLevel(2) String heartbeatProblem)
+    @SinceLevel(2) String heartbeatProblem,
+    @SinceLevel(2) @Nullable AlertState alertState)
     implements Resource, NotificationBuilder.With {
   public Notification {
     problem = Immutable.string(problem);
@@ -37,7 +40,7 @@ public record Notification(
 
   /** Creates a notification whose only status is that of its event delivery. */
   public Notification(Metadata meta, Spec spec, long lastSentEvent, String problem) {
-    this(meta, spec, lastSentEvent, problem, "");
+    this(meta, spec, lastSentEvent, problem, "", null);
   }
 
   /**
@@ -123,9 +126,15 @@ public record Notification(
     /** Returns whether this notification sends events, and its filters match the event. */
     public boolean accepts(Event event) {
       return !alerts
-          && (kinds.isEmpty() || kinds.contains(event.kind()))
-          && matches(names, event.name())
-          && matches(reasons, event.reason());
+          && (reasons.contains(event.reason()) || !event.reportsHealth())
+          && matches(event.kind().displayName(), event.name(), event.reason());
+    }
+
+    /** Returns whether the filters match an object and a reason. The kind is a display name. */
+    public boolean matches(String kind, String name, String reason) {
+      return (kinds.isEmpty() || kinds.stream().anyMatch(it -> it.displayName().equals(kind)))
+          && matches(names, name)
+          && matches(reasons, reason);
     }
 
     private static boolean matches(List<String> patterns, String text) {

@@ -47,7 +47,7 @@ final class NodeHealth {
         .history()
         .recent()
         .map(HistoryEntry::event)
-        .filter(event -> event.kind() == Kind.NODE)
+        .filter(event -> event.kind() == Kind.NODE && !event.reportsHealth())
         .forEach(event -> {
           lastEvents.merge(event.object(), event.at(), ProgressDeadline::latest);
           if (event.is(EventReason.MANAGER_READY)) {

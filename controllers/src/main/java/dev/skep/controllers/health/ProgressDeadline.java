@@ -122,7 +122,10 @@ public final class ProgressDeadline {
             Stream.of(update.startedAt(), changed.plus(delay).plus(policy.monitor())),
             Stream.ofNullable(update.checkRequestedAt()),
             // Only an event records when a phase ended.
-            state.events().filter(event -> event.object().equals(service.id())).map(Event::at),
+            state
+                .events()
+                .filter(event -> event.object().equals(service.id()) && !event.reportsHealth())
+                .map(Event::at),
             ofWait(service))
         .flatMap(times -> times);
   }
@@ -150,7 +153,10 @@ public final class ProgressDeadline {
             || spec.mode() instanceof Mode.GlobalJob
         ? Stream.concat(
             state.nodes().map(node -> node.meta().updatedAt()),
-            state.events().filter(event -> event.kind() == Kind.NODE).map(Event::at))
+            state
+                .events()
+                .filter(event -> event.kind() == Kind.NODE && !event.reportsHealth())
+                .map(Event::at))
         : Stream.empty();
   }
 

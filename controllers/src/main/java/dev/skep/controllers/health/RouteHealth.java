@@ -231,7 +231,8 @@ public final class RouteHealth {
             degraded(HealthReason.INVALID_RESPONSES, message, service.meta().updatedAt()));
   }
 
-  static boolean hasRunningTask(ClusterState state, Service service) {
+  /** Returns whether a service has a task that serves on a node that is not down. */
+  public static boolean hasRunningTask(ClusterState state, Service service) {
     return nodesWithRunningTask(state, service).findAny().isPresent();
   }
 

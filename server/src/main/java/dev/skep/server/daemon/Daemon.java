@@ -26,6 +26,7 @@ import dev.skep.server.gateway.DashboardServer;
 import dev.skep.server.http.TokenAuthenticator;
 import dev.skep.server.http.UnixListener;
 import dev.skep.server.leader.StandardLeaderTasks;
+import dev.skep.server.leader.alert.ProblemSource;
 import dev.skep.server.leader.git.GitClient;
 import dev.skep.server.leader.image.FileLayerStore;
 import dev.skep.server.leader.image.ImageConnector;
@@ -95,6 +96,7 @@ final class Daemon implements AutoCloseable {
 
   private final TokenAuthenticator api;
   private final NodeEndpoints endpoints;
+  private final Operations monitor;
   private final NodeDaemon node;
   private final NodeSockets transfers;
 
@@ -157,6 +159,8 @@ final class Daemon implements AutoCloseable {
               new ImageConnector(this::layersOf, this::imagesOf, layers),
               cluster -> new ManifestSynchronizer(cluster, git, runtime.images(), auditLog),
               new NodeLoadSource(() -> daemonClient(vertx)),
+              this::problems,
+              new MemberFiles(settings.dataDir()).lastQuorum(),
               metrics,
               random);
       this.node =
@@ -240,7 +244,7 @@ final class Daemon implements AutoCloseable {
               auditLog,
               InstantSource.system(),
               System::nanoTime);
-      Operations monitor = ops.forPrincipal(Principal.METRICS);
+      this.monitor = ops.forPrincipal(Principal.METRICS);
       NodeMetrics.register(
           metrics, monitor, settings.dataDir(), engineMonitor::imageDisk, SkepVersion.current());
       MetricsHandler metricsHandler =
@@ -314,6 +318,10 @@ final class Daemon implements AutoCloseable {
 
   private void serve(HttpServerRequest request) {
     api.handle(request);
+  }
+
+  private ProblemSource problems() {
+    return monitor.status();
   }
 
   private TokenAuthenticator authenticator() {

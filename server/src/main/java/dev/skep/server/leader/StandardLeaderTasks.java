@@ -12,6 +12,9 @@ import dev.skep.server.cluster.dispatcher.ImageProvider;
 import dev.skep.server.cluster.membership.BackgroundTasks;
 import dev.skep.server.cluster.store.ClusterAccess;
 import dev.skep.server.httpclient.HttpProxySettings;
+import dev.skep.server.leader.alert.AlertTask;
+import dev.skep.server.leader.alert.ProblemSource;
+import dev.skep.server.leader.alert.QuorumOutageReporter;
 import dev.skep.server.leader.autoscale.AutoscaleTask;
 import dev.skep.server.leader.autoscale.LoadSource;
 import dev.skep.server.leader.backup.BackupTask;
@@ -40,10 +43,12 @@ import dev.skep.server.leader.webhook.NotificationTask;
 import dev.skep.server.metrics.MetricGroup;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import io.vertx.core.Vertx;
+import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 
 /**
@@ -58,6 +63,8 @@ import java.util.random.RandomGenerator;
  * @param images connects a manager to the images of any node
  * @param gitSync applies the commits of Git sources
  * @param load measures the load of autoscaled services, and the error rates of updates
+ * @param problems provides the problems that cause alerts
+ * @param lastQuorum the file that records when this manager last had a quorum
  * @param metrics the registry for the metrics of the tasks
  * @param random a thread-safe, cryptographically strong generator
  */
@@ -71,6 +78,8 @@ public record StandardLeaderTasks(
     ImageConnector images,
     SourceSynchronizer.Factory gitSync,
     LoadSource load,
+    Supplier<ProblemSource> problems,
+    Path lastQuorum,
     PrometheusRegistry metrics,
     RandomGenerator random)
     implements BackgroundTasks.Factory {
@@ -88,6 +97,7 @@ public record StandardLeaderTasks(
         new LeaderTaskRunner(
             cluster,
             List.of(
+                new AlertTask(problems, clock),
                 autoscaler,
                 new BackupTask(volumes, captures, new BackupTask.Manager(node, clock, export)),
                 new CertificateTask(node, volumes, httpProxy, clock, random),
@@ -105,6 +115,7 @@ public record StandardLeaderTasks(
                 new VolumeCleanupTask(volumes),
                 moves),
             metrics);
+    QuorumOutageReporter outages = QuorumOutageReporter.start(node, cluster, lastQuorum);
     MetricGroup gauges = new MetricGroup(metrics);
     gauges.addCallback(() ->
         cluster.store().leadership().view().leader().filter(node::equals).isPresent()
@@ -146,6 +157,7 @@ public record StandardLeaderTasks(
       @Override
       public void close() {
         gauges.close();
+        outages.close();
         runner.close();
         notifications.close();
         heartbeats.close();

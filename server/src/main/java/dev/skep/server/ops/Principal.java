@@ -15,7 +15,7 @@ public record Principal(String name, Access access, String address) {
   /** The address of a client of the local socket. */
   public static final String LOCAL_ADDRESS = "local";
 
-  /** The daemon itself, when it collects metrics and scrape targets. */
+  /** The daemon itself, when it collects metrics, scrape targets, and problems. */
   public static final Principal METRICS = new Principal("metrics", Access.VIEWER, "");
 
   /**

@@ -1,5 +1,7 @@
 package dev.skep.server.ops;
 
+import dev.skep.api.Id;
+import dev.skep.api.model.Node;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.store.Store;
 import dev.skep.api.store.StoreException;
@@ -8,8 +10,10 @@ import dev.skep.api.wire.rest.DashboardView;
 import dev.skep.api.wire.rest.HttpProxyView;
 import dev.skep.api.wire.rest.NodeStatusView;
 import dev.skep.api.wire.rest.StatusView;
+import dev.skep.api.wire.rest.StatusView.Problem;
 import dev.skep.controllers.health.ClusterHealth;
 import dev.skep.server.httpclient.HttpProxySettings;
+import dev.skep.server.leader.alert.ProblemSource;
 import dev.skep.server.ops.status.LostImageChecker;
 import dev.skep.server.ops.status.NodeChecker;
 import dev.skep.server.ops.status.NodeChecks;
@@ -18,9 +22,10 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.stream.Collectors;
 
 /** Reports the health of the cluster and of this node. */
-public final class StatusOperations {
+public final class StatusOperations implements ProblemSource {
   private final Authorizer authorizer;
   private final NodeChecker checker;
   private final LostImageChecker images;
@@ -52,15 +57,41 @@ public final class StatusOperations {
     // Rendering is asynchronous because the stages complete on store threads and event loops.
     return store
         .latest()
-        .thenComposeAsync(state ->
-            checker
-                .check(state)
-                .thenCombine(images.check(state), NodeChecks::withImages)
-                .thenApplyAsync(checks -> render(state, true, checks)))
+        .thenComposeAsync(
+            state -> check(state).thenApplyAsync(checks -> render(state, true, checks)))
         .exceptionallyComposeAsync(failure ->
             Futures.unwrap(failure) instanceof StoreException.NoQuorum
                 ? CompletableFuture.completedStage(render(store.state(), false, NodeChecks.NONE))
                 : CompletableFuture.failedStage(failure));
+  }
+
+  private CompletionStage<NodeChecks> check(ClusterState state) {
+    return checker.check(state).thenCombine(images.check(state), NodeChecks::withImages);
+  }
+
+  @Override
+  public CompletionStage<Findings> checkNodes(ClusterState state) {
+    authorizer.cluster(Permission.CLUSTER_READ);
+    return check(state)
+        .thenApply(checks ->
+            new Findings(
+                checks.problems(),
+                state
+                    .nodes()
+                    .map(Node::id)
+                    .filter(id -> !checks.checked().contains(id))
+                    .map(Id::toString)
+                    .collect(Collectors.toSet())));
+  }
+
+  @Override
+  public List<Problem> problems(ClusterHealth health, Findings findings) {
+    return StatusViews.problems(
+        health,
+        new RouteOperations(authorizer).conditions(health),
+        true,
+        authorizer.node(Permission.NODE_READ).info().alarms(),
+        findings.problems());
   }
 
   private StatusView render(ClusterState state, boolean hasQuorum, NodeChecks checks) {

@@ -7,6 +7,7 @@ import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
 import dev.skep.server.cluster.membership.BackgroundTasks;
 import dev.skep.server.httpclient.HttpProxySettings;
+import dev.skep.server.leader.alert.EmptyProblemSource;
 import dev.skep.server.leader.image.ImageConnector;
 import dev.skep.server.leader.runtime.TestLeader;
 import dev.skep.server.leader.volume.FakeStandbyCopies;
@@ -25,6 +26,7 @@ import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 class StandardLeaderTasksTest {
   private static final String UNUSED = "the feature is not used";
@@ -39,7 +41,8 @@ class StandardLeaderTasksTest {
   }
 
   @Test
-  void everyTaskIsDocumentedAndHasNoThreadWhileItsFeatureIsUnused() throws IOException {
+  void everyTaskIsDocumentedAndHasNoThreadWhileItsFeatureIsUnused(@TempDir Path directory)
+      throws IOException {
     String reference = Files.readString(Path.of("..", "docs", "reference", "metrics.md"));
     StandardLeaderTasks tasks =
         new StandardLeaderTasks(
@@ -52,12 +55,15 @@ class StandardLeaderTasksTest {
             new ImageConnector(_ -> fail(UNUSED), _ -> fail(UNUSED), Optional.empty()),
             _ -> fail(UNUSED),
             new NodeLoadSource(() -> fail(UNUSED)),
+            EmptyProblemSource::new,
+            directory.resolve("last-quorum"),
             registry,
             new SecureRandom());
     try (BackgroundTasks _ =
         tasks.start(TestLeader.SELF, leader.access(), InstantSource.system(), _ -> fail(UNUSED))) {
       leader.commit(new Mutation.Put(Samples.cluster()), new Mutation.Put(Samples.node("n")));
       leader.commit(Samples.create(Samples.spec("web", 2)));
+      // At feature level 1, the alert task has no health events to record.
       leader.elect();
 
       GaugeSnapshot active =

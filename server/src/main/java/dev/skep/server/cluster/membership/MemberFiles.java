@@ -203,6 +203,7 @@ public final class MemberFiles {
   public void deleteManagerFiles() throws IOException {
     keyFiles.deleteClusterKey();
     Files.deleteIfExists(member.resolve(BOOTSTRAP_FILE));
+    Files.deleteIfExists(lastQuorum());
     deleteStore();
   }
 
@@ -250,6 +251,11 @@ public final class MemberFiles {
   /** Returns the directory of the Raft store. */
   public Path store() {
     return member.resolve(STORE_DIRECTORY);
+  }
+
+  /** Returns the file whose modification time is when this manager last had a quorum. */
+  public Path lastQuorum() {
+    return member.resolve("last-quorum");
   }
 
   /** Returns the file in which the agent persists its assignments. */

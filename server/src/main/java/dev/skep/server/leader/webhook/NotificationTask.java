@@ -62,7 +62,7 @@ public final class NotificationTask implements LeaderTask<Id>, AutoCloseable {
     return switch (change) {
       case Change.EventRecorded _ -> state.count(Kind.NOTIFICATION) > 0;
       case Change.Updated(Notification before, Notification after) ->
-          !before.spec().equals(after.spec());
+          !before.spec().equals(after.spec()) || after.spec().alerts();
       default -> change.resource() instanceof Notification;
     };
   }
@@ -81,12 +81,14 @@ public final class NotificationTask implements LeaderTask<Id>, AutoCloseable {
   private final class Sender implements Activity {
     private final Id id;
     private final TermContext context;
+    private final AlertSender alerts;
     private @Nullable DeliveryState delivery;
     private Instant checkpointAt = Instant.EPOCH;
 
     Sender(Id id, TermContext context) {
       this.id = id;
       this.context = context;
+      this.alerts = new AlertSender(client, context, clock);
     }
 
     @Override
@@ -94,6 +96,9 @@ public final class NotificationTask implements LeaderTask<Id>, AutoCloseable {
       ClusterState state = context.state();
       if (!(state.resource(Kind.NOTIFICATION, id).orElse(null) instanceof Notification stored)) {
         return NextStep.ON_CHANGE;
+      }
+      if (stored.spec().alerts()) {
+        return alerts.step(stored);
       }
       delivery = delivery == null ? DeliveryState.of(stored) : delivery.mergeWith(stored);
       List<Event> history = state.events().toList();

@@ -1,6 +1,7 @@
 package dev.skep.server.ops.status;
 
 import dev.skep.admission.node.NodeRename;
+import dev.skep.api.Id;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.HealthReason;
 import dev.skep.api.model.Node;
@@ -18,6 +19,8 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -26,11 +29,12 @@ import java.util.stream.Stream;
  * @param reports the reports of the nodes that responded
  * @param problems the findings, such as certificates that expire soon
  * @param warnings the findings that make nothing unhealthy
+ * @param checked the IDs of the nodes that responded
  */
 public record NodeChecks(
-    List<NodeStatusView> reports, List<Problem> problems, List<Warning> warnings) {
+    List<NodeStatusView> reports, List<Problem> problems, List<Warning> warnings, Set<Id> checked) {
   /** The result if no node was checked. */
-  public static final NodeChecks NONE = new NodeChecks(List.of(), List.of(), List.of());
+  public static final NodeChecks NONE = new NodeChecks(List.of(), List.of(), List.of(), Set.of());
 
   /** Age of a node certificate that is reported as a problem. Nodes renew by 80% at the latest. */
   private static final int OVERDUE_RENEWAL_PERCENT = 85;
@@ -42,12 +46,13 @@ public record NodeChecks(
     reports = List.copyOf(reports);
     problems = List.copyOf(problems);
     warnings = List.copyOf(warnings);
+    checked = Set.copyOf(checked);
   }
 
   /** Returns a copy that also has the problems that another check found. */
   public NodeChecks plus(List<Problem> more) {
     return new NodeChecks(
-        reports, Stream.concat(problems.stream(), more.stream()).toList(), warnings);
+        reports, Stream.concat(problems.stream(), more.stream()).toList(), warnings, checked);
   }
 
   /** Returns a copy that also has the findings about pushed images. */
@@ -55,7 +60,8 @@ public record NodeChecks(
     return new NodeChecks(
         reports,
         plus(images.problems()).problems(),
-        Stream.concat(warnings.stream(), images.warnings().stream()).toList());
+        Stream.concat(warnings.stream(), images.warnings().stream()).toList(),
+        checked);
   }
 
   /**
@@ -87,7 +93,11 @@ public record NodeChecks(
           .filter(problem -> !problem.health().is(HealthView.HEALTHY) && !found.contains(problem))
           .forEach(found::add);
     });
-    return new NodeChecks(List.copyOf(latest.values()), found, renamed);
+    return new NodeChecks(
+        List.copyOf(latest.values()),
+        found,
+        renamed,
+        latest.keySet().stream().map(Node::id).collect(Collectors.toSet()));
   }
 
   /** A node chooses the reported name, so the suggested command contains only a valid one. */

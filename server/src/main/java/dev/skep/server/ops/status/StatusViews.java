@@ -75,25 +75,7 @@ public final class StatusViews {
       List<ManagerAlarm> alarms,
       NodeChecks checks) {
     ClusterState state = health.state();
-    List<Problem> nodes = state.nodes().map(node -> entry(node, health.of(node, alarms))).toList();
-    List<Volume> lostVolumes =
-        state
-            .volumes()
-            .filter(Volume::isMissingOrOutdated)
-            .sorted(Comparator.comparing(Volume::name))
-            .toList();
-    List<Problem> services =
-        state
-            .activeServices()
-            .map(service -> {
-              HealthView condition = health.of(service);
-              return entry(
-                  service,
-                  lostVolume(state, lostVolumes, service)
-                      .filter(_ -> condition.is(HealthView.HEALTHY))
-                      .orElseGet(() -> withRemedy(state, service, condition)));
-            })
-            .toList();
+    List<Problem> nodes = nodes(health, alarms);
     Map<String, HealthView> stackFindings = findingsByStack(state, checks);
     Stream<HealthView> stacks =
         state
@@ -102,37 +84,76 @@ public final class StatusViews {
             .filter(stack -> !stack.isRemoving())
             .map(stack -> stackFindings.getOrDefault(stack.meta().name(), health.of(stack)));
     Quorum quorum = quorum(state, hasQuorum, alarms);
-    List<Problem> problems =
-        Stream.of(
-                quorumProblem(health, quorum, alarms),
-                nodes,
-                checks.problems(),
-                RotationProblems.of(state, health.now()),
-                OTHER_KINDS.stream()
-                    .flatMap(state::resources)
-                    .map(object -> entry(object, health.ofObject(object)))
-                    .toList(),
-                services,
-                standbys(health),
-                routeProblems(routes))
-            .flatMap(List::stream)
-            .filter(problem -> !problem.health().is(HealthView.HEALTHY))
-            .map(StatusViews::withDefaultRemedy)
-            .sorted(WORST_FIRST)
-            .toList();
+    List<Problem> problems = problems(health, routes, hasQuorum, alarms, checks.problems());
     int listed = Math.min(problems.size(), StatusView.MAX_PROBLEMS);
     return new StatusView(
         problems.isEmpty() ? HealthView.HEALTHY : problems.getFirst().health().state(),
         quorum,
         count(withFindings(nodes, checks)),
         count(stacks),
-        count(withFindings(services, checks)),
+        count(withFindings(services(health), checks)),
         problems.subList(0, listed),
         problems.size() - listed,
         StatusWarnings.of(health, checks),
         checks.fullestDisk().orElse(null),
         checks.firstToExpire().orElse(null),
         Math.max(0, nodes.size() - checks.reports().size()));
+  }
+
+  /**
+   * Returns everything that is not healthy, worst first. Each degraded entry also causes an alert.
+   *
+   * @param findings the problems of the {@link NodeChecks}
+   */
+  public static List<Problem> problems(
+      ClusterHealth health,
+      RouteHealth routes,
+      boolean hasQuorum,
+      List<ManagerAlarm> alarms,
+      List<Problem> findings) {
+    ClusterState state = health.state();
+    return Stream.of(
+            quorumProblem(health, quorum(state, hasQuorum, alarms), alarms),
+            nodes(health, alarms),
+            findings,
+            RotationProblems.of(state, health.now()),
+            OTHER_KINDS.stream()
+                .flatMap(state::resources)
+                .map(object -> entry(object, health.ofObject(object)))
+                .toList(),
+            services(health),
+            standbys(health),
+            routeProblems(routes))
+        .flatMap(List::stream)
+        .filter(problem -> !problem.health().is(HealthView.HEALTHY))
+        .map(StatusViews::withDefaultRemedy)
+        .sorted(WORST_FIRST)
+        .toList();
+  }
+
+  private static List<Problem> nodes(ClusterHealth health, List<ManagerAlarm> alarms) {
+    return health.state().nodes().map(node -> entry(node, health.of(node, alarms))).toList();
+  }
+
+  private static List<Problem> services(ClusterHealth health) {
+    ClusterState state = health.state();
+    List<Volume> lostVolumes =
+        state
+            .volumes()
+            .filter(Volume::isMissingOrOutdated)
+            .sorted(Comparator.comparing(Volume::name))
+            .toList();
+    return state
+        .activeServices()
+        .map(service -> {
+          HealthView condition = health.of(service);
+          return entry(
+              service,
+              lostVolume(state, lostVolumes, service)
+                  .filter(_ -> condition.is(HealthView.HEALTHY))
+                  .orElseGet(() -> withRemedy(state, service, condition)));
+        })
+        .toList();
   }
 
   /** Returns the condition of each object, or the problem that a check found with it. */

@@ -44,7 +44,7 @@ public final class WatchEntries {
 
   /**
    * Returns whether a change only increments a token's version or advances a notification's
-   * delivery cursor, which is of no interest to watchers.
+   * delivery cursor or alerts, which is of no interest to watchers.
    */
   private static boolean isBookkeeping(Change change) {
     return change instanceof Change.Updated(Token _, _) || isCursorUpdate(change);
@@ -52,7 +52,11 @@ public final class WatchEntries {
 
   private static boolean isCursorUpdate(Change change) {
     return change instanceof Change.Updated(Notification before, Notification after)
-        && after.withMeta(before.meta()).withLastSentEvent(before.lastSentEvent()).equals(before)
+        && after
+            .withMeta(before.meta())
+            .withLastSentEvent(before.lastSentEvent())
+            .withAlertState(before.alertState())
+            .equals(before)
         && after.meta().labels().equals(before.meta().labels());
   }
 

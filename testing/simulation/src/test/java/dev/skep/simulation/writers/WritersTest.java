@@ -134,6 +134,7 @@ class WritersTest {
           "Notification.spec",
           "Notification.lastSentEvent",
           "Notification.problem",
+          "Notification.alertState",
           "Notification.heartbeatProblem",
           "GitSource.spec",
           "GitSource.generation",

@@ -15,12 +15,14 @@ import dev.skep.server.cluster.dispatcher.HostPort;
 import dev.skep.server.cluster.membership.InitRequest;
 import dev.skep.server.cluster.membership.JoinRequest;
 import dev.skep.server.cluster.membership.LocalHost;
+import dev.skep.server.cluster.membership.MemberFiles;
 import dev.skep.server.cluster.membership.NodeAgent;
 import dev.skep.server.cluster.membership.NodeEnvironment;
 import dev.skep.server.cluster.membership.NodeInfo;
 import dev.skep.server.cluster.tunnel.UnreachableException;
 import dev.skep.server.httpclient.HttpProxySettings;
 import dev.skep.server.leader.StandardLeaderTasks;
+import dev.skep.server.leader.alert.EmptyProblemSource;
 import dev.skep.server.leader.image.ImageConnector;
 import dev.skep.server.leader.image.LayerStore;
 import dev.skep.server.leader.volume.FakeStandbyCopies;
@@ -113,6 +115,8 @@ final class TestNode implements AutoCloseable {
                     new NodeLoadSource(() -> {
                       throw new IllegalStateException("test nodes have no autoscaled services");
                     }),
+                    EmptyProblemSource::new,
+                    new MemberFiles(data).lastQuorum(),
                     new PrometheusRegistry(),
                     new SecureRandom()),
                 request -> request.response().end("api"),
