@@ -3554,6 +3554,9 @@ components:
         message:
           type: string
           description: A description of the problem and how to fix it.
+        reason:
+          type: string
+          description: The code of a warning about the effect of a change (see docs/reference/reasons.md), or empty.
     DaemonInfo:
       description: The status of a daemon. Every node serves this information.
       type: object

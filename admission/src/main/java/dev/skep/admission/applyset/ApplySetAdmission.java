@@ -33,6 +33,7 @@ import dev.skep.api.intent.DesiredStack;
 import dev.skep.api.intent.ObjectName;
 import dev.skep.api.intent.StandalonePayload;
 import dev.skep.api.model.ApplySet;
+import dev.skep.api.model.ChangeRisk;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.EventReason;
 import dev.skep.api.model.GitSource;
@@ -98,7 +99,8 @@ public final class ApplySetAdmission {
     set.filter(_ -> options.prune()).ifPresent(ApplySetAdmission::prune);
     PayloadRollout.afterApply(state, tx);
     AbandonedVolumes.ofRenames(state, tx.servicesAfter(state))
-        .forEach(message -> tx.warn(new AdmissionWarning(message, true)));
+        .forEach(
+            message -> tx.warn(new AdmissionWarning(ChangeRisk.VOLUME_ABANDONED, message, true)));
     SourceRules.check(state, tx);
     BackupRules.checkCount(state, tx);
     BackupPasswords.warnIfLost(state, tx);

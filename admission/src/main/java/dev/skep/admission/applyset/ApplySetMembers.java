@@ -7,6 +7,7 @@ import dev.skep.api.Id;
 import dev.skep.api.intent.ObjectName;
 import dev.skep.api.model.ApplySet;
 import dev.skep.api.model.ApplySet.Member;
+import dev.skep.api.model.ChangeRisk;
 import dev.skep.api.model.GitSource;
 import dev.skep.api.model.Resource;
 import dev.skep.api.model.Stack;
@@ -226,7 +227,7 @@ final class ApplySetMembers {
           GitSource.isSourceActor(tx.request().requester())
               ? "pruning " + removal
               : "--prune " + removal + "; check the files, -R and --set";
-      tx.warn(new AdmissionWarning(warning, true));
+      tx.warn(new AdmissionWarning(ChangeRisk.OBJECTS_REMOVED, warning, true));
     }
   }
 
@@ -236,7 +237,7 @@ final class ApplySetMembers {
       String warning =
           "set %s adopts %s; pruning the set removes these objects once its files no longer define them"
               .formatted(name, Strings.truncate(String.join(", ", adopted), MAX_NAMES_LENGTH));
-      tx.warn(new AdmissionWarning(warning, false));
+      tx.warn(new AdmissionWarning(ChangeRisk.OBJECTS_ADOPTED, warning, false));
     }
   }
 

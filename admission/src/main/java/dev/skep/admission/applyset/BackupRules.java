@@ -9,6 +9,7 @@ import dev.skep.admission.volume.BackupAdmission;
 import dev.skep.api.Id;
 import dev.skep.api.intent.DesiredBackup;
 import dev.skep.api.model.BackupSpec;
+import dev.skep.api.model.ChangeRisk;
 import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.VolumeRestore;
@@ -92,8 +93,10 @@ final class BackupRules {
               : BackupCoverage.omissions(state, spec, all, before);
       BackupCoverage.omissions(state, spec, all, after).stream()
           .filter(omission -> !known.contains(omission))
-          .forEach(
-              omission -> tx.warn(new AdmissionWarning("backup " + name + ": " + omission, false)));
+          .forEach(omission ->
+              tx.warn(
+                  new AdmissionWarning(
+                      ChangeRisk.BACKUP_INCOMPLETE, "backup " + name + ": " + omission, false)));
     });
   }
 

@@ -5,6 +5,7 @@ import dev.skep.admission.decision.AdmittedRequest;
 import dev.skep.admission.decision.ObjectChange;
 import dev.skep.admission.diff.FieldChange;
 import dev.skep.api.model.ApplySet;
+import dev.skep.api.model.ChangeRisk;
 import dev.skep.api.model.GitSource;
 import dev.skep.api.model.Stack;
 import dev.skep.api.state.ClusterState;
@@ -31,7 +32,9 @@ public final class DriftWarnings {
                   .flatMap(member -> findChanged(state, member, admitted).stream())
                   .toList();
           if (!objects.isEmpty()) {
-            warnings.add(new AdmissionWarning(describe(source, objects), false));
+            warnings.add(
+                new AdmissionWarning(
+                    ChangeRisk.MANAGED_ELSEWHERE, describe(source, objects), false));
           }
         });
     return admitted.withWarnings(warnings);

@@ -3,6 +3,7 @@ package dev.skep.admission.network;
 import dev.skep.admission.decision.AdmissionWarning;
 import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.decision.TransactionBuilder;
+import dev.skep.api.model.ChangeRisk;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.Node;
 import dev.skep.api.state.ClusterState;
@@ -60,7 +61,7 @@ final class SubnetRules {
                 first.hostRoutes().stream().filter(subnet::overlaps).findFirst().orElseThrow(),
                 first.meta().name(),
                 affected.size() == 1 ? "" : " (and " + (affected.size() - 1) + " more)");
-    tx.warn(new AdmissionWarning(message, false));
+    tx.warn(new AdmissionWarning(ChangeRisk.SUBNET_OVERLAP, message, false));
   }
 
   /**

@@ -8,6 +8,7 @@ import dev.skep.admission.decision.Request;
 import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.api.Id;
 import dev.skep.api.engine.Placeholder;
+import dev.skep.api.model.ChangeRisk;
 import dev.skep.api.model.ContainerSpec.Mount;
 import dev.skep.api.model.DivergedCopy;
 import dev.skep.api.model.EventReason;
@@ -82,7 +83,8 @@ public final class NodeRename {
             Stream.concat(
                 changedConstraints(spec, node, name), changedMounts(state, spec, node, name)))
         .sorted()
-        .forEach(message -> tx.warn(new AdmissionWarning(message, true)));
+        .forEach(
+            message -> tx.warn(new AdmissionWarning(ChangeRisk.NODE_NAME_IN_USE, message, true)));
     return tx.event(renamed, EventReason.NODE_UPDATED, "renamed from " + node.meta().name())
         .build();
   }

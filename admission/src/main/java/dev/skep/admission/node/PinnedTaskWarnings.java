@@ -2,6 +2,7 @@ package dev.skep.admission.node;
 
 import dev.skep.admission.decision.AdmissionWarning;
 import dev.skep.admission.decision.TransactionBuilder;
+import dev.skep.api.model.ChangeRisk;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
@@ -88,7 +89,7 @@ public final class PinnedTaskWarnings {
                                 node.meta().name(),
                                 state.volumes().filter(it -> node.id().equals(it.node())).toList(),
                                 "to move them with their tasks")))))
-        .map(message -> new AdmissionWarning(message, true));
+        .map(message -> new AdmissionWarning(ChangeRisk.PINNED_TASKS, message, true));
   }
 
   private static String unfinishedWarning(ClusterState state, Task task) {
@@ -116,6 +117,8 @@ public final class PinnedTaskWarnings {
   }
 
   private static void warn(TransactionBuilder tx, Stream<String> messages) {
-    messages.sorted().forEach(message -> tx.warn(new AdmissionWarning(message, false)));
+    messages
+        .sorted()
+        .forEach(message -> tx.warn(new AdmissionWarning(ChangeRisk.PINNED_TASKS, message, false)));
   }
 }

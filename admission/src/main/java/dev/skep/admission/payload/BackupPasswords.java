@@ -2,6 +2,7 @@ package dev.skep.admission.payload;
 
 import dev.skep.admission.decision.AdmissionWarning;
 import dev.skep.admission.decision.TransactionBuilder;
+import dev.skep.api.model.ChangeRisk;
 import dev.skep.api.model.Payload;
 import dev.skep.api.model.Resource;
 import dev.skep.api.model.ScheduledBackup;
@@ -28,6 +29,7 @@ public final class BackupPasswords {
           .ifPresent(secret ->
               tx.warn(
                   new AdmissionWarning(
+                      ChangeRisk.DATA_LOSS,
                       "secret %s has the password of the snapshots of backup %s, which are lost if this change discards it; keep that secret, or make sure that the new password opens the repository, for example with 'restic key add'"
                           .formatted(secret.meta().name(), after.meta().name()),
                       true)));

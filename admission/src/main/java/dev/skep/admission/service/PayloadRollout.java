@@ -6,6 +6,7 @@ import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.admission.diff.FieldChange;
 import dev.skep.admission.diff.FieldDiff;
 import dev.skep.api.Id;
+import dev.skep.api.model.ChangeRisk;
 import dev.skep.api.model.ContainerSpec.FileReference;
 import dev.skep.api.model.EventReason;
 import dev.skep.api.model.Payload;
@@ -51,7 +52,8 @@ public final class PayloadRollout {
               "service %s gets an earlier version of secret %s; to give it the current one, run 'skep secret update' again"
                   .formatted(next.spec().name(), file.name()))
           .distinct()
-          .forEach(message -> tx.warn(new AdmissionWarning(message, false)));
+          .forEach(message ->
+              tx.warn(new AdmissionWarning(ChangeRisk.OUTDATED_CONTENT, message, false)));
     }
   }
 
@@ -191,7 +193,8 @@ public final class PayloadRollout {
                         ? "use 'skep service update' with --%1$s-rm and --%1$s-add"
                             .formatted(payload.kind().displayName())
                         : "apply stack " + stack))
-        .ifPresent(message -> tx.warn(new AdmissionWarning(message, false)));
+        .ifPresent(
+            message -> tx.warn(new AdmissionWarning(ChangeRisk.OUTDATED_CONTENT, message, false)));
   }
 
   private static String digestOf(Payload payload) {

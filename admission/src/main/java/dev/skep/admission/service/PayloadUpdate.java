@@ -10,6 +10,7 @@ import dev.skep.admission.payload.BackupPasswords;
 import dev.skep.admission.payload.StackPayloads;
 import dev.skep.api.model.Access;
 import dev.skep.api.model.ApplySet;
+import dev.skep.api.model.ChangeRisk;
 import dev.skep.api.model.EventReason;
 import dev.skep.api.model.GitSource;
 import dev.skep.api.model.Payload;
@@ -94,7 +95,7 @@ public final class PayloadUpdate {
           "%s is managed by Git source %s, whose %s restores the content in the repository; commit the new content"
               .formatted(
                   subject, source.get().meta().name(), heals ? "self-healing" : "next commit");
-      tx.warn(new AdmissionWarning(message, heals));
+      tx.warn(new AdmissionWarning(ChangeRisk.MANAGED_ELSEWHERE, message, heals));
     } else {
       stack
           .map(it -> "stack " + it.meta().name())
@@ -102,7 +103,8 @@ public final class PayloadUpdate {
           .map(owner ->
               "%s belongs to %s, whose next apply restores the content in its files; change it there too"
                   .formatted(subject, owner))
-          .ifPresent(message -> tx.warn(new AdmissionWarning(message, false)));
+          .ifPresent(message ->
+              tx.warn(new AdmissionWarning(ChangeRisk.MANAGED_ELSEWHERE, message, false)));
     }
   }
 }

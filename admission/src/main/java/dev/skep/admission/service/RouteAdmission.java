@@ -7,6 +7,7 @@ import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.api.Id;
 import dev.skep.api.access.ReservedEndpoints;
+import dev.skep.api.model.ChangeRisk;
 import dev.skep.api.model.Ingress;
 import dev.skep.api.model.ProxyService;
 import dev.skep.api.model.Route;
@@ -125,7 +126,7 @@ public final class RouteAdmission {
               .formatted(
                   nodes.getFirst(),
                   nodes.size() > 1 ? " (and " + (nodes.size() - 1) + " more)" : "");
-      tx.warn(new AdmissionWarning(message, false));
+      tx.warn(new AdmissionWarning(ChangeRisk.PROXY_OUTDATED, message, false));
     }
   }
 
@@ -202,7 +203,7 @@ public final class RouteAdmission {
                         + " the cookies of the whole host; if that is not intended, use another host"
                         + " or remove the routes of that stack")
                     .formatted(revision.spec().name(), host, owner, paths);
-            tx.warn(new AdmissionWarning(message, false));
+            tx.warn(new AdmissionWarning(ChangeRisk.HOST_SHARED, message, false));
           }
         });
   }
@@ -230,6 +231,7 @@ public final class RouteAdmission {
     if (!kept.isEmpty()) {
       tx.warn(
           new AdmissionWarning(
+              ChangeRisk.HOST_SHARED,
               "the route %s of service %s does not serve hosts that are already in use: %s; to review them, run 'skep route ls'"
                   .formatted(host, spec.name(), summarize(kept)),
               false));
@@ -237,6 +239,7 @@ public final class RouteAdmission {
     if (!previous.isEmpty()) {
       tx.warn(
           new AdmissionWarning(
+              ChangeRisk.HOST_SHARED,
               "service %s takes all requests for %s from the route %s of stack %s"
                   .formatted(spec.name(), host, Route.wildcardOf(host), summarize(previous)),
               false));

@@ -13,6 +13,7 @@ import dev.skep.admission.diff.Removals;
 import dev.skep.admission.network.IpCapacityCheck;
 import dev.skep.admission.network.StackNetworks;
 import dev.skep.admission.payload.StackPayloads;
+import dev.skep.api.model.ChangeRisk;
 import dev.skep.api.model.EventReason;
 import dev.skep.api.model.LoopbackPorts;
 import dev.skep.api.model.ReasonCode;
@@ -96,7 +97,7 @@ public final class ServiceAdmission {
     if (spec.isTriggeredJob() && spec.task().forceUpdate() != current.task().forceUpdate()) {
       String message =
           "a forced update does not start a run; use 'skep job run %s'".formatted(spec.name());
-      tx.warn(new AdmissionWarning(message, false));
+      tx.warn(new AdmissionWarning(ChangeRisk.NO_EFFECT, message, false));
     }
     List<FieldChange> fields = FieldDiff.changed(state, service, spec, null);
     ServiceWriter.revise(state, tx, service, spec, fields);
@@ -120,7 +121,8 @@ public final class ServiceAdmission {
         .map(expiry ->
             "stack %s expires at %s, together with this service and its volumes; only 'skep apply' renews it"
                 .formatted(stack, expiry.expiresAt().truncatedTo(ChronoUnit.SECONDS)))
-        .ifPresent(message -> tx.warn(new AdmissionWarning(message, false)));
+        .ifPresent(
+            message -> tx.warn(new AdmissionWarning(ChangeRisk.STACK_EXPIRES, message, false)));
   }
 
   /** Rejects a change of the service mode. */
@@ -242,7 +244,8 @@ public final class ServiceAdmission {
     checkNetworks(state, tx, previous);
     checkLoopbackPorts(state, tx, service, previous);
     AbandonedVolumes.ofRollback(state, service, previous)
-        .forEach(message -> tx.warn(new AdmissionWarning(message, true)));
+        .forEach(
+            message -> tx.warn(new AdmissionWarning(ChangeRisk.VOLUME_ABANDONED, message, true)));
     ServiceSpec current = state.spec(service.id()).orElseThrow();
     boolean replacesTasks = !previous.hasSameTaskConfig(current);
     ServiceRevision next = tx.createRevision(state, service, previous);
@@ -290,7 +293,7 @@ public final class ServiceAdmission {
                     + " hosts, publish it on 0.0.0.0 with 'skep service update --publish-add'")
                 .formatted(
                     port.target(), port.protocol().wireName(), previous.name(), port.hostIp()))
-        .forEach(message -> tx.warn(new AdmissionWarning(message, false)));
+        .forEach(message -> tx.warn(new AdmissionWarning(ChangeRisk.NO_EFFECT, message, false)));
   }
 
   private static void checkNetworks(

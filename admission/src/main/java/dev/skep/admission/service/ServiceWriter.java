@@ -6,6 +6,7 @@ import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.admission.diff.FieldChange;
 import dev.skep.admission.diff.Removals;
 import dev.skep.api.Id;
+import dev.skep.api.model.ChangeRisk;
 import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
@@ -78,7 +79,8 @@ public final class ServiceWriter {
     List<String> known = VolumeWarnings.of(service.id(), current);
     warn(tx, VolumeWarnings.of(service.id(), spec).stream().filter(text -> !known.contains(text)));
     AbandonedVolumes.ofUpdate(state, service.id(), current, spec)
-        .forEach(message -> tx.warn(new AdmissionWarning(message, true)));
+        .forEach(
+            message -> tx.warn(new AdmissionWarning(ChangeRisk.VOLUME_ABANDONED, message, true)));
     Service revised =
         replacesTasks || resumesRollout(service, current, spec)
             ? service.startRollout(next)
@@ -161,6 +163,7 @@ public final class ServiceWriter {
   }
 
   private static void warn(TransactionBuilder tx, Stream<String> messages) {
-    messages.forEach(message -> tx.warn(new AdmissionWarning(message, false)));
+    messages.forEach(
+        message -> tx.warn(new AdmissionWarning(ChangeRisk.VOLUME_USAGE, message, false)));
   }
 }

@@ -4,6 +4,7 @@ import dev.skep.admission.decision.AdmissionWarning;
 import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.api.Id;
+import dev.skep.api.model.ChangeRisk;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.StandbySpec;
@@ -43,10 +44,13 @@ public final class StandbyCheck {
           .forEach((otherId, other) -> {
             requirePinned(id, spec, otherId, other);
             unfencedWriters(id, spec, otherId, other)
-                .forEach(text -> tx.warn(new AdmissionWarning(text, false)));
+                .forEach(text ->
+                    tx.warn(new AdmissionWarning(ChangeRisk.FAILOVER_UNAVAILABLE, text, false)));
           });
       if (changed.containsKey(id)) {
-        findMissingNode(state, spec).ifPresent(text -> tx.warn(new AdmissionWarning(text, false)));
+        findMissingNode(state, spec)
+            .ifPresent(text ->
+                tx.warn(new AdmissionWarning(ChangeRisk.FAILOVER_UNAVAILABLE, text, false)));
       }
     });
   }

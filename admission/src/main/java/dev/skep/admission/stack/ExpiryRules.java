@@ -7,6 +7,7 @@ import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.decision.Request;
 import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.api.intent.DesiredStack;
+import dev.skep.api.model.ChangeRisk;
 import dev.skep.api.model.ContainerSpec.Mount;
 import dev.skep.api.model.EventReason;
 import dev.skep.api.model.Node;
@@ -255,6 +256,6 @@ public final class ExpiryRules {
   }
 
   private static void warn(TransactionBuilder tx, String message) {
-    tx.warn(new AdmissionWarning(message, false));
+    tx.warn(new AdmissionWarning(ChangeRisk.STACK_EXPIRES, message, false));
   }
 }

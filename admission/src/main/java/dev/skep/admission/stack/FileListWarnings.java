@@ -3,6 +3,7 @@ package dev.skep.admission.stack;
 import dev.skep.admission.decision.AdmissionWarning;
 import dev.skep.admission.decision.AdmittedRequest;
 import dev.skep.admission.decision.ObjectChange;
+import dev.skep.api.model.ChangeRisk;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec.PublishedPort;
@@ -59,12 +60,14 @@ public final class FileListWarnings {
         if (!disabled.isEmpty()) {
           warnings.add(
               new AdmissionWarning(
+                  ChangeRisk.OBJECTS_REMOVED,
                   "stack %s runs services of profiles that are not enabled now, so %s would be removed; check --profile"
                       .formatted(name, String.join(", ", disabled)),
                   true));
         } else if (removed.size() > 1 && removed.size() == services.size() && !applySet) {
           warnings.add(
               new AdmissionWarning(
+                  ChangeRisk.OBJECTS_REMOVED,
                   "the files define none of the services of stack %s, so %s would be removed; for another project, choose a name with --stack"
                       .formatted(name, String.join(", ", removed)),
                   true));
@@ -152,7 +155,7 @@ public final class FileListWarnings {
                 String.join(", ", after),
                 omitsFile ? ", without " + String.join(", ", missing) : "",
                 harmful ? ", which would " + String.join(", ", harms) : "");
-    return Optional.of(new AdmissionWarning(message, harmful));
+    return Optional.of(new AdmissionWarning(ChangeRisk.FILES_CHANGED, message, harmful));
   }
 
   /** Names are relative to the working directory of their apply, so one can be longer. */

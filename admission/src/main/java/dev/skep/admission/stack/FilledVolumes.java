@@ -2,6 +2,7 @@ package dev.skep.admission.stack;
 
 import dev.skep.admission.decision.AdmissionWarning;
 import dev.skep.admission.decision.TransactionBuilder;
+import dev.skep.api.model.ChangeRisk;
 import dev.skep.api.model.ContainerSpec.FileReference;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.state.ClusterState;
@@ -26,11 +27,12 @@ record FilledVolumes(ClusterState state, TransactionBuilder tx) {
         .filter(this::isFilled)
         .flatMap(file -> describeChange(file).stream())
         .distinct()
-        .forEach(message -> tx.warn(new AdmissionWarning(message, false)));
+        .forEach(message -> tx.warn(new AdmissionWarning(ChangeRisk.NO_EFFECT, message, false)));
     for (ServiceSpec next : specs) {
       state.serviceByName(next.name()).flatMap(live -> state.spec(live.id())).stream()
           .flatMap(live -> describeHiddenData(live, next, this::isFilled))
-          .forEach(message -> tx.warn(new AdmissionWarning(message, true)));
+          .forEach(
+              message -> tx.warn(new AdmissionWarning(ChangeRisk.VOLUME_ABANDONED, message, true)));
     }
     return specs.stream()
         .map(spec ->

@@ -2,6 +2,7 @@ package dev.skep.admission.stack;
 
 import dev.skep.admission.decision.AdmissionWarning;
 import dev.skep.admission.decision.AdmittedRequest;
+import dev.skep.api.model.ChangeRisk;
 import dev.skep.api.model.LoopbackPorts;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
@@ -42,7 +43,8 @@ public final class OpenedPortWarnings {
                         port.protocol().wireName(),
                         port.hostIp(),
                         remedy))
-            .forEach(message -> warnings.add(new AdmissionWarning(message, true)));
+            .forEach(message ->
+                warnings.add(new AdmissionWarning(ChangeRisk.PORT_OPENED, message, true)));
       }
     }
     return admitted.withWarnings(warnings);

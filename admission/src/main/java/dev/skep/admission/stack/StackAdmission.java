@@ -14,6 +14,7 @@ import dev.skep.admission.service.PortTransfers;
 import dev.skep.admission.service.ServiceAdmission;
 import dev.skep.admission.service.StandbyCheck;
 import dev.skep.api.Id;
+import dev.skep.api.model.ChangeRisk;
 import dev.skep.api.model.EventReason;
 import dev.skep.api.model.RemovedStack;
 import dev.skep.api.model.Resource;
@@ -56,7 +57,8 @@ public final class StackAdmission {
       Stack stack = ObjectLookup.stack(state, name);
       Stack.Revision target = RollbackTarget.of(stack, targetRevision);
       RollbackTarget.warning(stack, target, targetRevision)
-          .ifPresent(message -> tx.warn(new AdmissionWarning(message, false)));
+          .ifPresent(
+              message -> tx.warn(new AdmissionWarning(ChangeRisk.ROLLBACK_TARGET, message, false)));
       new StackRollback(state, tx, stack, target).apply();
     } else if (targetRevision.isEmpty()) {
       new StackRestore(state, tx, removed.get()).apply();

@@ -7,6 +7,7 @@ import dev.skep.api.Bytes;
 import dev.skep.api.intent.DesiredNetwork;
 import dev.skep.api.intent.DesiredPayload;
 import dev.skep.api.intent.DesiredStack;
+import dev.skep.api.model.ChangeRisk;
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.ContainerSpec.FileReference;
 import dev.skep.api.model.RemovedStack;
@@ -39,6 +40,7 @@ record StackRestore(ClusterState state, TransactionBuilder tx, RemovedStack copy
     if (copy.ttl() != null && ExpiryRules.current(state, desired.name()).isEmpty()) {
       tx.warn(
           new AdmissionWarning(
+              ChangeRisk.STACK_EXPIRES,
               "stack %s expires again, and the volumes that were deleted with it are not restored"
                   .formatted(desired.name()),
               false));

@@ -4,6 +4,7 @@ import dev.skep.admission.decision.AdmissionWarning;
 import dev.skep.admission.decision.ObjectLookup;
 import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.api.Id;
+import dev.skep.api.model.ChangeRisk;
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.ContainerSpec.FileReference;
 import dev.skep.api.model.Network;
@@ -81,6 +82,7 @@ final class StackRetention {
             RemovedStackBuilder.builder().meta(copy.meta()).revisions(copy.revisions()).build()));
     tx.warn(
         new AdmissionWarning(
+            ChangeRisk.STACK_NOT_RETAINED,
             "stack %s cannot be restored, because one request can retain at most %s MiB"
                 .formatted(name, MAX_BYTES >> 20),
             false));

@@ -10,6 +10,7 @@ import dev.skep.api.Bytes;
 import dev.skep.api.intent.DesiredNetwork;
 import dev.skep.api.intent.DesiredPayload;
 import dev.skep.api.intent.DesiredStack;
+import dev.skep.api.model.ChangeRisk;
 import dev.skep.api.model.GitSource;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
@@ -74,7 +75,7 @@ record StackRollback(
         .map(next ->
             "job %s runs again as revision %d defines it; the effects of later runs are not undone"
                 .formatted(next.spec().name(), target.number()))
-        .forEach(message -> tx.warn(new AdmissionWarning(message, false)));
+        .forEach(message -> tx.warn(new AdmissionWarning(ChangeRisk.JOB_AFFECTED, message, false)));
   }
 
   /** Self-healing would undo the rollback within seconds, unless the latest commit has failed. */
@@ -89,6 +90,7 @@ record StackRollback(
             : "its next commit replaces the rollback; also revert";
     tx.warn(
         new AdmissionWarning(
+            ChangeRisk.MANAGED_ELSEWHERE,
             "stack %s is managed by Git source %s, and %s the commit"
                 .formatted(stack.meta().name(), source.meta().name(), effect),
             heals));

@@ -2,6 +2,7 @@ package dev.skep.admission.volume;
 
 import dev.skep.admission.decision.AdmissionWarning;
 import dev.skep.api.Id;
+import dev.skep.api.model.ChangeRisk;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
@@ -293,6 +294,7 @@ public final class DataLossWarnings {
         .flatMap(task -> state.spec(task.service()).stream())
         .map(spec ->
             new AdmissionWarning(
+                ChangeRisk.JOB_AFFECTED,
                 "job %s is using volume %s, and %s".formatted(spec.name(), name, consequence),
                 false))
         .distinct()
@@ -337,6 +339,7 @@ public final class DataLossWarnings {
             .filter(name -> DivergedCopies.isOn(state, node, name))
             .map(name ->
                 new AdmissionWarning(
+                    ChangeRisk.VOLUME_ABANDONED,
                     "volume %s on node %s has the writes that a failover has left behind, and stays on that host"
                         .formatted(name, node.meta().name()),
                     false));
@@ -349,6 +352,7 @@ public final class DataLossWarnings {
         .filter(round -> round.copy().node().equals(node.id()))
         .map(_ ->
             new AdmissionWarning(
+                ChangeRisk.FAILOVER_UNAVAILABLE,
                 "volume %s loses its standby copy on node %s, and cannot fail over until another node has received one"
                     .formatted(volume.name(), node.meta().name()),
                 false));
@@ -374,6 +378,7 @@ public final class DataLossWarnings {
     }
     return Optional.of(
         new AdmissionWarning(
+            ChangeRisk.VOLUME_ABANDONED,
             "volume %s stays bound to node %s, so a service that mounts it later waits for that host"
                 .formatted(name, volume.hostname()),
             false));
@@ -467,6 +472,6 @@ public final class DataLossWarnings {
   private static Optional<AdmissionWarning> harm(String... sentences) {
     String message =
         Stream.of(sentences).filter(it -> !it.isEmpty()).collect(Collectors.joining(" "));
-    return Optional.of(new AdmissionWarning(message, true));
+    return Optional.of(new AdmissionWarning(ChangeRisk.DATA_LOSS, message, true));
   }
 }

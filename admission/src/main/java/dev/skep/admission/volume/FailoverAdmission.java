@@ -7,6 +7,7 @@ import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.decision.Request;
 import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.api.Id;
+import dev.skep.api.model.ChangeRisk;
 import dev.skep.api.model.DivergedCopy;
 import dev.skep.api.model.EventReason;
 import dev.skep.api.model.Failover;
@@ -215,7 +216,9 @@ public final class FailoverAdmission {
                   name, Failovers.seconds(preview.capturedAt()), Failovers.seconds(notBefore)),
           "To use that copy, repeat the command.");
     }
-    preview.warnings().forEach(message -> tx.warn(new AdmissionWarning(message, true)));
+    preview
+        .warnings()
+        .forEach(message -> tx.warn(new AdmissionWarning(ChangeRisk.DATA_LOSS, message, true)));
     Failovers.primary(state, group).ifPresent(tx::requireUnchanged);
     for (Volume volume : group) {
       tx.update(

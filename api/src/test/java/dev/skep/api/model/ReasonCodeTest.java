@@ -72,6 +72,17 @@ class ReasonCodeTest {
       |---|---|---|---|
       """;
 
+  private static final String RISKS =
+      """
+
+      ## Warnings about a change
+
+      In the report of an apply or a dry run, each of the `warnings` about the effect of the change has a `reason`:
+
+      | Reason | Meaning |
+      |---|---|
+      """;
+
   private static final String REMEDIES =
       """
 
@@ -135,6 +146,9 @@ class ReasonCodeTest {
     codes.forEach(code -> page.append(row(code)));
     page.append(REMEDIES);
     codes.forEach(code -> code.remedies().forEach(remedy -> page.append(row(code, remedy))));
+    page.append(RISKS);
+    Stream.of(ChangeRisk.values())
+        .forEach(risk -> page.append("| `%s` | %s |\n".formatted(risk.wireName(), risk.meaning())));
     if (Boolean.getBoolean("skep.docs.write")) {
       Files.writeString(PAGE, page);
     }

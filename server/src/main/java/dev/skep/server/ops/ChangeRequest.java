@@ -28,7 +28,9 @@ import dev.skep.server.cluster.store.AdmissionFunction;
 import dev.skep.server.cluster.store.ClusterAccess;
 import dev.skep.server.cluster.store.SubmitResult;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
@@ -259,10 +261,14 @@ record ChangeRequest(
 
   /** Returns the policy violations and the consequences of an admitted request. */
   List<ManifestProblem> warningsOf(AdmittedRequest admitted) {
-    Stream<Problem> consequences =
+    Map<String, String> reasons = new HashMap<>();
+    admitted.warnings().forEach(it -> reasons.put(it.message(), it.reason().wireName()));
+    // The lines that summarize the other warnings have no reason.
+    Stream<ManifestProblem> consequences =
         ImpactReview.warnings(admitted, force).stream()
-            .map(message -> new Problem(Problem.Severity.WARNING, "", 0, 0, message));
-    return Stream.concat(violations(admitted), consequences).map(ManifestProblem::of).toList();
+            .map(line ->
+                new ManifestProblem("warning", "", 0, 0, line, reasons.getOrDefault(line, "")));
+    return Stream.concat(violations(admitted).map(ManifestProblem::of), consequences).toList();
   }
 
   /**

@@ -5,6 +5,7 @@ import dev.skep.admission.decision.AdmittedRequest;
 import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.gitsync.DriftWarnings;
 import dev.skep.admission.node.PinnedTaskWarnings;
+import dev.skep.api.model.ChangeRisk;
 import dev.skep.api.model.LocalBuild;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.state.ClusterState;
@@ -96,6 +97,7 @@ final class ImpactReview {
 
   static AdmissionWarning toWarning(EligibilityCheck.Finding finding) {
     return new AdmissionWarning(
+        ChangeRisk.NO_ELIGIBLE_NODE,
         "%sservice %s would have no eligible node: %s"
             .formatted(finding.running() ? "running " : "", finding.service(), finding.reason()),
         finding.running());
@@ -113,6 +115,7 @@ final class ImpactReview {
         .filter(spec -> state.nodes().filter(NodeEligibility.of(spec)::canAcceptTask).count() > 1)
         .map(spec ->
             new AdmissionWarning(
+                ChangeRisk.IMAGE_UNAVAILABLE,
                 ("service %s uses the local image %s, which is not copied to other nodes; they run"
                         + " their own image with that name, if any. Push it to a registry, use 'skep image push', or load it on each node")
                     .formatted(spec.name(), spec.task().container().image()),

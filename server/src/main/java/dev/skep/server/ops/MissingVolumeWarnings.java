@@ -4,6 +4,7 @@ import dev.skep.admission.decision.AdmissionWarning;
 import dev.skep.admission.decision.AdmittedRequest;
 import dev.skep.api.engine.Placeholder;
 import dev.skep.api.intent.DesiredObjects;
+import dev.skep.api.model.ChangeRisk;
 import dev.skep.api.model.ContainerSpec.Mount;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Stack;
@@ -44,6 +45,7 @@ final class MissingVolumeWarnings {
             .filter(name -> isMissing(state, name))
             .map(name ->
                 new AdmissionWarning(
+                    ChangeRisk.VOLUME_MISSING,
                     ("no node reports the external volume %s, so tasks would start with an empty"
                             + " one; check its name with 'skep volume ls', and that its node is ready")
                         .formatted(name),

@@ -5,6 +5,7 @@ import dev.skep.admission.decision.AdmittedRequest;
 import dev.skep.admission.decision.RejectedException;
 import dev.skep.admission.decision.Request;
 import dev.skep.api.Id;
+import dev.skep.api.model.ChangeRisk;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.state.ClusterState;
@@ -87,6 +88,7 @@ record RollbackImageCheck(ImageConnector connector) {
 
   private static AdmissionWarning lostWarning(ServiceSpec spec, PushedImage image) {
     return new AdmissionWarning(
+        ChangeRisk.IMAGE_UNAVAILABLE,
         "service %s would use image %s, which no reachable node has; %s"
             .formatted(spec.name(), image.displayName(), ClusterImages.restoreHint(image)),
         true);
@@ -94,6 +96,7 @@ record RollbackImageCheck(ImageConnector connector) {
 
   private static AdmissionWarning uncheckedWarning(ServiceSpec spec, PushedImage image) {
     return new AdmissionWarning(
+        ChangeRisk.IMAGE_UNAVAILABLE,
         "cannot check whether a node still has image %s; watch the rollback with 'skep service ps %s'"
             .formatted(image.displayName(), spec.name()),
         false);

@@ -89,4 +89,13 @@ class CliHealthTest {
     assertThat(cli.runOk("wait", "node", "node-2", "--for", "degraded"))
         .startsWith("node node-2 is Degraded (");
   }
+
+  @Test
+  void warningAboutAChangeHasAReason() throws IOException {
+    cli.write(
+        "stack.yml",
+        "services: {web: {image: web, deploy: {placement: {constraints: [node.labels.a == b]}}}}");
+    assertThat(cli.runOk("apply", "-f", "stack.yml", "--stack", "shop", "-o", "json"))
+        .contains("\"NoEligibleNode\"");
+  }
 }

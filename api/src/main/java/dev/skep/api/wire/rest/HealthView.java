@@ -119,7 +119,7 @@ public record HealthView(
     return withRemedies(List.of(Remedy.safe(command, description)));
   }
 
-  /** Returns a copy that also has the given remedies. Those that can lose data come last. */
+  /** Returns a copy that also has the given remedies. Safe remedies come first. */
   public HealthView withRemedies(List<Remedy> more) {
     List<ReasonView.Remedy> all =
         Stream.concat(

@@ -13,12 +13,21 @@ import java.util.Locale;
  * @param line the 1-based line number, or 0 if the location is unknown
  * @param column the 1-based column number, or 0 if the location is unknown
  * @param message a description of the problem and how to fix it
+ * @param reason the name of a {@link dev.skep.api.model.ChangeRisk} for a warning about the effect
+ *     of a change, and otherwise empty
  */
-public record ManifestProblem(String severity, String file, int line, int column, String message) {
+public record ManifestProblem(
+    String severity, String file, int line, int column, String message, String reason) {
   public ManifestProblem {
     severity = Immutable.string(severity);
     file = Immutable.string(file);
     message = Immutable.string(message);
+    reason = Immutable.string(reason);
+  }
+
+  /** Creates a problem without a reason. */
+  public ManifestProblem(String severity, String file, int line, int column, String message) {
+    this(severity, file, line, column, message, "");
   }
 
   /** Converts a problem to its API representation. */
