@@ -49,14 +49,14 @@ public final class NotificationHealth {
   private static Optional<String> noDestination(ClusterState state, List<Notification> alerting) {
     if (alerting.isEmpty()) {
       return Optional.of(
-          "no alert can reach anybody; "
+          "no notification sends alerts; "
               + (state.featureLevel() < 2 ? "run 'skep cluster finalize', and " : "")
               + "apply a Notification with 'email', or with 'url' and 'alerts: true'");
     }
     return alerting.stream().anyMatch(it -> deliveryProblem(state, it).isEmpty())
         ? Optional.empty()
         : Optional.of(
-            "alerts may not reach anybody, because every notification that sends them has an error");
+            "alerts may not arrive, because every notification that sends them has an error");
   }
 
   private static Stream<Warning> failure(

@@ -95,7 +95,10 @@ class CliNotificationsTest {
         .contains("volume", "token", "decryption-key");
   }
 
-  /** Applies the notification "n". In the spec, URL stands for a receiver that echoes its path. */
+  /**
+   * Applies the notification "n". In the spec, URL is replaced with a receiver that echoes its
+   * path.
+   */
   private void applyWithReceiver(String spec) throws IOException {
     int port =
         cli.vertx()
@@ -127,13 +130,13 @@ class CliNotificationsTest {
         .contains("webhook from node-1 failed", "status 403")
         .doesNotContain("hunter2");
     assertThat(cli.skep("status").out())
-        .contains("alerts may not reach anybody", "403")
+        .contains("alerts may not arrive", "403")
         .doesNotContain("hunter2");
     assertThat(cli.runOk("audit")).contains("/notifications/n/test", "webhook failed");
 
     status = 200;
     assertThat(cli.runOk("notification", "test", "n")).contains("was accepted");
-    assertThat(cli.skep("status").out()).doesNotContain("anybody", "notification");
+    assertThat(cli.skep("status").out()).doesNotContain("NoAlertDestination", "notification");
     assertThat(received.getLast())
         .contains(
             "\"status\":\"notice\"",
@@ -164,7 +167,7 @@ class CliNotificationsTest {
 
     assertThat(received).containsExactly("{\"a\":\"NotificationTested\"}");
     assertThat(cli.runOk("notification", "ls")).contains("events", "NodeDown", "ok");
-    assertThat(cli.skep("status").out()).contains("no alert can reach anybody");
+    assertThat(cli.skep("status").out()).contains("no notification sends alerts");
   }
 
   @Test
@@ -173,7 +176,7 @@ class CliNotificationsTest {
         "email: {host: 127.0.0.1, port: 465, username: a, password: hunter2, from: a@b, to: [a@b]}");
 
     assertThat(cli.skep("status").out())
-        .contains("alerts may not reach anybody", "a secret that it uses")
+        .contains("alerts may not arrive", "a secret that it uses")
         .doesNotContain("hunter2");
     assertThat(cli.skep("notification", "test", "n").err())
         .contains("'email.password'")

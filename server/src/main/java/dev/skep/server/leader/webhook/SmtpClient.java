@@ -97,7 +97,7 @@ final class SmtpClient {
             // Many servers require a fully qualified name in the greeting, which few hosts have.
             .setOwnHostname(domain(email))
             .setKeepAlive(false)
-            // Without pipelining, the rejection of all recipients is an error of its own.
+            // Without pipelining, the rejection of all recipients is a distinct error.
             .setPipelining(false)
             .setAllowRcptErrors(email.to().size() > 1);
     return email.username().isEmpty()
