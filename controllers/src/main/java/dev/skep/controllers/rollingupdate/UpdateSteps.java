@@ -404,11 +404,12 @@ final class UpdateSteps {
     changes.event(
         done.isRollback() ? EventReason.ROLLBACK_COMPLETED : EventReason.UPDATE_COMPLETED,
         done.message());
-    service
-        .withUpdate(done)
-        .updateWarning()
-        .filter(_ -> status.isWatched())
-        .ifPresent(it -> changes.event(EventReason.UPDATE_UNVERIFIED, it));
+    if (status.isWatched()) {
+      service
+          .withUpdate(done)
+          .updateWarning()
+          .ifPresent(it -> changes.event(EventReason.UPDATE_UNVERIFIED, it));
+    }
     return done;
   }
 
