@@ -125,6 +125,10 @@ final class TrafficMeter {
                 entry.serviceName(),
                 totals.getOrDefault(key, RouteCounts.ZERO),
                 responseTimes.getOrDefault(key, Duration.ZERO))));
+    if (samples.isEmpty() && totals.isEmpty()) {
+      // After a restart, zeros would make the proxy's earlier requests look like a burst.
+      all.clear();
+    }
     all.sort(Comparator.comparing(ProxyTraffic.RouteTraffic::route));
     return new ProxyTraffic(all, reloads, updateCounts());
   }
