@@ -3267,6 +3267,87 @@ paths:
             application/json:
               schema: { $ref: "#/components/schemas/UpdateCountsView" }
         default: { $ref: "#/components/responses/Error" }
+  /services/{ref}/metric-history:
+    get:
+      tags: [usage]
+      operationId: getServiceMetricHistory
+      summary: Get the past usage and traffic of a service
+      description: Adds up the samples of all nodes. A deployer of other stacks gets only a warning.
+      parameters:
+        - name: ref
+          in: path
+          required: true
+          description: The name or ID of the service.
+          schema: { type: string }
+        - name: route
+          in: query
+          description: Limits the traffic to one of the service's routes, such as `shop.example.com/api`.
+          schema: { type: string }
+        - name: range
+          in: query
+          description: The length of the period, from `1m` to `168h`. The default is `24h`.
+          schema: { type: string }
+      responses:
+        "200":
+          description: The averages of up to 361 steps.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/MetricHistoryView" }
+        default: { $ref: "#/components/responses/Error" }
+  /nodes/{ref}/metric-history:
+    get:
+      tags: [usage]
+      operationId: getNodeMetricHistory
+      summary: Get the past usage and traffic of a node
+      description: The traffic is that of the node's proxy.
+      parameters:
+        - name: ref
+          in: path
+          required: true
+          description: The name or ID of the node.
+          schema: { type: string }
+        - name: range
+          in: query
+          description: The length of the period, from `1m` to `168h`. The default is `24h`.
+          schema: { type: string }
+      responses:
+        "200":
+          description: The averages of up to 361 steps.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/MetricHistoryView" }
+        default: { $ref: "#/components/responses/Error" }
+  /node/metric-history:
+    get:
+      tags: [usage]
+      operationId: getLocalMetricHistory
+      summary: Get the samples that this node has recorded
+      description: Also available on workers. Requires the admin role.
+      parameters:
+        - name: service
+          in: query
+          description: The name of a service. The default is the whole node.
+          schema: { type: string }
+        - name: route
+          in: query
+          description: Limits the traffic to one of the service's routes, such as `shop.example.com/api`.
+          schema: { type: string }
+        - name: until
+          in: query
+          required: true
+          description: The end of the period, in RFC 3339 format.
+          schema: { type: string }
+        - name: range
+          in: query
+          description: The length of the period, from `1m` to `168h`. The default is `24h`.
+          schema: { type: string }
+      responses:
+        "200":
+          description: The averages of up to 361 steps.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/MetricHistoryView" }
+        default: { $ref: "#/components/responses/Error" }
   /node/usage:
     get:
       tags: [usage]
@@ -3988,6 +4069,10 @@ components:
         addressProblem:
           type: string
           description: The advertised address that the host has lost and the remedy, or empty.
+        historyWarnings:
+          description: The recent problems of the node's metric history, with their remedies.
+          type: array
+          items: { type: string }
     DashboardView:
       description: The status of the dashboard on one manager.
       type: object
@@ -7735,6 +7820,72 @@ components:
           description: The largest MTU that works between the hosts in bytes, or 0 if there was no reply.
           type: integer
           format: int32
+    MetricHistoryView:
+      type: object
+      description: The past resource usage and traffic of a service, route or node.
+      required: [from, to, stepSeconds, points, missing, warnings]
+      properties:
+        from:
+          description: The start of the first step.
+          type: string
+          format: date-time
+        to:
+          description: The current time of the node that responded.
+          type: string
+          format: date-time
+        stepSeconds:
+          description: The length of each step, in seconds.
+          type: integer
+          format: int32
+        points:
+          description: The steps that have samples, oldest first.
+          type: array
+          items: { $ref: "#/components/schemas/MetricHistoryViewPoint" }
+        missing:
+          description: The nodes that did not respond, whose samples the points lack.
+          type: array
+          items: { $ref: "#/components/schemas/UsageViewUnresponsiveNode" }
+        warnings:
+          description: Other reasons why the points may be incomplete.
+          type: array
+          items: { type: string }
+    MetricHistoryViewPoint:
+      type: object
+      description: The averages of one step. A value is absent if it was not measured.
+      required: [at, sampledSeconds]
+      properties:
+        at:
+          description: The start of the step.
+          type: string
+          format: date-time
+        sampledSeconds:
+          description: How much of the step has samples, in seconds.
+          type: integer
+          format: int32
+        cpu:
+          description: The CPU usage, in cores.
+          type: number
+          format: double
+        memoryBytes:
+          description: The memory usage, excluding reclaimable memory.
+          type: number
+          format: double
+        diskBytes:
+          description: The size of a service's containers, logs and writable volumes, or the used space on a node's disks.
+          type: number
+          format: double
+        requestsPerSecond:
+          description: The rate of responses from routes.
+          type: number
+          format: double
+        errorsPerSecond:
+          description: The rate of responses with a 5xx status.
+          type: number
+          format: double
+        latencyMillis:
+          description: The average response time, in milliseconds.
+          type: number
+          format: double
     UsageView:
       type: object
       description: The current resource usage of nodes and tasks.

@@ -48,11 +48,11 @@ public final class UsageMeter {
   }
 
   /**
-   * Takes a measurement. Call this once per {@link #SAMPLE_INTERVAL}. It performs blocking file
-   * reads.
+   * Takes and returns a measurement. Call this once per {@link #SAMPLE_INTERVAL}. It performs
+   * blocking file reads.
    */
-  public synchronized void tick() {
-    measure(running(), MIN_INTERVAL);
+  public synchronized NodeUsage tick() {
+    return measure(running(), MIN_INTERVAL);
   }
 
   /**

@@ -6,6 +6,10 @@ import dev.skep.agent.EngineProbe;
 import dev.skep.agent.StatusOutbox;
 import dev.skep.agent.Timers;
 import dev.skep.agent.fencing.LeaseManager;
+import dev.skep.agent.history.DiskSampler;
+import dev.skep.agent.history.HistoryRecorder;
+import dev.skep.agent.history.MetricHistory;
+import dev.skep.agent.history.NodeReading;
 import dev.skep.agent.logs.LogArchive;
 import dev.skep.agent.proxy.ProxyDataPlane;
 import dev.skep.agent.proxy.ProxyManager;
@@ -13,6 +17,7 @@ import dev.skep.agent.proxy.ProxyTraffic;
 import dev.skep.agent.proxy.RoutedPortMonitor;
 import dev.skep.agent.runtime.ContainerRuntime;
 import dev.skep.agent.runtime.SpareFiles;
+import dev.skep.agent.usage.NodeUsage;
 import dev.skep.agent.usage.UsageMeter;
 import dev.skep.agent.usage.UsageSource;
 import dev.skep.api.Id;
@@ -51,6 +56,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -72,6 +78,9 @@ final class LocalAgent implements NodeAgent {
 
   /** Maximum time for which the check of the cached tasks delays the first session. */
   private static final long TASK_CHECK_SECONDS = 2;
+
+  /** Lets a benchmark start a daemon that records no metric history, as its baseline. */
+  private static final boolean RECORDS_HISTORY = !Boolean.getBoolean("skep.bench.noHistory");
 
   private static final Logger LOG = LoggerFactory.getLogger(LocalAgent.class);
 
@@ -99,6 +108,8 @@ final class LocalAgent implements NodeAgent {
   private final AgentMetrics metrics;
   private final Agent agent;
   private final UsageMeter usage;
+  private final MetricHistory history;
+  private final Optional<DiskSampler> diskSampler;
   private final EngineProbe engineProbe;
   private final Thread diskProbe;
   private final NetworkStatusReporter networkStatus;
@@ -188,12 +199,18 @@ final class LocalAgent implements NodeAgent {
       diskChecked.completeOnTimeout(false, FIRST_DISK_CHECK_SECONDS, TimeUnit.SECONDS).join();
     }
     this.usage = new UsageMeter(usageSource, agent::statuses, clock);
+    this.history =
+        new MetricHistory(
+            new HistoryRecorder(assignments.resolveSibling("history"), clock, System::nanoTime));
+    this.diskSampler =
+        runtime.storage().map(storage -> new DiskSampler(storage, this::serviceNames));
+    diskSampler.ifPresent(sampler -> executor.execute(sampler::measureUntilInterrupted));
     metrics.attach(agent, usage, network.connections());
     metrics.attachProbes(dataPlane::status);
     metrics.attachProxy(this::traffic);
     long period = UsageMeter.SAMPLE_INTERVAL.toMillis();
     timers.scheduleAtFixedRate(
-        () -> executor.execute(usage::tick), 0, period, TimeUnit.MILLISECONDS);
+        () -> executor.execute(this::sampleUsage), 0, period, TimeUnit.MILLISECONDS);
     logArchive()
         .ifPresent(logs ->
             timers.scheduleAtFixedRate(
@@ -203,6 +220,28 @@ final class LocalAgent implements NodeAgent {
                 TimeUnit.MINUTES));
     executor.execute(dataPlane::probeUntilInterrupted);
     executor.execute(this::probeEngine);
+  }
+
+  private void sampleUsage() {
+    NodeUsage measured = usage.tick();
+    if (RECORDS_HISTORY) {
+      history.record(() ->
+          new NodeReading(
+              measured,
+              serviceNames(),
+              diskSampler.map(DiskSampler::latest).orElse(Map.of()),
+              traffic().map(ProxyTraffic::routes).orElse(List.of())));
+    }
+  }
+
+  private Map<Id, String> serviceNames() {
+    return agent.assigned().stream()
+        .collect(Collectors.toMap(AssignedTask::id, AssignedTask::serviceName));
+  }
+
+  @Override
+  public Optional<MetricHistory> history() {
+    return Optional.of(history);
   }
 
   @Override
@@ -530,6 +569,7 @@ final class LocalAgent implements NodeAgent {
     timers.shutdownNow();
     executor.shutdownNow();
     diskProbe.interrupt();
+    history.close();
     dataPlane.close();
     if (ownsRuntime) {
       runtime.close();

@@ -93,7 +93,7 @@ public record Operations(
           new ImageOperations(authorizer, endpoints.images(), imageLimits, clock),
           new BackupOperations(authorizer, endpoints.volumes()),
           new ContainerOperations(authorizer, endpoints, terminalHangup),
-          new UsageOperations(authorizer, usage, endpoints.images().local()),
+          new UsageOperations(authorizer, usage, endpoints.images().local(), clock),
           new AutoscaleOperations(authorizer, daemons, clock),
           new StatusOperations(authorizer, nodeChecker, lostImages, endpoints.httpProxy(), clock),
           new AuditOperations(authorizer, daemons),

@@ -1,28 +1,46 @@
 package dev.skep.server.ops;
 
 import dev.skep.admission.decision.ObjectLookup;
+import dev.skep.admission.decision.Rejection;
+import dev.skep.agent.history.HistoryQuery;
 import dev.skep.api.Id;
+import dev.skep.api.model.Access;
+import dev.skep.api.model.Service;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.wire.rest.DiskUsageView;
+import dev.skep.api.wire.rest.MetricHistoryView;
 import dev.skep.api.wire.rest.TaskUsageView;
 import dev.skep.api.wire.rest.UsageView;
 import dev.skep.server.cluster.membership.NodeInfo;
 import dev.skep.server.cluster.membership.NodeLifecycle;
+import dev.skep.server.cluster.tunnel.UnreachableException;
 import dev.skep.server.leader.image.LocalLayers;
 import dev.skep.server.ops.usage.ClusterUsage;
 import dev.skep.server.ops.usage.UsageViews;
+import dev.skep.server.ops.view.ObjectViews;
 import java.io.IOException;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.stream.Stream;
 
 /** Reports the resource usage of nodes and tasks. */
 public final class UsageOperations {
   private final Authorizer authorizer;
   private final ClusterUsage usage;
   private final Optional<LocalLayers> layers;
+  private final InstantSource clock;
 
-  UsageOperations(Authorizer authorizer, ClusterUsage usage, Optional<LocalLayers> layers) {
+  UsageOperations(
+      Authorizer authorizer,
+      ClusterUsage usage,
+      Optional<LocalLayers> layers,
+      InstantSource clock) {
+    this.clock = clock;
     this.layers = layers;
     this.authorizer = authorizer;
     this.usage = usage;
@@ -36,6 +54,64 @@ public final class UsageOperations {
   /** Returns the last hour's usage of a task on any node. */
   public CompletionStage<TaskUsageView> ofTask(String task) {
     return usage.taskHistory(state(), task);
+  }
+
+  /** Returns the past usage of a node, and the traffic of its proxy. */
+  public CompletionStage<MetricHistoryView> nodeHistory(String node, Duration range) {
+    return usage.history(
+        Stream.of(ObjectLookup.node(state(), node)),
+        new HistoryQuery("", "", clock.instant(), range));
+  }
+
+  /**
+   * Returns the past usage and traffic of a service on all nodes. For a deployer of other stacks,
+   * the view has only a warning.
+   *
+   * @param route the name of the service's route whose traffic to return, or empty for all its
+   *     routes
+   */
+  public CompletionStage<MetricHistoryView> serviceHistory(
+      String reference, String route, Duration range) {
+    ClusterState state = state();
+    Service service = ObjectLookup.service(state, reference);
+    String name = service.meta().name();
+    if (!route.isEmpty()
+        && state.routes().stream()
+            .noneMatch(
+                it -> it.service().equals(service.id()) && it.route().name().equals(route))) {
+      throw Rejection.notFound(
+          "service %s has no route %s; see 'skep route ls'".formatted(name, route));
+    }
+    HistoryQuery query = new HistoryQuery(name, route, clock.instant(), range);
+    Access access = authorizer.principal().access();
+    if (access.role() == Access.Role.DEPLOYER && !access.manages(ObjectViews.stackOf(service))) {
+      return CompletableFuture.completedStage(
+          new MetricHistoryView(
+              query.from(),
+              query.until(),
+              query.stepSeconds(),
+              List.of(),
+              List.of(),
+              List.of(
+                  "the history is hidden, because service "
+                      + name
+                      + " is not in one of your stacks")));
+    }
+    // Any node may have run a task or a proxy during the period.
+    return usage.history(state.nodes(), query);
+  }
+
+  /**
+   * Returns this node's part of a graph. A worker cannot check stacks, so this requires an
+   * administrator.
+   */
+  public CompletionStage<MetricHistoryView> localHistory(HistoryQuery query) {
+    return authorizer
+        .node(Permission.NODE_ENGINE)
+        .history()
+        .flatMap(history -> history.query(query))
+        .orElseThrow(() ->
+            new UnreachableException("the node's metric history is busy or closed; try again"));
   }
 
   /** Returns what uses the disks of any node. */

@@ -2,6 +2,8 @@ package dev.skep.server.rest;
 
 import dev.skep.admission.node.NewNode;
 import dev.skep.admission.node.NodeAdmission;
+import dev.skep.agent.history.HistoryRecorder;
+import dev.skep.agent.history.MetricHistory;
 import dev.skep.agent.logs.LogArchive;
 import dev.skep.agent.proxy.ProxyTraffic;
 import dev.skep.agent.usage.UsageMeter;
@@ -138,10 +140,10 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
   private final CompletableFuture<Backup> restored = new CompletableFuture<>();
   private final InstantSource clock = () -> Instant.now().plus(skipped);
   private final ScheduledThreadPoolExecutor thread = new ScheduledThreadPoolExecutor(1);
-  private final Store store = new InMemoryStore(SELF, clock, thread);
+  private final Store store;
   private final ClusterKey clusterKey = ClusterKey.generate(RANDOM);
   private final EnvelopeCipher envelope = new EnvelopeCipher(clusterKey, RANDOM);
-  private final ClusterAccess access = new ClusterAccess(store, envelope, clock, RANDOM);
+  private final ClusterAccess access;
   private final ControllerDriver driver;
   private Future<?> timer = CompletableFuture.completedFuture(null);
   private final Map<Id, FakeVolumeStore> volumes = new ConcurrentHashMap<>();
@@ -154,6 +156,7 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
   private final NodeTunnels tunnels;
   private volatile Optional<EngineAddress> localEngine = Optional.empty();
   private volatile Optional<LogArchive> logArchive = Optional.empty();
+  private volatile Optional<MetricHistory> history = Optional.empty();
   private final String selfHostname;
   private final String otherHostname;
 
@@ -180,15 +183,24 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
    * the test.
    */
   public InMemoryManager(NodeTunnels tunnels) {
-    this(tunnels, "node-1", "node-2");
+    this(tunnels, "node-1", "node-2", Duration.ZERO);
   }
 
   /** Creates a manager with custom hostnames for itself and for the initial worker. */
   public InMemoryManager(String selfHostname, String otherHostname) {
-    this(new NodeTunnels(desired -> false, RANDOM), selfHostname, otherHostname);
+    this(new NodeTunnels(desired -> false, RANDOM), selfHostname, otherHostname, Duration.ZERO);
   }
 
-  private InMemoryManager(NodeTunnels tunnels, String selfHostname, String otherHostname) {
+  /** Creates a manager whose clock starts in the past, by the given duration. */
+  public InMemoryManager(Duration age) {
+    this(new NodeTunnels(desired -> false, RANDOM), "node-1", "node-2", age);
+  }
+
+  private InMemoryManager(
+      NodeTunnels tunnels, String selfHostname, String otherHostname, Duration age) {
+    skipped = age.negated();
+    store = new InMemoryStore(SELF, clock, thread);
+    access = new ClusterAccess(store, envelope, clock, RANDOM);
     this.tunnels = tunnels;
     this.selfHostname = selfHostname;
     this.otherHostname = otherHostname;
@@ -601,7 +613,7 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
   }
 
   private Observations.NodeObservation alive(String name) {
-    Instant forever = clock.instant().plus(Duration.ofDays(1));
+    Instant forever = clock.instant().plus(Duration.ofDays(365));
     return new Observations.NodeObservation(forever, true, "10.0.0.1", host(name), 0);
   }
 
@@ -794,7 +806,8 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
         null,
         null,
         "",
-        "");
+        "",
+        history.map(MetricHistory::warnings).orElse(List.of()));
   }
 
   @Override
@@ -815,6 +828,20 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
   @Override
   public Optional<VolumeView.MoveStatus> moveStatus(String volume) {
     return moves.status(volume);
+  }
+
+  /** Serves the files in a directory as this node's metric history. */
+  public void serveHistory(Path directory) {
+    history.ifPresent(MetricHistory::close);
+    history =
+        Optional.of(
+            new MetricHistory(
+                new HistoryRecorder(directory, InstantSource.system(), System::nanoTime)));
+  }
+
+  @Override
+  public Optional<MetricHistory> history() {
+    return history;
   }
 
   @Override
@@ -845,6 +872,7 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
 
   @Override
   public void close() {
+    history.ifPresent(MetricHistory::close);
     thread.shutdownNow();
     store.close();
   }

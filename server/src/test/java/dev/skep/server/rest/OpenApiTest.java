@@ -173,7 +173,7 @@ class OpenApiTest {
       return "integer int64";
     } else if (type == int.class || type == Integer.class) {
       return "integer int32";
-    } else if (type == double.class) {
+    } else if (type == double.class || type == Double.class) {
       return "number double";
     } else if (type == boolean.class || type == Boolean.class) {
       return "boolean";

@@ -5,10 +5,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.Access;
 import dev.skep.api.model.Task;
 import dev.skep.api.wire.rest.DiskUsageView;
 import dev.skep.api.wire.rest.ErrorResponse;
+import dev.skep.api.wire.rest.MetricHistoryView;
 import dev.skep.api.wire.rest.ServiceView;
+import dev.skep.api.wire.rest.StatusView;
 import dev.skep.api.wire.rest.TaskUsageView;
 import dev.skep.api.wire.rest.UsageView;
 import dev.skep.cli.client.DaemonClient;
@@ -21,9 +24,13 @@ import dev.skep.server.leader.git.GitClient;
 import dev.skep.server.leader.volume.FakeVolumeTransfer;
 import dev.skep.server.ops.NodeEndpoints;
 import dev.skep.server.ops.Operations;
+import dev.skep.server.ops.Principal;
+import dev.skep.server.ops.UsageOperations;
 import dev.skep.server.ops.images.ImageLookup;
 import io.vertx.core.Vertx;
 import io.vertx.ext.web.Router;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -32,6 +39,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -60,19 +68,21 @@ class UsageApiTest {
 
   @BeforeEach
   void start() {
-    NodeEndpoints endpoints = new NodeEndpoints(this::daemon, this::daemon, Optional.empty());
-    Operations.Factory ops =
-        Operations.factory(
-            vertx,
-            manager,
-            ImageLookup.none(),
-            new GitClient(),
-            InMemoryManager.noLogs(vertx),
-            endpoints,
-            FakeVolumeTransfer.unused(),
-            () -> now);
-    Router router = new NativeApi(vertx, ops).router();
+    Router router = new NativeApi(vertx, operations()).router();
     UnixListener.listen(vertx, socket, router).await();
+  }
+
+  private Operations.Factory operations() {
+    NodeEndpoints endpoints = new NodeEndpoints(this::daemon, this::daemon, Optional.empty());
+    return Operations.factory(
+        vertx,
+        manager,
+        ImageLookup.none(),
+        new GitClient(),
+        InMemoryManager.noLogs(vertx),
+        endpoints,
+        FakeVolumeTransfer.unused(),
+        () -> now);
   }
 
   @AfterEach
@@ -189,6 +199,96 @@ class UsageApiTest {
     assertError(
         "/tasks/" + taskOn(InMemoryManager.OTHER).id() + "/usage", ErrorResponse.NODE_UNREACHABLE);
     assertError("/tasks/x/usage", ErrorResponse.NOT_FOUND);
+  }
+
+  private String startServiceWithHistory() {
+    startGlobalService();
+    String name = manager.store().state().services().findFirst().orElseThrow().meta().name();
+    SyntheticHistory.write(
+        socket.resolveSibling("history"), List.of(name), "a.test", Duration.ofMinutes(30), now);
+    manager.serveHistory(socket.resolveSibling("history"));
+    return name;
+  }
+
+  private void assertHistoryLacksOtherNode(String service, String reason) {
+    MetricHistoryView history =
+        client.get("/services/" + service + "/metric-history?range=1h", MetricHistoryView.class);
+    assertThat(history.points()).hasSizeBetween(30, 31);
+    assertThat(history.missing())
+        .containsExactly(
+            new UsageView.UnresponsiveNode(InMemoryManager.OTHER.toString(), "node-2", reason));
+  }
+
+  @Test
+  void metricHistoryNamesUnreachableOldHangingAndDownNodes() {
+    String service = startServiceWithHistory();
+    assertHistoryLacksOtherNode(service, "node node-2 is unreachable");
+    AtomicBoolean responds = new AtomicBoolean(true);
+    UnixListener.listen(
+            vertx,
+            hangingSocket,
+            request -> {
+              if (responds.getAndSet(false)) {
+                request.response().setStatusCode(404).end("{\"code\":\"no-such-route\"}");
+              }
+            })
+        .await();
+    hangs = true;
+    assertHistoryLacksOtherNode(service, "the node runs an older version of skep; upgrade it");
+    assertHistoryLacksOtherNode(service, "the node did not report its metric history within 2 s");
+    manager.failNodeUntilDown(InMemoryManager.OTHER);
+    assertHistoryLacksOtherNode(service, "the node is down");
+  }
+
+  @Test
+  void metricHistoryRejectsInvalidRangesAndForeignRoutes() {
+    String path = "/services/" + startServiceWithHistory() + "/metric-history";
+    for (String range : List.of("x", "59s", "-1h", "169h")) {
+      assertThatThrownBy(() -> client.get(path + "?range=" + range))
+          .hasMessageContaining("from 1m to 168h");
+    }
+    assertError(path + "?route=a.test", ErrorResponse.NOT_FOUND);
+  }
+
+  @Test
+  void damagedHistoryIsReportedWithTheGraphAndInTheStatus() throws IOException {
+    startServiceWithHistory();
+    Path files = socket.resolveSibling("history");
+    Files.writeString(files.resolve("7_" + now.getEpochSecond() + ".samples"), "damaged");
+    manager.serveHistory(files);
+    MetricHistoryView history = client.get("/nodes/node-1/metric-history", MetricHistoryView.class);
+    assertThat(history.points()).isNotEmpty();
+    assertThat(history.warnings().getFirst()).contains("node node-1", "is damaged");
+    assertThat(client.get("/status", StatusView.class).warnings())
+        .extracting(StatusView.Warning::message)
+        .contains(history.warnings().getFirst());
+  }
+
+  @Test
+  void deployerSeesOnlyTheHistoryOfItsStacks() throws IOException {
+    String foreign = startServiceWithHistory();
+    Path stack =
+        Files.writeString(
+            socket.resolveSibling("shop.yml"), "name: shop\nservices: {web: {image: 'web:1'}}");
+    manager
+        .cli(socket.resolveSibling("."), Map.of("SKEP_SOCKET", socket.toString()))
+        .run("apply", "-f", stack.toString())
+        .orThrow();
+    UsageOperations usage =
+        operations()
+            .forPrincipal(new Principal("ci", Access.deployer(List.of("shop")), ""))
+            .usage();
+    MetricHistoryView hidden =
+        usage.serviceHistory(foreign, "", Duration.ofHours(1)).toCompletableFuture().join();
+    assertThat(hidden.points()).isEmpty();
+    assertThat(hidden.warnings().getFirst()).contains("not in one of your stacks");
+    assertThat(
+            usage
+                .serviceHistory("shop_web", "", Duration.ofHours(1))
+                .toCompletableFuture()
+                .join()
+                .points())
+        .isNotEmpty();
   }
 
   private void assertError(String path, String code) {

@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param dashboard the status of the dashboard, or null unless this node is to serve it
  * @param hostname the host's own name, which can differ from the node's; empty in skep 0.1
  * @param addressProblem the advertised address that the host has lost and the remedy, or empty
+ * @param historyWarnings the recent problems of the node's metric history, with their remedies
  */
 public record NodeStatusView(
     List<Disk> disks,
@@ -21,12 +22,14 @@ public record NodeStatusView(
     @Nullable ImageSpaceView imageSpace,
     @Nullable DashboardView dashboard,
     String hostname,
-    String addressProblem) {
+    String addressProblem,
+    List<String> historyWarnings) {
   public NodeStatusView {
     disks = Immutable.list(disks);
     certificates = Immutable.list(certificates);
     hostname = Immutable.string(hostname);
     addressProblem = Immutable.string(addressProblem);
+    historyWarnings = Immutable.list(historyWarnings);
   }
 
   /**

@@ -1,5 +1,6 @@
 package dev.skep.server.cluster.membership;
 
+import dev.skep.agent.history.MetricHistory;
 import dev.skep.agent.logs.LogArchive;
 import dev.skep.agent.proxy.ProxyTraffic;
 import dev.skep.agent.usage.UsageMeter;
@@ -42,6 +43,11 @@ public interface NodeAgent extends SessionAgent, AutoCloseable {
 
   /** Returns the meter for the resource usage of this host and its tasks. */
   UsageMeter usage();
+
+  /** Returns this node's past usage and traffic, or empty if the agent records none. */
+  default Optional<MetricHistory> history() {
+    return Optional.empty();
+  }
 
   /** Returns how full this node's disks are, without measuring the files on them. */
   default List<DiskUsageView.Disk> disks() {

@@ -1,5 +1,6 @@
 package dev.skep.server.cluster.membership;
 
+import dev.skep.agent.history.MetricHistory;
 import dev.skep.agent.logs.LogArchive;
 import dev.skep.agent.proxy.ProxyTraffic;
 import dev.skep.agent.usage.UsageMeter;
@@ -115,6 +116,9 @@ public interface NodeLifecycle {
    *     cluster
    */
   UsageMeter usage();
+
+  /** Returns this node's past usage and traffic, or empty if its agent records none. */
+  Optional<MetricHistory> history();
 
   /** Returns how full this node's disks are, without measuring the files on them. */
   List<DiskUsageView.Disk> disks();

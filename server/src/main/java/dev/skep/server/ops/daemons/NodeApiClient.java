@@ -3,6 +3,8 @@ package dev.skep.server.ops.daemons;
 import dev.skep.api.Id;
 import dev.skep.api.wire.codec.ApiCodec;
 import dev.skep.api.wire.json.JsonReader;
+import dev.skep.api.wire.json.Tree;
+import dev.skep.api.wire.rest.ErrorResponse;
 import dev.skep.server.cluster.tunnel.UnreachableException;
 import dev.skep.server.engineproxy.EngineAddress;
 import dev.skep.server.engineproxy.EngineAddressResolver;
@@ -116,7 +118,11 @@ public final class NodeApiClient {
   private static String errorMessage(BufferedResponse reply) {
     String status = "the node responded with HTTP status " + reply.status();
     try {
-      String message = JsonReader.read(reply.body().toString()).at("message").text();
+      Tree error = JsonReader.read(reply.body().toString());
+      if (error.at("code").text().equals(ErrorResponse.NO_SUCH_ROUTE)) {
+        return "the node runs an older version of skep; upgrade it";
+      }
+      String message = error.at("message").text();
       return message.isEmpty() ? status : message;
     } catch (IllegalArgumentException notJson) {
       return status;

@@ -12,6 +12,7 @@ import dev.skep.api.wire.rest.NodeStatusView.Certificate;
 import dev.skep.api.wire.rest.NodeStatusView.Disk;
 import dev.skep.api.wire.rest.StatusView.Problem;
 import dev.skep.api.wire.rest.StatusView.Warning;
+import dev.skep.server.ops.usage.UsageViews;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -71,9 +72,12 @@ public record NodeChecks(
    */
   static NodeChecks of(Map<Node, NodeStatusView> latest, Instant now) {
     List<Problem> found = new ArrayList<>();
-    List<Warning> renamed = new ArrayList<>();
+    List<Warning> warnings = new ArrayList<>();
     latest.forEach((node, report) -> {
-      hostnameWarning(node, report).ifPresent(renamed::add);
+      hostnameWarning(node, report).ifPresent(warnings::add);
+      UsageViews.historyWarnings(node, report.historyWarnings())
+          .forEach(message ->
+              warnings.add(Warning.of(WarningReason.METRIC_HISTORY_INCOMPLETE, message)));
       if (!report.addressProblem().isEmpty()) {
         found.add(
             new Problem(
@@ -96,7 +100,7 @@ public record NodeChecks(
     return new NodeChecks(
         List.copyOf(latest.values()),
         found,
-        renamed,
+        warnings,
         latest.keySet().stream().map(Node::id).collect(Collectors.toSet()));
   }
 

@@ -1,16 +1,22 @@
 package dev.skep.server.ops.usage;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import dev.skep.admission.decision.ObjectLookup;
 import dev.skep.admission.decision.RejectedException;
+import dev.skep.agent.history.HistoryQuery;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.util.Futures;
 import dev.skep.api.wire.rest.DiskUsageView;
+import dev.skep.api.wire.rest.MetricHistoryView;
 import dev.skep.api.wire.rest.TaskUsageView;
 import dev.skep.api.wire.rest.UsageView;
+import dev.skep.server.cluster.tunnel.UnreachableException;
 import dev.skep.server.ops.daemons.NodeApiClient;
+import java.net.URLEncoder;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -18,6 +24,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Collects resource usage from the nodes. Thread-safe and non-blocking. */
@@ -30,6 +37,9 @@ public final class ClusterUsage {
 
   /** Timeout for a node's disk usage. The node waits up to 8 seconds for its measurement. */
   private static final Duration DISK_TIMEOUT = Duration.ofSeconds(10);
+
+  /** Maximum time for which a failed node delays a graph, until it is marked as down. */
+  private static final Duration HISTORY_TIMEOUT = Duration.ofSeconds(2);
 
   /** How long a result is cached, which is half of a node's sampling interval. */
   private static final Duration CACHE_TTL = Duration.ofSeconds(5);
@@ -101,6 +111,40 @@ public final class ClusterUsage {
     return node == null
         ? CompletableFuture.completedStage(UsageViews.history(task, List.of()))
         : query(node, "/node/usage/" + found.id(), TaskUsageView.class);
+  }
+
+  /** Adds up the past samples of nodes. A node that cannot be queried is reported as missing. */
+  public CompletionStage<MetricHistoryView> history(Stream<Node> nodes, HistoryQuery query) {
+    HistoryMerger merger = new HistoryMerger(query);
+    return CompletableFuture.allOf(
+            nodes
+                .map(node ->
+                    historyOf(node, query)
+                        .thenAccept(part -> merger.add(node, part))
+                        .exceptionally(failure -> {
+                          merger.addMissing(missing(node, failure));
+                          return null;
+                        })
+                        .toCompletableFuture())
+                .toArray(CompletableFuture[]::new))
+        .thenApply(_ -> merger.result());
+  }
+
+  private CompletionStage<MetricHistoryView> historyOf(Node node, HistoryQuery query) {
+    if (node.isDown()) {
+      return CompletableFuture.failedStage(new UnreachableException("the node is down"));
+    }
+    String path =
+        "/node/metric-history?service=%s&route=%s&until=%s&range=%ds"
+            .formatted(
+                URLEncoder.encode(query.service(), UTF_8),
+                URLEncoder.encode(query.route(), UTF_8),
+                query.until(),
+                query.range().toSeconds());
+    return client.get(
+        node.id(),
+        new NodeApiClient.Query<>(
+            path, MetricHistoryView.class, "metric history", HISTORY_TIMEOUT));
   }
 
   /** Returns what uses a node's disks. If the node cannot be queried, the view has the reason. */

@@ -6,6 +6,7 @@ import dev.skep.agent.usage.UsageSample;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.value.Strings;
 import dev.skep.api.wire.rest.DiskUsageView;
 import dev.skep.api.wire.rest.TaskUsageView;
 import dev.skep.api.wire.rest.UsageView;
@@ -19,6 +20,11 @@ import java.util.stream.Collectors;
 public final class UsageViews {
   /** CPU usage is rounded to a thousandth of a core, because finer values are noise. */
   private static final double PRECISION = 1000;
+
+  /** Limits on the warnings of an untrusted node. A real node has one for each of a few causes. */
+  private static final int MAX_WARNINGS = 4;
+
+  private static final int MAX_WARNING_LENGTH = 500;
 
   private UsageViews() {}
 
@@ -84,6 +90,19 @@ public final class UsageViews {
                     sample.receivedPerSecond(),
                     sample.sentPerSecond()))
             .toList());
+  }
+
+  /** Attributes the reported problems of a metric history to their node, and limits their size. */
+  public static List<String> historyWarnings(Node node, List<String> reported) {
+    return reported.stream()
+        .limit(MAX_WARNINGS)
+        .map(message -> message.substring(0, Math.min(message.length(), MAX_WARNING_LENGTH)))
+        .map(message ->
+            "metric history of node "
+                + node.meta().name()
+                + ": "
+                + Strings.wellFormed(message).replaceAll("\\p{Cc}", " "))
+        .toList();
   }
 
   private static double rounded(double cpu) {

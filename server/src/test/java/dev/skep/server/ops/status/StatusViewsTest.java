@@ -135,7 +135,8 @@ class StatusViewsTest {
                     null,
                     null,
                     "",
-                    ""),
+                    "",
+                    List.of()),
             Samples.node("b"),
                 new NodeStatusView(
                     List.of(new Disk("b", "images", 95, 0)),
@@ -143,7 +144,8 @@ class StatusViewsTest {
                     null,
                     null,
                     "",
-                    ""));
+                    "",
+                    List.of()));
 
     StatusView status = status(true, NodeChecks.of(reports, NOW));
 

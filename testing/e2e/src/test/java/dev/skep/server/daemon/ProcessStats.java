@@ -34,6 +34,10 @@ record ProcessStats(double cpuSeconds, long writtenBytes, long peakBytes) {
         readField(process.resolve("status"), "VmHWM:") << 10);
   }
 
+  static double residentMebibytes(long pid) throws IOException {
+    return readField(Path.of("/proc", String.valueOf(pid), "status"), "VmRSS:") / 1024.0;
+  }
+
   private static long readField(Path file, String name) throws IOException {
     List<String> lines = Files.readAllLines(file);
     String line = lines.stream().filter(each -> each.startsWith(name)).findFirst().orElseThrow();

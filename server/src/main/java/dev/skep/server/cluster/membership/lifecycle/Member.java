@@ -1,5 +1,6 @@
 package dev.skep.server.cluster.membership.lifecycle;
 
+import dev.skep.agent.history.MetricHistory;
 import dev.skep.agent.runtime.ImageStore.DiskUsage;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
@@ -385,7 +386,8 @@ public final class Member implements AutoCloseable {
         agent.imageSpace().orElse(null),
         role.manager().flatMap(manager -> manager.dashboard().status()).orElse(null),
         environment.host().description().hostname(),
-        addressProblem());
+        addressProblem(),
+        agent.history().map(MetricHistory::warnings).orElse(List.of()));
   }
 
   private static NodeStatusView.Certificate validity(

@@ -1,5 +1,6 @@
 package dev.skep.server.cluster.membership.lifecycle;
 
+import dev.skep.agent.history.MetricHistory;
 import dev.skep.agent.logs.LogArchive;
 import dev.skep.agent.proxy.ProxyTraffic;
 import dev.skep.agent.usage.UsageMeter;
@@ -527,6 +528,11 @@ public final class NodeDaemon implements NodeLifecycle, AutoCloseable {
   @Override
   public void acceptExpiredCertificates(Duration duration) {
     currentMember().acceptExpiredCertificates(duration);
+  }
+
+  @Override
+  public Optional<MetricHistory> history() {
+    return currentMember().agent().history();
   }
 
   @Override
