@@ -180,9 +180,9 @@
         <artifactId>maven-antrun-plugin</artifactId>
         <executions>
           <execution>
-            <!-- Adds xterm.js to the dashboard's files. npm verifies the checksums in the lock file. The
-                 plugin resolves test dependencies, so an earlier phase would break `mvn compile`. -->
-            <id>xterm</id>
+            <!-- Adds xterm.js and uPlot to the dashboard's files. npm verifies the checksums in the lock file.
+                 The plugin resolves test dependencies, so an earlier phase would break `mvn compile`. -->
+            <id>dashboard-libraries</id>
             <phase>generate-test-resources</phase>
             <goals><goal>run</goal></goals>
             <configuration>
@@ -199,6 +199,9 @@
                 <copy file="${from}/xterm/LICENSE" tofile="${to}/xterm.LICENSE"/>
                 <copy file="${from}/addon-fit/lib/addon-fit.mjs" tofile="${to}/xterm-fit.js"/>
                 <copy file="${from}/addon-fit/LICENSE" tofile="${to}/xterm-fit.LICENSE"/>
+                <copy file="${npm}/node_modules/uplot/dist/uPlot.esm.js" tofile="${to}/uplot.js"/>
+                <copy file="${npm}/node_modules/uplot/dist/uPlot.min.css" tofile="${to}/uplot.css"/>
+                <copy file="${npm}/node_modules/uplot/LICENSE" tofile="${to}/uplot.LICENSE"/>
               </target>
             </configuration>
           </execution>

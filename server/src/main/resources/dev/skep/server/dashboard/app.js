@@ -5,7 +5,7 @@ import { ClusterView } from './cluster.js';
 import { EventsView } from './events.js';
 import { GitSourcesView, GitSourceView } from './git-source.js';
 import { NodeView } from './node.js';
-import { RoutesView } from './routes.js';
+import { RoutesView, RouteView } from './routes.js';
 import { Sidebar } from './sidebar.js';
 import { ServiceView } from './service.js';
 import { StackView } from './stack.js';
@@ -27,6 +27,7 @@ const VIEWS = {
   stacks: StacksView,
   services: ServicesView,
   routes: RoutesView,
+  route: RouteView,
   nodes: NodesView,
   volumes: VolumesView,
   volume: VolumeView,

@@ -123,7 +123,7 @@ export function useObjects(feed, kind, trigger) {
 }
 
 /** The route for each kind of object. Objects without their own page link to their list, filtered by name. */
-const ROUTES = { node: 'node', task: 'task', service: 'service', stack: 'stack', gitsource: 'gitsource', backup: 'backup', route: 'routes', volume: 'volume', network: 'networks', secret: 'secret', config: 'config' };
+const ROUTES = { node: 'node', task: 'task', service: 'service', stack: 'stack', gitsource: 'gitsource', backup: 'backup', route: 'route', volume: 'volume', network: 'networks', secret: 'secret', config: 'config' };
 
 /** Links to an object. Nodes and tasks are identified by `id`, because their names are not unique. */
 export function Link({ kind, id, name, label = name }) {

@@ -17,6 +17,7 @@ const PARENTS = {
   stack: 'stacks',
   service: 'services',
   task: 'services',
+  route: 'routes',
   secret: 'secrets',
   config: 'configs',
   gitsource: 'gitsources',

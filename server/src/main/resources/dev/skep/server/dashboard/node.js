@@ -2,6 +2,7 @@ import { html } from './preact.js';
 import { activeTasks, totalReservations } from './model.js';
 import { Timeline } from './events.js';
 import { Age, Health, HealthNotice, Labels, NotFound, Properties } from './components.js';
+import { NodeHistory } from './history.js';
 import { isAdmin } from './identity.js';
 import { NodeActions } from './node-actions.js';
 import { TaskTable } from './task-table.js';
@@ -45,6 +46,7 @@ function NodeDetails({ feed, cluster, node, usage }) {
       ['Joined', html`<${Age} time=${node.createdAt} /> ago`],
       ['ID', html`<code>${node.id}</code>`],
     ]} />
+    <${NodeHistory} feed=${feed} node=${node} />
     <${TaskTable} cluster=${cluster} tasks=${tasks} />
     ${node.state !== 'down' && html`<${DiskUsage} key=${node.id} node=${node} />`}
     <${Timeline} feed=${feed} kind="node" objectRef=${node.id} />

@@ -1,8 +1,9 @@
 // The HTTP routes that the proxy serves.
 
 import { get, path } from './api.js';
-import { Link, usePolling } from './components.js';
+import { Link, Loading, NotFound, Properties, usePolling } from './components.js';
 import { formatAge } from './format.js';
+import { ServiceHistory } from './history.js';
 import { ListPage } from './lists.js';
 import { html } from './preact.js';
 
@@ -25,7 +26,7 @@ function certificate({ tls, expiresAt }) {
 }
 
 const COLUMNS = [
-  { title: 'URL', text: (route) => route.url, render: (route) => html`<${RouteUrl} route=${route} />` },
+  { title: 'URL', text: (route) => route.url, render: (route) => html`<${Link} kind="route" name=${route.name} label=${route.url} />` },
   { title: 'Service', optional: true, text: (route) => route.service, render: (route) => html`<${Link} kind="service" name=${route.service} />` },
   { title: 'Certificate', optional: true, text: certificate, sortKey: (route) => route.expiresAt ?? '' },
   {
@@ -41,6 +42,28 @@ export function RoutesView({ cluster, name }) {
   const { value, error } = useRoutes(cluster);
   const rows = value?.map((route) => ({ ...route, id: route.name }));
   return html`<${ListPage} title="Routes" name=${name} columns=${COLUMNS} rows=${rows} error=${error} />`;
+}
+
+/** The status and the graphs of one route. */
+export function RouteView({ cluster, name }) {
+  const { value, error } = useRoutes(cluster);
+  if (!value) return html`<${Loading} error=${error} />`;
+  // A problem with a certificate names only the host.
+  const route = value.find((each) => each.name === name) ?? value.find((each) => each.name.startsWith(`${name}/`));
+  const service = [...cluster.services.values()].find((each) => each.name === route?.service);
+  if (!service) return html`<${NotFound} resource=${`Route ${name}`} />`;
+  return html`
+    <div class="title"><h1 class="long">${route.name}</h1><${RouteState} route=${route} /></div>
+    ${route.message && html`<p class=${`warning ${STATE_CLASSES[route.state]}`}><b>${route.reason}</b> ${route.message}</p>`}
+    <${Properties} entries=${[
+      ['URL', html`<${RouteUrl} route=${route} />`],
+      ['Service', html`<${Link} kind="service" name=${route.service} />`],
+      ['Port', route.port > 0 && route.port],
+      ['Redirect', route.redirect],
+      ['Certificate', certificate(route)],
+    ]} />
+    <${ServiceHistory} service=${service} route=${route.name} />
+  `;
 }
 
 /** Links to the routes of a service or stack. Renders nothing if it has none. */

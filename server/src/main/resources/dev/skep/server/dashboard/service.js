@@ -3,6 +3,7 @@ import { ActionButtons, command, DialogButton } from './actions.js';
 import { Autoscale } from './autoscale.js';
 import { Timeline } from './events.js';
 import { GitNotice } from './git-source.js';
+import { ServiceHistory } from './history.js';
 import { manages } from './identity.js';
 import { JobRuns, RunButton } from './job.js';
 import { Logs, LogsOnRequest } from './logs.js';
@@ -61,6 +62,7 @@ export function ServiceView({ feed, cluster, name }) {
     ${triggered ? html`<${JobRuns} key=${service.id} service=${service} />` : html`<${Rollout} service=${service} tasks=${tasks} />`}
     ${service.mode === 'replicated' && html`<${Autoscale} key=${service.id} service=${service} />`}
     ${service.mode === 'replicated' && html`<${Standbys} key=${`standbys ${service.id}`} feed=${feed} service=${service} />`}
+    <${ServiceHistory} service=${service} />
     <${Configuration} service=${service} />
     <${Logs} kind="service" objectId=${service.id} stack=${service.stack} />
     <${Timeline} feed=${feed} kind="service" objectRef=${service.name} />

@@ -1,4 +1,5 @@
 import { get, path } from './api.js';
+import { Chart, UNITS } from './chart.js';
 import { Loading, usePolling } from './components.js';
 import { html } from './preact.js';
 import { formatBytes } from './format.js';
@@ -74,27 +75,19 @@ export function DiskUsage({ node }) {
   </div>`;
 }
 
+const TASK_CHARTS = [
+  ['CPU', 'cpu', UNITS.cores],
+  ['Memory', 'memoryBytes', UNITS.bytes],
+  ['Received', 'receivedPerSecond', UNITS.byteRate],
+  ['Sent', 'sentPerSecond', UNITS.byteRate],
+];
+
 /** Charts of a task's CPU, memory, and network usage over the last hour. */
 export function UsageCharts({ task }) {
   const { value: usage } = usePolling(() => get(path`/tasks/${task}/usage`));
   if (!usage?.samples.length) return null;
-  const last = usage.samples.at(-1);
-  return html`<div class="charts">
-    <${Chart} name="CPU" current=${`${last.cpu.toFixed(2)} cores`} values=${usage.samples.map((each) => each.cpu)} />
-    <${Chart} name="Memory" current=${formatBytes(last.memoryBytes)} values=${usage.samples.map((each) => each.memoryBytes)} />
-    <${Chart} name="Received" current=${`${formatBytes(last.receivedPerSecond)}/s`} values=${usage.samples.map((each) => each.receivedPerSecond)} />
-    <${Chart} name="Sent" current=${`${formatBytes(last.sentPerSecond)}/s`} values=${usage.samples.map((each) => each.sentPerSecond)} />
+  const times = usage.samples.map((sample) => Date.parse(sample.at));
+  return html`<div class="charts task-charts">
+    ${TASK_CHARTS.map(([name, field, unit]) => html`<${Chart} name=${name} unit=${unit} group="task" times=${times} values=${usage.samples.map((sample) => sample[field])} />`)}
   </div>`;
-}
-
-function Chart({ name, current, values }) {
-  const max = Math.max(...values) || 1;
-  const step = 240 / Math.max(1, values.length - 1);
-  const line = values.map((value, i) => `${(i * step).toFixed(1)},${(46 - (44 * value) / max).toFixed(1)}`).join(' ');
-  return html`<figure>
-    <figcaption>${name} <b>${current}</b></figcaption>
-    <svg viewBox="0 0 240 48" preserveAspectRatio="none" aria-hidden="true">
-      <polygon points=${`0,48 ${line} 240,48`} /><polyline points=${line} />
-    </svg>
-  </figure>`;
 }

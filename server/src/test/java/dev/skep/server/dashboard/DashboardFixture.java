@@ -2,6 +2,7 @@ package dev.skep.server.dashboard;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.skep.agent.history.HistoryQuery;
 import dev.skep.api.Id;
 import dev.skep.api.model.Access;
 import dev.skep.api.model.Metadata;
@@ -35,6 +36,7 @@ import dev.skep.server.ops.logs.ClusterLogs;
 import dev.skep.server.ops.logs.FakeLogsEngine;
 import dev.skep.server.rest.InMemoryManager;
 import dev.skep.server.rest.NativeApi;
+import dev.skep.server.rest.SyntheticHistory;
 import dev.skep.store.atomix.transport.RejectionLogger;
 import dev.skep.testbed.process.ExecResult;
 import io.vertx.core.Vertx;
@@ -157,7 +159,15 @@ final class DashboardFixture implements AutoCloseable {
             System::nanoTime);
     server = UnixListener.listen(vertx, socket, handler).await();
     manager.init(InitRequest.defaults()).toCompletableFuture().join();
+    manager.serveHistory(directory.resolve("history"));
     command = new DashboardCommandRunner(socket);
+  }
+
+  /** Gives every node a week of samples for a service and its route. */
+  void recordWeek(String service, String route) {
+    Path files = directory.resolve("history");
+    SyntheticHistory.write(files, List.of(service), route, HistoryQuery.RETENTION, Instant.now());
+    manager.serveHistory(files);
   }
 
   /** Describes a failed container. The manager inspects only containers that have failed. */
@@ -202,9 +212,10 @@ final class DashboardFixture implements AutoCloseable {
         IntStream.range(0, 60)
             .mapToObj(i ->
                 """
-                {"cpu":%.3f,"memoryBytes":%d,"receivedPerSecond":%d,"sentPerSecond":%d}\
+                {"at":"%s","cpu":%.3f,"memoryBytes":%d,"receivedPerSecond":%d,"sentPerSecond":%d}\
                 """
                     .formatted(
+                        Instant.now().minusSeconds(10L * (60 - i)),
                         0.3 + 0.2 * Math.sin(i / 7.0),
                         (90L + i + i % 7) << 20,
                         40_000 + 9_000 * (i % 5),

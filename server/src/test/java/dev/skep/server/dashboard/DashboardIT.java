@@ -114,8 +114,10 @@ class DashboardIT {
     browser.discardConsoleMessages("");
     assertThat(messages)
         .filteredOn(message -> !message.matches(".*status of 400 .*/nodes/.*[?&]dryRun=true"))
-        // The page of a service can poll its routes just after a test has removed the service.
-        .filteredOn(message -> !message.matches(".*status of 404 .*/routes\\?service=\\w+"))
+        // The page of a service can poll just after a test has removed the service.
+        .filteredOn(message ->
+            !message.matches(
+                ".*status of 404 .*/(routes\\?service=\\w+|metric-history.*|events.*&since=.*)"))
         .isEmpty();
   }
 

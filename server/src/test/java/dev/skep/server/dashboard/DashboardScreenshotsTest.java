@@ -153,7 +153,7 @@ class DashboardScreenshotsTest {
       stacks stack/shop services service/shop_api secrets secret/db_password configs
       config/api_config gitsources gitsource/production apply/shop routes networks volumes
       volume/shop_db-data volume/docs_index backups backup/nightly nodes node/prod-mgr-1 events
-      tokens audit
+      tokens audit route/docs.example.com
       """;
 
   private static final List<Integer> REVIEW_WIDTHS = List.of(1440, 390);
@@ -196,6 +196,7 @@ class DashboardScreenshotsTest {
     fixture.createPayload("config", "api_config", "x".repeat(1800));
     fixture.apply("monitoring", MONITORING);
     fixture.apply("shop", SHOP.formatted("2.7.1", 2));
+    fixture.recordWeek("shop_api", "docs.example.com");
     browser = new Chromium(directory);
     browser.setColorScheme("light");
     browser.open(fixture.link());
