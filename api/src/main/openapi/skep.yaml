@@ -3254,6 +3254,32 @@ paths:
             application/json:
               schema: { $ref: "#/components/schemas/RequestCountsView" }
         default: { $ref: "#/components/responses/Error" }
+  /node/traffic:
+    get:
+      tags: [routes]
+      operationId: getLocalTraffic
+      summary: Get the recent requests of this node's proxy
+      description: Also available on workers.
+      responses:
+        "200":
+          description: The counts, which are empty if the node has no proxy.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/RecentRequestsView" }
+        default: { $ref: "#/components/responses/Error" }
+  /node/route-traffic:
+    get:
+      tags: [routes]
+      operationId: getCollectedTraffic
+      summary: Get the traffic that this manager has collected from the proxies
+      description: Other managers read this from the leader. Clients use `GET /routes` instead.
+      responses:
+        "200":
+          description: The traffic, which is empty unless this manager is the leader.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/RouteTrafficView" }
+        default: { $ref: "#/components/responses/Error" }
   /node/updates:
     get:
       tags: [usage]
@@ -5200,6 +5226,9 @@ components:
         health:
           $ref: "#/components/schemas/HealthView"
           description: The health condition.
+        taskHealth:
+          description: The condition without regard to requests. Absent if it equals `health`.
+          $ref: "#/components/schemas/HealthView"
         removing:
           type: boolean
           description: Whether the service is being removed.
@@ -7215,6 +7244,9 @@ components:
         message:
           type: string
           description: What is wrong and how to fix it, or empty.
+        traffic:
+          description: The recent requests. Absent if they are unknown.
+          $ref: "#/components/schemas/RouteViewTraffic"
     GitSourceView:
       description: A Git source and its status. Secrets appear only by name.
       type: object
@@ -8018,6 +8050,62 @@ components:
           format: int64
         loadPercent:
           description: The highest measured load as a percentage of the target of all replicas; absent if unknown.
+          type: integer
+          format: int64
+    RecentRequestsView:
+      type: object
+      description: The requests that a node's proxy has finished in the last five minutes.
+      required: [measuredSeconds, routes]
+      properties:
+        measuredSeconds:
+          description: How long the node has been counting.
+          type: integer
+          format: int64
+        routes:
+          description: The routes that have had requests, by name.
+          type: object
+          additionalProperties: { $ref: "#/components/schemas/RecentRequestsViewCounts" }
+    RecentRequestsViewCounts:
+      type: object
+      description: The requests for one route.
+      required: [requests, errors, latencyMillis]
+      properties:
+        requests:
+          description: The responses in the last 1, 2, 3, 5, 10, 15, 20, 30, 45, 60, 90, 120, 180, and 300 seconds.
+          type: array
+          items: { type: integer, format: int64 }
+        errors:
+          description: The responses with status 5xx in the same periods.
+          type: array
+          items: { type: integer, format: int64 }
+        latencyMillis:
+          description: The average response time of up to 1,024 of each proxy's latest requests.
+          type: integer
+          format: int64
+    RouteTrafficView:
+      type: object
+      description: The leader's latest measurement of the routes.
+      required: [routes]
+      properties:
+        routes:
+          description: The traffic by route name.
+          type: object
+          additionalProperties: { $ref: "#/components/schemas/RouteViewTraffic" }
+    RouteViewTraffic:
+      type: object
+      description: The requests of the last five minutes, summed over the proxies that have reported.
+      required: [requests, errors, latencyMillis]
+      properties:
+        requests:
+          description: The number of responses.
+          type: integer
+          format: int64
+        errors:
+          description: The responses with status 5xx.
+          type: integer
+          format: int64
+        latencyMillis:
+          description: The average response time of up to 1,024 of each proxy's latest requests.
           type: integer
           format: int64
     RequestCountsView:

@@ -5,6 +5,7 @@ import dev.skep.api.Id;
 import dev.skep.api.intent.ObjectName;
 import dev.skep.api.model.GitSource;
 import dev.skep.api.model.GitSync;
+import dev.skep.api.model.HealthReason;
 import dev.skep.api.model.Resource;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
@@ -72,7 +73,14 @@ final class CommitServices {
               ? updated
               : before.orElseThrow();
       Id revision = applied.getOrDefault(change.name(), service.revision());
-      if (change.isChange() || first || unresolved.contains(service.id())) {
+      // Failing requests concern only the commits that can fix them.
+      boolean excused =
+          changesCluster
+              && !change.isChange()
+              && health.of(service).is(HealthReason.REQUESTS_FAILING)
+              && health.ofTasks(service).is(HealthView.HEALTHY)
+              && !written.containsKey(new ObjectName(Kind.STACK, ClusterHealth.stackName(service)));
+      if (change.isChange() || first || (unresolved.contains(service.id()) && !excused)) {
         awaited.add(revision);
       } else if (stillMonitored.contains(service.id())) {
         monitored.add(revision);
@@ -87,7 +95,7 @@ final class CommitServices {
   }
 
   private boolean canBreak(ClusterHealth health, Service service) {
-    return health.of(service).is(HealthView.HEALTHY)
+    return health.ofTasks(service).is(HealthView.HEALTHY)
         && !state.spec(service.id()).orElseThrow().isJob();
   }
 

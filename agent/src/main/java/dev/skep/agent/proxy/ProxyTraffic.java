@@ -1,5 +1,6 @@
 package dev.skep.agent.proxy;
 
+import dev.skep.api.wire.rest.RecentRequestsView;
 import dev.skep.api.wire.rest.UpdateCountsView;
 import java.time.Duration;
 import java.util.List;
@@ -9,12 +10,22 @@ import java.util.List;
  *
  * @param reloads the number of reloads that this agent process has performed
  * @param updates the responses of the services whose update compares error rates
+ * @param recent the responses of the last minutes
  */
 public record ProxyTraffic(
-    List<RouteTraffic> routes, long reloads, List<UpdateCountsView.Update> updates) {
+    List<RouteTraffic> routes,
+    long reloads,
+    List<UpdateCountsView.Update> updates,
+    RecentRequestsView recent) {
   public ProxyTraffic {
     updates = List.copyOf(updates);
     routes = List.copyOf(routes);
+  }
+
+  /** Creates traffic that has no recent requests. */
+  public ProxyTraffic(
+      List<RouteTraffic> routes, long reloads, List<UpdateCountsView.Update> updates) {
+    this(routes, reloads, updates, RecentRequestsView.NONE);
   }
 
   /**

@@ -1,5 +1,7 @@
 package dev.skep.agent.proxy;
 
+import dev.skep.api.wire.rest.UpdateCountsView.Responses;
+
 /**
  * The number of a route's responses in each status class.
  *
@@ -17,5 +19,10 @@ public record RouteCounts(
         status4xx + Math.max(0, after.status4xx - before.status4xx),
         status5xx + Math.max(0, after.status5xx - before.status5xx),
         errors + Math.max(0, after.errors - before.errors));
+  }
+
+  /** Returns all responses, of which those with status 5xx are errors. */
+  Responses responses() {
+    return new Responses(status2xx + status3xx + status4xx + status5xx, status5xx);
   }
 }

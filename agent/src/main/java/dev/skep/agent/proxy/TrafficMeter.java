@@ -17,6 +17,11 @@ import java.util.stream.Stream;
 
 /** Adds up the counters of all worker processes, each of which starts at zero. Thread-safe. */
 final class TrafficMeter {
+  /**
+   * How long after a change of routed tasks the leader needs current counts to verify a deployment.
+   */
+  private static final Duration WATCH_PERIOD = Duration.ofSeconds(10);
+
   /** The latest sample of each worker process, by task and process ID. */
   private final Map<Id, Map<Integer, WorkerProcessStats>> samples = new HashMap<>();
 
@@ -25,6 +30,9 @@ final class TrafficMeter {
   private final UpdateMeter updates = new UpdateMeter();
   private Map<String, ProxyRoute> routes = Map.of();
   private long reloads;
+  private final RecentRequests recent = new RecentRequests(() -> System.nanoTime() / 1_000_000);
+  private Set<Id> servingTasks = Set.of();
+  private long watchedUntilNanos = System.nanoTime();
 
   /** Sets the routes to measure, and discards the counters of all others. */
   synchronized void setRoutes(ProxyConfig config) {
@@ -36,11 +44,26 @@ final class TrafficMeter {
                     entry -> BackendName.routeKey(entry.route()), entry -> entry, (a, _) -> a));
     totals.keySet().retainAll(routes.keySet());
     responseTimes.keySet().retainAll(routes.keySet());
+    recent.retain(
+        routes.values().stream().map(it -> it.route().name()).collect(Collectors.toSet()));
   }
 
-  /** Sets the services of the ingress network, and returns whether one has a watched update. */
+  /**
+   * Sets the services of the ingress network, and returns whether to read the counters frequently.
+   */
   synchronized boolean setServices(List<NodeNetworks.Service> services) {
-    return updates.setServices(services);
+    Set<Id> serving =
+        services.stream()
+            .filter(service -> !service.routedPorts().isEmpty())
+            .flatMap(service -> service.tasks().stream())
+            .filter(task -> task.state() == NodeNetworks.Backend.State.SERVING)
+            .map(NodeNetworks.Backend::id)
+            .collect(Collectors.toSet());
+    if (!servingTasks.containsAll(serving)) {
+      watchedUntilNanos = System.nanoTime() + WATCH_PERIOD.toNanos();
+    }
+    servingTasks = serving;
+    return updates.setServices(services) || System.nanoTime() - watchedUntilNanos < 0;
   }
 
   /** Returns whether the updates of a routed service compare error rates. */
@@ -59,12 +82,19 @@ final class TrafficMeter {
     sample
         .backends()
         .forEach((name, stats) -> {
-          if (!routes.containsKey(name.route())) {
+          ProxyRoute entry = routes.get(name.route());
+          if (entry == null) {
             return;
           }
           WorkerProcessStats.BackendStats before =
               previous == null ? null : previous.backends().get(name);
-
+          // A first sample can include requests from long before this agent started.
+          if (before != null) {
+            recent.record(
+                entry.route().name(),
+                RouteCounts.ZERO.plusIncrease(before.counts(), stats.counts()).responses(),
+                stats.responseMillis());
+          }
           RouteCounts total = totals.getOrDefault(name.route(), RouteCounts.ZERO);
           totals.put(
               name.route(),
@@ -130,7 +160,7 @@ final class TrafficMeter {
       all.clear();
     }
     all.sort(Comparator.comparing(ProxyTraffic.RouteTraffic::route));
-    return new ProxyTraffic(all, reloads, updateCounts());
+    return new ProxyTraffic(all, reloads, updateCounts(), recent.view());
   }
 
   /** A restarted agent reports nothing, instead of no errors, until it has read the counters. */

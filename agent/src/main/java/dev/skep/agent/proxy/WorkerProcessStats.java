@@ -131,10 +131,7 @@ record WorkerProcessStats(Map<BackendName, BackendStats> backends, BrokenRequest
 
     /** The status classes of a server include only the responses that it has sent itself. */
     Responses responses() throws IOException {
-      RouteCounts counts = counts();
-      long errors = counts.status5xx();
-      return new Responses(
-          counts.status2xx() + counts.status3xx() + counts.status4xx() + errors, errors);
+      return counts().responses();
     }
 
     RouteCounts counts() throws IOException {

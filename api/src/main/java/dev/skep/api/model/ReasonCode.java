@@ -916,6 +916,14 @@ public enum ReasonCode {
       "A user has promoted an update whose error rate was elevated.",
       "",
       "promoted manually although {causes}"),
+  REQUESTS_FAILING(
+      "Most recent requests for a route got status 5xx.",
+      "route, errors, requests",
+      "route {route} is failing: {errors} of {requests} requests got status 5xx"),
+  VERIFYING_REQUESTS(
+      "A route had errors before or just after a change. The next requests decide the outcome.",
+      "route",
+      "route {route} had errors; verifying that its requests succeed now"),
   FAILURE_TOLERATED(
       "The update policy allows the update to continue after a failure.",
       "",

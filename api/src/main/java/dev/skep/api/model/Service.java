@@ -44,6 +44,8 @@ import org.jspecify.annotations.Nullable;
  * @param oneOffOf for the temporary job that runs a one-off task, the ID of the service from which
  *     it was derived; null for other services. Only a request starts its task, and it is removed
  *     unless its client renews it.
+ * @param routeFailures the routes whose requests mostly fail; updating them does not change the
+ *     version
  */
 @Withers
 public record Service(
@@ -60,7 +62,8 @@ public record Service(
     @Nullable JobHistory jobHistory,
     @Nullable RebalanceStatus rebalance,
     @Nullable RolloutReview review,
-    @SinceLevel(2) @Nullable Id oneOffOf)
+    @SinceLevel(2) @Nullable Id oneOffOf,
+    @SinceLevel(2) List<RouteFailure> routeFailures)
     implements Resource, ServiceBuilder.With {
   /** The label of a one-off task's container, as {@code docker compose run} sets it. */
   public static final String ONE_OFF_LABEL = "com.docker.compose.oneoff";
@@ -68,12 +71,14 @@ public record Service(
   public Service {
     changes = Immutable.list(changes);
     logins = Immutable.list(logins);
+    routeFailures = Immutable.list(routeFailures);
   }
 
   /** Creates a service at its first revision. */
   public static Service create(Metadata meta, Id revision) {
     return new Service(
-        meta, revision, null, 1, 0, null, null, null, List.of(), List.of(), null, null, null, null);
+        meta, revision, null, 1, 0, null, null, null, List.of(), List.of(), null, null, null, null,
+        List.of());
   }
 
   /**
@@ -160,5 +165,10 @@ public record Service(
   /** Returns whether this is the temporary job of a one-off task. */
   public boolean isOneOff() {
     return oneOffOf != null;
+  }
+
+  /** Returns the recorded failure of the route with the given name. */
+  public Optional<RouteFailure> routeFailure(String route) {
+    return routeFailures.stream().filter(it -> it.route().equals(route)).findFirst();
   }
 }

@@ -101,6 +101,7 @@ final class Commit {
       case Mutation.DescribeNode describe -> describe(describe);
       case Mutation.ReportUpdate report -> report(report);
       case Mutation.ReportRebalance report -> report(report);
+      case Mutation.ReportRoutes report -> report(report);
       case Mutation.AllocateNetwork allocate -> new Allocations(draft).apply(allocate);
       case Mutation.AllocateLoadBalancers allocate -> new Allocations(draft).apply(allocate);
       case Mutation.AllocateService allocate -> new Allocations(draft).apply(allocate);
@@ -349,6 +350,14 @@ final class Commit {
         .findService(report.service())
         .filter(service -> !status.equals(service.rebalance()))
         .ifPresent(service -> draft.replace(service, service.withRebalance(status)));
+    return null;
+  }
+
+  private @Nullable String report(Mutation.ReportRoutes report) {
+    draft
+        .findService(report.service())
+        .filter(service -> !report.failures().equals(service.routeFailures()))
+        .ifPresent(service -> draft.replace(service, service.withRouteFailures(report.failures())));
     return null;
   }
 }

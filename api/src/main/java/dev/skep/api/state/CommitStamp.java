@@ -147,6 +147,7 @@ record CommitStamp(
         requested
             .withEndpoint(retained.equals(ServiceEndpoint.NONE) ? null : retained)
             .withRebalance(existing.map(Service::rebalance).orElse(null))
+            .withRouteFailures(existing.map(Service::routeFailures).orElse(List.of()))
             .withLogins(RegistryLogin.committed(requested.logins(), time))
             .withJobHistory(jobHistory(requested, existing, revision.spec().job()));
     Service stamped =

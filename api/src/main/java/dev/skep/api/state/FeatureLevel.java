@@ -18,6 +18,9 @@ public final class FeatureLevel {
   /** The level from which the event history has an archive, and records when repeats began. */
   public static final int EVENT_ARCHIVE = 2;
 
+  /** The level from which a service records the routes whose requests fail. */
+  public static final int ROUTE_FAILURES = 2;
+
   /** The level from which an unsupported engine setting has its own type of condition. */
   public static final int ENGINE_SETTINGS = 2;
 

@@ -4,12 +4,14 @@ import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonSubTypes.Type;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import dev.skep.api.Id;
+import dev.skep.api.SinceLevel;
 import dev.skep.api.model.Event;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.RebalanceStatus;
 import dev.skep.api.model.Resource;
+import dev.skep.api.model.RouteFailure;
 import dev.skep.api.model.ServiceEndpoint;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.UpdateStatus;
@@ -37,6 +39,7 @@ import org.jspecify.annotations.Nullable;
   @Type(value = Mutation.DescribeNode.class, name = "describe-node"),
   @Type(value = Mutation.ReportUpdate.class, name = "report-update"),
   @Type(value = Mutation.ReportRebalance.class, name = "report-rebalance"),
+  @Type(value = Mutation.ReportRoutes.class, name = "report-routes"),
   @Type(value = Mutation.AllocateNetwork.class, name = "allocate-network"),
   @Type(value = Mutation.AllocateLoadBalancers.class, name = "allocate-load-balancers"),
   @Type(value = Mutation.AllocateService.class, name = "allocate-service"),
@@ -128,6 +131,14 @@ public sealed interface Mutation {
 
   /** Sets a service's rebalance status. It has no effect if the service was deleted. */
   record ReportRebalance(Id service, RebalanceStatus rebalance) implements Mutation {}
+
+  /** Sets a service's failing routes. It has no effect if the service was deleted. */
+  @SinceLevel(2)
+  record ReportRoutes(Id service, List<RouteFailure> failures) implements Mutation {
+    public ReportRoutes {
+      failures = Immutable.list(failures);
+    }
+  }
 
   /**
    * Allocates a VNI and subnets to a network. It has no effect if the network was deleted or is

@@ -164,6 +164,7 @@ public final class InMemoryStore implements Store {
           true;
       case Mutation.ReportUpdate _,
           Mutation.ReportRebalance _,
+          Mutation.ReportRoutes _,
           Mutation.AllocateNetwork _,
           Mutation.AllocateLoadBalancers _,
           Mutation.AllocateService _ ->

@@ -8,6 +8,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** Formats routes and their status. */
@@ -22,7 +23,10 @@ public final class RouteFormatter {
    * A wide table has them in its last column instead.
    */
   public static TextTable table(List<RouteView> routes, boolean wide, Instant now) {
-    List<String> header = new ArrayList<>(List.of("URL", "SERVICE", "CERTIFICATE", "STATUS"));
+    List<String> header =
+        new ArrayList<>(
+            List.of(
+                "URL", "SERVICE", "CERTIFICATE", "STATUS", "REQUESTS (5M)", "ERRORS", "LATENCY"));
     if (wide) {
       header.addAll(List.of("TARGET", "ISSUER", "PROBLEM"));
     }
@@ -34,6 +38,9 @@ public final class RouteFormatter {
               route.service(),
               certificate(route, now),
               status(route),
+              requests(route),
+              errors(route),
+              latency(route),
               target(route),
               route.issuer(),
               route.message());
@@ -90,7 +97,34 @@ public final class RouteFormatter {
       out.add("  Target:\t" + target(route));
       out.add("  Certificate:\t" + certificate(route, now));
       out.add("  Status:\t" + status(route) + (isReady(route) ? "" : ": " + route.message()));
+      out.addIf(
+          route.traffic() != null, "  Requests:\t" + requests(route) + " in the last 5 minutes");
+      out.addIf(served(route).isPresent(), "  Errors:\t" + errors(route));
+      out.addIf(served(route).isPresent(), "  Latency:\t" + latency(route));
     }
+  }
+
+  private static String requests(RouteView route) {
+    return route.traffic() == null ? "-" : String.valueOf(route.traffic().requests());
+  }
+
+  private static String errors(RouteView route) {
+    return served(route)
+        .map(it -> {
+          long percent = 100 * it.errors() / it.requests();
+          return it.errors() == 0
+              ? "0"
+              : "%s (%s%%)".formatted(it.errors(), percent == 0 ? "<1" : percent);
+        })
+        .orElse("-");
+  }
+
+  private static String latency(RouteView route) {
+    return served(route).map(it -> it.latencyMillis() + "ms").orElse("-");
+  }
+
+  private static Optional<RouteView.Traffic> served(RouteView route) {
+    return Optional.ofNullable(route.traffic()).filter(it -> it.requests() > 0);
   }
 
   private static boolean isReady(RouteView route) {

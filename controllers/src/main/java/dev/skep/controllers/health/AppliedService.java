@@ -9,6 +9,7 @@ import dev.skep.api.Id;
 import dev.skep.api.model.ChangeOutcome;
 import dev.skep.api.model.HealthReason;
 import dev.skep.api.model.Reason;
+import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.RolloutOutcome;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
@@ -48,7 +49,15 @@ record AppliedService(ClusterHealth health, ServiceRevision applied, Service ser
   }
 
   HealthView condition() {
-    return health.of(service);
+    return health.ofTasks(service);
+  }
+
+  /** Returns the outcome that the requests for the service's routes allow. */
+  RolloutProgress requests() {
+    return new RequestHealth(health.state(), service)
+        .reason()
+        .map(it -> outcome(it.is(ReasonCode.REQUESTS_FAILING) ? FAILED : PROGRESSING, it.message()))
+        .orElse(RolloutProgress.DONE);
   }
 
   /** Returns whether a later change gave the service another task template or replica count. */
@@ -93,7 +102,7 @@ record AppliedService(ClusterHealth health, ServiceRevision applied, Service ser
         ServiceHealth.hasFailed(view) && (view.isAny(FINAL_REASONS) || isFailure.test(service));
     // The runs of a triggered job are not part of a rollout.
     return view.is(HealthView.HEALTHY) || service.jobHistory() != null
-        ? RolloutProgress.DONE
+        ? requests()
         : outcome(failed ? FAILED : PROGRESSING, view.message());
   }
 

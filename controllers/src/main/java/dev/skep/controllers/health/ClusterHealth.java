@@ -55,8 +55,21 @@ public final class ClusterHealth {
     return now;
   }
 
-  /** Returns the condition of a service. */
+  /** Returns the condition of a service, including what the clients of its routes get. */
   public HealthView of(Service service) {
+    HealthView tasks = ofTasks(service);
+    return new RequestHealth(state, service)
+        .condition()
+        .filter(requests -> HealthView.WORST_FIRST.compare(requests, tasks) < 0)
+        .map(requests -> complete(service, requests))
+        .orElse(tasks);
+  }
+
+  /**
+   * Returns the condition of a service without regard to its requests. Use it for every decision
+   * about other objects, because any client can cause failing requests.
+   */
+  public HealthView ofTasks(Service service) {
     @Nullable HealthView health = services.get(service.id());
     if (health == null) {
       health = complete(service, new ServiceHealth(this, service).evaluate());
@@ -170,7 +183,7 @@ public final class ClusterHealth {
       return Optional.empty();
     }
     dependencyDepth++;
-    HealthView health = of(service);
+    HealthView health = ofTasks(service);
     dependencyDepth--;
     return Optional.of(health);
   }

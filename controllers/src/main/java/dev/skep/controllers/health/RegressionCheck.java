@@ -168,11 +168,11 @@ public final class RegressionCheck {
   }
 
   private Verdict judge(Service service, Instant settledAt, boolean settling) {
-    HealthView condition = health.of(service);
+    HealthView condition = health.ofTasks(service);
     List<Service> neighbors = displacedNeighbors(service);
     List<Service> stranded = neighbors.stream().filter(this::isStranded).toList();
     if (!stranded.isEmpty()) {
-      return overdue || stranded.stream().allMatch(it -> health.of(it).is(HealthView.DEGRADED))
+      return overdue || stranded.stream().allMatch(it -> health.ofTasks(it).is(HealthView.DEGRADED))
           ? Verdict.UNRELATED
           : Verdict.UNDECIDED;
     } else if (condition.is(HealthView.DEGRADED) && !condition.is(HealthReason.CRASH_LOOP)) {
@@ -182,7 +182,7 @@ public final class RegressionCheck {
     }
     return condition.is(HealthView.DEGRADED)
             && !settling
-            && hasCrashedSince(service, latest(neighbors.stream().map(health::of), settledAt))
+            && hasCrashedSince(service, latest(neighbors.stream().map(health::ofTasks), settledAt))
         ? Verdict.BROKEN
         : Verdict.UNDECIDED;
   }
@@ -192,17 +192,22 @@ public final class RegressionCheck {
    * the condition says nothing about its spec.
    */
   boolean isCausedByOutage(Service service) {
-    return switch (health.of(service).knownReason()) {
+    return switch (health.ofTasks(service).knownReason()) {
       case VOLUME_UNAVAILABLE, NODE_UNAVAILABLE, UNSCHEDULABLE, UPDATE_BLOCKED, STALLED ->
           awaitsNode(service);
       case CRASH_LOOP, DEPENDENCY_FAILED -> {
         List<Service> neighbors = displacedNeighbors(service);
-        Instant recoveredAt = latest(neighbors.stream().map(health::of), appliedAt);
+        Instant recoveredAt = latest(neighbors.stream().map(health::ofTasks), appliedAt);
         yield neighbors.stream().anyMatch(this::isStranded)
             || (recoveredAt.isAfter(appliedAt) && !hasCrashedSince(service, recoveredAt));
       }
       default -> false;
     };
+  }
+
+  /** Returns whether a service, or one on its networks, has not recovered from a node failure. */
+  boolean hasStrandedNeighbor(Service service) {
+    return displacedNeighbors(service).stream().anyMatch(this::isStranded);
   }
 
   /** Returns whether an unavailable node satisfies the constraints of a service. */
@@ -259,7 +264,7 @@ public final class RegressionCheck {
 
   /** A service that crashes on its new node has recovered from the loss of the old one. */
   private boolean isStranded(Service service) {
-    HealthView condition = health.of(service);
+    HealthView condition = health.ofTasks(service);
     return (!condition.is(HealthView.HEALTHY) && !condition.is(HealthReason.CRASH_LOOP))
         || state
             .tasksOfService(service.id())

@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -141,10 +142,17 @@ public record RolloutProgress(RolloutOutcome outcome, String message, List<Id> b
         || services.stream().anyMatch(AppliedService::isOverridden)) {
       return DONE;
     }
-    RolloutProgress progress =
-        new RegressionCheck(health, convergedAt, convergedAt, PROBATION)
-            .of(services, Duration.ZERO);
-    return progress.outcome == FAILED ? progress : DONE;
+    RegressionCheck check = new RegressionCheck(health, convergedAt, convergedAt, PROBATION);
+    return Stream.concat(
+            Stream.of(check.of(services, Duration.ZERO)),
+            services.stream()
+                .filter(it ->
+                    !it.service().routeFailures().isEmpty()
+                        && !check.hasStrandedNeighbor(it.service()))
+                .map(AppliedService::requests))
+        .filter(progress -> progress.outcome == FAILED)
+        .findFirst()
+        .orElse(DONE);
   }
 
   private static List<AppliedService> find(ClusterHealth health, Collection<Id> revisions) {

@@ -25,6 +25,7 @@ import dev.skep.api.value.Kind;
 import dev.skep.api.value.PasswordFile;
 import dev.skep.api.value.PayloadVersion;
 import dev.skep.api.wire.rest.HealthView;
+import dev.skep.api.wire.rest.RouteView;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -39,7 +40,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Computes the conditions of routes. A route reports its worst problem. Among equally severe
- * problems, the order is proxy, certificate, service, port, responses, authentication.
+ * problems, the order is proxy, certificate, service, port, responses, authentication. Failing
+ * requests precede all problems that do not explain them.
  *
  * <p>Results that routes share are computed on demand and cached, so use one instance for all
  * routes of a response. Not thread-safe.
@@ -81,6 +83,11 @@ public final class RouteHealth {
     Service service = state.service(entry.service()).orElseThrow();
     boolean https = route.issuer() != Route.Issuer.NONE;
     Optional<RouteCondition> none = Optional.empty();
+    Optional<RouteCondition> failing =
+        service
+            .routeFailure(route.name())
+            .filter(it -> !it.suspected())
+            .map(it -> degraded(HealthReason.REQUESTS_FAILING, it.reason().message(), it.since()));
     return Stream.of(
             proxyByHttps.computeIfAbsent(https, _ -> new ProxyHealth(cluster).evaluate(https)),
             https ? certificates.computeIfAbsent(route.host(), _ -> certificate(route)) : none,
@@ -90,8 +97,17 @@ public final class RouteHealth {
             Optional.ofNullable(route.basicAuth())
                 .flatMap(secret -> passwordFiles.computeIfAbsent(secret, this::passwordFile)))
         .flatMap(Optional::stream)
+        .filter(it -> failing.isEmpty() || explainsErrors(it))
         .min(RouteCondition.WORST_FIRST)
+        .or(() -> failing)
         .orElse(RouteCondition.READY);
+  }
+
+  private static boolean explainsErrors(RouteCondition condition) {
+    return condition.state().equals(RouteView.FAILED)
+        || (condition.needsAttention()
+            && List.of(HealthReason.PORT_CLOSED, HealthReason.INVALID_RESPONSES)
+                .contains(condition.reason()));
   }
 
   private Optional<RouteCondition> certificate(Route route) {
@@ -183,7 +199,7 @@ public final class RouteHealth {
     if (hasRunningTask(state, service)) {
       return Optional.empty();
     }
-    HealthView health = cluster.of(service);
+    HealthView health = cluster.ofTasks(service);
     String name = service.meta().name();
     if (health.is(HealthReason.SCALED_TO_ZERO)) {
       String message =

@@ -61,6 +61,9 @@ public final class ServiceProgress {
   /** Whether the change is complete only when an update has passed its check of error rates. */
   private final boolean awaitsUpdate;
 
+  /** Why the routes keep the change from completing. Scaling does not depend on them. */
+  private final Optional<Reason> requests;
+
   /** The slots that have an up-to-date task, in order. */
   private final List<SlotProgress> slots;
 
@@ -76,6 +79,7 @@ public final class ServiceProgress {
     this.waitReason = ServiceWaitReason.of(state, service, spec);
     this.portConflict = ServiceWaitReason.portConflict(state, service, spec);
     this.global = spec.mode() instanceof Mode.Global || spec.mode() instanceof Mode.GlobalJob;
+    this.requests = scaling ? Optional.empty() : new RequestHealth(state, service).reason();
     this.awaitsUpdate = !scaling && isWatched(service);
     // The runs of a triggered job are not part of a deployment.
     this.slots = spec.isTriggeredJob() ? List.of() : findSlots();
@@ -220,8 +224,18 @@ public final class ServiceProgress {
           failure(ReasonCode.UPDATE_ROLLED_BACK).isPresent()
               ? ProgressView.ROLLED_BACK
               : ProgressView.FAILED;
-      case CURRENT -> stateOfTasks();
+      case CURRENT ->
+          requestProblem()
+              .map(it ->
+                  it.is(ReasonCode.REQUESTS_FAILING)
+                      ? ProgressView.FAILED
+                      : ProgressView.MONITORING)
+              .orElseGet(this::stateOfTasks);
     };
+  }
+
+  private Optional<Reason> requestProblem() {
+    return requests.filter(_ -> stateOfTasks().equals(ProgressView.DONE));
   }
 
   private String stateOfTasks() {
@@ -268,7 +282,9 @@ public final class ServiceProgress {
     if (outcome.state() != ChangeOutcome.State.CURRENT) {
       return outcome.reason();
     }
-    return waitReason.orElse(hasNoEligibleNode() ? ReasonCode.NO_ELIGIBLE_NODE.of() : null);
+    return requestProblem()
+        .or(() -> waitReason)
+        .orElse(hasNoEligibleNode() ? ReasonCode.NO_ELIGIBLE_NODE.of() : null);
   }
 
   /** Returns whether an update keeps the old tasks because no node is suitable for new ones. */
@@ -286,6 +302,8 @@ public final class ServiceProgress {
       return outcome.message();
     } else if (hasNoEligibleNode()) {
       return ReasonCode.NO_ELIGIBLE_NODE.of().message();
+    } else if (requestProblem().isPresent()) {
+      return requestProblem().get().message();
     }
     if (!spec.isJob() && stateOfTasks().equals(ProgressView.STUCK)) {
       return "%s (retry with 'skep service update --force %s')"

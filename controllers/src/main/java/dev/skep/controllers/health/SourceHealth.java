@@ -4,9 +4,12 @@ import dev.skep.api.model.GitSource;
 import dev.skep.api.model.GitSync;
 import dev.skep.api.model.HealthReason;
 import dev.skep.api.model.RolloutOutcome;
+import dev.skep.api.model.Stack;
+import dev.skep.api.value.Kind;
 import dev.skep.api.wire.rest.HealthView;
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** Computes the condition of a Git source. The first rule that applies wins. */
@@ -44,8 +47,36 @@ final class SourceHealth {
       case ROLLED_BACK, FAILED, REJECTED, BLOCKED ->
           HealthView.degraded(reason, message, sync.at());
       case CONVERGED, SUPERSEDED ->
-          source.drift().isEmpty() ? healthy(reason, summary, message, sync) : drifted(source);
+          source.drift().isEmpty()
+              ? failingRequests(health, source, sync)
+                  .orElse(healthy(reason, summary, message, sync))
+              : drifted(source);
     };
+  }
+
+  /**
+   * Returns the failing requests of a stack that the commit deployed. A quiet site shows them only
+   * after the commit has converged.
+   */
+  private static Optional<HealthView> failingRequests(
+      ClusterHealth health, GitSource source, GitSync sync) {
+    return health
+        .state()
+        .resources(Kind.STACK)
+        .map(Stack.class::cast)
+        .filter(stack ->
+            stack
+                .current()
+                .filter(
+                    it -> it.status().outcome().isFailure() && !it.appliedAt().isBefore(sync.at()))
+                .isPresent())
+        .filter(stack ->
+            health.state().gitSourceOf(stack).filter(it -> it.id().equals(source.id())).isPresent())
+        .map(health::of)
+        .filter(condition -> condition.is(HealthReason.REQUESTS_FAILING))
+        .findFirst()
+        .map(condition ->
+            condition.withPrefix("commit " + sync.commit().shortId() + " was applied: service "));
   }
 
   /** The message of a converged commit holds the warnings of its services. */

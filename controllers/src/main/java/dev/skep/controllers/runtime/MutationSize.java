@@ -51,6 +51,8 @@ final class MutationSize {
               + reason(report.update().reason())
               + ID * (report.update().failed().size() + report.update().pullingNodes().size());
       case Mutation.ReportRebalance report -> EVENT + report.rebalance().message().length();
+      case Mutation.ReportRoutes report ->
+          EVENT + report.failures().stream().mapToInt(it -> EVENT + it.route().length()).sum();
       case Mutation.ReportTask report ->
           EVENT + report.status().message().length() + report.status().error().length();
       case Mutation.ReportNode report -> SMALL + report.status().message().length();

@@ -6,6 +6,7 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.RetainedImages;
 import dev.skep.api.value.PushedImage;
 import dev.skep.api.wire.rest.AutoscaleView;
+import dev.skep.api.wire.rest.RouteTrafficView;
 import dev.skep.api.wire.rest.VolumeView;
 import dev.skep.controllers.Observations;
 import dev.skep.server.cluster.dispatcher.ImageProvider;
@@ -26,6 +27,7 @@ import dev.skep.server.leader.image.ImageConnector;
 import dev.skep.server.leader.image.ImageReplicationTask;
 import dev.skep.server.leader.image.ImageTransferTask;
 import dev.skep.server.leader.rollout.ErrorRateTask;
+import dev.skep.server.leader.rollout.RouteHealthTask;
 import dev.skep.server.leader.runtime.LeaderTaskRunner;
 import dev.skep.server.leader.volume.DivergedCopyTask;
 import dev.skep.server.leader.volume.FailoverTask;
@@ -62,7 +64,7 @@ import java.util.random.RandomGenerator;
  * @param standbyCopies operates on the standby copies of any node
  * @param images connects a manager to the images of any node
  * @param gitSync applies the commits of Git sources
- * @param load measures the load of autoscaled services, and the error rates of updates
+ * @param load measures the load of autoscaled services, and the error rates of updates and routes
  * @param problems provides the problems that cause alerts
  * @param lastQuorum the file that records when this manager last had a quorum
  * @param metrics the registry for the metrics of the tasks
@@ -88,6 +90,7 @@ public record StandardLeaderTasks(
   public BackgroundTasks start(
       Id node, ClusterAccess cluster, InstantSource clock, Function<ClusterState, Backup> export) {
     AutoscaleTask autoscaler = new AutoscaleTask(load, clock);
+    RouteHealthTask routes = new RouteHealthTask(load::recentRequests, clock);
     ImageTransferTask transfers = new ImageTransferTask(images);
     NotificationTask notifications = new NotificationTask(vertx, httpProxy, clock);
     HeartbeatTask heartbeats = new HeartbeatTask(vertx, httpProxy, clock, System::nanoTime);
@@ -112,6 +115,7 @@ public record StandardLeaderTasks(
                 new StandbyTask(volumes, transfer, captures, standbyCopies, clock),
                 new RetainedRoundTask(volumes, standbyCopies),
                 new RoundCommitTask(standbyCopies),
+                routes,
                 new VolumeCleanupTask(volumes),
                 moves),
             metrics);
@@ -142,6 +146,11 @@ public record StandardLeaderTasks(
       @Override
       public Optional<AutoscaleView> autoscaleStatus(Id service) {
         return autoscaler.status(service);
+      }
+
+      @Override
+      public RouteTrafficView routeTraffic() {
+        return routes.traffic();
       }
 
       @Override

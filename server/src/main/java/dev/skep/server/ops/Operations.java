@@ -41,6 +41,7 @@ public record Operations(
     GitSourceOperations git,
     KeyOperations keys,
     RouteOperations routes,
+    TrafficOperations traffic,
     JobOperations jobs,
     NotificationOperations notifications,
     NetworkCheckOperations networkCheck) {
@@ -101,6 +102,7 @@ public record Operations(
           new GitSourceOperations(authorizer, git, images),
           new KeyOperations(authorizer),
           new RouteOperations(authorizer),
+          new TrafficOperations(authorizer, daemons),
           new JobOperations(authorizer),
           new NotificationOperations(authorizer, daemons, tester),
           new NetworkCheckOperations(authorizer, networkChecker));

@@ -60,7 +60,7 @@ sealed interface ApiRoute {
   interface View {
     /**
      * Returns the response body, which can be any value that {@link
-     * dev.skep.api.wire.codec.ApiCodec} can encode.
+     * dev.skep.api.wire.codec.ApiCodec} can encode, or a stage that completes with one.
      */
     Object render(ClusterState state, RequestContext context);
   }

@@ -28,6 +28,8 @@ import io.vertx.ext.web.handler.BodyHandler;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 
 /** The daemon's native HTTP API. */
 public final class NativeApi implements AutoCloseable {
@@ -159,7 +161,7 @@ public final class NativeApi implements AutoCloseable {
     onWorker(request::reader)
         .compose(reader -> readState(reader, request))
         .compose(state ->
-            onWorker(() -> ApiCodec.encode(view.render(state, request)))
+            render(view, state, request)
                 .onSuccess(json ->
                     send(
                         context.response().putHeader(REVISION_HEADER, state.revision().toString()),
@@ -176,6 +178,17 @@ public final class NativeApi implements AutoCloseable {
     return request.isSet("fresh") || request.changeRevision().orElse(0) > local.revision().value()
         ? Future.fromCompletionStage(reader.latest(), vertx.getOrCreateContext())
         : Future.succeededFuture(local);
+  }
+
+  private Future<String> render(ApiRoute.View view, ClusterState state, RequestContext request) {
+    return onWorker(
+            () -> {
+              Object body = view.render(state, request);
+              return body instanceof CompletionStage<?> pending
+                  ? pending.thenApplyAsync(ApiCodec::encode)
+                  : CompletableFuture.completedStage(ApiCodec.encode(body));
+            })
+        .compose(json -> Future.fromCompletionStage(json, vertx.getOrCreateContext()));
   }
 
   /** Sends a successful response. */

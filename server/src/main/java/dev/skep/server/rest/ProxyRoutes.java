@@ -1,5 +1,6 @@
 package dev.skep.server.rest;
 
+import static io.vertx.core.http.HttpMethod.GET;
 import static io.vertx.core.http.HttpMethod.POST;
 
 import dev.skep.admission.decision.ObjectLookup;
@@ -14,6 +15,7 @@ import dev.skep.server.rest.ApiRoute.Read;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /** API routes for the HTTP routes that the proxy serves. */
@@ -22,7 +24,16 @@ final class ProxyRoutes {
 
   static List<ApiRoute> all() {
     return List.of(
-        new Read("/routes", ProxyRoutes::list),
+        new Read(
+            "/routes", (state, context) -> context.ops().traffic().addTo(list(state, context))),
+        new Command(
+            GET,
+            "/node/traffic",
+            context -> CompletableFuture.completedStage(context.ops().traffic().ofLocalNode())),
+        new Command(
+            GET,
+            "/node/route-traffic",
+            context -> CompletableFuture.completedStage(context.ops().traffic().collected())),
         new Command(POST, "/routes/{host}/renew", ProxyRoutes::renew));
   }
 

@@ -42,15 +42,7 @@ final class ServiceRoutes {
             context ->
                 context.ops().services().create(context.body(ServiceView.CreateRequest.class))),
         new Command(PATCH, "/services/{ref}", MAX_SERVICE_BYTES, ServiceRoutes::update),
-        new Read(
-            "/services/{ref}",
-            (state, context) ->
-                ServiceViews.detail(
-                    context.health(state),
-                    service(state, context),
-                    RouteViews.of(context.routeHealth(state), service(state, context)),
-                    context.redaction(),
-                    context.changeOutcome())),
+        new Read("/services/{ref}", ServiceRoutes::detail),
         new Read(
             "/services/{ref}/progress",
             (state, context) ->
@@ -161,5 +153,18 @@ final class ServiceRoutes {
         .flatMap(state::node)
         .filter(node -> node.meta().name().equals(hostname))
         .isPresent();
+  }
+
+  private static CompletionStage<ServiceView.Detail> detail(
+      ClusterState state, RequestContext context) {
+    Service service = service(state, context);
+    var redaction = context.redaction();
+    var outcome = context.changeOutcome();
+    return context
+        .ops()
+        .traffic()
+        .addTo(RouteViews.of(context.routeHealth(state), service))
+        .thenApply(routes ->
+            ServiceViews.detail(context.health(state), service, routes, redaction, outcome));
   }
 }

@@ -25,10 +25,25 @@ function certificate({ tls, expiresAt }) {
   return expiry > Date.now() ? `${tls}, expires in ${formatAge(new Date().toISOString(), expiry)}` : `${tls}, expired`;
 }
 
+function errors({ traffic }) {
+  if (!traffic?.requests) return '-';
+  return traffic.errors ? `${traffic.errors} (${Math.floor((100 * traffic.errors) / traffic.requests) || '<1'}%)` : '0';
+}
+
+const latency = ({ traffic }) => (traffic?.requests ? `${traffic.latencyMillis} ms` : '-');
+
+const trafficSummary = (route) =>
+  route.traffic.requests
+    ? `Last 5 minutes: requests ${route.traffic.requests}, errors ${errors(route)}, latency ${latency(route)}`
+    : 'No requests in the last 5 minutes';
+
 const COLUMNS = [
   { title: 'URL', text: (route) => route.url, render: (route) => html`<${Link} kind="route" name=${route.name} label=${route.url} />` },
   { title: 'Service', optional: true, text: (route) => route.service, render: (route) => html`<${Link} kind="service" name=${route.service} />` },
   { title: 'Certificate', optional: true, text: certificate, sortKey: (route) => route.expiresAt ?? '' },
+  { title: 'Requests (5 min)', optional: true, text: (route) => String(route.traffic?.requests ?? '-'), sortKey: (route) => route.traffic?.requests ?? -1 },
+  { title: 'Errors', optional: true, text: errors, sortKey: (route) => route.traffic?.errors ?? -1 },
+  { title: 'Latency', optional: true, text: latency, sortKey: (route) => route.traffic?.latencyMillis ?? -1 },
   {
     title: 'Status',
     text: (route) => `${route.state} ${route.reason} ${route.message}`,
@@ -74,6 +89,7 @@ export function RouteLinks({ cluster, kind, name, version }) {
       (route) => html`<li key=${route.name}>
         <${RouteUrl} route=${route} />
         ${route.state !== 'ready' && html` <${RouteState} route=${route} /> <span class="muted">${route.message}</span>`}
+        ${route.traffic && html`<div class="muted">${trafficSummary(route)}</div>`}
       </li>`,
     )}
   </ul>`;

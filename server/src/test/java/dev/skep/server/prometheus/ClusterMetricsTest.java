@@ -101,7 +101,8 @@ class ClusterMetricsTest {
     List<RouteView> routes =
         Stream.of("a.test", "a.test/api")
             .map(name ->
-                new RouteView(name, "", "web", "", 80, "", "acme", "", expiry, "ready", "", ""))
+                new RouteView(
+                    name, "", "web", "", 80, "", "acme", "", expiry, "ready", "", "", null))
             .toList();
 
     assertThat(ClusterMetrics.routes(routes))

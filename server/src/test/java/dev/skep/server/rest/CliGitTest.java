@@ -138,6 +138,22 @@ class CliGitTest {
         .contains("image: web:1 → web:2", "converged");
   }
 
+  @Test
+  void failingRequestsFailOnlyTheCommitsOfTheirStack() {
+    String routed = STACK + "    x-skep: {routes: [{host: shop.test, tls: none}]}\n";
+    String first = repository.write("shop/stack.yml", routed.formatted("web:1")).push("Deploy");
+    follow("prod", "--interval=1s");
+
+    cli.manager().failRoute("shop.test");
+    awaitStatus("prod", "Degraded (RequestsFailing)");
+    assertThat(waitFor("prod", first).code()).isEqualTo(3);
+
+    String second = repository.write("shop/stack.yml", routed.formatted("web:2")).push("Fix");
+    assertThat(waitFor("prod", second).err()).contains("14 of 16 requests");
+    assertThat(waitFor("prod", push("blog", "web:1")).out())
+        .contains("shop_web was already degraded", "converged");
+  }
+
   /** Pushes a commit whose image fails, and repairs the image after the commit has failed. */
   private String pushBeforeItsImage(String failureAction) {
     push("shop", "web:1");

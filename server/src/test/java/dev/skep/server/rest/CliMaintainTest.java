@@ -88,6 +88,26 @@ class CliMaintainTest {
   }
 
   @Test
+  void failingRequestsDoNotBlockMaintenance() throws IOException {
+    cli.write(
+        "blog.yml",
+        """
+        services:
+          web:
+            image: web:1
+            deploy: {update_config: {monitor: 10ms}}
+            x-skep: {routes: [{host: blog.test, tls: none}]}
+        """);
+    cli.runOk("apply", "-f", "blog.yml", "-s", "blog", "--wait");
+    cli.manager().failRoute("blog.test");
+
+    hosts.run(0, "cluster maintain --timeout 1m --reboot node-2");
+
+    assertInService();
+    assertThat(cli.runOk("service", "ls")).contains("RequestsFailing");
+  }
+
+  @Test
   void keepsTheAvailabilityThatAUserHasSet() {
     hosts.run(0, "node update --availability pause node-2");
     hosts.run(0, "node drain node-3");

@@ -3,16 +3,21 @@ package dev.skep.server.rest;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.skep.api.Id;
 import dev.skep.api.model.Metadata;
 import dev.skep.api.model.RouteCertificate;
+import dev.skep.api.model.RouteFailure;
 import dev.skep.api.state.CertificateSource;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
+import dev.skep.api.wire.rest.RouteTrafficView;
+import dev.skep.api.wire.rest.RouteView;
 import dev.skep.server.rest.CliFixture.CliResult;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
@@ -133,10 +138,10 @@ class CliRouteTest {
     awaitOutput(
         "route ls",
         """
-        URL                            SERVICE    CERTIFICATE                STATUS
-        http://blog.test               blog_web   none                       ready
-        https://shop.example.com       shop_web   acme, expires in 89 days   ready
-        https://shop.example.com/api   shop_web   acme, expires in 89 days   ready
+        URL                            SERVICE    CERTIFICATE                STATUS    REQUESTS (5M)   ERRORS    LATENCY
+        http://blog.test               blog_web   none                       ready     -               -         -
+        https://shop.example.com       shop_web   acme, expires in 89 days   ready     -               -         -
+        https://shop.example.com/api   shop_web   acme, expires in 89 days   ready     -               -         -
         """);
     assertThat(cli.runOk("get", "routes")).isEqualTo(cli.runOk("route", "ls"));
     assertThat(cli.runOk("get", "route", HOST + "/api", "-o", "wide"))
@@ -212,5 +217,55 @@ class CliRouteTest {
 
     assertThat(cli.runOk("apply", "-f", "idle.yml", "-s", "idle", "--wait"))
         .contains("http://idle.test (failed)", "has no replicas");
+  }
+
+  private void reportBlog(RouteFailure... failures) {
+    Id service = cli.manager().store().state().serviceByName("blog_web").orElseThrow().id();
+    cli.manager().commit(new Mutation.ReportRoutes(service, List.of(failures)));
+  }
+
+  @Test
+  void failingRequestsDegradeTheStackButBlockNothingElse() throws IOException {
+    cli.runOk("apply", "-f", "blog.yml", "-s", "blog", "--wait");
+    awaitOutput("stack history blog", "Converged");
+    cli.manager().failRoute("blog.test");
+    cli.manager()
+        .setRouteTraffic(
+            new RouteTrafficView(Map.of("blog.test", new RouteView.Traffic(200, 50, 12))));
+
+    assertThat(cli.runOk("route", "ls"))
+        .containsPattern("degraded \\(RequestsFailing\\) +200 +50 \\(25%\\) +12ms");
+    assertThat(cli.runOk("describe", "service", "blog_web")).contains("200 in the last 5 minutes");
+    assertThat(cli.runOk("stack", "ls")).contains("RequestsFailing");
+    assertThat(cli.skep("status").out())
+        .contains("service blog_web: Degraded (RequestsFailing)", "route blog.test: Degraded");
+    awaitOutput("stack history blog", "Failed");
+    CliResult apply = cli.skep("apply", "-f", "blog.yml", "-s", "blog", "--wait");
+    assertThat(apply.code()).isEqualTo(3);
+    assertThat(apply.err()).contains("14 of 16 requests");
+
+    cli.runOk("service", "scale", "blog_web=2");
+    cli.write("other.yml", STACK.formatted("{host: other.test, tls: none}"));
+    cli.runOk("apply", "-f", "other.yml", "-s", "other", "--wait");
+  }
+
+  @Test
+  void waitForAFixEndsWhenItsRequestsSucceed() throws IOException {
+    cli.runOk("apply", "-f", "blog.yml", "-s", "blog", "--wait");
+    reportBlog(new RouteFailure("blog.test", Instant.now(), false, Instant.now(), 14, 16));
+    cli.write(
+        "blog.yml", STACK.formatted("{host: blog.test, tls: none}").replace("web:1", "web:2"));
+    String[] apply = "apply -f blog.yml -s blog --wait --timeout 1s -o json".split(" ");
+    await()
+        .atMost(Duration.ofSeconds(60))
+        .untilAsserted(
+            () -> assertThat(cli.skep(apply).out()).contains("timed-out", "VerifyingRequests"));
+    assertThat(cli.runOk("stack", "history", "blog"))
+        .contains("Progressing")
+        .doesNotContain("Failed");
+
+    reportBlog();
+    cli.runOk("apply", "-f", "blog.yml", "-s", "blog", "--wait");
+    cli.runOk("wait", "stack", "blog");
   }
 }

@@ -13,6 +13,7 @@ import dev.skep.api.model.DiskPressure;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.NodeNetworkStatus;
 import dev.skep.api.model.RolloutOutcome;
+import dev.skep.api.model.RouteFailure;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Stack;
 import dev.skep.api.model.Task;
@@ -35,6 +36,7 @@ import dev.skep.api.wire.rest.AutoscaleView;
 import dev.skep.api.wire.rest.DiskUsageView;
 import dev.skep.api.wire.rest.NetworkProbeView;
 import dev.skep.api.wire.rest.NodeStatusView;
+import dev.skep.api.wire.rest.RouteTrafficView;
 import dev.skep.api.wire.rest.SwarmReconnectRequest;
 import dev.skep.api.wire.rest.VolumeView;
 import dev.skep.controllers.Observations;
@@ -150,6 +152,7 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
   private final FakeVolumeTransfer transfer = new FakeVolumeTransfer(this::volumes);
   private final FakeVolumeCaptures captures = new FakeVolumeCaptures(this::volumes);
   private final FakeStandbyCopies standbyCopies = new FakeStandbyCopies(this::volumes);
+  private volatile RouteTrafficView routeTraffic = RouteTrafficView.NONE;
   private final VolumeMoveTask moves = new VolumeMoveTask(this::volumes, transfer, standbyCopies);
   private final Set<String> brokenImages = new CopyOnWriteArraySet<>(Set.of(BROKEN_IMAGE));
   private final AuditLog auditLog = new InMemoryAuditLog();
@@ -823,6 +826,24 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
   @Override
   public Optional<AutoscaleView> autoscaleStatus(Id service) {
     return Optional.empty();
+  }
+
+  @Override
+  public RouteTrafficView routeTraffic() {
+    return routeTraffic;
+  }
+
+  /** Records that a route fails, and that the changes of the next minutes do not fix it. */
+  void failRoute(String host) {
+    Instant now = clock().instant();
+    commit(
+        new Mutation.ReportRoutes(
+            store().state().routes(host).getFirst().service(),
+            List.of(new RouteFailure(host, now, false, now.plusSeconds(600), 14, 16))));
+  }
+
+  void setRouteTraffic(RouteTrafficView traffic) {
+    routeTraffic = traffic;
   }
 
   @Override

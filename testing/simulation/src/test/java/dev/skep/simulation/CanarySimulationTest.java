@@ -72,7 +72,7 @@ class CanarySimulationTest implements FeatureSimulation {
     return observed;
   }
 
-  private static final class Scenario {
+  static final class Scenario {
     private final SimWorld world;
     private final Set<String> observed;
     private final ServiceOperations services;
@@ -135,7 +135,7 @@ class CanarySimulationTest implements FeatureSimulation {
     }
 
     /** The default subnets of the simulation are too small for the proxies and a canary. */
-    private static AdmittedRequest enlargeSubnets(ClusterState state, Request request) {
+    static AdmittedRequest enlargeSubnets(ClusterState state, Request request) {
       Cluster cluster = state.cluster().orElseThrow();
       TransactionBuilder tx = new TransactionBuilder(request, "swarm update");
       tx.update(

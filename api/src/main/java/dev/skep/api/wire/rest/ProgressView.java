@@ -81,7 +81,7 @@ public record ProgressView(
    */
   public static final String STUCK = "stuck";
 
-  /** The change has failed, and its update was paused or abandoned. */
+  /** The change has failed: its update was paused or abandoned, or most requests fail. */
   public static final String FAILED = "failed";
 
   /** The change has failed, and was rolled back. */

@@ -21,6 +21,7 @@ import org.jspecify.annotations.Nullable;
  *     it serves requests but needs attention, or {@code failed}
  * @param reason the cause of a state other than {@code ready} in CamelCase, or empty
  * @param message what is wrong and how to fix it, or empty
+ * @param traffic the recent requests, or null if they are unknown
  */
 public record RouteView(
     String name,
@@ -34,7 +35,8 @@ public record RouteView(
     @Nullable Instant expiresAt,
     String state,
     String reason,
-    String message) {
+    String message,
+    @Nullable Traffic traffic) {
   /** The route serves requests. */
   public static final String READY = "ready";
 
@@ -51,4 +53,19 @@ public record RouteView(
   public boolean is(HealthReason expected) {
     return reason.equals(expected.wireName());
   }
+
+  /** Returns a copy with the given traffic. */
+  public RouteView withTraffic(@Nullable Traffic measured) {
+    return new RouteView(
+        name, url, service, stack, port, redirect, tls, issuer, expiresAt, state, reason, message,
+        measured);
+  }
+
+  /**
+   * The requests of the last five minutes, summed over the proxies that have reported.
+   *
+   * @param errors the requests that got status 5xx
+   * @param latencyMillis the average response time of up to 1,024 of each proxy's latest requests
+   */
+  public record Traffic(long requests, long errors, long latencyMillis) {}
 }

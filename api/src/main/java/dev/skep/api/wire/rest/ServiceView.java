@@ -36,6 +36,7 @@ import org.jspecify.annotations.Nullable;
  * @param outcome the outcome of the change identified by the {@code change} query parameter, or
  *     null if the parameter is absent
  * @param health the health condition
+ * @param taskHealth the condition without regard to requests, or null if it equals {@code health}
  * @param removing whether the service is being removed
  * @param version the cluster revision at which the spec was last written
  * @param createdAt the commit time of the service's creation
@@ -63,6 +64,7 @@ public record ServiceView(
     @Nullable Update update,
     @Nullable Outcome outcome,
     HealthView health,
+    @Nullable HealthView taskHealth,
     boolean removing,
     long version,
     Instant createdAt,
@@ -73,6 +75,14 @@ public record ServiceView(
   public ServiceView {
     ports = Immutable.list(ports);
     labels = WireDefaults.map(labels);
+  }
+
+  /**
+   * Returns the condition on which maintenance depends. Any client can cause failing requests, so
+   * they do not count.
+   */
+  public HealthView healthOfTasks() {
+    return taskHealth == null ? health : taskHealth;
   }
 
   /**

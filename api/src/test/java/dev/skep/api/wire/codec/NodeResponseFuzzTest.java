@@ -10,6 +10,7 @@ import dev.skep.api.wire.json.RecordMapper;
 import dev.skep.api.wire.rest.AuditRecord;
 import dev.skep.api.wire.rest.NetworkProbeView;
 import dev.skep.api.wire.rest.NodeStatusView;
+import dev.skep.api.wire.rest.RecentRequestsView;
 import dev.skep.api.wire.rest.TaskUsageView;
 import dev.skep.api.wire.rest.UsageView;
 import java.util.ArrayList;
@@ -23,7 +24,8 @@ class NodeResponseFuzzTest implements FuzzTarget {
           NetworkProbeView.class,
           NodeStatusView.class,
           TaskUsageView.class,
-          UsageView.Node.class);
+          UsageView.Node.class,
+          RecentRequestsView.class);
 
   @Override
   public List<byte[]> seeds() throws ReflectiveOperationException {

@@ -22,7 +22,7 @@ public final class RouteCommands extends CommandGroup {
   @Command(
       name = "ls",
       aliases = "list",
-      description = "List routes with their certificates and problems")
+      description = "List routes with their certificates, traffic and problems")
   static final class Ls extends ListCommand {
     @Option(names = "--stack", paramLabel = "STACK", description = "Only list a stack's routes")
     private String stack = "";

@@ -116,6 +116,10 @@ public final class SyncCheck implements WaitCheck<GitSourceView.Sync> {
             .clusterClient()
             .get(Listing.GIT_SOURCES.path(name) + "?fresh=true", GitSourceView.class);
     Optional<GitSourceView.Sync> sync = selector.apply(source);
+    if (source.health().is(HealthReason.REQUESTS_FAILING)
+        && sync.equals(source.syncs().stream().findFirst())) {
+      throw new CliException(ExitCode.NOT_CONVERGED, source.health().message() + retryHint());
+    }
     if (sync.isPresent() && hasConverged(sync.get())) {
       return WaitStatus.done(sync.get());
     }

@@ -260,13 +260,13 @@ final class ClusterUpgradeCommand extends ClientCommand {
                         .findFirst()
                         .map(service ->
                             "service %s became degraded: %s"
-                                .formatted(service.name(), service.health().message()))));
+                                .formatted(service.name(), service.healthOfTasks().message()))));
     steps.retry(() -> daemon().delete(plannedRestart));
     host.report("healthy");
   }
 
   private Stream<ServiceView> services(String health) {
     return daemon().list("/services", ServiceView.class).stream()
-        .filter(service -> service.health().is(health));
+        .filter(service -> service.healthOfTasks().is(health));
   }
 }

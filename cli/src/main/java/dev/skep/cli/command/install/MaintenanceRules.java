@@ -120,7 +120,7 @@ record MaintenanceRules(boolean allowDowntime, boolean allowQuorumLoss, Set<Stri
         .findFirst()
         .map(it ->
             "service %s does not run on the other nodes: %s; to accept that, add --allow-downtime"
-                .formatted(it.name(), it.health().message()));
+                .formatted(it.name(), it.healthOfTasks().message()));
   }
 
   /** Returns why a node cannot restart now, because of the state of the other nodes. */
@@ -152,7 +152,9 @@ record MaintenanceRules(boolean allowDowntime, boolean allowQuorumLoss, Set<Stri
    */
   Stream<String> degraded(List<ServiceView> services) {
     return unhealthy(
-        services.stream().filter(service -> service.health().is(HealthView.DEGRADED)).toList());
+        services.stream()
+            .filter(service -> service.healthOfTasks().is(HealthView.DEGRADED))
+            .toList());
   }
 
   /** Returns why the cluster is not ready to lose a node, or empty if it is. */
@@ -171,8 +173,9 @@ record MaintenanceRules(boolean allowDowntime, boolean allowQuorumLoss, Set<Stri
   private Stream<String> unhealthy(List<ServiceView> services) {
     // After an automatic rollback, the previous version works.
     return checked(services)
-        .filter(it -> !(it.health().is(HealthReason.ROLLED_BACK) && it.running() >= it.desired()))
-        .flatMap(it -> problem("service", it.name(), it.health()));
+        .filter(it ->
+            !(it.healthOfTasks().is(HealthReason.ROLLED_BACK) && it.running() >= it.desired()))
+        .flatMap(it -> problem("service", it.name(), it.healthOfTasks()));
   }
 
   /** Omits jobs, because a drain gives them time to finish, and their failures do not heal. */

@@ -1,5 +1,6 @@
 package dev.skep.cli.command.manifest;
 
+import dev.skep.api.model.ReasonCode;
 import dev.skep.api.wire.rest.ChangeReport;
 import dev.skep.api.wire.rest.ErrorResponse;
 import dev.skep.api.wire.rest.ProgressView;
@@ -204,7 +205,24 @@ public final class WaitOptions {
         throw e;
       }
     }
-    return List.copyOf(found.values());
+    return found.values().stream()
+        .filter(service -> !hasFailingRoute(service) || !changesOnlyOtherStacks(stack, report))
+        .toList();
+  }
+
+  private static boolean hasFailingRoute(ProgressView service) {
+    return service.reason() != null
+        && (service.reason().is(ReasonCode.REQUESTS_FAILING)
+            || service.reason().is(ReasonCode.VERIFYING_REQUESTS));
+  }
+
+  private static boolean changesOnlyOtherStacks(String stack, ChangeReport report) {
+    List<String> changed =
+        report.changes().stream()
+            .filter(change -> !List.of("unchanged", "kept").contains(change.action()))
+            .map(ChangeReport.ObjectChange::stack)
+            .toList();
+    return !changed.isEmpty() && !changed.contains(stack);
   }
 
   /**

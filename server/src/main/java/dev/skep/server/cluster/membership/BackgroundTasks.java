@@ -5,6 +5,7 @@ import dev.skep.api.state.Backup;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.PushedImage;
 import dev.skep.api.wire.rest.AutoscaleView;
+import dev.skep.api.wire.rest.RouteTrafficView;
 import dev.skep.api.wire.rest.VolumeView;
 import dev.skep.controllers.Observations;
 import dev.skep.server.cluster.dispatcher.ImageProvider;
@@ -24,6 +25,9 @@ public interface BackgroundTasks extends AutoCloseable {
 
   /** Returns the autoscaler's status of a service, or empty if it has made no decision for it. */
   Optional<AutoscaleView> autoscaleStatus(Id service);
+
+  /** Returns the recent traffic of the routes, which only the leader knows. */
+  RouteTrafficView routeTraffic();
 
   /** Returns the status of the move with the given first volume, if this manager performs it. */
   Optional<VolumeView.MoveStatus> moveStatus(String volume);

@@ -12,6 +12,7 @@ import dev.skep.api.wire.rest.AutoscaleView;
 import dev.skep.api.wire.rest.DiskUsageView;
 import dev.skep.api.wire.rest.NetworkProbeView;
 import dev.skep.api.wire.rest.NodeStatusView;
+import dev.skep.api.wire.rest.RouteTrafficView;
 import dev.skep.api.wire.rest.SwarmReconnectRequest;
 import dev.skep.api.wire.rest.VolumeView;
 import dev.skep.server.audit.AuditLog;
@@ -139,6 +140,9 @@ public interface NodeLifecycle {
 
   /** Returns this manager's autoscaling status for a service, which only the leader has. */
   Optional<AutoscaleView> autoscaleStatus(Id service);
+
+  /** Returns the recent traffic of the routes, which only the leader knows. */
+  RouteTrafficView routeTraffic();
 
   /** Returns the status of the move with the given first volume, which only the leader has. */
   Optional<VolumeView.MoveStatus> moveStatus(String volume);

@@ -1,6 +1,7 @@
 package dev.skep.server.leader.autoscale;
 
 import dev.skep.api.Id;
+import dev.skep.api.wire.rest.RecentRequestsView;
 import dev.skep.api.wire.rest.RequestCountsView;
 import dev.skep.api.wire.rest.UpdateCountsView;
 import dev.skep.api.wire.rest.UsageView;
@@ -16,4 +17,7 @@ public interface LoadSource {
 
   /** Returns the responses that a node's proxy has counted for the updates in progress. */
   CompletionStage<UpdateCountsView> updates(Id node);
+
+  /** Returns the requests that a node's proxy has finished in the last minutes. */
+  CompletionStage<RecentRequestsView> recentRequests(Id node);
 }

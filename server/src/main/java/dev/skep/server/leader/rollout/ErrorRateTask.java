@@ -20,18 +20,13 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ExecutionException;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Queries the proxies while an update compares error rates, and records the results. */
 public final class ErrorRateTask implements LeaderTask<ErrorRateTask.Scope> {
-  private static final Logger LOG = LoggerFactory.getLogger(ErrorRateTask.class);
   private static final String ACTOR = "rollingupdate";
 
   /** The single key, because one round queries each node once for all services. */
@@ -96,7 +91,8 @@ public final class ErrorRateTask implements LeaderTask<ErrorRateTask.Scope> {
         .keySet()
         .retainAll(services.stream().map(CheckRequest::of).collect(Collectors.toSet()));
     long now = System.nanoTime();
-    Map<Id, UpdateCountsView> reports = query(ErrorRatePlanner.proxyNodes(state));
+    Map<Id, UpdateCountsView> reports =
+        ProxyReports.query(ErrorRatePlanner.proxyNodes(state), source);
     for (Service service : services) {
       long since = firstSeenNanos.computeIfAbsent(CheckRequest.of(service), _ -> now);
       Optional<Reason> result =
@@ -109,19 +105,5 @@ public final class ErrorRateTask implements LeaderTask<ErrorRateTask.Scope> {
                 RolloutAdmission.recordErrorRate(latest, request, service, result.get()));
       }
     }
-  }
-
-  private Map<Id, UpdateCountsView> query(List<Id> nodes) throws InterruptedException {
-    Map<Id, CompletableFuture<UpdateCountsView>> pending = new HashMap<>();
-    nodes.forEach(node -> pending.put(node, source.apply(node).toCompletableFuture()));
-    Map<Id, UpdateCountsView> reports = new HashMap<>();
-    for (Map.Entry<Id, CompletableFuture<UpdateCountsView>> entry : pending.entrySet()) {
-      try {
-        reports.put(entry.getKey(), entry.getValue().get());
-      } catch (ExecutionException e) {
-        LOG.debug("no response counts from node {}: {}", entry.getKey(), e.getMessage());
-      }
-    }
-    return reports;
   }
 }

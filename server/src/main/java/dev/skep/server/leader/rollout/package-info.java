@@ -1,4 +1,4 @@
-/** The background task that compares the error rates of the new and old tasks of an update. */
+/** The background tasks that judge updates and routes by the responses that the proxies count. */
 @NullMarked
 package dev.skep.server.leader.rollout;
 

@@ -1,6 +1,7 @@
 package dev.skep.server.ops.usage;
 
 import dev.skep.api.Id;
+import dev.skep.api.wire.rest.RecentRequestsView;
 import dev.skep.api.wire.rest.RequestCountsView;
 import dev.skep.api.wire.rest.UpdateCountsView;
 import dev.skep.api.wire.rest.UsageView;
@@ -36,6 +37,11 @@ public final class NodeLoadSource implements LoadSource {
   @Override
   public CompletionStage<UpdateCountsView> updates(Id node) {
     return get(node, "/node/updates", UpdateCountsView.class);
+  }
+
+  @Override
+  public CompletionStage<RecentRequestsView> recentRequests(Id node) {
+    return get(node, "/node/traffic", RecentRequestsView.class);
   }
 
   private <T extends Record> CompletionStage<T> get(Id node, String path, Class<T> type) {

@@ -61,6 +61,7 @@ public final class RouteViews {
         issued.map(Issued::notAfter).orElse(null),
         condition.state(),
         condition.reason() == HealthReason.READY ? "" : condition.reason().wireName(),
-        condition.message());
+        condition.message(),
+        null);
   }
 }

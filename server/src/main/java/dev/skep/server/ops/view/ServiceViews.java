@@ -168,6 +168,7 @@ public final class ServiceViews {
         update(service.update()),
         outcome.apply(service).map(ServiceViews::outcome).orElse(null),
         health.of(service),
+        health.ofTasks(service).equals(health.of(service)) ? null : health.ofTasks(service),
         service.isRemoving(),
         service.meta().version(),
         service.meta().createdAt(),

@@ -11,6 +11,7 @@ import dev.skep.api.state.Transaction;
 import dev.skep.api.store.InMemoryStore;
 import dev.skep.api.store.Store;
 import dev.skep.api.value.TaskState;
+import dev.skep.api.wire.rest.RecentRequestsView;
 import dev.skep.api.wire.rest.RequestCountsView;
 import dev.skep.api.wire.rest.UpdateCountsView;
 import dev.skep.api.wire.rest.UsageView;
@@ -72,6 +73,11 @@ final class AutoscaleFixture {
     @Override
     public CompletionStage<RequestCountsView> requests(Id id) {
       return CompletableFuture.completedStage(new RequestCountsView(now, Map.of("web", requests)));
+    }
+
+    @Override
+    public CompletionStage<RecentRequestsView> recentRequests(Id node) {
+      return CompletableFuture.completedStage(RecentRequestsView.NONE);
     }
   }
 

@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
+import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -187,6 +188,47 @@ class CanaryIT {
             .as(release)
             .containsPattern("rolled back due to a high error rate: .*, old tasks 0 of");
       }
+    } finally {
+      routes.vertx().cancelTimer(timer);
+    }
+  }
+
+  @Test
+  @Order(9)
+  void releaseWithoutRolloutSettingsIsDegradedUntilItIsRolledBack() {
+    String url = "https://wiki.internal";
+    String stack =
+        """
+        services:
+          web:
+            image: ${ECHO_IMAGE}
+            environment: {FAIL_EVERY: %d}
+            healthcheck: {test: nc 127.0.0.1 8000 -e true, interval: 1m}
+            deploy: {update_config: {order: start-first, monitor: 10s}}
+            x-skep: {routes: ["wiki.internal:8000"]}
+        """;
+    routes.apply("wiki", stack.formatted(0), "--wait").orThrow();
+    routes.awaitOnAllNodes(url, _ -> true);
+    long timer =
+        routes.vertx().setPeriodic(1_000, _ -> clients.forEach(it -> it.send(url, Map.of())));
+    try {
+      assertThat(routes.apply("wiki", stack.formatted(1), "--wait").stderr())
+          .contains("route wiki.internal is failing");
+      assertThat(routes.skep("status").stdout())
+          .contains("service wiki_web: Degraded (RequestsFailing)");
+      Pattern row = Pattern.compile("\\(RequestsFailing\\) +\\d+ +\\d+ \\(\\d+%\\) +\\d+ms");
+      for (Host node : routes.nodes()) {
+        cluster.await(
+            "the traffic on " + node,
+            () ->
+                row.matcher(
+                        RealCluster.skep(node, Map.of(), "route", "ls", "--stack", "wiki").stdout())
+                    .find());
+      }
+
+      routes.skep("stack", "rollback", "wiki").orThrow();
+      routes.skep("wait", "stack", "wiki").orThrow();
+      assertThat(routes.status(url)).contains(" ready ");
     } finally {
       routes.vertx().cancelTimer(timer);
     }

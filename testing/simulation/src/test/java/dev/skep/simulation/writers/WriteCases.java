@@ -119,6 +119,7 @@ final class WriteCases {
       case Mutation.ReportUpdate report ->
           writeCase("Service.update", updateCondition(report, state), mutation);
       case Mutation.ReportRebalance _ -> writeCase("Service.rebalance", ALWAYS, mutation);
+      case Mutation.ReportRoutes _ -> writeCase("Service.routeFailures", ALWAYS, mutation);
       case Mutation.AllocateNetwork ignored -> writeCase("Network.status", "unallocated", mutation);
       case Mutation.AllocateLoadBalancers ignored ->
           writeCase("Network.status", "node set changed", mutation);

@@ -120,6 +120,7 @@ class WritersTest {
           "ServiceRevision.number",
           "ServiceRevision.spec",
           "Service.review",
+          "Service.routeFailures",
           "ServiceRevision.cause",
           "ServiceRevision.deployer",
           "Network.spec",

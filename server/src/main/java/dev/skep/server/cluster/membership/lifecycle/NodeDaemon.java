@@ -17,6 +17,7 @@ import dev.skep.api.wire.rest.AutoscaleView;
 import dev.skep.api.wire.rest.DiskUsageView;
 import dev.skep.api.wire.rest.NetworkProbeView;
 import dev.skep.api.wire.rest.NodeStatusView;
+import dev.skep.api.wire.rest.RouteTrafficView;
 import dev.skep.api.wire.rest.SwarmReconnectRequest;
 import dev.skep.api.wire.rest.VolumeView;
 import dev.skep.server.audit.AuditLog;
@@ -563,6 +564,11 @@ public final class NodeDaemon implements NodeLifecycle, AutoCloseable {
   @Override
   public Optional<AutoscaleView> autoscaleStatus(Id service) {
     return manager().tasks().autoscaleStatus(service);
+  }
+
+  @Override
+  public RouteTrafficView routeTraffic() {
+    return manager().tasks().routeTraffic();
   }
 
   @Override

@@ -1,0 +1,42 @@
+package dev.skep.api.wire.rest;
+
+import dev.skep.api.value.Immutable;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * The requests that a node's proxy has finished in the last five minutes.
+ *
+ * @param measuredSeconds how long the node has been counting; less than five minutes after a
+ *     restart of its daemon
+ * @param routes the routes that have had requests, by name
+ */
+public record RecentRequestsView(long measuredSeconds, Map<String, Counts> routes) {
+  /**
+   * The lengths in seconds of the windows, which all end now. Nodes and managers must agree on
+   * them.
+   */
+  public static final List<Integer> WINDOWS =
+      List.of(1, 2, 3, 5, 10, 15, 20, 30, 45, 60, 90, 120, 180, 300);
+
+  /** The report of a node without a proxy. */
+  public static final RecentRequestsView NONE = new RecentRequestsView(0, Map.of());
+
+  public RecentRequestsView {
+    routes = Immutable.map(routes);
+  }
+
+  /**
+   * The requests for one route.
+   *
+   * @param requests the number of responses in each of the {@link #WINDOWS}
+   * @param errors the number of those with status 5xx, from a task or from the proxy
+   * @param latencyMillis the average response time of up to 1,024 of the latest requests
+   */
+  public record Counts(List<Long> requests, List<Long> errors, long latencyMillis) {
+    public Counts {
+      requests = Immutable.list(requests);
+      errors = Immutable.list(errors);
+    }
+  }
+}
