@@ -21,6 +21,7 @@ import dev.skep.api.model.Standby;
 import dev.skep.api.model.Verification;
 import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeRestore;
+import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.TaskState;
@@ -131,10 +132,12 @@ class DashboardIT {
 
   /** Returns the ID of a running task that the other tests do not move. */
   private static String runningTask() {
-    return bed.manager()
-        .store()
-        .state()
+    ClusterState state = bed.manager().store().state();
+    // The previous test may have just removed a service or a replica.
+    return state
         .tasks()
+        .filter(
+            task -> task.shouldRun() && !state.service(task.service()).orElseThrow().isRemoving())
         .filter(task -> task.slot() == 1 && task.state() == TaskState.RUNNING)
         .filter(task -> InMemoryManager.SELF.equals(task.node()))
         .findFirst()
