@@ -127,14 +127,14 @@ public record Notification(
     public boolean accepts(Event event) {
       return !alerts
           && (reasons.contains(event.reason()) || !event.reportsHealth())
-          && matches(event.kind().displayName(), event.name(), event.reason());
+          && matches(event.kind().displayName(), event.name())
+          && matches(reasons, event.reason());
     }
 
-    /** Returns whether the filters match an object and a reason. The kind is a display name. */
-    public boolean matches(String kind, String name, String reason) {
+    /** Returns whether the filters match an object. The kind is a display name. */
+    public boolean matches(String kind, String name) {
       return (kinds.isEmpty() || kinds.stream().anyMatch(it -> it.displayName().equals(kind)))
-          && matches(names, name)
-          && matches(reasons, reason);
+          && matches(names, name);
     }
 
     private static boolean matches(List<String> patterns, String text) {

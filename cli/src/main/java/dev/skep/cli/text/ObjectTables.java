@@ -59,8 +59,8 @@ public final class ObjectTables {
               alerts ? "alerts" : "",
               events ? "events" : "",
               spec.at("heartbeat").isNull() ? "" : "heartbeat"),
-          events ? joinOrAll(spec.at("kinds").strings()) : "-",
-          events ? joinOrAll(spec.at("names").strings()) : "-",
+          alerts || events ? joinOrAll(spec.at("kinds").strings()) : "-",
+          alerts || events ? joinOrAll(spec.at("names").strings()) : "-",
           events ? joinOrAll(spec.at("reasons").strings()) : "-",
           problems.isEmpty() ? "ok" : problems);
     }

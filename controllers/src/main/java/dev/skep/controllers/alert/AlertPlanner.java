@@ -282,11 +282,11 @@ public final class AlertPlanner {
     List<Event> matching =
         losses.stream()
             .filter(event ->
-                spec.matches(event.kind().displayName(), event.name(), event.reason())
+                spec.matches(event.kind().displayName(), event.name())
                     || index
                         .state()
                         .resource(event.kind(), event.object())
-                        .filter(it -> index.matches(spec, it, event.reason()))
+                        .filter(it -> index.matches(spec, it))
                         .isPresent())
             .toList();
     if (!matching.isEmpty()) {

@@ -128,13 +128,13 @@ public final class ProblemIndex {
    * stacks.
    */
   boolean matches(Notification.Spec spec, Problem problem) {
-    String reason = problem.health().reason();
-    return spec.matches(problem.kind(), problem.name(), reason)
-        || owner(problem).filter(owner -> matches(spec, owner, reason)).isPresent();
+
+    return spec.matches(problem.kind(), problem.name())
+        || owner(problem).filter(owner -> matches(spec, owner)).isPresent();
   }
 
-  boolean matches(Notification.Spec spec, Resource object, String reason) {
-    return spec.matches(object.kind().displayName(), object.meta().name(), reason)
-        || stacks(object).anyMatch(stack -> spec.matches(Kind.STACK.displayName(), stack, reason));
+  boolean matches(Notification.Spec spec, Resource object) {
+    return spec.matches(object.kind().displayName(), object.meta().name())
+        || stacks(object).anyMatch(stack -> spec.matches(Kind.STACK.displayName(), stack));
   }
 }

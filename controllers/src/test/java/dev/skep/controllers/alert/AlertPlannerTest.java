@@ -297,7 +297,7 @@ class AlertPlannerTest {
     assertThat(run(600, problems)).containsExactly("FIRING CrashLoop");
     create(SPEC.withNames(List.of("d*")));
     assertThat(run(600, problems)).containsExactly("FIRING Down");
-    create(SPEC.withReasons(List.of("Backup*")));
+    create(SPEC.withKinds(List.of(Kind.BACKUP)));
     assertThat(run(600, problems)).isEmpty();
   }
 

@@ -2,6 +2,7 @@ package dev.skep.manifests.kinds;
 
 import dev.skep.api.Id;
 import dev.skep.api.intent.DesiredNotification;
+import dev.skep.api.intent.ManifestKind;
 import dev.skep.api.model.AlertMessage;
 import dev.skep.api.model.Event;
 import dev.skep.api.model.EventReason;
@@ -43,6 +44,16 @@ final class NotificationDocument {
 
   private static final Set<String> ALERT_FIELDS =
       new TreeSet<>(AlertMessage.test("", Instant.EPOCH).templateFields().keySet());
+
+  /** The kinds of objects that can be degraded. */
+  private static final List<String> ALERT_KINDS =
+      Stream.concat(
+              Stream.of(Kind.CLUSTER, Kind.SERVICE, Kind.VOLUME),
+              ManifestKind.all().filter(ManifestKind::hasHealth).map(ManifestKind::storedKind))
+          .map(Kind::argumentName)
+          .distinct()
+          .sorted()
+          .toList();
 
   private static final Duration DEFAULT_INTERVAL = Duration.ofMinutes(1);
 
@@ -144,9 +155,12 @@ final class NotificationDocument {
     if (alerts) {
       rejectAny(
           "selects events and cannot be combined with alerts; use a separate notification",
-          "kinds",
-          "names",
           "reasons");
+      if (!ALERT_KINDS.containsAll(spec.texts("kinds"))) {
+        spec.reject(
+            "kinds",
+            "'kinds' lists a kind that has no alerts; use " + String.join(", ", ALERT_KINDS));
+      }
     }
   }
 

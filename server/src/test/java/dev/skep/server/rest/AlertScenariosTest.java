@@ -55,7 +55,7 @@ class AlertScenariosTest {
       apiVersion: skep.dev/v1
       kind: Notification
       metadata: {name: chat}
-      spec: {alerts: true, url: "http://127.0.0.1:%d/"}
+      spec: {alerts: true, kinds: [node, service, volume], names: ["*"], url: "http://127.0.0.1:%d/"}
       """;
   private static final String SHOP =
       """

@@ -60,6 +60,7 @@ class CliNotificationsTest {
           {url: "https://a", kinds: [pod]}                | kinds
           {alerts: true}                                  | has no destination
           {url: "https://a", alerts: true, reasons: [A]}  | cannot be combined with alerts
+          {url: "https://a", alerts: true, kinds: [task]} | a kind that has no alerts
           {url: "https://a", alerts: true, body: {a: "{{actor}}"}} | unknown placeholder {{actor}}
           {url: "https://a", email: {host: a, from: a@b, to: [a@b]}} | use a separate notification
           {alerts: false, email: {host: a, from: a@b, to: [a@b]}} | can send only alerts
