@@ -23,7 +23,7 @@ record RequestWindows(List<Responses> windows) {
    */
   private static final int FAILURE_MARGIN = 5;
 
-  /** The same margin for a suspicion, which only delays the outcome of a deployment. */
+  /** The margin of errors for a suspicion, which only delays the outcome of a deployment. */
   private static final int SUSPICION_MARGIN = 2;
 
   /**

@@ -226,7 +226,7 @@ class CanaryIT {
                     .find());
       }
 
-      routes.skep("stack", "rollback", "wiki").orThrow();
+      routes.skep("stack", "rollback", "wiki", "--wait").orThrow();
       routes.skep("wait", "stack", "wiki").orThrow();
       assertThat(routes.status(url)).contains(" ready ");
     } finally {

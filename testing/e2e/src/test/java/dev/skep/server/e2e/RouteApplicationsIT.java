@@ -136,7 +136,11 @@ class RouteApplicationsIT {
         .apply("app", read(stack).replace("port: 8443}", "port: 8443, protocol: https}"))
         .orThrow();
 
-    cluster.await("the route to be ready", () -> routes.status(url).contains("ready"));
+    cluster.await(
+        "the route to be ready",
+        () ->
+            routes.tryGet(cluster.host(1), url).isPresent()
+                && routes.status(url).contains("ready"));
     routes.awaitOnAllNodes(url, _ -> true);
   }
 
