@@ -9,6 +9,7 @@ import com.google.common.base.Throwables;
 import dev.skep.server.e2e.chaos.Check.Violation;
 import dev.skep.server.e2e.chaos.Event.Delivery;
 import dev.skep.server.e2e.chaos.Event.Disturbance;
+import dev.skep.server.e2e.chaos.Event.Heartbeat;
 import dev.skep.server.e2e.chaos.Event.Interrupted;
 import dev.skep.server.e2e.chaos.Event.JournalSnapshot;
 import dev.skep.server.e2e.chaos.Event.Request;
@@ -93,6 +94,10 @@ public final class Chaos {
     Path report = target.resolve("chaos-reports/seed-" + seed);
     Recorder recorder = new Recorder();
     recorder.note("seed %s, %d minutes, distribution %s".formatted(seed, minutes, distribution));
+    // The hook also saves the history of an interrupted run.
+    Runnable save =
+        () -> write(report.resolve("history.txt"), SavedHistory.format(recorder.history()));
+    Runtime.getRuntime().addShutdownHook(new Thread(save));
 
     List<Violation> violations = new ArrayList<>();
     Path directory = Files.createTempDirectory("chaos");
@@ -137,6 +142,9 @@ public final class Chaos {
       System.out.println("\nTimeline:\n" + timeline + "\nViolations:");
       violations.forEach(each -> System.out.println(Timeline.line(each.time(), each.message())));
     }
+    String alerts = String.join("\n", AlertCheck.report(history)) + "\n";
+    write(report.resolve("alerts.txt"), alerts);
+    System.out.print("\nAlerts:\n" + alerts);
     System.out.printf(
         "%nSeed %s %s: %d faults, actions and remedies, %d requests, %d acknowledged rows, %d tested snapshots,"
             + " %d interrupted transfers, %d delivered POST requests.%n"
@@ -171,13 +179,18 @@ public final class Chaos {
       await("the first row", () -> !recorder.history().all(Write.class).isEmpty());
       recorder.disturb("the first backup", workload::startBackups);
       await("the first POST request", workload.orders()::hasResponses);
+      await("the first heartbeat", () -> !recorder.history().all(Heartbeat.class).isEmpty());
       Instant end = Instant.now().plus(duration);
       boolean recovered = new Recovery(workload).await(Duration.ZERO);
+      if (recovered && schedule.isPresent() && schedule.get().hasDrills(duration)) {
+        recovered = new Drills(workload).run(schedule.get().seed());
+        printNewViolations();
+      }
       for (int round = 1; recovered && (round == 1 || Instant.now().isBefore(end)); round++) {
         recorder.note("round " + round);
         Optional<List<Step>> steps = schedule.map(Schedule::nextRound);
         if (!runDisasters(steps.orElse(List.of()))) {
-          break;
+          return;
         }
         Preview preview = Preview.prepare(workload, round);
         runConcurrently(steps.map(this::concurrentSteps).orElseGet(this::scriptedRound), preview);
@@ -190,6 +203,10 @@ public final class Chaos {
           Transfers.awaitCleanup(workload);
         }
         printNewViolations();
+      }
+      // The wait can take minutes, which is too long for the scripted round.
+      if (recovered && schedule.isPresent()) {
+        workload.receiver().awaitResolutions();
       }
     }
   }
@@ -297,7 +314,15 @@ public final class Chaos {
   private static void saveLogs(ChaosCluster cluster, Path report) {
     Command.of("rm", "-rf", report.toString()).run().orThrow();
     for (String resource :
-        List.of("status", "services", "tasks", "volumes", "backups", "jobs", "gitsources")) {
+        List.of(
+            "status",
+            "services",
+            "tasks",
+            "volumes",
+            "backups",
+            "jobs",
+            "gitsources",
+            "notifications")) {
       write(
           report.resolve(resource + ".json"),
           cluster.getFromAny("/" + resource).map(JsonNode::toPrettyString).orElse(""));

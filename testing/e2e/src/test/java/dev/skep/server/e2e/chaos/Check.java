@@ -15,6 +15,7 @@ interface Check {
           new SingleWriterCheck(),
           new HealthyMeansServingCheck(),
           new OutageIsReportedCheck(),
+          new AlertCheck(),
           new FullDiskIsReportedCheck(),
           new SnapshotCheck(),
           new JournalSnapshotCheck(),

@@ -62,7 +62,9 @@ class ChecksTest {
 
   /** Runs the whole list, so that a check that is missing from it fails its tests. */
   private List<String> violations() {
-    return Check.runAll(new History(events)).stream().map(Violation::message).toList();
+    History history = new History(events);
+    assertThat(SavedHistory.parse(SavedHistory.format(history))).isEqualTo(history);
+    return Check.runAll(history).stream().map(Violation::message).toList();
   }
 
   private void assertViolation(String... parts) {

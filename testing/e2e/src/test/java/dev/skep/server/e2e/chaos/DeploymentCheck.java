@@ -3,7 +3,7 @@ package dev.skep.server.e2e.chaos;
 import dev.skep.server.e2e.chaos.Event.Deployment;
 import java.util.List;
 
-/** A version that cannot start is never reported as working, or chosen for a rollback. */
+/** A broken version is never reported as working, or chosen for a rollback. */
 final class DeploymentCheck implements Check {
   @Override
   public List<Violation> violations(History history) {
@@ -12,7 +12,7 @@ final class DeploymentCheck implements Check {
         .map(deployment ->
             new Violation(
                 deployment.start(),
-                "'%s' succeeded with a version that cannot start".formatted(deployment.command())))
+                "'%s' succeeded with a broken version".formatted(deployment.command())))
         .toList();
   }
 }

@@ -1,5 +1,6 @@
 package dev.skep.server.e2e.chaos;
 
+import com.google.common.collect.Range;
 import dev.skep.server.e2e.chaos.Schedule.Step;
 import java.time.Duration;
 import java.time.Instant;
@@ -14,7 +15,12 @@ sealed interface Event {
   Instant start();
 
   /** A fault, an operator action, or a remedy, including the time that it took to undo it. */
-  record Disturbance(Instant start, Instant end, String description) implements Event {}
+  record Disturbance(Instant start, Instant end, String description) implements Event {
+    /** Returns whether this is a step with the given operation and node. */
+    boolean is(String operation, String node) {
+      return description.startsWith(operation + " (" + node + ",");
+    }
+  }
 
   /**
    * A period in which a step has verifiably done what it is for. Only the operations of the {@link
@@ -128,7 +134,7 @@ sealed interface Event {
   /**
    * A command that deploys a version.
    *
-   * @param broken whether the tasks of that version cannot start
+   * @param broken whether the tasks of that version cannot start, or fail every request
    * @param endorsed whether skep reported that the version works, or chose it for a rollback
    */
   record Deployment(Instant start, String command, boolean broken, boolean endorsed)
@@ -287,6 +293,57 @@ sealed interface Event {
       long layers,
       long engine)
       implements Event {}
+
+  /** A call of the {@link Receiver}'s heartbeat URL. */
+  record Heartbeat(Instant start) implements Event {}
+
+  /**
+   * The arrival of a message at the {@link Receiver}.
+   *
+   * @param id the ID that an alert shares with its recovery message
+   * @param objects the kind and name of each affected object, such as {@code node node-1}
+   */
+  record Message(Instant start, String id, Type type, List<String> objects, String text)
+      implements Event {
+    enum Type {
+      FIRING,
+      RESOLVED,
+      NOTICE
+    }
+
+    String describe() {
+      return "message %s: %s".formatted(id, text);
+    }
+  }
+
+  /** The wait for the recovery message of each open alert, in a cluster that has recovered. */
+  record ResolutionWait(Instant start, Instant end) implements Event {}
+
+  /**
+   * One of the {@link Drills}, until its alerts were resolved.
+   *
+   * @param object the kind and name of the object that failed, or empty for a quiet period
+   */
+  record Drill(Instant start, Instant end, Kind kind, String object) implements Event {
+    enum Kind {
+      BAD_RELEASE("bad release", 2),
+      /** Besides an alert and its recovery, this can cause a notice about a failover. */
+      NODE_LOSS("loss of one node", 3),
+      QUIET_PERIOD("quiet period", 0);
+
+      final String label;
+      final int maxMessages;
+
+      Kind(String label, int maxMessages) {
+        this.label = label;
+        this.maxMessages = maxMessages;
+      }
+    }
+
+    Range<Instant> period() {
+      return Range.closed(start, end);
+    }
+  }
 
   /** The processes and temporary data of transfers that a healthy cluster has not removed. */
   record Leftovers(Instant start, List<String> items) implements Event {}

@@ -1,6 +1,7 @@
 package dev.skep.server.e2e.chaos;
 
 import dev.skep.server.e2e.chaos.Event.Request;
+import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -11,6 +12,11 @@ import java.util.stream.Collectors;
 record History(List<Event> events) {
   History {
     events = events.stream().sorted(Comparator.comparing(Event::start)).toList();
+  }
+
+  /** Returns the start of the last event, or the epoch if there is none. */
+  Instant end() {
+    return events.isEmpty() ? Instant.EPOCH : events.getLast().start();
   }
 
   /** Returns the events of one type. */

@@ -19,6 +19,11 @@ final class Schedule {
   /** The period in which the steps of a round start. */
   static final Duration ROUND = Duration.ofSeconds(50);
 
+  /**
+   * The {@link Drills} take about 12 minutes, so they would leave a shorter run no time for rounds.
+   */
+  private static final Duration MIN_RUN_WITH_DRILLS = Duration.ofMinutes(15);
+
   /** The number of steps of each kind in a round. */
   private record Mix(
       int faults,
@@ -70,6 +75,7 @@ final class Schedule {
     }
   }
 
+  private final long seed;
   private final List<Operation> allFaults;
   private final Random random;
   private final Deque<Operation> faults = new ArrayDeque<>();
@@ -112,10 +118,22 @@ final class Schedule {
   }
 
   private Schedule(long seed, List<Operation> allFaults, List<Mix> favoredMixes) {
+    this.seed = seed;
     this.allFaults = allFaults;
     this.favoredMixes = favoredMixes;
     // The first numbers of Random are similar for neighboring seeds, so the seed is mixed first.
     random = new Random(new SplittableRandom(seed).nextLong());
+  }
+
+  long seed() {
+    return seed;
+  }
+
+  /** Returns whether a run begins with the {@link Drills}. It must be long, and favor nothing. */
+  boolean hasDrills(Duration run) {
+    return run.compareTo(MIN_RUN_WITH_DRILLS) >= 0
+        && favoredMixes.isEmpty()
+        && allFaults.equals(Faults.ALL);
   }
 
   /** Returns whether no daemon is restarted, so that its use of resources can be checked. */

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.skep.server.e2e.chaos.Schedule.Step;
+import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
@@ -93,6 +94,14 @@ class ScheduleTest {
           .containsAll(RouteFaults.ALL);
       assertThat(rounds(seed, 6)).extracting(Step::operation).containsAll(RouteFaults.ALL);
     }
+  }
+
+  @Test
+  void longRunHasDrillsUnlessItFavorsSomething() {
+    assertThat(Schedule.favoring(1, "").hasDrills(Duration.ofMinutes(30))).isTrue();
+    assertThat(Schedule.favoring(1, "").hasDrills(Duration.ofMinutes(10))).isFalse();
+    assertThat(Schedule.favoring(1, "steady").hasDrills(Duration.ofMinutes(90))).isFalse();
+    assertThat(Schedule.favoring(1, "prune").hasDrills(Duration.ofMinutes(30))).isFalse();
   }
 
   @Test

@@ -85,7 +85,7 @@ final class ScriptedRound {
     if (history.all(JournalSnapshot.class).isEmpty()) {
       missed.add("no snapshot of the journal was tested");
     }
-    Instant end = history.events().isEmpty() ? Instant.EPOCH : history.events().getLast().start();
+    Instant end = history.end();
     return missed.stream().map(text -> new Violation(end, "ScriptedRound: " + text)).toList();
   }
 }

@@ -67,6 +67,7 @@ final class Workload implements AutoCloseable {
   private final Pushes pushes;
   private final Journal journal;
   private final Orders orders;
+  private final Receiver receiver;
   private final GitServer git;
   private final GitServer.Repository repository;
 
@@ -78,6 +79,7 @@ final class Workload implements AutoCloseable {
     this.pushes = new Pushes(cluster, recorder, files);
     this.journal = new Journal(cluster, recorder, shared);
     this.orders = new Orders(recorder, shared);
+    this.receiver = new Receiver(cluster.bed().gateway(), recorder);
     this.git = new GitServer(files.resolve("git"), InetAddress.ofLiteral(cluster.bed().gateway()));
     this.repository = git.create(SOURCE);
   }
@@ -100,6 +102,10 @@ final class Workload implements AutoCloseable {
 
   Orders orders() {
     return orders;
+  }
+
+  Receiver receiver() {
+    return receiver;
   }
 
   Backups backups() {
@@ -125,6 +131,7 @@ final class Workload implements AutoCloseable {
     write(shared.resolve("job.log"), "");
     values.put("SHARED", shared.toString());
     values.put("LOOPBACK_PORT", String.valueOf(LOOPBACK_PORT));
+    values.put("RECEIVER", receiver.url());
     values.put("QUERY", Rows.QUERY);
     write(journal.settings().resolve("empty"), "");
     values.put("JOURNAL_SETTINGS", journal.settings().toString());
@@ -215,6 +222,13 @@ final class Workload implements AutoCloseable {
     String commit = repository.push("Change the site");
     recorder.note("pushed %s commit %.8s".formatted(broken ? "the broken" : "the working", commit));
     return commit;
+  }
+
+  /** Pushes a version of the Git source's stack that passes its health check, but returns 500. */
+  void commitBadRelease() {
+    newVersion("site.yml", SITE_ROUTE, false).forEach(repository::write);
+    repository.write("page.sh", template("error.sh"));
+    recorder.note("pushed the bad release %.8s".formatted(repository.push("Change the page")));
   }
 
   /** Returns whether the API's view of a service shows a broken version of the web service. */
@@ -323,6 +337,7 @@ final class Workload implements AutoCloseable {
 
   @Override
   public void close() {
+    receiver.close();
     git.close();
   }
 }
