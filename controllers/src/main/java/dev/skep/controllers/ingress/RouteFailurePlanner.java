@@ -51,7 +51,7 @@ public final class RouteFailurePlanner {
   /** The period whose requests decide about a change if the evidence remains weak. */
   private static final Duration VERDICT_PERIOD = Duration.ofMinutes(1);
 
-  /** A failure ends after this long without requests, because nothing supports it any longer. */
+  /** Errors are forgotten after this long, and a single success then ends a failure. */
   private static final Duration QUIET_PERIOD =
       Duration.ofSeconds(RecentRequestsView.WINDOWS.getLast());
 
@@ -151,6 +151,7 @@ public final class RouteFailurePlanner {
         sinceFailure.hasRecovered(RECOVERY_PERIOD)
             || (hasLasted(recorded.since(), QUIET_PERIOD)
                 && covers(QUIET_PERIOD)
+                && all.total().requests() > 0
                 && all.hasFewErrors());
     Optional<Instant> change =
         health.unchangedSince().filter(at -> !RequestHealth.isConfirmed(recorded, at));

@@ -169,11 +169,15 @@ class RouteFailurePlannerTest {
   }
 
   @Test
-  void failureEndsFiveMinutesAfterTheLastRequest() {
+  void failureOfAQuietSiteEndsOnlyWithASuccess() {
     run(60, 1, 1);
-    run(290, 0, 0);
+    run(3_600, 0, 0);
+    run(1, 1, 1);
+    run(600, 0, 0);
     assertThat(reason()).isEqualTo("RequestsFailing");
-    run(30, 0, 0);
+    assertThat(writes).isEqualTo(1);
+    run(1, 1, 0);
+    run(15, 0, 0);
     assertThat(reason()).isEqualTo("Running");
   }
 
