@@ -89,7 +89,8 @@ final class ProxyHealth {
     }
     HealthView health = cluster.of(proxy.get());
     boolean running = RouteHealth.hasRunningTask(state, proxy.get());
-    if (!RouteHealth.hasFailingTasks(health)) {
+    // A port that is in use has its own condition.
+    if (!health.is(HealthView.DEGRADED) || health.is(HealthReason.PORT_UNAVAILABLE)) {
       return running
           ? Optional.empty()
           : Optional.of(

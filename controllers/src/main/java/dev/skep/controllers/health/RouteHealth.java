@@ -205,7 +205,7 @@ public final class RouteHealth {
       String message =
           "service %1$s has no replicas; run 'skep service scale %1$s=1'".formatted(name);
       return Optional.of(failed(HealthReason.SCALED_TO_ZERO, message, health.since()));
-    } else if (health.is(HealthView.HEALTHY) || hasFailingTasks(health)) {
+    } else if (!health.is(HealthView.PROGRESSING)) {
       String message =
           "service %1$s has no running task: %2$s; run 'skep describe service %1$s'"
               .formatted(name, health.message());
@@ -260,11 +260,6 @@ public final class RouteHealth {
         .distinct()
         .flatMap(node -> state.node(node).stream())
         .filter(node -> !node.isDown());
-  }
-
-  /** Returns whether a service is degraded by anything other than a published port. */
-  static boolean hasFailingTasks(HealthView health) {
-    return health.is(HealthView.DEGRADED) && !health.is(HealthReason.PORT_UNAVAILABLE);
   }
 
   private Optional<RouteCondition> passwordFile(FileReference reference) {

@@ -364,6 +364,20 @@ class RouteHealthTest {
   }
 
   @Test
+  void routeFailsIfAnOccupiedPortKeepsItsServiceFromRunning() {
+    startProxy();
+    createWeb(1, HTTP);
+    report(
+        "web",
+        "node-1",
+        TaskState.FAILED,
+        "driver failed programming external connectivity on endpoint web.1.x:"
+            + " Bind for 0.0.0.0:8080 failed: port is already allocated");
+
+    assertRoute("failed", "ServiceUnavailable", "another process is using port 8080");
+  }
+
+  @Test
   void serviceWithoutReplicasFailsItsRouteButNeedsNoAttention() {
     startProxy();
     createWeb(0, HTTP);
