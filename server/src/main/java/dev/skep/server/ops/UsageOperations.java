@@ -4,7 +4,6 @@ import dev.skep.admission.decision.ObjectLookup;
 import dev.skep.admission.decision.Rejection;
 import dev.skep.agent.history.HistoryQuery;
 import dev.skep.api.Id;
-import dev.skep.api.model.Access;
 import dev.skep.api.model.Service;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.wire.rest.DiskUsageView;
@@ -17,14 +16,11 @@ import dev.skep.server.cluster.tunnel.UnreachableException;
 import dev.skep.server.leader.image.LocalLayers;
 import dev.skep.server.ops.usage.ClusterUsage;
 import dev.skep.server.ops.usage.UsageViews;
-import dev.skep.server.ops.view.ObjectViews;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.InstantSource;
-import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Stream;
 
@@ -64,8 +60,7 @@ public final class UsageOperations {
   }
 
   /**
-   * Returns the past usage and traffic of a service on all nodes. For a deployer of other stacks,
-   * the view has only a warning.
+   * Returns the past usage and traffic of a service on all nodes.
    *
    * @param route the name of the service's route whose traffic to return, or empty for all its
    *     routes
@@ -83,20 +78,6 @@ public final class UsageOperations {
           "service %s has no route %s; see 'skep route ls'".formatted(name, route));
     }
     HistoryQuery query = new HistoryQuery(name, route, clock.instant(), range);
-    Access access = authorizer.principal().access();
-    if (access.role() == Access.Role.DEPLOYER && !access.manages(ObjectViews.stackOf(service))) {
-      return CompletableFuture.completedStage(
-          new MetricHistoryView(
-              query.from(),
-              query.until(),
-              query.stepSeconds(),
-              List.of(),
-              List.of(),
-              List.of(
-                  "the history is hidden, because service "
-                      + name
-                      + " is not in one of your stacks")));
-    }
     // Any node may have run a task or a proxy during the period.
     return usage.history(state.nodes(), query);
   }

@@ -265,26 +265,15 @@ class UsageApiTest {
   }
 
   @Test
-  void deployerSeesOnlyTheHistoryOfItsStacks() throws IOException {
+  void deployerReadsTheHistoryOfOtherStacks() throws IOException {
     String foreign = startServiceWithHistory();
-    Path stack =
-        Files.writeString(
-            socket.resolveSibling("shop.yml"), "name: shop\nservices: {web: {image: 'web:1'}}");
-    manager
-        .cli(socket.resolveSibling("."), Map.of("SKEP_SOCKET", socket.toString()))
-        .run("apply", "-f", stack.toString())
-        .orThrow();
     UsageOperations usage =
         operations()
             .forPrincipal(new Principal("ci", Access.deployer(List.of("shop")), ""))
             .usage();
-    MetricHistoryView hidden =
-        usage.serviceHistory(foreign, "", Duration.ofHours(1)).toCompletableFuture().join();
-    assertThat(hidden.points()).isEmpty();
-    assertThat(hidden.warnings().getFirst()).contains("not in one of your stacks");
     assertThat(
             usage
-                .serviceHistory("shop_web", "", Duration.ofHours(1))
+                .serviceHistory(foreign, "", Duration.ofHours(1))
                 .toCompletableFuture()
                 .join()
                 .points())
