@@ -1,7 +1,7 @@
 // Time series charts, which uPlot draws.
 
 import { Loading, useRequest } from './components.js';
-import { formatBytes, formatDateTime } from './format.js';
+import { formatBytes, formatDateTime, formatDay } from './format.js';
 import { html, useEffect, useRef, useState } from './preact.js';
 
 const HEIGHT = 140;
@@ -42,7 +42,7 @@ function resolveColor(element, name, opacity = 1) {
 
 function formatTick(time, increment) {
   const date = new Date(time);
-  if (date.getHours() + date.getMinutes() + date.getSeconds() === 0) return date.toLocaleDateString([], { month: 'short', day: 'numeric' });
+  if (date.getHours() + date.getMinutes() + date.getSeconds() === 0) return formatDay(date);
   return date.toLocaleTimeString([], { timeStyle: increment < 60_000 ? 'medium' : 'short', hourCycle: 'h23' });
 }
 

@@ -1,7 +1,7 @@
 import { get, path } from './api.js';
 import { html, useState } from './preact.js';
 import { Link, Loading, memo, usePolling } from './components.js';
-import { formatTime, shortName } from './format.js';
+import { formatDay, formatTime, shortName } from './format.js';
 
 const MAX_VISIBLE_EVENTS = 300;
 /** How often the history is reloaded, which updates the counts of repeats that the watch does not report. */
@@ -51,7 +51,7 @@ export function Timeline({ feed, kind, objectRef, names = [objectRef] }) {
 }
 
 const EventRow = memo(({ event }) => html`<li class=${event.warning ? 'warning' : isCause(event) ? 'cause' : ''}>
-  <time datetime=${event.at} title=${new Date(event.at).toLocaleString()}>${formatTime(event.at)}</time>
+  <time datetime=${event.at} title=${new Date(event.at).toLocaleString()}>${formatDay(event.at)} ${formatTime(event.at)}</time>
   <span class="object"><${Link} kind=${event.kind} id=${event.id} name=${event.name} label=${shortName(event.name)} /></span>
   <span class="message">
     ${event.warning && html`<span class="chip severity">Warning</span>`}

@@ -63,6 +63,8 @@ export const shortName = (name, stack) =>
 
 export const formatTime = (time) => new Date(time).toLocaleTimeString([], { hour12: false });
 
+export const formatDay = (time) => new Date(time).toLocaleDateString([], { month: 'short', day: 'numeric' });
+
 export const formatDateTime = (time) => new Date(time).toLocaleString([], { dateStyle: 'medium', timeStyle: 'medium', hourCycle: 'h23' });
 
 export const pluralize = (number, singular, plural = `${singular}s`) => `${number.toLocaleString('en')} ${number === 1 ? singular : plural}`;

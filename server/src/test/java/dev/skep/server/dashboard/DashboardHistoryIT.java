@@ -62,6 +62,9 @@ class DashboardHistoryIT {
       browser.evaluate("location.hash = '#/service/shop_web'");
       browser.awaitText("Data from node-3 is missing: the node is down");
       browser.awaitText("0 deployments");
+      browser.await(
+          "the date of an event",
+          "/^\\w+ \\d+ \\d+:/.test(document.querySelector('.timeline time')?.textContent)");
       browser.click("7d");
       browser.awaitText("4 deployments");
       awaitCharts(browser, "a failure marker", "179, 38, 30", 9, 6);
