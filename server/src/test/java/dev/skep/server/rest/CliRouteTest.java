@@ -14,6 +14,7 @@ import dev.skep.api.wire.rest.RouteTrafficView;
 import dev.skep.api.wire.rest.RouteView;
 import dev.skep.server.rest.CliFixture.CliResult;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -247,6 +248,37 @@ class CliRouteTest {
     cli.runOk("service", "scale", "blog_web=2");
     cli.write("other.yml", STACK.formatted("{host: other.test, tls: none}"));
     cli.runOk("apply", "-f", "other.yml", "-s", "other", "--wait");
+  }
+
+  @Test
+  void failingRequestsDoNotBlockADependentService() throws IOException {
+    cli.runOk("apply", "-f", "blog.yml", "-s", "blog", "--wait");
+    cli.manager().failRoute("blog.test");
+    cli.write(
+        "blog.yml",
+        STACK.formatted("{host: blog.test, tls: none}")
+            + "  worker: {image: 'worker:1', depends_on: [web]}\n");
+
+    cli.runOk("apply", "-f", "blog.yml", "-s", "blog");
+
+    awaitOutput("describe service blog_worker", "Healthy");
+    assertThat(cli.runOk("route", "ls")).contains("RequestsFailing");
+  }
+
+  @Test
+  void failingRequestsDoNotFailAnApplyThatChangesOnlyAnotherStack() throws IOException {
+    Files.createDirectory(directory.resolve("sites"));
+    String other = "name: other\n" + STACK.formatted("{host: other.test, tls: none}");
+    cli.write("sites/blog.yml", "name: blog\n" + STACK.formatted("{host: blog.test, tls: none}"));
+    cli.write("sites/other.yml", other);
+    String[] apply = "apply -f sites --wait".split(" ");
+    cli.runOk(apply);
+    cli.manager().failRoute("blog.test");
+    cli.write("sites/other.yml", other.replace("web:1", "web:2"));
+
+    cli.runOk(apply);
+
+    assertThat(cli.skep(apply).code()).as("an apply without changes").isEqualTo(3);
   }
 
   @Test
