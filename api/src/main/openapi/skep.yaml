@@ -3298,7 +3298,7 @@ paths:
       tags: [usage]
       operationId: getServiceMetricHistory
       summary: Get the past usage and traffic of a service
-      description: Adds up the samples of all nodes. A deployer of other stacks gets only a warning.
+      description: Adds up the samples of all nodes.
       parameters:
         - name: ref
           in: path
@@ -8079,7 +8079,7 @@ components:
           type: array
           items: { type: integer, format: int64 }
         latencyMillis:
-          description: The average response time of up to 1,024 of each proxy's latest requests.
+          description: The average response time in the last five minutes.
           type: integer
           format: int64
     RouteTrafficView:
@@ -8105,7 +8105,7 @@ components:
           type: integer
           format: int64
         latencyMillis:
-          description: The average response time of up to 1,024 of each proxy's latest requests.
+          description: The average response time in the last five minutes.
           type: integer
           format: int64
     RequestCountsView:

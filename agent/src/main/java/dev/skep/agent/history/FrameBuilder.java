@@ -82,13 +82,12 @@ final class FrameBuilder {
       // A route's first counts can include requests from long before this agent started.
       RouteCounts baseline = previous.getOrDefault(route.route(), route.counts());
       double requests = (double) (responses(route.counts()) - responses(baseline));
+      long millis = route.counts().totalMillis() - baseline.totalMillis();
       double[] amounts = {
-        requests,
-        (double) (route.counts().status5xx() - baseline.status5xx()),
-        requests * route.responseTime().toMillis()
+        requests, (double) (route.counts().status5xx() - baseline.status5xx()), (double) millis
       };
       add(SeriesKey.traffic(""), amounts);
-      if (requests > 0) {
+      if (requests > 0 || millis > 0) {
         add(SeriesKey.traffic(route.service()), amounts);
         add(SeriesKey.route(route.route()), amounts);
       }

@@ -70,6 +70,7 @@ final class BackendSection {
         + stripPrefix(route)
         + (route.forwards()
             ? (route.idempotent() ? "" : AT_MOST_ONCE)
+                + ResponseTimes.rules(timeout(route))
                 + forward(route, name, layout)
                 + (route.compress() ? COMPRESSION : "")
                 + sticky(route)

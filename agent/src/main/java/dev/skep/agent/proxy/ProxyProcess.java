@@ -101,7 +101,9 @@ final class ProxyProcess {
 
   private WorkerProcessStats stats(WorkerProcess worker) throws IOException {
     WorkerProcessStats stats =
-        WorkerProcessStats.parse(socket.send(worker, WorkerProcessStats.COMMAND));
+        WorkerProcessStats.parse(
+            socket.send(worker, WorkerProcessStats.COMMAND),
+            ResponseTimes.parse(socket.send(worker, ResponseTimes.COMMAND)));
     if (meter.checksUpdates()) {
       // The table is read last, so that it includes every error in the counters.
       stats =

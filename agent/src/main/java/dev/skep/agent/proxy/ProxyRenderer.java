@@ -113,7 +113,8 @@ final class ProxyRenderer {
             addFile(".map", routes.stream().map(ProxyRenderer::routeLine).sorted(longestFirst())),
             restrictions.isEmpty() ? "" : addFile(".map", restrictions.stream()));
     files.put(ServerSync.OVERRIDES_FILE, Bytes.EMPTY);
-    StringBuilder body = new StringBuilder(GLOBAL).append(frontend.render());
+    StringBuilder body =
+        new StringBuilder(GLOBAL).append(ResponseTimes.TABLE).append(frontend.render());
     boolean checksUpdates = routes.stream().anyMatch(ProxyRoute::checksUpdates);
     if (checksUpdates) {
       body.append(BrokenRequests.TABLES);

@@ -22,7 +22,7 @@ final class RecentRequests {
 
   private static final long RETENTION_MILLIS = RecentRequestsView.WINDOWS.getLast() * 1_000L;
 
-  private record Sample(long atMillis, Responses responses, long latencyMillis) {}
+  private record Sample(long atMillis, Responses responses, long totalMillis) {}
 
   /** The samples by route name, newest first. */
   private final Map<String, Deque<Sample>> routes = new HashMap<>();
@@ -36,9 +36,12 @@ final class RecentRequests {
     this.startMillis = clock.getAsLong();
   }
 
-  /** Adds the responses since the previous sample of a route. */
-  void record(String route, Responses responses, long latencyMillis) {
-    if (responses.requests() == 0) {
+  /**
+   * Adds the responses since the previous sample of a route, and the sum of their times. The time
+   * of a long download is known before its response is counted.
+   */
+  void record(String route, Responses responses, long totalMillis) {
+    if (responses.requests() == 0 && totalMillis == 0) {
       return;
     }
     long now = clock.getAsLong();
@@ -47,7 +50,9 @@ final class RecentRequests {
         !samples.isEmpty() && now - samples.getFirst().atMillis < RESOLUTION_MILLIS
             ? samples.removeFirst()
             : new Sample(now, Responses.NONE, 0);
-    samples.addFirst(new Sample(latest.atMillis, latest.responses.plus(responses), latencyMillis));
+    samples.addFirst(
+        new Sample(
+            latest.atMillis, latest.responses.plus(responses), latest.totalMillis + totalMillis));
     expire(samples, now);
   }
 
@@ -84,6 +89,8 @@ final class RecentRequests {
       requests.add(sum.requests());
       errors.add(sum.errors());
     }
-    return new RecentRequestsView.Counts(requests, errors, samples.getFirst().latencyMillis);
+    long totalMillis = samples.stream().mapToLong(Sample::totalMillis).sum();
+    return new RecentRequestsView.Counts(
+        requests, errors, totalMillis / Math.max(1, sum.requests()));
   }
 }

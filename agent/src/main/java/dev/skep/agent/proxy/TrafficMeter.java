@@ -90,10 +90,8 @@ final class TrafficMeter {
               previous == null ? null : previous.backends().get(name);
           // A first sample can include requests from long before this agent started.
           if (before != null) {
-            recent.record(
-                entry.route().name(),
-                RouteCounts.ZERO.plusIncrease(before.counts(), stats.counts()).responses(),
-                stats.responseMillis());
+            RouteCounts added = RouteCounts.ZERO.plusIncrease(before.counts(), stats.counts());
+            recent.record(entry.route().name(), added.responses(), added.totalMillis());
           }
           RouteCounts total = totals.getOrDefault(name.route(), RouteCounts.ZERO);
           totals.put(

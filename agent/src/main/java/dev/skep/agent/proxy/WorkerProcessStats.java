@@ -74,9 +74,10 @@ record WorkerProcessStats(Map<BackendName, BackendStats> backends, BrokenRequest
   /**
    * Parses the response to {@link #COMMAND}. Lines with unknown names are ignored.
    *
+   * @param totalMillis the {@link ResponseTimes} by backend name
    * @throws IOException if the response has another format
    */
-  static WorkerProcessStats parse(String csv) throws IOException {
+  static WorkerProcessStats parse(String csv, Map<String, Long> totalMillis) throws IOException {
     if (!csv.startsWith("# pxname,svname,")) {
       throw new IOException("unexpected response to 'show stat'");
     }
@@ -88,8 +89,8 @@ record WorkerProcessStats(Map<BackendName, BackendStats> backends, BrokenRequest
     for (String line : lines.subList(1, lines.size())) {
       StatLine row = new StatLine(header, List.of(line.split(",", -1)));
       if (row.text("svname").equals("BACKEND")) {
-        BackendStats stats =
-            new BackendStats(Map.copyOf(servers), row.counts(), row.number("rtime"));
+        RouteCounts counts = row.counts(totalMillis.getOrDefault(row.text("# pxname"), 0L));
+        BackendStats stats = new BackendStats(Map.copyOf(servers), counts, row.number("rtime"));
         BackendName.parse(row.text("# pxname")).ifPresent(name -> backends.put(name, stats));
         servers.clear();
       } else {
@@ -100,7 +101,7 @@ record WorkerProcessStats(Map<BackendName, BackendStats> backends, BrokenRequest
                 row.number("uweight"),
                 row.responses(),
                 row.number("wretr") + row.number("wredis"),
-                row.counts().errors(),
+                row.counts(0).errors(),
                 row.number("stot") - row.number("hrsp_1xx"));
         Id.tryParse(row.text("svname")).ifPresent(task -> servers.put(task, server));
       }
@@ -131,16 +132,17 @@ record WorkerProcessStats(Map<BackendName, BackendStats> backends, BrokenRequest
 
     /** The status classes of a server include only the responses that it has sent itself. */
     Responses responses() throws IOException {
-      return counts().responses();
+      return counts(0).responses();
     }
 
-    RouteCounts counts() throws IOException {
+    RouteCounts counts(long totalMillis) throws IOException {
       return new RouteCounts(
           number("hrsp_2xx"),
           number("hrsp_3xx"),
           number("hrsp_4xx"),
           number("hrsp_5xx"),
-          number("econ") + number("eresp"));
+          number("econ") + number("eresp"),
+          totalMillis);
     }
   }
 }

@@ -78,8 +78,8 @@ class HistoryRecorderTest {
           new ProxyTraffic.RouteTraffic(
               service + ".test",
               service,
-              new RouteCounts(9000 + seconds, 0, 0, seconds, 0),
-              Duration.ofMillis(40)));
+              new RouteCounts(9000 + seconds, 0, 0, seconds, 0, 2 * seconds * 40),
+              Duration.ZERO));
     }
     return new NodeReading(
         new NodeUsage(now, 1, new HostCounters(4, seconds * 1_000_000_000, 800, 1000), tasks),

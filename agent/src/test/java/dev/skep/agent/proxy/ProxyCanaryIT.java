@@ -23,6 +23,8 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -105,6 +107,39 @@ class ProxyCanaryIT {
           .containsValue(5L)
           .containsOnlyKeys(counts.earlier().brokenRequests().keySet());
     }
+  }
+
+  @Test
+  void responseTimesAreSummedAcrossReloadsAndIncludeTimeouts() throws IOException {
+    try (LocalProxy proxy = new LocalProxy(directory)) {
+      proxy.start(new ProxyUpdate(routes(proxy, Duration.ofSeconds(1)), List.of()), SERVING);
+      setCanary(proxy, 10, SERVING, STARTING);
+      assertThat(send(proxy, "GET", "/slow").status()).isEqualTo(504);
+      proxy.slowStarted.acquireUninterruptibly();
+      proxy.slowMayFinish.release();
+      assertThat(awaitTotalMillis(proxy, 1)).isEqualTo(1_000);
+
+      proxy.reload(routes(proxy, Duration.ofSeconds(30)));
+      setCanary(proxy, 10, SERVING, STARTING);
+      Thread.startVirtualThread(() -> {
+        proxy.slowStarted.acquireUninterruptibly();
+        CompletableFuture.delayedExecutor(300, TimeUnit.MILLISECONDS)
+            .execute(proxy.slowMayFinish::release);
+      });
+      assertThat(send(proxy, "GET", "/slow").status()).isEqualTo(200);
+      long total = awaitTotalMillis(proxy, 2);
+      assertThat(total).isBetween(1_200L, 30_000L);
+      assertThat(proxy.traffic().recent().routes().values())
+          .singleElement()
+          .matches(counts -> counts.latencyMillis() == total / 2);
+      assertThat(proxy.log()).doesNotContain("parsing [");
+    }
+  }
+
+  private static long awaitTotalMillis(LocalProxy proxy, int requests) {
+    waitUntil(
+        () -> proxy.traffic().routes().getFirst().counts().responses().requests() == requests);
+    return proxy.traffic().routes().getFirst().counts().totalMillis();
   }
 
   private static boolean hasBrokenErrors(UpdateCountsView.Update counts, int requests, int errors) {

@@ -17,7 +17,7 @@ class RecentRequestsTest {
     recent.record("a.test", new Responses(1, 1), 9);
     recent.record("idle.test", Responses.NONE, 0);
     millis.addAndGet(200_000);
-    recent.record("a.test", new Responses(2, 2), 7);
+    recent.record("a.test", new Responses(2, 2), 24);
 
     assertThat(recent.view().routes().values())
         .singleElement()

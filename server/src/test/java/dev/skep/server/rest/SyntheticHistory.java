@@ -33,6 +33,7 @@ public final class SyntheticHistory {
   private long cpuNanos;
   private long successes;
   private long errors;
+  private long totalMillis;
 
   private SyntheticHistory(List<String> services, String route) {
     this.services = services;
@@ -66,8 +67,10 @@ public final class SyntheticHistory {
     double load =
         (1.2 - Math.cos(2 * Math.PI * now.getEpochSecond() / 86_400)) * random.nextDouble(0.5, 1.5);
     cpuNanos += (long) (load * 9e9);
+    long earlier = successes + errors;
     successes += (long) (load * (failing ? 40 : 120));
     errors += (long) (load * (failing ? 80 : 0.4));
+    totalMillis += (successes + errors - earlier) * (long) (failing ? 420 : 35 + 20 * load);
     long memory =
         (300L << 20)
             + Math.floorMod(OUTAGE_AGE.toMinutes() - minutesLeft, 3600) * 60_000L
@@ -93,7 +96,7 @@ public final class SyntheticHistory {
             new ProxyTraffic.RouteTraffic(
                 route,
                 services.getFirst(),
-                new RouteCounts(successes, 0, 0, errors, 0),
-                Duration.ofMillis((long) (failing ? 420 : 35 + 20 * load)))));
+                new RouteCounts(successes, 0, 0, errors, 0, totalMillis),
+                Duration.ZERO)));
   }
 }

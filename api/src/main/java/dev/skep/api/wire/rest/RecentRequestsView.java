@@ -31,7 +31,7 @@ public record RecentRequestsView(long measuredSeconds, Map<String, Counts> route
    *
    * @param requests the number of responses in each of the {@link #WINDOWS}
    * @param errors the number of those with status 5xx, from a task or from the proxy
-   * @param latencyMillis the average response time of up to 1,024 of the latest requests
+   * @param latencyMillis the average response time in the longest window
    */
   public record Counts(List<Long> requests, List<Long> errors, long latencyMillis) {
     public Counts {

@@ -65,7 +65,7 @@ public record RouteView(
    * The requests of the last five minutes, summed over the proxies that have reported.
    *
    * @param errors the requests that got status 5xx
-   * @param latencyMillis the average response time of up to 1,024 of each proxy's latest requests
+   * @param latencyMillis the average response time of these requests
    */
   public record Traffic(long requests, long errors, long latencyMillis) {}
 }
