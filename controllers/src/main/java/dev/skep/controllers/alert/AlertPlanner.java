@@ -6,6 +6,7 @@ import dev.skep.api.model.AlertState;
 import dev.skep.api.model.AlertState.Cause;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.Event;
+import dev.skep.api.model.HealthReason;
 import dev.skep.api.model.Notification;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.Kind;
@@ -55,6 +56,9 @@ public final class AlertPlanner {
   /** The current groups that match the filters, by the key of their cause. */
   private final Map<String, ProblemGroup> groups = new LinkedHashMap<>();
 
+  /** The keys of the effects whose timers run, although they cannot open an alert yet. */
+  private final Set<String> timedEffects = new HashSet<>();
+
   private AlertPlanner(ProblemIndex index, Notification notification) {
     this.index = index;
     this.now = index.now();
@@ -96,6 +100,7 @@ public final class AlertPlanner {
       }
     }
     addCauses();
+    timeFailingRequests();
     observe();
     fire();
     long lastEvent = reportLosses();
@@ -145,6 +150,23 @@ public final class AlertPlanner {
     }
   }
 
+  /**
+   * Times the failing requests of unreported causes, so that a series of short causes cannot hide a
+   * long outage.
+   */
+  private void timeFailingRequests() {
+    groups.values().stream()
+        .filter(group -> !causeOf(group).hasAlert())
+        .flatMap(group -> group.effects().stream())
+        .filter(it -> it.kind().equals("service") && it.health().is(HealthReason.REQUESTS_FAILING))
+        .map(it -> ProblemGroup.newCause(it.kind(), it.id(), it.name(), it.health().reason()))
+        .limit(Math.max(0, MAX_CAUSES - causes.size()))
+        .forEach(effect -> {
+          causes.putIfAbsent(ProblemGroup.key(effect), effect);
+          timedEffects.add(ProblemGroup.key(effect));
+        });
+  }
+
   private void observe() {
     Set<String> ongoing =
         causes.values().stream()
@@ -168,7 +190,8 @@ public final class AlertPlanner {
   }
 
   private Observation observation(Cause cause) {
-    if (groups.containsKey(ProblemGroup.key(cause))) {
+    String key = ProblemGroup.key(cause);
+    if (groups.containsKey(key) || timedEffects.contains(key)) {
       return Observation.DEGRADED;
     }
     boolean concealed =

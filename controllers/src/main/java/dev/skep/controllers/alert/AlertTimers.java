@@ -42,14 +42,16 @@ final class AlertTimers {
           improved ? start(timer.healthySince(), now) : null,
           timer.hold());
     }
-    // After a relapse, a recovery must last twice as long as the one that did not hold.
+    // After a relapse, a recovery must last twice as long as the reported one that did not hold.
     Duration needed =
         Collections.min(List.of(elapsed(timer.healthySince(), now).multipliedBy(2), MAX_HOLD));
     return new Timer(
         isHealthyFor(timer, DELAY, now) ? Duration.ZERO : timer.degradedFor(),
         open ? null : start(timer.degradedSince(), now),
         null,
-        timer.hold().isZero() ? Duration.ZERO : Collections.max(List.of(timer.hold(), needed)));
+        open || timer.hold().isZero()
+            ? timer.hold()
+            : Collections.max(List.of(timer.hold(), needed)));
   }
 
   /** Returns a timer after its problem has been reported. */
@@ -67,7 +69,9 @@ final class AlertTimers {
 
   /** Returns whether a timer without an open report is no longer needed. */
   static boolean hasExpired(Timer timer, Instant now) {
-    return isHealthyFor(timer, timer.hold().isZero() ? DELAY : MAX_HOLD, now);
+    // A relapse that was too short for a report must not delay the next recovery.
+    boolean reported = !timer.hold().isZero() && timer.degradedFor().isZero();
+    return isHealthyFor(timer, reported ? MAX_HOLD : DELAY, now);
   }
 
   static boolean isHealthyFor(Timer timer, Duration period, Instant now) {

@@ -251,6 +251,29 @@ class AlertPlannerTest {
   }
 
   @Test
+  void unreportedNodeOutageDoesNotPostponeTheAlertForFailingRequests() {
+    Problem web = service("web", REQUESTS_FAILING);
+    assertThat(run(50, fail("a"), service("db", VOLUME_UNAVAILABLE), web)).isEmpty();
+    cluster.node("a", Node.State.READY);
+    assertThat(run(20, web)).containsExactly("FIRING RequestsFailing");
+    assertThat(run(70)).containsExactly("RESOLVED RequestsFailing");
+  }
+
+  @Test
+  void shortRecurringProblemDoesNotKeepAnAlertOpen() {
+    Problem web = service("web", REQUESTS_FAILING);
+    for (int outages = 1; outages <= 2; outages++) {
+      run(100, web);
+      run(50);
+      for (int i = 0; i < 5; i++) {
+        run(20, web);
+        run(100);
+      }
+      assertThat(received).hasSize(2 * outages);
+    }
+  }
+
+  @Test
   void sharedAlertDoesNotHideTheReturnOfOneCause() {
     Problem blog = service("blog", IMAGE_ERROR);
     assertThat(run(70, blog, service("web", IMAGE_ERROR))).hasSize(1);
