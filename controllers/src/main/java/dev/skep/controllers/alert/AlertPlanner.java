@@ -41,6 +41,9 @@ public final class AlertPlanner {
   /** The time for an object to recover after its cause has. It allows for the restart back-off. */
   static final Duration EFFECT_DELAY = Duration.ofMinutes(3);
 
+  /** The same time for a backup or job that is running again, which decides its condition. */
+  private static final Duration RETRY_DELAY = Duration.ofMinutes(15);
+
   /** The cause that represents all problems beyond {@link #MAX_CAUSES}. */
   private static final Cause OVERFLOW =
       ProblemGroup.newCause("cluster", "overflow", Cluster.NAME, "TooManyProblems");
@@ -224,11 +227,15 @@ public final class AlertPlanner {
     }
   }
 
-  private static Duration delay(ProblemGroup group, Set<String> recovering) {
+  private Duration delay(ProblemGroup group, Set<String> recovering) {
     if (group.isNodeOutage()) {
       return group.planned() ? VolumeRecovery.MAX_REBOOT_TIME : AlertTimers.DELAY;
     }
-    return recovering.contains(ProblemIndex.key(group.cause())) ? EFFECT_DELAY : AlertTimers.DELAY;
+    String key = ProblemIndex.key(group.cause());
+    if (!recovering.contains(key)) {
+      return AlertTimers.DELAY;
+    }
+    return index.isRetrying(key) ? RETRY_DELAY : EFFECT_DELAY;
   }
 
   /** Opens an alert for a cause, and for the related causes that are pending. */
@@ -282,8 +289,9 @@ public final class AlertPlanner {
 
   /** Returns whether an affected object may still recover, or get its own alert. */
   private boolean awaitsEffects(Cause cause) {
-    if (cause.affected().isEmpty()
-        || AlertTimers.isHealthyFor(cause.timer(), AlertTimers.MAX_HOLD, now)) {
+    Duration limit =
+        cause.affected().stream().anyMatch(index::isRetrying) ? RETRY_DELAY : AlertTimers.MAX_HOLD;
+    if (cause.affected().isEmpty() || AlertTimers.isHealthyFor(cause.timer(), limit, now)) {
       return false;
     }
     Set<String> reported =

@@ -4,8 +4,10 @@ import dev.skep.api.Id;
 import dev.skep.api.model.AlertState.Cause;
 import dev.skep.api.model.GitSource;
 import dev.skep.api.model.HealthReason;
+import dev.skep.api.model.JobHistory;
 import dev.skep.api.model.Notification;
 import dev.skep.api.model.Resource;
+import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.ClusterState;
@@ -76,6 +78,22 @@ public final class ProblemIndex {
   /** Returns the problems of the object with the given key, including progressing ones. */
   List<Problem> of(String key) {
     return byObject.getOrDefault(key, List.of());
+  }
+
+  /** Returns whether the object with the given key has a problem, and a run in progress. */
+  boolean isRetrying(String key) {
+    return of(key).stream()
+        .flatMap(problem -> owner(problem).stream())
+        .flatMap(owner ->
+            switch (owner) {
+              case ScheduledBackup backup -> Stream.of(backup.history());
+              case Service service -> Stream.ofNullable(service.jobHistory());
+              default -> Stream.<JobHistory>empty();
+            })
+        .anyMatch(runs ->
+            runs.find(JobHistory.State.RUNNING)
+                .or(() -> runs.find(JobHistory.State.QUEUED))
+                .isPresent());
   }
 
   /** Returns whether only a node can report the end of a problem, and that node did not respond. */

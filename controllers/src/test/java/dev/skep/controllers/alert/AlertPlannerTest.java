@@ -23,6 +23,7 @@ import dev.skep.api.model.HealthReason;
 import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Notification;
+import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Stack;
 import dev.skep.api.state.Mutation;
@@ -44,6 +45,8 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests which messages and events a sequence of problems causes. The planner has no memory besides
@@ -212,6 +215,23 @@ class AlertPlannerTest {
     cluster.node("c", Node.State.READY);
     assertThat(run(70, setting)).containsExactly("RESOLVED Down");
     assertThat(received.getLast().summary()).endsWith("other problems remain");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void backupThatRunsAgainAfterAnOutageAlertsOnlyIfItFails(boolean succeeds) {
+    Problem backup = degraded("backup", "nightly", BACKUP_FAILED);
+    assertThat(run(70, fail("a"), backup)).containsExactly("FIRING Down");
+    cluster.node("a", Node.State.READY);
+    ScheduledBackup idle = Samples.backup("nightly", "data");
+    cluster.put(idle.withHistory(idle.history().enqueue(null)));
+    assertThat(run(600, backup)).isEmpty();
+
+    cluster.put(idle);
+
+    assertThat(succeeds ? run(70) : run(70, backup))
+        .isEqualTo(
+            succeeds ? List.of("RESOLVED Down") : List.of("FIRING BackupFailed", "RESOLVED Down"));
   }
 
   @Test
