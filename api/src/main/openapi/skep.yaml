@@ -8068,7 +8068,7 @@ components:
     RecentRequestsViewCounts:
       type: object
       description: The requests for one route.
-      required: [requests, errors, latencyMillis]
+      required: [requests, errors, latencyMillis, isolatedErrors]
       properties:
         requests:
           description: The responses in the last 1, 2, 3, 5, 10, 15, 20, 30, 45, 60, 90, 120, 180, and 300 seconds.
@@ -8080,6 +8080,10 @@ components:
           items: { type: integer, format: int64 }
         latencyMillis:
           description: The average response time in the last five minutes.
+          type: integer
+          format: int64
+        isolatedErrors:
+          description: The errors that a single client got while others succeeded. The lists omit them.
           type: integer
           format: int64
     RouteTrafficView:
@@ -8175,7 +8179,7 @@ components:
         brokenRequests:
           description: >-
             The errors of requests that no task has recently answered successfully, by a hash of their client, method
-            and URL.
+            and URL. Those of a client without any success are also counted under `client` and a hash of the client.
           type: object
           additionalProperties: { type: integer, format: int64 }
     TaskUsageView:

@@ -66,11 +66,11 @@ final class BackendSection {
             users.isEmpty()
                 ? " if TRUE"
                 : " unless { http_auth(" + RenderedConfig.hash(users) + ") }")
+        + (route.forwards() ? BackendCounters.rules(timeout(route)) : "")
         + (entry.checksUpdates() && route.forwards() ? BrokenRequests.RULES : "")
         + stripPrefix(route)
         + (route.forwards()
             ? (route.idempotent() ? "" : AT_MOST_ONCE)
-                + ResponseTimes.rules(timeout(route))
                 + forward(route, name, layout)
                 + (route.compress() ? COMPRESSION : "")
                 + sticky(route)

@@ -10,7 +10,8 @@ import java.util.regex.Pattern;
  * The failures of requests that no task has recently answered successfully, as one worker process
  * has counted them. They separate a client that repeats a broken URL from a broken release.
  *
- * @param byTask the number of failures, by task ID and a hash of the client, method and URL
+ * @param byTask the number of failures, by task ID and a hash of the client, method and URL. Those
+ *     of a client without any success are also counted by client.
  */
 record BrokenRequests(Map<Id, Map<String, Long>> byTask) {
   static final BrokenRequests NONE = new BrokenRequests(Map.of());
@@ -33,20 +34,28 @@ record BrokenRequests(Map<Id, Map<String, Long>> byTask) {
       """
           .formatted(BackendSection.PEERS);
 
-  /** The rules of a backend. They include the errors that the proxy sends on behalf of a task. */
+  /**
+   * The rules of a backend, which must follow those of {@link BackendCounters}. They include the
+   * errors that the proxy sends on behalf of a task.
+   */
   static final String RULES =
       """
-        http-request set-var-fmt(txn.request) %[var(txn.client)]/%[method]/%[baseq]
-        http-request set-var(txn.request) var(txn.request),xxh32
+        http-request set-var(txn.visitor) be_name,concat(/,txn.client),xxh32
         http-after-response set-var(txn.count) var(txn.request),table_inc_gpc0(working_requests) \
       if { srv_name -m found } { status 200:499 }
         http-after-response set-var(txn.count) \
       srv_name,concat(/,txn.request),table_inc_gpc0(broken_requests) \
       if { status 500:599 } !{ var(txn.request),in_table(working_requests) }
+        http-after-response set-var(txn.count) var(txn.visitor),table_inc_gpc0(working_requests) \
+      if { srv_name -m found } succeeded
+        http-after-response set-var(txn.count) \
+      srv_name,concat(/client,txn.visitor),table_inc_gpc0(broken_requests) \
+      if failed !{ var(txn.visitor),in_table(working_requests) } \
+      !{ var(txn.request),in_table(working_requests) }
       """;
 
   private static final Pattern ENTRY =
-      Pattern.compile(" key=([0-9a-z]{1,32})/([0-9]{1,10}) .{0,80}gpc0=([0-9]{1,10})");
+      Pattern.compile(" key=([0-9a-z]{1,32})/((?:client)?[0-9]{1,10}) .{0,80}gpc0=([0-9]{1,10})");
 
   /** Parses the response to {@link #COMMAND}. A worker process without the table has no counts. */
   static BrokenRequests parse(String response) {

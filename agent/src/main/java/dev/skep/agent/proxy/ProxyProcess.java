@@ -103,7 +103,7 @@ final class ProxyProcess {
     WorkerProcessStats stats =
         WorkerProcessStats.parse(
             socket.send(worker, WorkerProcessStats.COMMAND),
-            ResponseTimes.parse(socket.send(worker, ResponseTimes.COMMAND)));
+            BackendCounters.parse(socket.send(worker, BackendCounters.COMMAND)));
     if (meter.checksUpdates()) {
       // The table is read last, so that it includes every error in the counters.
       stats =

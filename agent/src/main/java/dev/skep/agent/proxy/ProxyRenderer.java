@@ -114,7 +114,7 @@ final class ProxyRenderer {
             restrictions.isEmpty() ? "" : addFile(".map", restrictions.stream()));
     files.put(ServerSync.OVERRIDES_FILE, Bytes.EMPTY);
     StringBuilder body =
-        new StringBuilder(GLOBAL).append(ResponseTimes.TABLE).append(frontend.render());
+        new StringBuilder(GLOBAL).append(BackendCounters.TABLES).append(frontend.render());
     boolean checksUpdates = routes.stream().anyMatch(ProxyRoute::checksUpdates);
     if (checksUpdates) {
       body.append(BrokenRequests.TABLES);

@@ -22,7 +22,14 @@ final class RecentRequests {
 
   private static final long RETENTION_MILLIS = RecentRequestsView.WINDOWS.getLast() * 1_000L;
 
-  private record Sample(long atMillis, Responses responses, long totalMillis) {}
+  /**
+   * The increase of a route's counters.
+   *
+   * @param responses the responses, except for the isolated errors
+   * @param pending the isolated errors whose responses the proxy had not counted yet
+   */
+  private record Sample(
+      long atMillis, Responses responses, long totalMillis, long isolated, long pending) {}
 
   /** The samples by route name, newest first. */
   private final Map<String, Deque<Sample>> routes = new HashMap<>();
@@ -40,19 +47,27 @@ final class RecentRequests {
    * Adds the responses since the previous sample of a route, and the sum of their times. The time
    * of a long download is known before its response is counted.
    */
-  void record(String route, Responses responses, long totalMillis) {
-    if (responses.requests() == 0 && totalMillis == 0) {
+  void record(String route, Responses responses, long totalMillis, long isolatedErrors) {
+    if (responses.requests() == 0 && totalMillis == 0 && isolatedErrors == 0) {
       return;
     }
     long now = clock.getAsLong();
     Deque<Sample> samples = routes.computeIfAbsent(route, _ -> new ArrayDeque<>());
+    long known = isolatedErrors + (samples.isEmpty() ? 0 : samples.getFirst().pending);
+    long isolated = Math.min(known, responses.errors());
+    Responses others =
+        new Responses(responses.requests() - isolated, responses.errors() - isolated);
     Sample latest =
         !samples.isEmpty() && now - samples.getFirst().atMillis < RESOLUTION_MILLIS
             ? samples.removeFirst()
-            : new Sample(now, Responses.NONE, 0);
+            : new Sample(now, Responses.NONE, 0, 0, 0);
     samples.addFirst(
         new Sample(
-            latest.atMillis, latest.responses.plus(responses), latest.totalMillis + totalMillis));
+            latest.atMillis,
+            latest.responses.plus(others),
+            latest.totalMillis + totalMillis,
+            latest.isolated + isolated,
+            known - isolated));
     expire(samples, now);
   }
 
@@ -90,7 +105,8 @@ final class RecentRequests {
       errors.add(sum.errors());
     }
     long totalMillis = samples.stream().mapToLong(Sample::totalMillis).sum();
+    long isolated = samples.stream().mapToLong(Sample::isolated).sum();
     return new RecentRequestsView.Counts(
-        requests, errors, totalMillis / Math.max(1, sum.requests()));
+        requests, errors, totalMillis / Math.max(1, sum.requests() + isolated), isolated);
   }
 }

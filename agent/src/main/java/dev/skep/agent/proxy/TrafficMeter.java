@@ -91,7 +91,11 @@ final class TrafficMeter {
           // A first sample can include requests from long before this agent started.
           if (before != null) {
             RouteCounts added = RouteCounts.ZERO.plusIncrease(before.counts(), stats.counts());
-            recent.record(entry.route().name(), added.responses(), added.totalMillis());
+            recent.record(
+                entry.route().name(),
+                added.responses(),
+                added.totalMillis(),
+                added.isolatedErrors());
           }
           RouteCounts total = totals.getOrDefault(name.route(), RouteCounts.ZERO);
           totals.put(

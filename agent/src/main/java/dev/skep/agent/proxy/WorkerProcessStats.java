@@ -74,10 +74,11 @@ record WorkerProcessStats(Map<BackendName, BackendStats> backends, BrokenRequest
   /**
    * Parses the response to {@link #COMMAND}. Lines with unknown names are ignored.
    *
-   * @param totalMillis the {@link ResponseTimes} by backend name
+   * @param counters the additional counters by backend name
    * @throws IOException if the response has another format
    */
-  static WorkerProcessStats parse(String csv, Map<String, Long> totalMillis) throws IOException {
+  static WorkerProcessStats parse(String csv, Map<String, BackendCounters> counters)
+      throws IOException {
     if (!csv.startsWith("# pxname,svname,")) {
       throw new IOException("unexpected response to 'show stat'");
     }
@@ -89,7 +90,8 @@ record WorkerProcessStats(Map<BackendName, BackendStats> backends, BrokenRequest
     for (String line : lines.subList(1, lines.size())) {
       StatLine row = new StatLine(header, List.of(line.split(",", -1)));
       if (row.text("svname").equals("BACKEND")) {
-        RouteCounts counts = row.counts(totalMillis.getOrDefault(row.text("# pxname"), 0L));
+        RouteCounts counts =
+            row.counts(counters.getOrDefault(row.text("# pxname"), BackendCounters.ZERO));
         BackendStats stats = new BackendStats(Map.copyOf(servers), counts, row.number("rtime"));
         BackendName.parse(row.text("# pxname")).ifPresent(name -> backends.put(name, stats));
         servers.clear();
@@ -101,7 +103,7 @@ record WorkerProcessStats(Map<BackendName, BackendStats> backends, BrokenRequest
                 row.number("uweight"),
                 row.responses(),
                 row.number("wretr") + row.number("wredis"),
-                row.counts(0).errors(),
+                row.counts(BackendCounters.ZERO).errors(),
                 row.number("stot") - row.number("hrsp_1xx"));
         Id.tryParse(row.text("svname")).ifPresent(task -> servers.put(task, server));
       }
@@ -132,17 +134,18 @@ record WorkerProcessStats(Map<BackendName, BackendStats> backends, BrokenRequest
 
     /** The status classes of a server include only the responses that it has sent itself. */
     Responses responses() throws IOException {
-      return counts(0).responses();
+      return counts(BackendCounters.ZERO).responses();
     }
 
-    RouteCounts counts(long totalMillis) throws IOException {
+    RouteCounts counts(BackendCounters counters) throws IOException {
       return new RouteCounts(
           number("hrsp_2xx"),
           number("hrsp_3xx"),
           number("hrsp_4xx"),
           number("hrsp_5xx"),
           number("econ") + number("eresp"),
-          totalMillis);
+          counters.totalMillis(),
+          counters.isolatedErrors());
     }
   }
 }

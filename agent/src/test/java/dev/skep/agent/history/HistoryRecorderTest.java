@@ -78,7 +78,7 @@ class HistoryRecorderTest {
           new ProxyTraffic.RouteTraffic(
               service + ".test",
               service,
-              new RouteCounts(9000 + seconds, 0, 0, seconds, 0, 2 * seconds * 40),
+              new RouteCounts(9000 + seconds, 0, 0, seconds, 0, 2 * seconds * 40, 0),
               Duration.ZERO));
     }
     return new NodeReading(

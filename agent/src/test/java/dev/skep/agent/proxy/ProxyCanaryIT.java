@@ -117,7 +117,7 @@ class ProxyCanaryIT {
       assertThat(send(proxy, "GET", "/slow").status()).isEqualTo(504);
       proxy.slowStarted.acquireUninterruptibly();
       proxy.slowMayFinish.release();
-      assertThat(awaitTotalMillis(proxy, 1)).isEqualTo(1_000);
+      assertThat(awaitRequests(proxy, 1).totalMillis()).isEqualTo(1_000);
 
       proxy.reload(routes(proxy, Duration.ofSeconds(30)));
       setCanary(proxy, 10, SERVING, STARTING);
@@ -127,7 +127,7 @@ class ProxyCanaryIT {
             .execute(proxy.slowMayFinish::release);
       });
       assertThat(send(proxy, "GET", "/slow").status()).isEqualTo(200);
-      long total = awaitTotalMillis(proxy, 2);
+      long total = awaitRequests(proxy, 2).totalMillis();
       assertThat(total).isBetween(1_200L, 30_000L);
       assertThat(proxy.traffic().recent().routes().values())
           .singleElement()
@@ -136,17 +136,56 @@ class ProxyCanaryIT {
     }
   }
 
-  private static long awaitTotalMillis(LocalProxy proxy, int requests) {
+  @Test
+  void errorsOfOneClientAreIsolatedOnlyWhileOthersSucceed() throws IOException {
+    try (LocalProxy proxy = new LocalProxy(directory)) {
+      proxy.start(new ProxyUpdate(routes(proxy, Duration.ofSeconds(30)), List.of()), SERVING);
+      setCanary(proxy, 10, SERVING, STARTING);
+      getFrom(proxy, 1, "/regression", "/error", "/", "/error");
+      assertThat(awaitRequests(proxy, 4).isolatedErrors()).as("the only client").isZero();
+
+      setCanary(proxy, 10, DRAINING, CANARY);
+      getFrom(proxy, 2, "/error?1", "/error?2");
+      getFrom(proxy, 1, "/");
+      getFrom(proxy, 2, "/error?3", "/error?4", "/error?4");
+      assertThat(awaitRequests(proxy, 10).isolatedErrors()).isEqualTo(3);
+      awaitCounts(proxy, counts -> counts.updated().brokenRequests().containsValue(5L));
+
+      getFrom(proxy, 1, "/error");
+      getFrom(proxy, 2, "/error", "/error");
+      assertThat(awaitRequests(proxy, 13).isolatedErrors()).as("an outage").isEqualTo(3);
+
+      getFrom(proxy, 1, "/regression");
+      getFrom(proxy, 2, "/");
+      getFrom(proxy, 1, "/regression");
+      assertThat(awaitRequests(proxy, 16).isolatedErrors()).as("a regression").isEqualTo(3);
+    }
+  }
+
+  private static void getFrom(LocalProxy proxy, int client, String... paths) throws IOException {
+    for (String path : paths) {
+      try (ProxyConnection connection =
+          new ProxyConnection("127.0.0." + client, proxy.address, ProxyService.HTTP_PORT)) {
+        connection.send("GET", HOST, path);
+        connection.read();
+      }
+    }
+  }
+
+  private static RouteCounts awaitRequests(LocalProxy proxy, int requests) {
     waitUntil(
         () -> proxy.traffic().routes().getFirst().counts().responses().requests() == requests);
-    return proxy.traffic().routes().getFirst().counts().totalMillis();
+    return proxy.traffic().routes().getFirst().counts();
   }
 
   private static boolean hasBrokenErrors(UpdateCountsView.Update counts, int requests, int errors) {
     Responses updated = counts.updated();
     return updated.requests() == requests
         && updated.errors() == errors
-        && updated.brokenRequests().size() == errors;
+        && updated.brokenRequests().keySet().stream()
+                .filter(key -> !key.startsWith(Responses.CLIENT_PREFIX))
+                .count()
+            == errors;
   }
 
   private static ProxyConfig routes(LocalProxy proxy, Duration timeout) {

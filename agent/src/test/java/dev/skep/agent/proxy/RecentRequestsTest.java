@@ -10,14 +10,29 @@ import org.junit.jupiter.api.Test;
 
 class RecentRequestsTest {
   @Test
+  void isolatedErrorsAreOmittedEvenIfTheirResponsesAreCountedLater() {
+    RecentRequests recent = new RecentRequests(() -> 0);
+    recent.record("a.test", new Responses(12, 10), 0, 13);
+    recent.record("a.test", new Responses(4, 4), 0, 0);
+
+    assertThat(recent.view().routes().values())
+        .singleElement()
+        .satisfies(counts -> {
+          assertThat(counts.requests()).containsOnly(3L);
+          assertThat(counts.errors()).containsOnly(1L);
+          assertThat(counts.isolatedErrors()).isEqualTo(13);
+        });
+  }
+
+  @Test
   void requestsMoveToLongerWindowsAndExpire() {
     AtomicLong millis = new AtomicLong(-5_000);
     RecentRequests recent = new RecentRequests(millis::get);
-    recent.record("a.test", new Responses(3, 0), 9);
-    recent.record("a.test", new Responses(1, 1), 9);
-    recent.record("idle.test", Responses.NONE, 0);
+    recent.record("a.test", new Responses(3, 0), 9, 0);
+    recent.record("a.test", new Responses(1, 1), 9, 0);
+    recent.record("idle.test", Responses.NONE, 0, 0);
     millis.addAndGet(200_000);
-    recent.record("a.test", new Responses(2, 2), 24);
+    recent.record("a.test", new Responses(2, 2), 24, 0);
 
     assertThat(recent.view().routes().values())
         .singleElement()

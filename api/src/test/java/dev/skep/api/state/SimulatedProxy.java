@@ -36,7 +36,8 @@ public final class SimulatedProxy {
         new RecentRequestsView.Counts(
             windows.stream().map(Responses::requests).toList(),
             windows.stream().map(Responses::errors).toList(),
-            12);
+            12,
+            0);
     return new RecentRequestsView(Duration.between(start, now).toSeconds(), Map.of(route, counts));
   }
 }

@@ -215,9 +215,10 @@ public final class RouteFailurePlanner {
       long errors = 0;
       double millis = 0;
       for (RecentRequestsView.Counts proxy : counts(entry.route().name())) {
-        requests += proxy.requests().getLast();
-        errors += proxy.errors().getLast();
-        millis += (double) proxy.latencyMillis() * proxy.requests().getLast();
+        long total = proxy.requests().getLast() + proxy.isolatedErrors();
+        requests += total;
+        errors += proxy.errors().getLast() + proxy.isolatedErrors();
+        millis += (double) proxy.latencyMillis() * total;
       }
       routes.put(
           entry.route().name(),
@@ -237,6 +238,8 @@ public final class RouteFailurePlanner {
     int size = RecentRequestsView.WINDOWS.size();
     return counts.requests().size() == size
         && counts.errors().size() == size
+        && counts.isolatedErrors() >= 0
+        && counts.isolatedErrors() <= MAX_COUNT
         && counts.latencyMillis() >= 0
         && counts.latencyMillis() <= MAX_COUNT
         && IntStream.range(0, size)

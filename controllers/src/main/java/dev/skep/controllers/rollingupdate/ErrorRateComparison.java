@@ -43,7 +43,9 @@ final class ErrorRateComparison {
   /** The responses of the new tasks, except for requests that are also broken in the old ones. */
   private final Responses updated;
 
-  /** A copy of {@link #updated} in which each broken request counts once. */
+  /**
+   * A copy of {@link #updated} in which each broken request, or each failing client, counts once.
+   */
   private final Responses independent;
 
   private final Responses concurrent;
@@ -62,7 +64,9 @@ final class ErrorRateComparison {
     this.limit = limit;
     this.reportedNew = updated;
     this.updated = discount(updated, shared, Long.MAX_VALUE);
-    this.independent = discount(updated, shared, 1);
+    Responses byRequest = discount(updated, shared, 1);
+    Responses byClient = discountClients(updated);
+    this.independent = byClient.errors() < byRequest.errors() ? byClient : byRequest;
     this.concurrent = discount(concurrent, shared, 1);
     Responses before = discount(earlier, shared, 1);
     boolean onlyConcurrent =
@@ -77,9 +81,24 @@ final class ErrorRateComparison {
   private static Responses discount(Responses sample, Set<String> shared, long maxCount) {
     long excess =
         sample.brokenRequests().entrySet().stream()
+            .filter(it -> !it.getKey().startsWith(Responses.CLIENT_PREFIX))
             .mapToLong(
                 it -> Math.max(0, it.getValue() - (shared.contains(it.getKey()) ? 0 : maxCount)))
             .sum();
+    return withoutErrors(sample, excess);
+  }
+
+  /** Counts a client that gets only errors once, however it varies its URLs. */
+  private static Responses discountClients(Responses sample) {
+    return withoutErrors(
+        sample,
+        sample.brokenRequests().entrySet().stream()
+            .filter(it -> it.getKey().startsWith(Responses.CLIENT_PREFIX))
+            .mapToLong(it -> it.getValue() - 1)
+            .sum());
+  }
+
+  private static Responses withoutErrors(Responses sample, long excess) {
     long removed = Math.min(excess, sample.errors());
     return new Responses(sample.requests() - removed, sample.errors() - removed);
   }

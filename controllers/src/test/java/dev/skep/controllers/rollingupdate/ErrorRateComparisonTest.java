@@ -152,4 +152,15 @@ class ErrorRateComparisonTest {
     }
     return new Responses(requests, errors);
   }
+
+  @Test
+  void clientThatVariesABrokenUrlCannotFailAnUpdateOrHideOtherErrors() {
+    Map<String, Long> broken = Map.of("client7", 40L, "1", 1L, "2", 1L);
+    Responses old = new Responses(200, 0);
+    var alone = new ErrorRateComparison(new Responses(70, 40, broken), old, Responses.NONE, 0.01);
+    var all = new ErrorRateComparison(new Responses(70, 70, broken), old, Responses.NONE, 0.01);
+
+    assertThat(alone.result(true).is(ReasonCode.ERROR_RATE_ELEVATED)).isTrue();
+    assertThat(all.isExceeded()).isTrue();
+  }
 }

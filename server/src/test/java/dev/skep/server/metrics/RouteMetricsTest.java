@@ -15,7 +15,7 @@ class RouteMetricsTest {
   void exportsRequestsByStatusClass() {
     ProxyTraffic.RouteTraffic route =
         new ProxyTraffic.RouteTraffic(
-            "a.test/x", "web", new RouteCounts(2, 3, 4, 5, 1, 0), Duration.ofMillis(20));
+            "a.test/x", "web", new RouteCounts(2, 3, 4, 5, 1, 0, 0), Duration.ofMillis(20));
 
     List<MetricSnapshot> metrics = RouteMetrics.of(new ProxyTraffic(List.of(route), 7, List.of()));
 

@@ -96,7 +96,7 @@ public final class SyntheticHistory {
             new ProxyTraffic.RouteTraffic(
                 route,
                 services.getFirst(),
-                new RouteCounts(successes, 0, 0, errors, 0, totalMillis),
+                new RouteCounts(successes, 0, 0, errors, 0, totalMillis, 0),
                 Duration.ZERO)));
   }
 }

@@ -32,8 +32,11 @@ public record RecentRequestsView(long measuredSeconds, Map<String, Counts> route
    * @param requests the number of responses in each of the {@link #WINDOWS}
    * @param errors the number of those with status 5xx, from a task or from the proxy
    * @param latencyMillis the average response time in the longest window
+   * @param isolatedErrors the errors in the longest window that a single client got while others
+   *     succeeded. The lists omit them.
    */
-  public record Counts(List<Long> requests, List<Long> errors, long latencyMillis) {
+  public record Counts(
+      List<Long> requests, List<Long> errors, long latencyMillis, long isolatedErrors) {
     public Counts {
       requests = Immutable.list(requests);
       errors = Immutable.list(errors);
