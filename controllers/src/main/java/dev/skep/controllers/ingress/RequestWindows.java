@@ -95,12 +95,13 @@ record RequestWindows(List<Responses> windows) {
     return Optional.empty();
   }
 
-  /** Returns the shortest window that suggests a failure. */
+  /** Returns the shortest window that suggests a failure. Without a success, one error does. */
   Optional<Responses> suspicion() {
     return windows.stream()
         .takeWhile(it -> !succeeds(it, SUCCESS_MARGIN))
         .filter(it -> excessErrors(it) >= SUSPICION_MARGIN)
-        .findFirst();
+        .findFirst()
+        .or(() -> failedMajority().filter(it -> it.errors() == it.requests()));
   }
 
   /** Returns whether a window of at least the given length has clearly succeeded. */

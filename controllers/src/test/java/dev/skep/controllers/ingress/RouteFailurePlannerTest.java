@@ -208,6 +208,15 @@ class RouteFailurePlannerTest {
   }
 
   @Test
+  void releaseWhoseOnlyResponseFailedWaitsForMoreRequests() {
+    replaceTask();
+    run(2, 0.5, 1);
+    assertThat(progress()).isEqualTo(ProgressView.MONITORING);
+    run(30, 0, 0);
+    assertThat(progress()).isEqualTo(ProgressView.DONE);
+  }
+
+  @Test
   void errorsWhileAnApplicationStartsDoNotDegradeIt() {
     replaceTask();
     run(8, 5, 1);
