@@ -32,10 +32,14 @@ record WorkerProcessStats(Map<BackendName, BackendStats> backends, BrokenRequest
     /** Number of errors from which a backend without a valid response counts as misconfigured. */
     private static final int MIN_ERRORS = 5;
 
-    /** Returns whether the serving tasks have caused errors, and have never sent a response. */
+    /**
+     * Returns whether the serving tasks have caused errors, and have never sent a response. A
+     * timeout, which has a response time, does not suggest a wrong protocol.
+     */
     boolean hasOnlyErrors() {
       List<ServerStats> serving = servers.values().stream().filter(ServerStats::enabled).toList();
-      return serving.stream().allMatch(server -> server.responses().requests() == 0)
+      return counts.totalMillis() == 0
+          && serving.stream().allMatch(server -> server.responses().requests() == 0)
           && serving.stream().mapToLong(ServerStats::failures).sum() >= MIN_ERRORS;
     }
   }
