@@ -101,6 +101,7 @@ class CliComposeProjectTest {
     assertThat(environment("shop_web")).containsExactly("X=shop");
     assertThat(environment("docs_web")).containsExactlyInAnyOrder("X=wiki", "N=docs");
     assertThat(cli.runOk("delete", "-R", "-f", "apps", "--dry-run")).contains("docs");
+    assertThat(cli.skep("delete", "notification", "docs").code()).isEqualTo(2);
     assertThat(cli.runOk("delete", "-f", "apps/wiki/compose.yml")).contains("docs_web");
   }
 

@@ -5,6 +5,7 @@ import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ClientCommand;
 import dev.skep.cli.command.base.ForceOption;
 import dev.skep.cli.command.base.RemovalPrompt;
+import dev.skep.cli.command.list.Listing;
 import dev.skep.cli.command.manifest.ChangeFormatter;
 import dev.skep.cli.command.manifest.ContextCheck;
 import dev.skep.cli.command.manifest.ManifestFiles;
@@ -33,6 +34,12 @@ public final class DeleteCommand extends ClientCommand {
   public Integer call() {
     if (manifest.isEmpty() == stacks.isEmpty()) {
       throw CliException.usage("specify either stack names or files with -f");
+    }
+    if (stacks.size() > 1 && Listing.findByName(stacks.getFirst()).isPresent()) {
+      // With the syntax of 'get' and 'describe', this would remove a stack of the same name.
+      throw CliException.usage(
+          "'%s' is a kind, but the arguments must be stacks; delete an object with 'skep delete -f FILE' or its 'rm' command, and stacks with 'skep stack rm'"
+              .formatted(stacks.getFirst()));
     }
     if (!manifest.isEmpty()) {
       ContextCheck.check(this, manifest);
