@@ -14,7 +14,7 @@ import java.util.stream.Stream;
 
 /**
  * A message about a problem, a recovery, or a one-time loss. It is independent of the destination,
- * and must not contain secrets. Texts are truncated to {@link #MAX_TEXT_LENGTH} characters.
+ * and must not contain secrets. Strings are truncated to {@link #MAX_TEXT_LENGTH} characters.
  *
  * @param id identifies one occurrence of a problem; an alert and its recovery have the same ID
  * @param at the time at which the message was created

@@ -41,7 +41,7 @@ public final class AlertPlanner {
   /** The time for an object to recover after its cause has. It allows for the restart back-off. */
   static final Duration EFFECT_DELAY = Duration.ofMinutes(3);
 
-  /** The same time for a backup or job that is running again, which decides its condition. */
+  /** Replaces {@link #EFFECT_DELAY} for a backup or job that is running again. */
   private static final Duration RETRY_DELAY = Duration.ofMinutes(15);
 
   /** The cause that represents all problems beyond {@link #MAX_CAUSES}. */
