@@ -13,7 +13,8 @@ import org.jspecify.annotations.Nullable;
  * The alerts of one notification. They are stored so that an election neither repeats nor loses a
  * message.
  *
- * @param causes the causes that are pending, firing, or recently resolved, oldest first
+ * @param causes the causes that are pending, firing, or recently resolved; the subject of an alert
+ *     precedes its other causes
  * @param outbox the messages that have not been delivered, oldest first
  * @param dropped the number of resolved alerts that were dropped from a full outbox, until a notice
  *     reports them

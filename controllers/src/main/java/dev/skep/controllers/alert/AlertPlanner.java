@@ -251,6 +251,11 @@ public final class AlertPlanner {
       }
       Set<String> others = group.tags(index);
       if (!Collections.disjoint(tags, others)) {
+        if (!group.key().equals(first.key())) {
+          // The recovery is named after the earliest member, which must be the same as in the
+          // alert.
+          causes.remove(group.key());
+        }
         tags.addAll(others);
         listed.addAll(group.problems());
         put(

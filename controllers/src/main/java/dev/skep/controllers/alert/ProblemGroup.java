@@ -24,6 +24,17 @@ import java.util.stream.Stream;
  * @param planned whether the cause is maintenance that stops no service
  */
 record ProblemGroup(Cause cause, List<Problem> problems, boolean planned) {
+  /** The reasons that usually have a separate cause in each application. */
+  private static final Set<HealthReason> APPLICATION_REASONS =
+      Set.of(
+          HealthReason.REQUESTS_FAILING,
+          HealthReason.CRASH_LOOP,
+          HealthReason.ROLLED_BACK,
+          HealthReason.UPDATE_PAUSED);
+
+  /** The number of services from which such a reason suggests a common cause. */
+  private static final int MIN_COMMON_FAILURES = 5;
+
   /** Groups all degraded conditions. Node outages come first. */
   static List<ProblemGroup> all(ProblemIndex index) {
     if (index.degraded().isEmpty()) {
@@ -114,7 +125,12 @@ record ProblemGroup(Cause cause, List<Problem> problems, boolean planned) {
    * alert.
    */
   Set<String> tags(ProblemIndex index) {
-    Set<String> tags = new HashSet<>(Set.of(cause.reason()));
+    Set<String> tags = new HashSet<>(Set.of(key()));
+    if (!APPLICATION_REASONS.contains(problems.getFirst().health().knownReason())
+        || isNodeOutage()
+        || index.countServices(cause.reason()) >= MIN_COMMON_FAILURES) {
+      tags.add(cause.reason());
+    }
     index
         .owner(cause.kind(), cause.id())
         .ifPresent(owner -> {

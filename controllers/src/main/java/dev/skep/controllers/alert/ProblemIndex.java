@@ -34,6 +34,7 @@ public final class ProblemIndex {
   private final Set<String> uncheckedNodes;
   private final Map<String, List<Problem>> byObject;
   private final Map<String, Id> routeServices = new HashMap<>();
+  private final Map<String, Integer> servicesByReason = new HashMap<>();
 
   /**
    * Indexes problems.
@@ -48,6 +49,9 @@ public final class ProblemIndex {
     this.degraded = problems.stream().filter(it -> it.health().is(HealthView.DEGRADED)).toList();
     this.uncheckedNodes = Set.copyOf(uncheckedNodes);
     this.byObject = problems.stream().collect(Collectors.groupingBy(ProblemIndex::key));
+    degraded.stream()
+        .filter(it -> it.kind().equals("service"))
+        .forEach(it -> servicesByReason.merge(it.health().reason(), 1, Integer::sum));
     state.routes().forEach(entry -> routeServices.put(entry.route().name(), entry.service()));
   }
 
@@ -78,6 +82,11 @@ public final class ProblemIndex {
   /** Returns the problems of the object with the given key, including progressing ones. */
   List<Problem> of(String key) {
     return byObject.getOrDefault(key, List.of());
+  }
+
+  /** Returns the number of services that are degraded for a reason. */
+  int countServices(String reason) {
+    return servicesByReason.getOrDefault(reason, 0);
   }
 
   /** Returns whether the object with the given key has a problem, and a run in progress. */

@@ -235,6 +235,21 @@ class AlertPlannerTest {
   }
 
   @Test
+  void unrelatedSitesHaveSeparateAlertsAndRecoveries() {
+    Problem blog = service("blog", REQUESTS_FAILING);
+    assertThat(run(70, service("web", REQUESTS_FAILING), blog)).hasSize(2);
+    assertThat(run(70, blog)).containsExactly("RESOLVED RequestsFailing");
+  }
+
+  @Test
+  void recoveryHasTheSubjectOfItsAlert() {
+    run(30, service("blog", IMAGE_ERROR), service("web", IMAGE_ERROR));
+    run(40, service("web", IMAGE_ERROR), service("blog", IMAGE_ERROR));
+    run(70);
+    assertThat(received).hasSize(2).allMatch(it -> it.summary().startsWith("service web"));
+  }
+
+  @Test
   void lostNodeExplainsLaterEffectsButNoUnrelatedProblem() {
     Problem node = fail("a");
     Problem quorum = degraded("cluster", "default", QUORUM_AT_RISK);
