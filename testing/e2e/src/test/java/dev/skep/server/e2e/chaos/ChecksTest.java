@@ -45,6 +45,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.IntUnaryOperator;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Gives each check histories that it must accept, and histories that it must reject. */
 class ChecksTest {
@@ -536,6 +538,23 @@ class ChecksTest {
     assertThat(violations()).isEmpty();
 
     sampleStatus(12, 16, new Problem("db", "run 'skep volume rm --force --node node-1 other'"));
+    assertViolation("SafeRemedyCheck");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "run 'skep volume release --force pr-1_data'",
+        "wait for the node, or run 'skep volume release --force shop_data'"
+      })
+  void releaseIsAcceptedOnlyForAPreviewAndAfterTheAdviceToWait(String unsafe) {
+    sampleStatus(
+        0,
+        4,
+        new Problem("app", "wait for the node, or run 'skep volume release --force pr-1_data'"));
+    assertThat(violations()).isEmpty();
+
+    sampleStatus(6, 10, new Problem("app", unsafe));
     assertViolation("SafeRemedyCheck");
   }
 

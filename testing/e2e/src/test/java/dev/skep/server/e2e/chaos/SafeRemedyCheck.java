@@ -17,6 +17,12 @@ final class SafeRemedyCheck implements Check {
           "skep volume (release|rm) .*(%s|%s)\\b.*|skep volume (?!failover |restore ).*--force.*"
               .formatted(Workload.VOLUME, Journal.VOLUME));
 
+  /** A preview has no other copy, so a release is the only way to continue if its node is lost. */
+  private static boolean releasesLostPreview(Problem problem, String remedy) {
+    return remedy.matches("skep volume release --force pr-\\d+_\\w+")
+        && problem.diagnosis().contains("wait for the node");
+  }
+
   @Override
   public List<Violation> violations(History history) {
     Map<String, Violation> byRemedy = new LinkedHashMap<>();
@@ -25,6 +31,7 @@ final class SafeRemedyCheck implements Check {
         problem
             .remedy()
             .filter(UNSAFE.asMatchPredicate())
+            .filter(remedy -> !releasesLostPreview(problem, remedy))
             .ifPresent(remedy ->
                 byRemedy.putIfAbsent(
                     remedy,
