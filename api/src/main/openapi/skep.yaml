@@ -8055,7 +8055,7 @@ components:
     RecentRequestsView:
       type: object
       description: The requests that a node's proxy has finished in the last five minutes.
-      required: [measuredSeconds, routes]
+      required: [measuredSeconds, routes, unanswered]
       properties:
         measuredSeconds:
           description: How long the node has been counting.
@@ -8065,6 +8065,10 @@ components:
           description: The routes that have had requests, by name.
           type: object
           additionalProperties: { $ref: "#/components/schemas/RecentRequestsViewCounts" }
+        unanswered:
+          description: The routes with several requests that wait for a task's first response.
+          type: array
+          items: { type: string }
     RecentRequestsViewCounts:
       type: object
       description: The requests for one route.

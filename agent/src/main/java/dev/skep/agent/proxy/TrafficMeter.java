@@ -4,6 +4,7 @@ import dev.skep.api.Id;
 import dev.skep.api.wire.agent.NodeNetworks;
 import dev.skep.api.wire.agent.ProxyConfig;
 import dev.skep.api.wire.agent.ProxyConfig.ProxyRoute;
+import dev.skep.api.wire.rest.RecentRequestsView;
 import dev.skep.api.wire.rest.UpdateCountsView;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -162,7 +163,21 @@ final class TrafficMeter {
       all.clear();
     }
     all.sort(Comparator.comparing(ProxyTraffic.RouteTraffic::route));
-    return new ProxyTraffic(all, reloads, updateCounts(), recent.view());
+    return new ProxyTraffic(all, reloads, updateCounts(), recentRequests());
+  }
+
+  private RecentRequestsView recentRequests() {
+    List<String> unanswered =
+        samples.values().stream()
+            .flatMap(byPid -> byPid.values().stream())
+            .flatMap(worker -> worker.backends().entrySet().stream())
+            .filter(backend -> backend.getValue().awaitsFirstResponse())
+            .flatMap(backend -> Stream.ofNullable(routes.get(backend.getKey().route())))
+            .map(entry -> entry.route().name())
+            .distinct()
+            .toList();
+    RecentRequestsView finished = recent.view();
+    return new RecentRequestsView(finished.measuredSeconds(), finished.routes(), unanswered);
   }
 
   /** A restarted agent reports nothing, instead of no errors, until it has read the counters. */

@@ -42,6 +42,15 @@ record WorkerProcessStats(Map<BackendName, BackendStats> backends, BrokenRequest
           && serving.stream().allMatch(server -> server.responses().requests() == 0)
           && serving.stream().mapToLong(ServerStats::failures).sum() >= MIN_ERRORS;
     }
+
+    /** Returns whether several requests wait for serving tasks that have never responded. */
+    boolean awaitsFirstResponse() {
+      return servers.values().stream()
+              .filter(server -> server.enabled() && server.responses().requests() == 0)
+              .mapToLong(ServerStats::pending)
+              .sum()
+          > 1;
+    }
   }
 
   /**

@@ -137,6 +137,26 @@ class ProxyCanaryIT {
   }
 
   @Test
+  void routeIsUnansweredUntilItsTaskHasResponded() throws IOException {
+    try (LocalProxy proxy = new LocalProxy(directory)) {
+      proxy.start(new ProxyUpdate(routes(proxy, Duration.ofMinutes(2)), List.of()), SERVING);
+      setCanary(proxy, 10, SERVING, STARTING);
+      try (var first = new ProxyConnection("127.0.0.1", proxy.address, ProxyService.HTTP_PORT);
+          var second = new ProxyConnection("127.0.0.1", proxy.address, ProxyService.HTTP_PORT)) {
+        first.send("GET", HOST, "/slow");
+        second.send("GET", HOST, "/slow");
+        waitUntil(() -> proxy.traffic().recent().unanswered().equals(List.of(HOST)));
+
+        assertThat(send(proxy, "GET", "/").status()).isEqualTo(200);
+
+        waitUntil(() -> proxy.traffic().recent().unanswered().isEmpty());
+      } finally {
+        proxy.slowMayFinish.release(2);
+      }
+    }
+  }
+
+  @Test
   void errorsOfOneClientAreIsolatedOnlyWhileOthersSucceed() throws IOException {
     try (LocalProxy proxy = new LocalProxy(directory)) {
       proxy.start(new ProxyUpdate(routes(proxy, Duration.ofSeconds(30)), List.of()), SERVING);

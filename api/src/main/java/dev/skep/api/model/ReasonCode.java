@@ -921,9 +921,9 @@ public enum ReasonCode {
       "route, errors, requests",
       "route {route} is failing: {errors} of {requests} requests got status 5xx"),
   VERIFYING_REQUESTS(
-      "A route had errors before or just after a change. The next requests decide the outcome.",
+      "A route had errors or unanswered requests before or just after a change. The next requests decide the outcome.",
       "route",
-      "route {route} had errors; verifying that its requests succeed now"),
+      "route {route} had errors or unanswered requests; verifying that its requests succeed now"),
   FAILURE_TOLERATED(
       "The update policy allows the update to continue after a failure.",
       "",

@@ -13,13 +13,17 @@ import dev.skep.api.wire.rest.StatusView.Problem;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /** Writes messages. They contain only conditions and events, which every role can read. */
 record AlertFormatter(ProblemIndex index) {
   /** Maximum number of conditions or events whose text a message includes. */
   private static final int MAX_DETAILS = 4;
+
+  private static final Pattern FIRST_LETTER = Pattern.compile("^[A-Z]");
 
   /** Describes problems, of which the first is the cause. */
   AlertMessage firing(String id, List<Problem> problems) {
@@ -135,7 +139,10 @@ record AlertFormatter(ProblemIndex index) {
   }
 
   private static String remedy(String command, String description) {
-    return "run '" + command + "' to " + description;
+    return "run '"
+        + command
+        + "' to "
+        + FIRST_LETTER.matcher(description).replaceFirst(it -> it.group().toLowerCase(Locale.ROOT));
   }
 
   /**

@@ -51,6 +51,9 @@ public final class RouteFailurePlanner {
   /** The period whose requests decide about a change if the evidence remains weak. */
   private static final Duration VERDICT_PERIOD = Duration.ofMinutes(1);
 
+  /** How long a deployment waits for a task's first response. It exceeds the default timeout. */
+  private static final Duration UNANSWERED_PERIOD = Duration.ofMinutes(3);
+
   /** Errors are forgotten after this long, and a single success then ends a failure. */
   private static final Duration QUIET_PERIOD =
       Duration.ofSeconds(RecentRequestsView.WINDOWS.getLast());
@@ -60,6 +63,7 @@ public final class RouteFailurePlanner {
 
   private final ClusterState state;
   private final List<RecentRequestsView> reports;
+  private final Set<String> unanswered;
   private final Instant now;
   private final boolean complete;
 
@@ -76,6 +80,8 @@ public final class RouteFailurePlanner {
       Instant now) {
     this.state = state;
     this.reports = List.copyOf(reports);
+    this.unanswered =
+        reports.stream().flatMap(it -> it.unanswered().stream()).collect(Collectors.toSet());
     this.now = now;
     this.complete =
         !reports.isEmpty() && missingFor.filter(it -> it.compareTo(REPORT_TIMEOUT) < 0).isEmpty();
@@ -97,8 +103,10 @@ public final class RouteFailurePlanner {
       RequestHealth health = new RequestHealth(state, service);
       List<RouteFailure> failures =
           health.routes().stream()
-              .filter(
-                  route -> withErrors.contains(route) || service.routeFailure(route).isPresent())
+              .filter(route ->
+                  withErrors.contains(route)
+                      || unanswered.contains(route)
+                      || service.routeFailure(route).isPresent())
               .flatMap(route -> judge(health, route).stream())
               .toList();
       if (!failures.equals(service.routeFailures())) {
@@ -125,13 +133,18 @@ public final class RouteFailurePlanner {
     if (recorded.isPresent() && !recorded.get().suspected()) {
       return review(health, recorded.get(), all, current.failure().isPresent());
     }
-    Optional<Responses> suspicion = current.last(RECENT).suspicion();
+    Optional<Responses> suspicion =
+        current
+            .last(RECENT)
+            .suspicion()
+            .or(() -> Optional.of(Responses.NONE).filter(_ -> unanswered.contains(route)));
+    Duration limit = unanswered.contains(route) ? UNANSWERED_PERIOD : VERDICT_PERIOD;
     return current
         .failure()
         .map(it -> failure(route, now, false, it))
         .or(() ->
             recorded
-                .filter(it -> !hasLasted(it.since(), VERDICT_PERIOD))
+                .filter(it -> !hasLasted(it.since(), limit))
                 .filter(it ->
                     !complete
                         || suspicion.isPresent()

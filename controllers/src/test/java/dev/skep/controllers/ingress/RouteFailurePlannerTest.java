@@ -19,6 +19,7 @@ import dev.skep.api.value.Kind;
 import dev.skep.api.value.SlotKey;
 import dev.skep.api.value.TaskState;
 import dev.skep.api.wire.rest.ProgressView;
+import dev.skep.api.wire.rest.RecentRequestsView;
 import dev.skep.api.wire.rest.RouteView;
 import dev.skep.controllers.health.ClusterHealth;
 import dev.skep.controllers.health.ServiceProgress;
@@ -44,6 +45,7 @@ class RouteFailurePlannerTest {
       new ArrayList<>(List.of(new SimulatedProxy(HOST, now), new SimulatedProxy(HOST, now)));
   private final Random random = new Random(1);
   private Optional<Duration> missingFor = Optional.empty();
+  private List<String> unanswered = List.of();
   private double due;
   private int sequence;
   private int writes;
@@ -94,7 +96,13 @@ class RouteFailurePlannerTest {
 
   private RouteFailurePlanner planner() {
     return new RouteFailurePlanner(
-        store.state(), proxies.stream().map(it -> it.report(now)).toList(), missingFor, now);
+        store.state(),
+        proxies.stream()
+            .map(it -> it.report(now))
+            .map(it -> new RecentRequestsView(it.measuredSeconds(), it.routes(), unanswered))
+            .toList(),
+        missingFor,
+        now);
   }
 
   private void run(int seconds, double rate, double errorRate) {
@@ -205,6 +213,20 @@ class RouteFailurePlannerTest {
       run(1, 1, 1);
     }
     assertThat(progress()).isEqualTo(ProgressView.FAILED);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1, RequestsFailing", "0, Running"})
+  void releaseThatHasAnsweredNoRequestWaitsForResponsesOrTimeouts(int errorRate, String outcome) {
+    replaceTask();
+    unanswered = List.of(HOST);
+    run(65, 0, 0);
+    assertThat(progress()).isEqualTo(ProgressView.MONITORING);
+
+    unanswered = errorRate == 0 ? List.of() : unanswered;
+    run(30, 1, errorRate);
+
+    assertThat(reason()).isEqualTo(outcome);
   }
 
   @Test

@@ -10,8 +10,10 @@ import java.util.Map;
  * @param measuredSeconds how long the node has been counting; less than five minutes after a
  *     restart of its daemon
  * @param routes the routes that have had requests, by name
+ * @param unanswered the routes with several requests that wait for a task's first response
  */
-public record RecentRequestsView(long measuredSeconds, Map<String, Counts> routes) {
+public record RecentRequestsView(
+    long measuredSeconds, Map<String, Counts> routes, List<String> unanswered) {
   /**
    * The lengths in seconds of the windows, which all end now. Nodes and managers must agree on
    * them.
@@ -24,6 +26,12 @@ public record RecentRequestsView(long measuredSeconds, Map<String, Counts> route
 
   public RecentRequestsView {
     routes = Immutable.map(routes);
+    unanswered = Immutable.list(unanswered);
+  }
+
+  /** Creates a report without unanswered requests. */
+  public RecentRequestsView(long measuredSeconds, Map<String, Counts> routes) {
+    this(measuredSeconds, routes, List.of());
   }
 
   /**
