@@ -10,7 +10,7 @@ import java.util.regex.Pattern;
  * The failures of requests that no task has recently answered successfully, as one worker process
  * has counted them. They separate a client that repeats a broken URL from a broken release.
  *
- * @param byTask the number of failures, by task ID and a hash of the client, method and URL. Those
+ * @param byTask the number of failures, by task ID and a hash of the client, method and URL. Errors
  *     of a client without any success are also counted by client.
  */
 record BrokenRequests(Map<Id, Map<String, Long>> byTask) {

@@ -42,12 +42,12 @@ public record UpdateCountsView(List<Update> updates) {
    *
    * @param errors the requests that got status 5xx, or no valid response
    * @param brokenRequests the errors of requests that no task has recently answered successfully,
-   *     by a hash of their client, method and URL. Those of a client without any success are also
+   *     by a hash of their client, method and URL. Errors of a client without any success are also
    *     counted under {@link #CLIENT_PREFIX} and a hash of the client. A node of an earlier release
    *     reports none.
    */
   public record Responses(long requests, long errors, Map<String, Long> brokenRequests) {
-    /** The start of the keys of {@link #brokenRequests} that stand for a client. */
+    /** The prefix of the keys of {@link #brokenRequests} that identify a client. */
     public static final String CLIENT_PREFIX = "client";
 
     /** No requests. */
