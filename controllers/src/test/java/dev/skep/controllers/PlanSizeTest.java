@@ -84,7 +84,8 @@ class PlanSizeTest {
             null,
             new Node.Status(Node.State.READY, "", "10.0.0.1"),
             null,
-            null));
+            null,
+            ""));
   }
 
   private static ClusterState state(List<Mutation> mutations) {

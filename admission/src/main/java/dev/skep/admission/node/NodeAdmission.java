@@ -169,7 +169,8 @@ public final class NodeAdmission {
         desired.role() == Node.Role.MANAGER ? desired.manager().orElse(null) : null,
         Node.Status.unknown(),
         desired.role() == Node.Role.MANAGER ? null : desired.manager().orElse(null),
-        null);
+        null,
+        "");
   }
 
   /** Announces that skepd on a node will restart, or ends that announcement. */

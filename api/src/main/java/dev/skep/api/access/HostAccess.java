@@ -89,6 +89,10 @@ final class HostAccess {
     if (spec.task().networks().stream().anyMatch(it -> it.network().equals(Network.HOST))) {
       access.require(Grant.HOST_NETWORK, "the host network");
     }
+    String dedicated = spec.task().placement().dedicated();
+    if (!dedicated.isEmpty()) {
+      access.require(Grant.DEDICATED_NODES, "'dedicated: " + dedicated + "'");
+    }
     return access.found;
   }
 

@@ -1,5 +1,6 @@
 package dev.skep.api.model;
 
+import dev.skep.api.SinceLevel;
 import dev.skep.api.value.Immutable;
 import dev.skep.api.value.Strings;
 import java.util.Arrays;
@@ -218,7 +219,10 @@ public record Access(
     /** Allows mounting secrets and configs outside the deployer's stacks. */
     EXTERNAL_SECRETS,
     /** Allows mounting volumes outside the deployer's stacks. */
-    EXTERNAL_VOLUMES;
+    EXTERNAL_VOLUMES,
+    /** Allows running tasks on dedicated nodes. */
+    @SinceLevel(2)
+    DEDICATED_NODES;
 
     /** Returns the name used in commands and messages, for example {@code bind-mounts}. */
     public String wireName() {

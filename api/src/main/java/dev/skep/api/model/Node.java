@@ -1,6 +1,7 @@
 package dev.skep.api.model;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
+import dev.skep.api.SinceLevel;
 import dev.skep.api.Withers;
 import dev.skep.api.value.Cidr;
 import dev.skep.api.value.ClusterTime;
@@ -27,6 +28,8 @@ import org.jspecify.annotations.Nullable;
  *     for a manager
  * @param restartAnnouncedAt when an administrator announced a restart of skepd, which extends the
  *     node's grace period for a limited time, or null if no restart is announced
+ * @param dedicated the name that a service must request to run on this node, or empty if the node
+ *     is not dedicated; only administrators set it
  */
 @Withers
 public record Node(
@@ -37,10 +40,15 @@ public record Node(
     @Nullable Manager manager,
     Status status,
     @Nullable Manager standby,
-    @Nullable Instant restartAnnouncedAt)
+    @Nullable Instant restartAnnouncedAt,
+    @SinceLevel(2) String dedicated)
     implements Resource, NodeBuilder.With {
   /** The label in which {@code skep cluster maintain} and {@code upgrade} store their progress. */
   public static final String MAINTENANCE_LABEL = "dev.skep.maintenance";
+
+  public Node {
+    dedicated = Immutable.string(dedicated);
+  }
 
   /**
    * Returns the address that receives container traffic from other nodes, or an empty string if the

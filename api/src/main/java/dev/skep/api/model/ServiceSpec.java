@@ -198,9 +198,12 @@ public record ServiceSpec(
     return withTask(task.withForceUpdate(other.task.forceUpdate()));
   }
 
-  /** Returns whether both specs have the same placement constraints. */
+  /**
+   * Returns whether both specs have the same placement constraints. In the comparison of specs,
+   * these include all settings of {@code x-skep.placement}.
+   */
   public boolean hasSameConstraints(ServiceSpec other) {
-    return task.placement().constraints().equals(other.task.placement().constraints());
+    return task.placement().hasSameConstraints(other.task.placement());
   }
 
   /**

@@ -1,5 +1,6 @@
 package dev.skep.api.model;
 
+import dev.skep.api.SinceLevel;
 import dev.skep.api.Withers;
 import dev.skep.api.value.Immutable;
 import dev.skep.api.value.Ipv4;
@@ -39,11 +40,13 @@ public record TaskSpec(
     isolation = Objects.requireNonNullElse(isolation, IsolationPolicy.keep());
   }
 
-  /** Returns a copy without placement constraints. */
+  /** Returns a copy without the placement settings whose change can keep a running task. */
   TaskSpec withoutConstraints() {
-    return placement.constraints().isEmpty()
+    return placement.hasSameConstraints(Placement.unconstrained())
         ? this
-        : withPlacement(placement.withConstraints(List.of()));
+        : withPlacement(
+            new Placement(
+                List.of(), placement.spread, placement.maxReplicasPerNode, placement.platforms));
   }
 
   /**
@@ -155,20 +158,120 @@ public record TaskSpec(
    * @param maxReplicasPerNode the maximum number of tasks per node; 0 means unlimited
    * @param platforms the platforms that the image supports, as {@code os/architecture}; empty means
    *     any platform
+   * @param require the expressions that a node must satisfy in addition to the constraints, for
+   *     example {@code node.labels.disk in (ssd, nvme)}
+   * @param prefer the expressions that raise the rank of the nodes that satisfy them
+   * @param affinity the services to run next to ({@code with} in a file)
+   * @param antiAffinity the services to run apart from, which can include this one ({@code apart}
+   *     in a file); a rule binds both services
+   * @param dedicated the {@linkplain Node#dedicated dedication} that a node must have, empty for
+   *     the nodes that have none, or {@link #ANY_DEDICATION}
    */
   @Withers
   public record Placement(
-      List<String> constraints, List<String> spread, int maxReplicasPerNode, List<String> platforms)
+      List<String> constraints,
+      List<String> spread,
+      int maxReplicasPerNode,
+      List<String> platforms,
+      @SinceLevel(2) List<String> require,
+      @SinceLevel(2) List<Preference> prefer,
+      @SinceLevel(2) List<Affinity> affinity,
+      @SinceLevel(2) List<Affinity> antiAffinity,
+      @SinceLevel(2) String dedicated)
       implements TaskSpecPlacementBuilder.With {
+    /** Permits all nodes, whether or not they are dedicated. */
+    public static final String ANY_DEDICATION = "*";
+
+    private static final Placement UNCONSTRAINED =
+        new Placement(List.of(), List.of(), 0, List.of());
+
     public Placement {
       constraints = Immutable.list(constraints);
       spread = Immutable.list(spread);
       platforms = Immutable.list(platforms);
+      require = Immutable.list(require);
+      prefer = Immutable.list(prefer);
+      affinity = Immutable.list(affinity);
+      antiAffinity = Immutable.list(antiAffinity);
+      dedicated = Immutable.string(dedicated);
     }
 
-    /** Returns a placement that allows any node. */
+    /** Creates a placement with only the settings that Swarm supports. */
+    public Placement(
+        List<String> constraints,
+        List<String> spread,
+        int maxReplicasPerNode,
+        List<String> platforms) {
+      this(
+          constraints,
+          spread,
+          maxReplicasPerNode,
+          platforms,
+          List.of(),
+          List.of(),
+          List.of(),
+          List.of(),
+          "");
+    }
+
+    /** Returns a placement that allows any node that is not dedicated. */
     public static Placement unconstrained() {
-      return new Placement(List.of(), List.of(), 0, List.of());
+      return UNCONSTRAINED;
+    }
+
+    /** Returns a copy with only the settings of {@code x-skep.placement}. */
+    public Placement extensions() {
+      return new Placement(
+          List.of(), List.of(), 0, List.of(), require, prefer, affinity, antiAffinity, dedicated);
+    }
+
+    boolean hasSameConstraints(Placement other) {
+      return constraints.equals(other.constraints)
+          && require.equals(other.require)
+          && prefer.equals(other.prefer)
+          && affinity.equals(other.affinity)
+          && antiAffinity.equals(other.antiAffinity)
+          && dedicated.equals(other.dedicated);
+    }
+  }
+
+  /**
+   * A preference for the nodes that satisfy an expression.
+   *
+   * @param expression an expression with the syntax of {@link Placement#require}
+   * @param weight the amount that a matching node adds to its score, from 1 to {@link #MAX_WEIGHT}
+   */
+  @SinceLevel(2)
+  public record Preference(String expression, int weight) {
+    /** The weight of a preference that does not specify one. */
+    public static final int DEFAULT_WEIGHT = 50;
+
+    /** The highest weight, which is the same as in Kubernetes. */
+    public static final int MAX_WEIGHT = 100;
+
+    public Preference {
+      expression = Immutable.string(expression);
+    }
+  }
+
+  /**
+   * A rule or preference to run next to the tasks of a service, or apart from them.
+   *
+   * @param service the full name of a service in the same stack
+   * @param per the label whose value defines a location, for example {@code node.labels.zone}, or
+   *     empty if each node is a location
+   * @param weight 0 for a rule, or the weight of a {@link Preference}
+   */
+  @SinceLevel(2)
+  public record Affinity(String service, String per, int weight) {
+    public Affinity {
+      service = Immutable.string(service);
+      per = Immutable.string(per);
+    }
+
+    /** Returns whether this is a rule that a node must satisfy, and not a preference. */
+    public boolean isRule() {
+      return weight == 0;
     }
   }
 

@@ -73,7 +73,8 @@ public final class Samples {
         new Node.Manager("10.0.0.1:2377", "10.0.0.1:2378"),
         new Node.Status(Node.State.READY, "", "10.0.0.1"),
         null,
-        null);
+        null,
+        "");
   }
 
   public static ServiceSpec spec(String name, long replicas, PublishedPort... ports) {

@@ -46,6 +46,7 @@ public record NodeEligibility(List<Constraint> constraints) {
         || before.isDrained() != after.isDrained()
         || before.isDown() != after.isDown()
         || before.role() != after.role()
+        || !before.dedicated().equals(after.dedicated())
         || !before.meta().name().equals(after.meta().name())
         || !before.meta().labels().equals(after.meta().labels())
         || !before.description().equals(after.description())

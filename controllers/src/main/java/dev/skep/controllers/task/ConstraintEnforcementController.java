@@ -117,6 +117,7 @@ public final class ConstraintEnforcementController
     return !before.meta().labels().equals(after.meta().labels())
         || !before.meta().name().equals(after.meta().name())
         || before.role() != after.role()
+        || !before.dedicated().equals(after.dedicated())
         || before.availability() != after.availability()
         || before.isDown() != after.isDown()
         || before.isShuttingDown() != after.isShuttingDown()

@@ -124,4 +124,65 @@ class ConstraintTest {
         .containsExactly(problem);
     assertThat(Constraint.parse(text).matches(node())).isFalse();
   }
+
+  @ParameterizedTest(name = "{0}: {1}")
+  @CsvSource(
+      delimiter = ';',
+      textBlock =
+          """
+          node.labels.disk == SSD;                  true
+          node.labels.disk!=ssd;                    false
+          node.labels.disk in (nvme, SSD);          true
+          node.labels.disk notin(nvme,ssd);         false
+          node.labels.none in (a);                  false
+          node.labels.none notin (a);               true
+          node.labels.disk;                         true
+          node.labels.none;                         false
+          !node.labels.none;                        true
+          node.labels.empty;                        true
+          !node.labels.empty;                       false
+          engine.labels.storage;                    true
+          node.ip in (10.1.0.0/16, 10.0.0.1);       true
+          node.ip notin (10.1.0.0/16, 10.0.0.0/24); false
+          node.ip notin (10.1.0.0/16, elsewhere);   false
+          !node.colour;                             false
+          !node.dedicated;                          false
+          node.labels.disk notin ();                false
+          node.labels.disk notin (a b);             false
+          node.labels.disk == ssd, nvme;            false
+          """)
+  void matchesExpressions(String expression, boolean matches) {
+    Node node = node().withMeta(node().meta().withLabels(Map.of("disk", "ssd", "empty", "")));
+
+    assertThat(
+            accepts(
+                "web", TaskSpec.Placement.unconstrained().withRequire(List.of(expression)), node))
+        .isEqualTo(matches);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "web, '', '', true",
+    "web, '', gpu, false",
+    "web, gpu, '', false",
+    "web, gpu, gpu, true",
+    "web, gpu, db, false",
+    "web, *, '', true",
+    "web, *, gpu, true",
+    "skep-proxy, '', gpu, true"
+  })
+  void dedicationMustMatch(String service, String requested, String actual, boolean matches) {
+    assertThat(
+            accepts(
+                service,
+                TaskSpec.Placement.unconstrained().withDedicated(requested),
+                node().withDedicated(actual)))
+        .isEqualTo(matches);
+  }
+
+  private static boolean accepts(String service, TaskSpec.Placement placement, Node node) {
+    ServiceSpec spec = Samples.spec(service, 1);
+    return NodeEligibility.of(spec.withTask(spec.task().withPlacement(placement)))
+        .canKeepTask(node);
+  }
 }

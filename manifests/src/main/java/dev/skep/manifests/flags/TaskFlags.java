@@ -83,13 +83,14 @@ record TaskFlags(FlagValues flags) {
   }
 
   private Placement placement(Placement current) throws InvalidFlagException {
-    return new Placement(
-        flags.applyEdits(current.constraints(), "constraint"),
-        flags.applyEdits(
-            current.spread(), "placement-pref", TaskFlags::spread, label -> label, this::label),
-        flags.number("replicas-max-per-node", current.maxReplicasPerNode()),
+    return current
+        .withConstraints(flags.applyEdits(current.constraints(), "constraint"))
+        .withSpread(
+            flags.applyEdits(
+                current.spread(), "placement-pref", TaskFlags::spread, label -> label, this::label))
+        .withMaxReplicasPerNode(flags.number("replicas-max-per-node", current.maxReplicasPerNode()))
         // The platforms were derived from the old image, so they do not apply to a new one.
-        flags.has("image") ? List.of() : current.platforms());
+        .withPlatforms(flags.has("image") ? List.of() : current.platforms());
   }
 
   private String label(String preference) {

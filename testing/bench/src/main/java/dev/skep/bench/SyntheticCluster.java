@@ -115,7 +115,8 @@ final class SyntheticCluster {
         null,
         new Node.Status(Node.State.READY, "", "10.0.0.1"),
         null,
-        null);
+        null,
+        "");
   }
 
   static String serviceName(int number) {

@@ -76,7 +76,12 @@ public final class ServiceCodec {
         spec(
             new FieldReader("", tree, listener),
             DEFAULTS
-                .withTask(DEFAULTS.task().withContainer(container).withIsolation(task.isolation()))
+                .withTask(
+                    DEFAULTS
+                        .task()
+                        .withContainer(container)
+                        .withIsolation(task.isolation())
+                        .withPlacement(task.placement().extensions()))
                 .withDependencies(current.dependencies())
                 .withRoutes(current.routes())
                 .withJob(current.job())

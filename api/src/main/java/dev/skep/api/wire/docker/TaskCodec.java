@@ -3,9 +3,11 @@ package dev.skep.api.wire.docker;
 import dev.skep.api.model.ContainerSpec.LogDriver;
 import dev.skep.api.model.IsolationPolicy;
 import dev.skep.api.model.TaskSpec;
+import dev.skep.api.model.TaskSpec.Affinity;
 import dev.skep.api.model.TaskSpec.Amount;
 import dev.skep.api.model.TaskSpec.NetworkAttachment;
 import dev.skep.api.model.TaskSpec.Placement;
+import dev.skep.api.model.TaskSpec.Preference;
 import dev.skep.api.model.TaskSpec.Resources;
 import dev.skep.api.model.TaskSpec.RestartPolicy;
 import dev.skep.api.value.Ipv4;
@@ -17,6 +19,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Maps a task spec to and from Swarm's {@code TaskSpec} JSON object. */
 final class TaskCodec {
+  private static final Preference DEFAULT_PREFERENCE =
+      new Preference("", Preference.DEFAULT_WEIGHT);
+  private static final Affinity DEFAULT_AFFINITY = new Affinity("", "", 0);
   private static final LogDriver DEFAULT_LOG_DRIVER = new LogDriver("", Map.of());
   private static final NetworkAttachment DEFAULT_NETWORK = new NetworkAttachment("", List.of());
 
@@ -98,7 +103,25 @@ final class TaskCodec {
             .filter(label -> !label.isEmpty())
             .toList(),
         codec.count("MaxReplicas", value.maxReplicasPerNode()),
-        codec.list("Platforms", value.platforms(), "", TaskCodec::platform));
+        codec.list("Platforms", value.platforms(), "", TaskCodec::platform),
+        // Swarm does not have the remaining fields.
+        codec.strings("Require", value.require()),
+        codec.list("Prefer", value.prefer(), DEFAULT_PREFERENCE, TaskCodec::preference),
+        codec.list("With", value.affinity(), DEFAULT_AFFINITY, TaskCodec::affinity),
+        codec.list("Apart", value.antiAffinity(), DEFAULT_AFFINITY, TaskCodec::affinity),
+        codec.text("Dedicated", value.dedicated()));
+  }
+
+  private static Preference preference(FieldCodec codec, Preference value) {
+    return new Preference(
+        codec.text("Expression", value.expression()), codec.count("Weight", value.weight()));
+  }
+
+  private static Affinity affinity(FieldCodec codec, Affinity value) {
+    return new Affinity(
+        codec.text("Service", value.service()),
+        codec.text("Per", value.per()),
+        codec.count("Weight", value.weight()));
   }
 
   private static String spread(FieldCodec codec, String value) {
