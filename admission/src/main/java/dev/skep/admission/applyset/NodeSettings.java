@@ -7,6 +7,7 @@ import dev.skep.admission.node.ManagerAdmission;
 import dev.skep.admission.node.NodeAdmission;
 import dev.skep.admission.node.PinnedTaskWarnings;
 import dev.skep.api.intent.DesiredNode;
+import dev.skep.api.model.BudgetOverride;
 import dev.skep.api.model.EventReason;
 import dev.skep.api.model.Node;
 import dev.skep.api.state.ClusterState;
@@ -86,6 +87,7 @@ final class NodeSettings {
             .withRole(role == null ? node.role() : role)
             .withMeta(node.meta().withLabels(ownership.labels(node, labels)));
     ownership.claim(node, fields(node), FieldOwnership.fields(labels, spec));
+    updated = BudgetOverride.revokeIfEnded(node, updated);
     if (updated.equals(node)) {
       tx.reportUnchanged(node);
     } else {

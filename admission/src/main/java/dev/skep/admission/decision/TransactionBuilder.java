@@ -105,6 +105,11 @@ public final class TransactionBuilder {
     preconditions.add(Precondition.unchanged(resource));
   }
 
+  /** Adds a precondition. */
+  public void require(Precondition precondition) {
+    preconditions.add(precondition);
+  }
+
   /** Adds a precondition that the object does not exist at commit time. */
   public void requireAbsent(Kind kind, Id id) {
     preconditions.add(Precondition.absent(kind, id));

@@ -8,6 +8,7 @@ import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.admission.diff.FieldDiff;
 import dev.skep.admission.volume.DataLossWarnings;
 import dev.skep.api.Id;
+import dev.skep.api.model.BudgetOverride;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.EventReason;
 import dev.skep.api.model.Metadata;
@@ -200,6 +201,7 @@ public final class NodeAdmission {
         node.withAvailability(update.availability().orElse(node.availability()))
             .withRole(update.role().orElse(node.role()))
             .withMeta(node.meta().withLabels(labels));
+    updated = BudgetOverride.revokeIfEnded(node, updated);
     TransactionBuilder tx = new TransactionBuilder(request, "node update");
     if (updated.equals(node)) {
       tx.reportUnchanged(node);

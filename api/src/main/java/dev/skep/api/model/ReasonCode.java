@@ -823,6 +823,38 @@ public enum ReasonCode {
       "an earlier revision is still running in {slots} because the new task failed and the "
           + "restart policy allows no further attempts"),
 
+  // ---- disruption budgets
+
+  BUDGET_EXHAUSTED(
+      "Stopping the tasks would leave more members unavailable than their disruption budget allows. `node` is a drained or paused node that a member needs.",
+      "budget, max, members, stopping, service, node",
+      "the disruption budget of {budget} allows {max} unavailable {max|member|members}[, but {stopping} would stop together][; waiting for {members}]",
+      safe("skep node update --availability active {node}", "Let the member on that node return"),
+      safe("skep describe service {service}", "See why the member is unavailable")),
+  GROUP_UPDATE_FAILED(
+      "The update of another service in the same disruption group is paused or was rolled back, so this update stops no available member.",
+      "service, failed",
+      "the update of service {failed} in the same disruption group has failed or was rolled back",
+      safe("skep describe service {failed}", "See why that update failed"),
+      safe("skep service rollback {service}", "Abort the waiting update")),
+  UPDATE_AWAITS_BUDGET(
+      "The update keeps the old tasks running until the disruption budget allows the next stop.",
+      "service",
+      "{causes}",
+      destructive(
+          "skep service update --ignore-budget {service}",
+          "Continue the update, even if the application loses its quorum")),
+  EVICTION_AWAITS_BUDGET(
+      "The task has to leave its node, and keeps running until the disruption budget allows it to stop. `node` is set for a drain, and otherwise `service`.",
+      "node, service",
+      "the task has to leave its node, but {causes}",
+      destructive(
+          "skep node drain --force --ignore-budget {node}",
+          "Stop the task, even if the application loses its quorum"),
+      destructive(
+          "skep service update --force --ignore-budget {service}",
+          "Replace the tasks, even if the application loses its quorum")),
+
   // ---- standby conditions
 
   STANDBY_NOT_CURRENT(

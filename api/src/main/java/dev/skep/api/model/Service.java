@@ -17,7 +17,8 @@ import org.jspecify.annotations.Nullable;
  * template. It continues through later revisions that change only other settings, such as the
  * number of replicas.
  *
- * @param meta the metadata, whose name and labels match the current revision's spec
+ * @param meta the metadata, whose name and labels match the current revision's spec, except for a
+ *     {@link BudgetOverride}
  * @param revision the ID of the current {@link ServiceRevision}
  * @param previousRevision the ID of the previous revision, used for rollback, or null if there is
  *     none
@@ -106,7 +107,8 @@ public record Service(
    * rollout is not affected.
    */
   public Service updateInPlace(ServiceRevision next) {
-    return switchToRevision(next, rollout, update);
+    Service updated = switchToRevision(next, rollout, update);
+    return BudgetOverride.covers(this) ? BudgetOverride.grant(updated) : updated;
   }
 
   private Service switchToRevision(

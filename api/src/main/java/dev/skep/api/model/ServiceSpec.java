@@ -3,6 +3,7 @@ package dev.skep.api.model;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonSubTypes.Type;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import dev.skep.api.SinceLevel;
 import dev.skep.api.Withers;
 import dev.skep.api.model.ContainerSpec.FileReference;
 import dev.skep.api.model.TaskSpec.RestartPolicy;
@@ -53,6 +54,8 @@ import org.jspecify.annotations.Nullable;
  *     not restart tasks.
  * @param rollout the checks of updates against real traffic, or null. Changing them does not
  *     restart tasks.
+ * @param disruption the disruption budget, or null for the default. Changing it does not restart
+ *     tasks.
  */
 @Withers
 public record ServiceSpec(
@@ -70,7 +73,8 @@ public record ServiceSpec(
     @Nullable Autoscale autoscale,
     @Nullable BackupHook backup,
     @Nullable StandbySpec standby,
-    @Nullable RolloutSpec rollout)
+    @Nullable RolloutSpec rollout,
+    @SinceLevel(2) @Nullable DisruptionSpec disruption)
     implements ServiceSpecBuilder.With {
   public ServiceSpec {
     labels = Immutable.map(labels);
@@ -101,6 +105,7 @@ public record ServiceSpec(
         List.of(),
         null,
         List.of(),
+        null,
         null,
         null,
         null,

@@ -5,6 +5,7 @@ import dev.skep.api.model.AcmeAccount;
 import dev.skep.api.model.ApplySet;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.Config;
+import dev.skep.api.model.DisruptionSpec;
 import dev.skep.api.model.Event;
 import dev.skep.api.model.GitSource;
 import dev.skep.api.model.Ingress;
@@ -468,6 +469,14 @@ public final class ClusterState {
   public Stream<Service> servicesMounting(String volume) {
     return resolveAll(Kind.SERVICE, indexes.possibleUsersOf(volume), Service.class)
         .filter(it -> VolumeUse.isMountedBy(it.id(), spec(it.id()).orElseThrow(), volume));
+  }
+
+  /** Returns the active services in a spec's disruption group, or none if it has no group. */
+  public Stream<Service> disruptionGroup(ServiceSpec spec) {
+    return resolveAll(
+        Kind.SERVICE,
+        DisruptionSpec.groupKey(spec).stream().flatMap(indexes.disruptionGroups()::get),
+        Service.class);
   }
 
   /** Returns the services that ask for a standby and are not being removed. */

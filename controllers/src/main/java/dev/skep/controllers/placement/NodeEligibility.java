@@ -32,7 +32,12 @@ public record NodeEligibility(List<Constraint> constraints) {
 
   /** Returns whether the node satisfies the constraints and is not drained. It may be down. */
   public boolean canKeepTaskWhenUp(Node node) {
-    return !node.isDrained() && constraints.stream().allMatch(c -> c.matches(node));
+    return !node.isDrained() && matches(node);
+  }
+
+  /** Returns whether the node satisfies the constraints, whatever its state and availability. */
+  public boolean matches(Node node) {
+    return constraints.stream().allMatch(c -> c.matches(node));
   }
 
   /** Returns whether the node can receive a new or updated task. A paused node cannot. */

@@ -7,6 +7,7 @@ import dev.skep.api.intent.DesiredStack;
 import dev.skep.api.model.BackupHook;
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.ContainerSpec.FileReference;
+import dev.skep.api.model.DisruptionSpec;
 import dev.skep.api.model.EngineOptions;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.ServiceSpec;
@@ -129,9 +130,16 @@ public final class StackConverter {
             .withAutoscale(
                 extension.inner("autoscale").map(AutoscaleConverter::convert).orElse(null))
             .withRollout(extension.inner("rollout").map(RolloutConverter::convert).orElse(null))
+            .withDisruption(
+                extension.inner("disruption").map(StackConverter::disruption).orElse(null))
             .withBackup(extension.inner("backup").map(StackConverter::backupHook).orElse(null))
             .withStandby(extension.inner("standby").map(StackConverter::standby).orElse(null))
         : spec;
+  }
+
+  private static DisruptionSpec disruption(Fields budget) {
+    return new DisruptionSpec(
+        budget.count("max_unavailable", Integer.MAX_VALUE, 1), budget.text("group"));
   }
 
   private static StandbySpec standby(Fields standby) {

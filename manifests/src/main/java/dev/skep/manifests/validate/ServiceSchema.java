@@ -276,6 +276,8 @@ final class ServiceSchema {
           .with(ROLLOUT, "rollout")
           .with(BACKUP, "backup")
           .with(STANDBY, "standby")
+          .with(
+              objectSchema().with(integer(), "max_unavailable").with(text(), "group"), "disruption")
           .with(text(), "disconnect")
           .with(text(Format.DURATION), "disconnect_after")
           .with(flag(), "singleton")

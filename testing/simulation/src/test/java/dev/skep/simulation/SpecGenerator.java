@@ -250,6 +250,7 @@ final class SpecGenerator {
         null,
         null,
         null,
+        null,
         null);
   }
 

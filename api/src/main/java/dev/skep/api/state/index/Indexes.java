@@ -5,6 +5,7 @@ import dev.skep.api.Withers;
 import dev.skep.api.engine.Placeholder;
 import dev.skep.api.engine.PlaceholderContext;
 import dev.skep.api.model.ContainerSpec.Mount;
+import dev.skep.api.model.DisruptionSpec;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Resource;
@@ -36,6 +37,7 @@ import org.jspecify.annotations.Nullable;
  * @param mounts the IDs of the active services, by the names of their volumes. The volume of a slot
  *     is listed under its {@link #slotKey}.
  * @param oneOffs the IDs of the jobs of one-off tasks, by the ID of the service that they run
+ * @param disruptionGroups the IDs of the active services, by {@link DisruptionSpec#groupKey}
  * @param ports the index of published ports
  * @param networks the index of subnets and VNIs
  * @param allocations the address usage of each network
@@ -51,6 +53,7 @@ public record Indexes(
     IdMultimap<Kind> standbys,
     IdMultimap<String> mounts,
     IdMultimap<Id> oneOffs,
+    IdMultimap<String> disruptionGroups,
     PortIndex ports,
     NetworkIndex networks,
     NetworkAllocations allocations,
@@ -64,6 +67,7 @@ public record Indexes(
           IdMultimap.empty(),
           IdMultimap.empty(),
           RouteIndex.EMPTY,
+          IdMultimap.empty(),
           IdMultimap.empty(),
           IdMultimap.empty(),
           IdMultimap.empty(),
@@ -108,6 +112,7 @@ public record Indexes(
             .withStandbys(standbys.withAll(standbyKind(service, spec), service.id()))
             .withMounts(mounts.withAll(volumeKeys(service, spec), service.id()))
             .withOneOffs(oneOffs.move(null, service.oneOffOf(), service.id()))
+            .withDisruptionGroups(disruptionGroups.withAll(groupKey(service, spec), service.id()))
             .withAllocations(allocations.withService(service));
       }
       case Network network ->
@@ -143,6 +148,8 @@ public record Indexes(
             .withStandbys(standbys.withoutAll(standbyKind(service, spec), service.id()))
             .withMounts(mounts.withoutAll(volumeKeys(service, spec), service.id()))
             .withOneOffs(oneOffs.move(service.oneOffOf(), null, service.id()))
+            .withDisruptionGroups(
+                disruptionGroups.withoutAll(groupKey(service, spec), service.id()))
             .withAllocations(allocations.withoutService(service));
       }
       case Network network ->
@@ -203,6 +210,7 @@ public record Indexes(
         standbys,
         mounts,
         oneOffs,
+        disruptionGroups,
         ports,
         networks,
         newAllocations,
@@ -237,6 +245,10 @@ public record Indexes(
   /** Returns the IDs of all active services that mount a volume, and possibly of others. */
   public Stream<Id> possibleUsersOf(String volume) {
     return Stream.concat(mounts.get(volume), mounts.get(slotKey(volume))).distinct();
+  }
+
+  private static Stream<String> groupKey(Service service, ServiceSpec spec) {
+    return DisruptionSpec.groupKey(spec).filter(_ -> !service.isRemoving()).stream();
   }
 
   private static Stream<Kind> standbyKind(Service service, ServiceSpec spec) {

@@ -68,6 +68,7 @@ public final class ComposePaths {
           Map.entry("job.history", "x-skep.history"),
           Map.entry("backup", "x-skep.backup"),
           Map.entry("standby", "x-skep.standby"),
+          Map.entry("disruption", "x-skep.disruption"),
           Map.entry("rollout", "x-skep.rollout"),
           Map.entry("rollout.canary.trafficPercent", "x-skep.rollout.canary.traffic"),
           Map.entry("autoscale", "x-skep.autoscale"),

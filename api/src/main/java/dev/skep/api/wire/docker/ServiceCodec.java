@@ -88,7 +88,8 @@ public final class ServiceCodec {
                 .withAutoscale(current.autoscale())
                 .withBackup(current.backup())
                 .withStandby(current.standby())
-                .withRollout(current.rollout()));
+                .withRollout(current.rollout())
+                .withDisruption(current.disruption()));
     // Clients that edit the spec that they have read, such as 'docker service scale', send back its
     // runtime. 'docker stack deploy' builds the spec from a file, and must not reset the count.
     if (tree.at("TaskTemplate").at("Runtime").text().isEmpty() && read.replicas().isPresent()) {
@@ -139,7 +140,8 @@ public final class ServiceCodec {
         value.autoscale(),
         value.backup(),
         value.standby(),
-        value.rollout());
+        value.rollout(),
+        value.disruption());
   }
 
   private static Mode mode(FieldCodec codec, Mode value) {

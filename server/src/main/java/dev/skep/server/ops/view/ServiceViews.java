@@ -1,5 +1,6 @@
 package dev.skep.server.ops.view;
 
+import dev.skep.api.model.BudgetOverride;
 import dev.skep.api.model.ChangeOutcome;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceEndpoint;
@@ -160,7 +161,7 @@ public final class ServiceViews {
         reserved.memoryBytes(),
         spec.task().container().image(),
         ports(spec.endpoint().resolvePorts(service.allocatedEndpoint().ports())),
-        service.meta().labels(),
+        BudgetOverride.revoke(service.meta()).labels(),
         revision.number(),
         spec.update().monitor().toMillis(),
         waitReason == null ? "" : waitReason.message(),
