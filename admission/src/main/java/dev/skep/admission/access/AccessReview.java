@@ -359,16 +359,21 @@ public final class AccessReview {
 
   /** A service can keep a longer period that it already has, such as one from an administrator. */
   private void checkGracePeriod(Service service, ServiceSpec spec) {
-    Duration requested = spec.task().container().effectiveStopGracePeriod();
+    Duration requested = spec.task().container().maxStopDuration();
     Duration current =
         state
             .spec(service.id())
-            .map(old -> old.task().container().effectiveStopGracePeriod())
+            .map(old -> old.task().container().maxStopDuration())
             .orElse(Duration.ZERO);
     if (requested.compareTo(Quota.MAX_STOP_GRACE_PERIOD) > 0 && requested.compareTo(current) > 0) {
       throw Rejection.denied(
-          "service %s: a deployer can set a stop_grace_period of at most %dm; shorten it, or ask an administrator to set it"
-              .formatted(spec.name(), Quota.MAX_STOP_GRACE_PERIOD.toMinutes()));
+          "service %s: a deployer can set a stop_grace_period of at most %dm%s; shorten it, or ask an administrator to set it"
+              .formatted(
+                  spec.name(),
+                  Quota.MAX_STOP_GRACE_PERIOD.toMinutes(),
+                  spec.task().container().preStop().isEmpty()
+                      ? ""
+                      : ", including the timeouts of pre_stop"));
     }
   }
 

@@ -172,6 +172,10 @@ final class ComposeFields {
     }
     if (model.endsWith(".env")) {
       items.forEach(item -> addVariable(path, item.toString()));
+    } else if (model.endsWith(".postStart") || model.endsWith(".preStop")) {
+      for (int i = 0; i < items.size(); i++) {
+        addHook(path + "[" + (i + 1) + "].", model, items.get(i));
+      }
     } else if (model.equals("endpoint.ports")) {
       items.forEach(item -> port(path, (Map<?, ?>) item));
     } else if (items.getFirst() instanceof Map<?, ?>) {
@@ -179,6 +183,12 @@ final class ComposeFields {
     } else {
       put(path, items.stream().map(Object::toString).collect(Collectors.joining(", ", "[", "]")));
     }
+  }
+
+  private void addHook(String prefix, String model, Object item) {
+    ComposeFields hook = new ComposeFields();
+    hook.addRecord("", model, item);
+    hook.fields.forEach((path, value) -> put(prefix + path, value));
   }
 
   private void addVariable(String path, String item) {

@@ -2,6 +2,7 @@ package dev.skep.admission.policy;
 
 import dev.skep.admission.decision.PolicyViolation;
 import dev.skep.admission.policy.SchemaValidator.Mismatch;
+import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.Policy;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.wire.json.JsonWriter;
@@ -25,7 +26,28 @@ record PolicySubject(ServiceSpec spec) {
     if (!policy.appliesTo(spec)) {
       return List.of();
     }
-    Tree section = PolicyForm.of(spec, policy.schema());
+    List<Finding> findings = new ArrayList<>(findings(policy, validator, spec));
+    ContainerSpec container = spec.task().container();
+    // Rules for the container's user and privileges also apply to those of its hooks.
+    container.hooks().stream()
+        .map(hook ->
+            container
+                .withUser(hook.user().isEmpty() ? container.user() : hook.user())
+                .withEngine(
+                    container
+                        .engine()
+                        .withPrivileged(hook.privileged() || container.engine().privileged())))
+        .filter(variant -> !variant.equals(container))
+        .distinct()
+        .flatMap(variant ->
+            findings(policy, validator, spec.withTask(spec.task().withContainer(variant))).stream())
+        .filter(finding -> !findings.contains(finding))
+        .forEachOrdered(findings::add);
+    return findings;
+  }
+
+  private List<Finding> findings(Policy policy, SchemaValidator validator, ServiceSpec checked) {
+    Tree section = PolicyForm.of(checked, policy.schema());
     return validator.validate(policy.schema(), section).stream()
         .map(mismatch -> finding(policy, section, mismatch))
         .toList();

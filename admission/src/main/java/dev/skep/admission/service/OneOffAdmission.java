@@ -159,6 +159,9 @@ public final class OneOffAdmission {
                 .hostname("")
                 .labels(labels)
                 .healthCheck(NO_HEALTH_CHECK)
+                .readiness(null)
+                .postStart(List.of())
+                .preStop(List.of())
                 .stopGracePeriod(
                     Collections.min(
                         List.of(container.effectiveStopGracePeriod(), Quota.MAX_STOP_GRACE_PERIOD)))

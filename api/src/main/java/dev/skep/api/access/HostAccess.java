@@ -5,6 +5,7 @@ import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.ContainerSpec.LogDriver;
 import dev.skep.api.model.ContainerSpec.Mount;
 import dev.skep.api.model.EngineOptions;
+import dev.skep.api.model.LifecycleHook;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.PublishedPort;
@@ -124,6 +125,8 @@ final class HostAccess {
           !CAPABILITIES.contains(name.startsWith("CAP_") ? name.substring("CAP_".length()) : name),
           "capability " + name);
     }
+    privilegedIf(
+        container.hooks().stream().anyMatch(LifecycleHook::privileged), "a privileged hook");
     allowOnly(SYSCTLS, container.sysctls().keySet(), "sysctl ");
     container.ulimits().forEach(limit -> allowOnly(ULIMITS, List.of(limit.name()), "ulimit "));
     @Nullable LogDriver log = container.log();

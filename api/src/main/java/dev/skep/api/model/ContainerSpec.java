@@ -8,6 +8,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,6 +46,9 @@ import org.jspecify.annotations.Nullable;
  * @param secrets the secrets to mount as files in {@code /run/secrets}
  * @param configs the configs to mount as files at arbitrary paths
  * @param engine additional engine options that Swarm services do not support
+ * @param readiness the readiness check, or null if the task serves as soon as it is healthy
+ * @param postStart the hooks that must succeed, in order, before the task serves
+ * @param preStop the hooks that run, in order, before the stop signal of a planned stop
  */
 @Withers
 public record ContainerSpec(
@@ -75,7 +79,10 @@ public record ContainerSpec(
     @Nullable LogDriver log,
     List<FileReference> secrets,
     List<FileReference> configs,
-    EngineOptions engine)
+    EngineOptions engine,
+    @SinceLevel(2) @Nullable ReadinessCheck readiness,
+    @SinceLevel(2) List<LifecycleHook> postStart,
+    @SinceLevel(2) List<LifecycleHook> preStop)
     implements ContainerSpecBuilder.With {
 
   /** Default time between the stop signal and SIGKILL, as in Swarm. */
@@ -103,6 +110,8 @@ public record ContainerSpec(
     configs = Immutable.list(configs);
     // Specs that were serialized before engine options were introduced do not have this field.
     engine = Objects.requireNonNullElse(engine, EngineOptions.none());
+    postStart = Immutable.list(postStart);
+    preStop = Immutable.list(preStop);
   }
 
   /** Returns a builder initialized with the given image and default values. */
@@ -118,6 +127,30 @@ public record ContainerSpec(
   /** Returns the time between the stop signal and SIGKILL, using the default if none is set. */
   public Duration effectiveStopGracePeriod() {
     return stopGracePeriod == null ? DEFAULT_STOP_GRACE_PERIOD : stopGracePeriod;
+  }
+
+  /**
+   * Returns the longest time that a planned stop takes: the {@code pre_stop} hooks and the grace
+   * period.
+   */
+  public Duration maxStopDuration() {
+    return effectiveStopGracePeriod().plus(LifecycleHook.totalTimeout(preStop));
+  }
+
+  /**
+   * Returns the time that the spec allows for its {@code post_start} hooks and its health check's
+   * start period.
+   */
+  public Duration startAllowance() {
+    Duration hooks = LifecycleHook.totalTimeout(postStart);
+    return healthCheck == null || healthCheck.startPeriod() == null
+        ? hooks
+        : hooks.plus(healthCheck.startPeriod());
+  }
+
+  /** Returns the {@code post_start} and {@code pre_stop} hooks. */
+  public List<LifecycleHook> hooks() {
+    return Stream.concat(postStart.stream(), preStop.stream()).toList();
   }
 
   /**

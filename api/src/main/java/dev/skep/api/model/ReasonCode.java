@@ -705,11 +705,15 @@ public enum ReasonCode {
           + "the node's report.",
       "status",
       "{status}"),
+  TASK_NOT_READY(
+      "The container is running, but does not pass its readiness check. `status` is the node's report.",
+      "status",
+      "{status}"),
   START_DELAYED(
       "The task's node has waited for more than two seconds for something that the container "
           + "needs, such as a network, a secret, a lease, or the fencing watchdog, or for more "
           + "than five seconds for the container operations or image pulls of other tasks. "
-          + "`status` is the node's report.",
+          + "A `post_start` hook also delays the start. `status` is the node's report.",
       "status",
       "{status}"),
   DISK_FULL(
@@ -899,6 +903,14 @@ public enum ReasonCode {
       "A new task has terminated within the monitoring period. `task` is its ID.",
       "task, error",
       "failure or early termination of task {task}[: {error}]"),
+  READINESS_TIMED_OUT(
+      "A new task has been unready for the start period of its readiness check. `task` is its ID.",
+      "task, status",
+      "task {task}, which is {status}"),
+  UPDATED_TASKS_NOT_READY(
+      "The update continues when its new tasks pass their readiness check.",
+      "slots",
+      "waiting for {slots} to become ready"),
   IMAGE_PULL_FAILED(
       "A node could not pull the new image.",
       "node, error",

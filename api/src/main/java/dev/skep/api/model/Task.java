@@ -2,6 +2,7 @@ package dev.skep.api.model;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import dev.skep.api.Id;
+import dev.skep.api.SinceLevel;
 import dev.skep.api.Withers;
 import dev.skep.api.value.ContainerId;
 import dev.skep.api.value.Immutable;
@@ -166,9 +167,11 @@ public record Task(
     return status.state();
   }
 
-  /** Returns whether the task is running and its container is not paused. */
+  /** Returns whether the task is running and ready, and its container is not paused. */
   public boolean isServing() {
-    return state() == TaskState.RUNNING && status.cause() != StatusCause.PAUSED;
+    return state() == TaskState.RUNNING
+        && status.cause() != StatusCause.PAUSED
+        && !status.awaitsReadiness();
   }
 
   /** Returns the key of the task's slot within its service. */
@@ -253,7 +256,19 @@ public record Task(
     /** The container has been paused for so long that it no longer counts as serving. */
     PAUSED,
     /** The node has been waiting for something that the container needs in order to start. */
-    START_DELAYED
+    START_DELAYED,
+    /**
+     * The task does not pass its readiness check. It is starting until its first success, and
+     * running afterward.
+     */
+    @SinceLevel(2)
+    NOT_READY,
+    /** The task has been unready for the whole start period of its readiness check. */
+    @SinceLevel(2)
+    READINESS_TIMED_OUT,
+    /** The task was stopped after a {@code pre_stop} hook had failed. */
+    @SinceLevel(2)
+    PRE_STOP_FAILED
   }
 
   /**
@@ -325,8 +340,19 @@ public record Task(
       return state == TaskState.STARTING && cause == StatusCause.HEALTH_CHECK_PENDING;
     }
 
-    /** Returns why the task is slow to start, or empty if its node has reported no such wait. */
+    /** Returns whether the task's container runs but does not pass its readiness check. */
+    public boolean awaitsReadiness() {
+      return cause == StatusCause.NOT_READY || cause == StatusCause.READINESS_TIMED_OUT;
+    }
+
+    /**
+     * Returns why the task is unready or slow to start, or empty if its node has reported no such
+     * wait.
+     */
     public Optional<Reason> waitReason() {
+      if (awaitsReadiness()) {
+        return Optional.of(ReasonCode.TASK_NOT_READY.of(message));
+      }
       if (awaitsHealthCheck()) {
         return Optional.of(ReasonCode.HEALTH_CHECK_PENDING.of(message));
       }

@@ -42,6 +42,8 @@ public record PreStartJobs(Mapping file, Problems problems) {
                   "labels",
                   "links",
                   "ports",
+                  "post_start",
+                  "pre_stop",
                   "restart",
                   "x-skep"),
               KeyHandling.all().stream()

@@ -118,6 +118,9 @@ public final class StackConverter {
             .secrets(withArchives(withTemplateDrivers(task.container().secrets(), secretTemplates)))
             .configs(withTemplateDrivers(task.container().configs(), configTemplates))
             .build();
+    if (dialect.appliesAllKeys()) {
+      container = new LifecycleConverter(definition).applyTo(container);
+    }
     ServiceSpec spec =
         decoded
             .withTask(task.withContainer(withFilledVolumes(container)))

@@ -8,6 +8,7 @@ import dev.skep.api.wire.json.Sequence;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.manifests.tree.Dialect;
 import dev.skep.manifests.tree.RouteKeys;
+import dev.skep.manifests.validate.Fingerprint;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -131,12 +132,21 @@ public record Merge(Dialect dialect) {
   private Tree value(String key, Tree earlier, Tree later) {
     return switch (key) {
       case "ulimits" -> mergeMappings(earlier, later, LATER_WINS);
+      case "post_start", "pre_stop" -> hooks(earlier, later);
       case "logging" -> logging((Mapping) earlier, (Mapping) later);
       default ->
           dialect.mergesLikeDockerCli()
               ? cliValue(key, earlier, later)
               : deepMerge(key, earlier, later);
     };
+  }
+
+  /** As in Docker Compose, appends the hooks that the earlier file does not have. */
+  private static Tree hooks(Tree earlier, Tree later) {
+    Set<String> known = earlier.items().stream().map(Fingerprint::of).collect(Collectors.toSet());
+    Stream<Tree> added = later.items().stream().filter(it -> !known.contains(Fingerprint.of(it)));
+    return new Sequence(
+        earlier.position(), Stream.concat(earlier.items().stream(), added).toList());
   }
 
   private Tree deepMerge(String key, Tree earlier, Tree later) {

@@ -15,7 +15,8 @@ import java.util.Set;
  */
 public final class DuplicateItems {
   /** The lists in which a repetition has a meaning. */
-  private static final Set<String> SEQUENCES = Set.of("command", "entrypoint", "pre_start");
+  private static final Set<String> SEQUENCES =
+      Set.of("command", "entrypoint", "pre_start", "post_start", "pre_stop");
 
   private DuplicateItems() {}
 

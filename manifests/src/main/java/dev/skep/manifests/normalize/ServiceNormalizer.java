@@ -53,7 +53,8 @@ final class ServiceNormalizer {
           dialect.appliesAllKeys()
               ? BuildNormalizer.normalize(build(value), context)
               : build(value);
-      case "pre_start" -> ((Sequence) value).mapItems(step -> normalize((Mapping) step));
+      case "pre_start", "post_start", "pre_stop" ->
+          ((Sequence) value).mapItems(step -> normalize((Mapping) step));
       case "deploy" -> ((Mapping) value).mapValue("labels", KeyValuePairs::withEmptyValues);
       default -> value;
     };

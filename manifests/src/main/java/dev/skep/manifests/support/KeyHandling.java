@@ -104,10 +104,6 @@ public record KeyHandling(String path, Kind kind, String noOpValue, String reaso
               Kind.REJECTED,
               "false",
               "as in docker compose, steps run once for the whole service; run the command from the image's entrypoint instead"),
-          rejected(SERVICE + "post_start", "run the command from the image's entrypoint"),
-          rejected(
-              SERVICE + "pre_stop",
-              "handle the stop signal in the application, within stop_grace_period"),
           rejected(SERVICE + "volumes_from", "list the volumes under 'volumes' in both services"),
           rejected(SERVICE + "cpu_count", "it applies only to Windows; use 'cpus'"),
           rejected(SERVICE + "cpu_percent", "it applies only to Windows; use 'cpus'"),

@@ -42,6 +42,13 @@ final class ServiceSchema {
           .since(12, text(Format.DURATION), "start_interval")
           .with(flag(), "disable");
 
+  private static final ValueSchema READINESS =
+      objectSchema()
+          .with(COMMAND, "test")
+          .with(text(Format.DURATION), "interval", "timeout", "start_period", "start_interval")
+          .with(integer(), "retries")
+          .with(flag(), "disable");
+
   private static final ValueSchema PORT_NUMBER =
       new ScalarSchema(EnumSet.of(Type.INTEGER), Format.PORT_NUMBER);
 
@@ -163,6 +170,7 @@ final class ServiceSchema {
               .composeSpec(text(), "user", "working_dir")
               .composeSpec(flag(), "privileged")
               .composeSpec(PAIRS, "environment")
+              .composeSpec(objectSchema().with(text(Format.DURATION), "timeout"), "x-skep")
               .requiring("command"));
 
   private static final ValueSchema PRE_START =
@@ -272,6 +280,7 @@ final class ServiceSchema {
   static final ValueSchema.ObjectSchema SKEP =
       objectSchema()
           .with(listOf(ROUTE), "routes")
+          .with(READINESS, "readiness")
           .with(AUTOSCALE, "autoscale")
           .with(ROLLOUT, "rollout")
           .with(BACKUP, "backup")

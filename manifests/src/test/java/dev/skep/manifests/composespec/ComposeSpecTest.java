@@ -512,7 +512,6 @@ class ComposeSpecTest {
         "mem_limit: 1g\\n    deploy: {resources: {limits: {memory: 2g}}} | 4:16"
             + " 'mem_limit' conflicts with 'memory' under 'deploy'",
         "network_mode: service:b | 4:5 'network_mode' of 'a' is not supported",
-        "post_start: [{command: x}] | 4:5 'post_start' of 'a' is not supported",
         "volumes_from: [b] | 4:5 'volumes_from' of 'a' is not supported",
         "oom_score_adj: 5000 | 4:20 'oom_score_adj' must be between -1000 and 1000",
         "cpu_period: soon | 4:17 'cpu_period' must be a number of microseconds or a duration",

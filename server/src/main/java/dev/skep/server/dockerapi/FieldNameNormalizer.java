@@ -55,6 +55,9 @@ final class FieldNameNormalizer {
           "Isolation",
           "Labels",
           "Options",
+          "PostStart",
+          "PreStop",
+          "Readiness",
           "Sysctls");
 
   private FieldNameNormalizer() {}

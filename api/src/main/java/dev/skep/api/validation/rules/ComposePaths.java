@@ -53,6 +53,9 @@ public final class ComposePaths {
           Map.entry(CONTAINER + "openStdin", "stdin_open"),
           Map.entry(CONTAINER + "mounts", "volumes"),
           Map.entry(CONTAINER + "healthCheck", "healthcheck"),
+          Map.entry(CONTAINER + "readiness", "x-skep.readiness"),
+          Map.entry(CONTAINER + "postStart.timeout", "x-skep.timeout"),
+          Map.entry(CONTAINER + "preStop.timeout", "x-skep.timeout"),
           Map.entry(CONTAINER + "capabilitiesAdd", "cap_add"),
           Map.entry(CONTAINER + "capabilitiesDrop", "cap_drop"),
           Map.entry(CONTAINER + "dns.nameservers", "dns"),
@@ -99,6 +102,7 @@ public final class ComposePaths {
       Set.of(
           "labels",
           "sysctls",
+          "environment",
           "options",
           "volumeLabels",
           "volumeOptions",
@@ -115,6 +119,8 @@ public final class ComposePaths {
           ENGINE,
           CONTAINER + "mounts.",
           CONTAINER + "healthCheck.",
+          CONTAINER + "postStart.",
+          CONTAINER + "preStop.",
           "dependencies.restart");
 
   private ComposePaths() {}

@@ -44,11 +44,13 @@ final class IsolationRules {
     violations.require(
         spec.rollback().order() == Order.STOP_FIRST, "rollback.order", Rule.SINGLETON_ORDER);
     checkDuration(violations, "lease", "singleton_lease", lease, IsolationPolicy.MAX_LEASE);
-    Duration grace = spec.task().container().effectiveStopGracePeriod();
+    Duration grace = spec.task().container().maxStopDuration();
     violations.require(
         grace.compareTo(lease) < 0,
         PATH + "lease",
-        Rule.SINGLETON_GRACE,
+        spec.task().container().preStop().isEmpty()
+            ? Rule.SINGLETON_GRACE
+            : Rule.SINGLETON_PRE_STOP,
         lease.toSeconds(),
         grace.toSeconds());
     if (stopAfter != null) {

@@ -19,6 +19,14 @@ public enum Rule {
       "'max_failure_ratio' must be between 0 and 1"),
   HEALTH_DURATION(
       "ContainerSpec: %s in HealthConfig cannot be less than 1ms", "'%2$s' must be at least 1ms"),
+  READINESS_JOB("'readiness' applies only to long-running services, not to jobs"),
+  READINESS_TEST(
+      "a readiness check needs a 'test': a string, or a list with CMD or CMD-SHELL and a command"),
+  READINESS_RETRIES("'retries' of a readiness check must be at least 1"),
+  LIFECYCLE_HOOK_COUNT("'%s' can have at most %s hooks; combine them in a script"),
+  LIFECYCLE_HOOK_COMMAND("the 'command' of a hook must not be empty"),
+  LIFECYCLE_HOOK_DIRECTORY("the 'working_dir' of a hook must be an absolute path, not '%s'"),
+  LIFECYCLE_DURATION("'%s' must be between %sms and %sh"),
   HEALTH_RETRIES(
       "ContainerSpec: Retries in HealthConfig cannot be negative",
       "'retries' must not be negative"),
@@ -204,6 +212,8 @@ public enum Rule {
   SINGLETON_GRACE(
       "'singleton_lease' (%ss) must be longer than 'stop_grace_period' (%ss), because a singleton"
           + " must stop before its lease expires"),
+  SINGLETON_PRE_STOP(
+      "'singleton_lease' (%ss) must be longer than 'stop_grace_period' plus the timeouts of 'pre_stop' (%ss); set a longer lease, or a shorter 'x-skep.timeout' on the hooks"),
   SINGLETON_DISCONNECT(
       "'disconnect_after' (%ss) must be shorter than 'singleton_lease' (%ss), because the task is"
           + " always stopped when its lease expires"),

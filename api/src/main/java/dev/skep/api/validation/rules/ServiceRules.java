@@ -215,6 +215,7 @@ public final class ServiceRules {
         !spec.isTriggeredJob() || spec.mode().equals(new Mode.ReplicatedJob(0, 0)),
         "mode.replicas",
         Rule.TRIGGERED_JOB_REPLICAS);
+    new LifecycleRules(violations).check(spec);
     IsolationRules.check(spec, violations);
     StandbyRules.check(spec, violations);
   }

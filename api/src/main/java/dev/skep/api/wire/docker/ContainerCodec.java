@@ -9,8 +9,13 @@ import dev.skep.api.model.ContainerSpec.Mount;
 import dev.skep.api.model.ContainerSpec.Ulimit;
 import dev.skep.api.model.ContainerSpecBuilder;
 import dev.skep.api.model.EngineOptions;
+import dev.skep.api.model.LifecycleHook;
+import dev.skep.api.model.ReadinessCheck;
+import dev.skep.api.wire.json.RecordMapper;
+import dev.skep.api.wire.json.Scalar;
 import dev.skep.api.wire.json.Tree;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -68,7 +73,26 @@ final class ContainerCodec {
         .ulimits(
             codec.list("Ulimits", value.ulimits(), new Ulimit("", 0, 0), ContainerCodec::ulimit))
         .engine(engine(codec, value.engine(), privileges))
+        .readiness(
+            codec
+                .value(
+                    "Readiness",
+                    Optional.ofNullable(value.readiness()),
+                    check -> check.map(RecordMapper::writeSparse).orElse(Scalar.NULL_VALUE),
+                    tree -> Optional.of(RecordMapper.read(tree, ReadinessCheck.class)))
+                .orElse(null))
+        .postStart(hooks(codec, "PostStart", value.postStart()))
+        .preStop(hooks(codec, "PreStop", value.preStop()))
         .build();
+  }
+
+  private static List<LifecycleHook> hooks(
+      FieldCodec codec, String key, List<LifecycleHook> value) {
+    return codec.value(
+        key,
+        value,
+        all -> Tree.of(all.stream().map(RecordMapper::writeSparse).toList()),
+        list -> RecordMapper.readAll(list, LifecycleHook.class));
   }
 
   private static Tree privileges(FieldCodec codec, EngineOptions value) {

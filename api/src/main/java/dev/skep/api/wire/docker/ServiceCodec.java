@@ -71,7 +71,12 @@ public final class ServiceCodec {
     TaskSpec task = current.task();
     // OomScoreAdj is not preserved, because it is the only engine option that Swarm clients send.
     ContainerSpec container =
-        ContainerSpec.of("").engine(task.container().engine().withOomScoreAdj(0)).build();
+        ContainerSpec.of("")
+            .engine(task.container().engine().withOomScoreAdj(0))
+            .readiness(task.container().readiness())
+            .postStart(task.container().postStart())
+            .preStop(task.container().preStop())
+            .build();
     ServiceSpec read =
         spec(
             new FieldReader("", tree, listener),

@@ -5,7 +5,9 @@ import dev.skep.api.model.BackupHook;
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.ContainerSpec.HealthCheck;
 import dev.skep.api.model.ContainerSpec.LogDriver;
+import dev.skep.api.model.LifecycleHook;
 import dev.skep.api.model.Notification;
+import dev.skep.api.model.ReadinessCheck;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Stack;
 import dev.skep.api.wire.json.JsonWriter;
@@ -65,6 +67,9 @@ public record Redaction(Access access) {
         .command(hide(container.command()))
         .args(hide(container.args()))
         .healthCheck(hide(container.healthCheck()))
+        .readiness(hide(container.readiness()))
+        .postStart(container.postStart().stream().map(Redaction::hide).toList())
+        .preStop(container.preStop().stream().map(Redaction::hide).toList())
         .log(log == null ? null : new LogDriver(log.name(), hide(log.options())))
         .mounts(
             container.mounts().stream()
@@ -89,6 +94,14 @@ public record Redaction(Access access) {
         check.startPeriod(),
         check.startInterval(),
         check.retries());
+  }
+
+  private static @Nullable ReadinessCheck hide(@Nullable ReadinessCheck check) {
+    return check == null ? null : check.withTest(List.of("CMD", HIDDEN));
+  }
+
+  private static LifecycleHook hide(LifecycleHook hook) {
+    return hook.withCommand(hide(hook.command())).withEnvironment(hide(hook.environment()));
   }
 
   private static @Nullable BackupHook hide(@Nullable BackupHook hook) {
