@@ -85,6 +85,22 @@ public enum ReasonCode {
       "The node does not satisfy a placement constraint.",
       "nodes, constraint",
       "[{nodes} ]{nodes|does|do} not match {constraint}"),
+  NODE_DEDICATED(
+      "The node is reserved for the services that request its dedication.",
+      "nodes, name",
+      "[{nodes} ]{nodes|is|are} dedicated to {name}"),
+  NODE_NOT_DEDICATED(
+      "The service runs only on dedicated nodes.",
+      "nodes, name",
+      "[{nodes} ]{nodes|is|are} not dedicated to {name}"),
+  AFFINITY_MISMATCH(
+      "A `with` rule requires a task of another service on the node, or on a node with the same value of a label.",
+      "nodes, service, label",
+      "[{nodes} ]{nodes|has|have} no task of {service}[ in the same {label}] ('with' rule)"),
+  ANTI_AFFINITY_CONFLICT(
+      "An `apart` rule of either service excludes the node. A task counts until it has stopped, and also while it waits for the node of its volume.",
+      "nodes, service, label",
+      "[{nodes} ]{nodes|has|have} a task of {service}[ in the same {label}] ('apart' rule)"),
   PLATFORM_MISMATCH(
       "The image does not support the node's platform.",
       "nodes, platform",
@@ -732,6 +748,10 @@ public enum ReasonCode {
       "until, error",
       "back-off until {until} because the engine rejected the service's configuration: "
           + "{error}"),
+  PREDECESSOR_STOPPING(
+      "The previous task still holds resources or host ports on the best node. After a minute, the task takes another node.",
+      "node",
+      "waiting for the previous task to stop on node {node}"),
   QUOTA_IN_USE(
       "Tasks that have not stopped yet fill the quota of the task's deployer.",
       "",
@@ -770,6 +790,24 @@ public enum ReasonCode {
       "The task performs one-time work and has to leave its node. It can finish until the drain timeout expires.",
       "cause, until",
       "{cause}; the task can finish until {until}, and is then stopped"),
+  EVICTION_BLOCKED(
+      "The task violates a placement rule. It keeps running, because no node can take its replacement or its node is paused.",
+      "task, node, service",
+      "task {task} cannot move, although its node {node} {causes}; change the rule or provide a suitable node, see '{remedy1}'",
+      safe("skep describe service {service}", "show why each node is rejected")),
+  EVICTION_BLOCKED_BY_VOLUME(
+      "The task violates a placement rule. It keeps running, because its volume is on the node.",
+      "task, node, volume",
+      "task {task} stays with volume {volume}, although its node {node} {causes}; change the rule, or run '{remedy1}'",
+      safe("skep volume move {volume} NODE", "move the volume to a suitable node")),
+  PLACEMENT_RULE_VIOLATED(
+      "The task is replaced on another node to satisfy a placement rule of its own service or of another one.",
+      "",
+      "a placement rule requires another node[: the assigned node {causes}]"),
+  SCHEDULING_PENDING(
+      "The task has to change nodes, and other tasks that could take the same node are about to be assigned.",
+      "",
+      "waiting for other tasks to be scheduled first"),
   LAST_REPLICA(
       "The task's host is shutting down, and no other replica is running yet. The task stops after at most 30 seconds.",
       "",

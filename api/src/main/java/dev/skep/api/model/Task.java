@@ -51,8 +51,8 @@ import org.jspecify.annotations.Nullable;
  *     created by a rebalance. The task can be assigned only to that node while its predecessor is
  *     still meant to run.
  * @param displacement whether the predecessor stopped with its host or engine, lost its node, or
- *     was stopped to move, back up or restore its volume. Such a task does not count as a restart
- *     attempt, and keeps its capacity during a hold.
+ *     was stopped to move, back up or restore its volume, or for a placement rule. Such a task does
+ *     not count as a restart attempt, and keeps its capacity during a hold.
  * @param canary whether the task is a {@linkplain RolloutSpec.Canary canary}. Its slot is not one
  *     of the service's replicas, and only the proxy sends requests to it.
  */

@@ -506,6 +506,24 @@ public final class ClusterState {
     return resolveAll(Kind.SERVICE, services, Service.class);
   }
 
+  /**
+   * Returns the active services whose current spec names a service in {@code with} or {@code
+   * apart}.
+   */
+  public Stream<Service> servicesWithAffinityTo(String name) {
+    return resolveAll(Kind.SERVICE, indexes.affinities().get(name).sorted(), Service.class);
+  }
+
+  /** Returns the names for which {@link #servicesWithAffinityTo} has a result. */
+  public Stream<String> affinityTargets() {
+    return indexes.affinities().keys();
+  }
+
+  /** Returns whether {@link #servicesWithAffinityTo} has a result. */
+  public boolean isAffinityTarget(String name) {
+    return indexes.affinities().containsKey(name);
+  }
+
   /** Returns whether any service depends on the named service. */
   public boolean hasDependents(String name) {
     return indexes.dependents().containsKey(name);

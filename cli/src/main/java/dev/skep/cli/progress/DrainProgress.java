@@ -145,7 +145,10 @@ record DrainProgress(String task, State state, String detail) {
   }
 
   private static boolean isUnschedulable(TaskView task) {
-    boolean awaitsStop = task.waitReason() != null && task.waitReason().is(ReasonCode.QUOTA_IN_USE);
+    boolean awaitsStop =
+        task.waitReason() != null
+            && (task.waitReason().is(ReasonCode.QUOTA_IN_USE)
+                || task.waitReason().is(ReasonCode.PREDECESSOR_STOPPING));
     return task.node().isEmpty() && !task.waitingOn().isEmpty() && !awaitsStop;
   }
 }

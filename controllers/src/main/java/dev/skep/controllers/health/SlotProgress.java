@@ -71,6 +71,7 @@ record SlotProgress(ClusterState state, List<Task> tasks, Task latest) {
             .waitReason(newest().id())
             .filter(reason -> !reason.is(ReasonCode.Category.VOLUME_BUSY))
             .filter(reason -> !reason.is(ReasonCode.QUOTA_IN_USE))
+            .filter(reason -> !reason.is(ReasonCode.PREDECESSOR_STOPPING))
             .isPresent();
   }
 

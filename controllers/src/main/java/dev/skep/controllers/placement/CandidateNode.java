@@ -32,7 +32,16 @@ final class CandidateNode implements Comparable<CandidateNode> {
   private final List<ServiceSpec> expected = new ArrayList<>();
 
   private int activeTasks;
+
+  /** The service's tasks that count for spreading. Those that are being replaced do not. */
   private int tasksOfService;
+
+  /** The service's tasks that count toward its per-node limit. As in Swarm, all desired ones do. */
+  private int desiredTasks;
+
+  private int priority;
+  private int score;
+  private boolean spreadsFirst;
   private int failures;
   private boolean preferred;
 
@@ -50,6 +59,14 @@ final class CandidateNode implements Comparable<CandidateNode> {
     return node;
   }
 
+  int index() {
+    return index;
+  }
+
+  int priority() {
+    return priority;
+  }
+
   NodeReservations reservations() {
     return reservations;
   }
@@ -62,24 +79,23 @@ final class CandidateNode implements Comparable<CandidateNode> {
    * Orders nodes from best to worst by these criteria:
    *
    * <ol>
+   *   <li>a higher {@linkplain PlacementTerms#priority priority}
    *   <li>fewer recent failures, if they reach the threshold
-   *   <li>fewer tasks of the service
+   *   <li>a higher sum of weights
+   *   <li>fewer tasks of the service, which precedes the weights if the tasks pin volumes
    *   <li>selected for the service's update; see {@link ReplacementNodes}
    *   <li>a smaller fraction of resources reserved, in tenths
    *   <li>fewer tasks in total
    * </ol>
    *
-   * <p>The third and fourth criteria are specific to skep. The fourth favors the node with the most
-   * free capacity where Swarm would compare only the total number of tasks.
+   * <p>Swarm compares only the failures and the task counts. The reserved fraction favors the node
+   * with the most free capacity.
    */
   @Override
   public int compareTo(CandidateNode other) {
-    int byFailures = Integer.compare(countedFailures(), other.countedFailures());
-    if (byFailures != 0) {
-      return byFailures;
-    }
-    if (tasksOfService != other.tasksOfService) {
-      return Integer.compare(tasksOfService, other.tasksOfService);
+    int bySuitability = compareSuitability(other);
+    if (bySuitability != 0) {
+      return bySuitability;
     }
     if (preferred != other.preferred) {
       return preferred ? -1 : 1;
@@ -92,14 +108,31 @@ final class CandidateNode implements Comparable<CandidateNode> {
         : Integer.compare(index, other.index);
   }
 
+  /**
+   * Compares by the first four criteria of {@link #compareTo}. The others only balance the load.
+   */
+  int compareSuitability(CandidateNode other) {
+    if (priority != other.priority) {
+      return Integer.compare(other.priority, priority);
+    }
+    if (countedFailures() != other.countedFailures()) {
+      return Integer.compare(countedFailures(), other.countedFailures());
+    }
+    return score == other.score || (spreadsFirst && tasksOfService != other.tasksOfService)
+        ? Integer.compare(tasksOfService, other.tasksOfService)
+        : Integer.compare(other.score, score);
+  }
+
   /** Returns the number of recent failures, or 0 if it is below the threshold. */
   int countedFailures() {
     return failures < FAILURE_THRESHOLD ? 0 : failures;
   }
 
-  /** Resets the task count and the preference before the next service is scheduled. */
+  /** Resets the counters and the preference before the next service is scheduled. */
   void resetService() {
     tasksOfService = 0;
+    desiredTasks = 0;
+    failures = 0;
     preferred = false;
   }
 
@@ -108,14 +141,15 @@ final class CandidateNode implements Comparable<CandidateNode> {
     preferred = selected;
   }
 
-  /** Resets the failure count before the next revision is scheduled. */
-  void resetFailures() {
-    failures = 0;
-  }
-
   /** Counts an existing desired task of the service on this node. */
   void countTask() {
-    tasksOfService++;
+    countTask(true, true);
+  }
+
+  /** Counts a task for spreading, toward the per-node limit, or both. */
+  void countTask(boolean ranked, boolean desired) {
+    tasksOfService += ranked ? 1 : 0;
+    desiredTasks += desired ? 1 : 0;
   }
 
   /** Adds recent failures of the revision on this node. */
@@ -126,16 +160,56 @@ final class CandidateNode implements Comparable<CandidateNode> {
   /** Prepares the ranking for a new group of identical tasks. */
   void beginGroup(TaskRequirements requirements) {
     reservedTenths = reservedTenthsWith(requirements);
+    score = requirements.terms().score(this);
+    spreadsFirst = requirements.bindsNodes();
+    priority = requirements.terms().priority(this);
+    if (priority > 0 && countedFailures() > 0 && requirements.terms().canLeaveFollowers(this)) {
+      priority = 0;
+    }
+  }
+
+  /** Returns the nodes that pass all filters, and prepares their ranking. */
+  static List<CandidateNode> feasible(List<CandidateNode> nodes, TaskRequirements requirements) {
+    List<CandidateNode> feasible = new ArrayList<>(nodes.size());
+    for (CandidateNode candidate : nodes) {
+      if (candidate.firstFailedFilter(requirements) == null) {
+        candidate.beginGroup(requirements);
+        feasible.add(candidate);
+      }
+    }
+    return feasible;
   }
 
   /** Records the assignment of one more task of the service to this node. */
   void assign(TaskRequirements requirements) {
+    reserve(requirements);
+    countTask();
+    requirements.terms().countAssignment(this);
+    beginGroup(requirements);
+  }
+
+  /** Adds the load of a task of any service. */
+  void reserve(TaskRequirements requirements) {
     activeTasks++;
-    tasksOfService++;
     if (requirements.consumesCapacity()) {
       reservations = reservations.plus(requirements.spec());
-      reservedTenths = reservedTenthsWith(requirements);
     }
+  }
+
+  /** Removes the load of a task that occupies the node. */
+  void release(ServiceSpec spec, boolean desired) {
+    activeTasks -= desired ? 1 : 0;
+    reservations = reservations.minus(spec);
+  }
+
+  /** Returns an action that restores the present load. */
+  Runnable checkpoint() {
+    NodeReservations savedReservations = reservations;
+    int savedTasks = activeTasks;
+    return () -> {
+      reservations = savedReservations;
+      activeTasks = savedTasks;
+    };
   }
 
   /**
@@ -228,7 +302,7 @@ final class CandidateNode implements Comparable<CandidateNode> {
     if (requirements.needsEncryption() && !node.description().encryptionError().isEmpty()) {
       return NodeFilter.ENCRYPTION;
     }
-    return checkPortsAndReplicaLimit(requirements);
+    return checkOtherTasks(requirements);
   }
 
   /**
@@ -239,16 +313,17 @@ final class CandidateNode implements Comparable<CandidateNode> {
     boolean resources =
         !requirements.hasReservations()
             || Capacity.hasResources(node, reservations, requirements.spec());
-    return resources && checkPortsAndReplicaLimit(requirements) == null;
+    return resources && checkOtherTasks(requirements) == null;
   }
 
-  private @Nullable NodeFilter checkPortsAndReplicaLimit(TaskRequirements requirements) {
+  private @Nullable NodeFilter checkOtherTasks(TaskRequirements requirements) {
     if (requirements.usesHostPorts()
         && Capacity.findHostPortConflict(reservations, requirements.spec()).isPresent()) {
       return NodeFilter.HOST_PORTS;
     }
-    return requirements.maxPerNode() > 0 && tasksOfService >= requirements.maxPerNode()
-        ? NodeFilter.MAX_REPLICAS
-        : null;
+    if (requirements.maxPerNode() > 0 && desiredTasks >= requirements.maxPerNode()) {
+      return NodeFilter.MAX_REPLICAS;
+    }
+    return requirements.terms().findViolated(this) == null ? null : NodeFilter.AFFINITY;
   }
 }

@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -56,9 +57,18 @@ public record Constraint(String key, boolean positive, List<String> values) {
    * {@code require} expressions, and finally the {@linkplain #isDedication dedication}.
    */
   public static List<Constraint> of(ServiceSpec spec) {
+    return Stream.concat(swarmConstraintsOf(spec).stream(), extensionsOf(spec).stream()).toList();
+  }
+
+  /** Returns only the constraints of {@code deploy.placement}. */
+  public static List<Constraint> swarmConstraintsOf(ServiceSpec spec) {
+    return spec.task().placement().constraints().stream().map(Constraint::parse).toList();
+  }
+
+  /** Returns only the {@code require} expressions and the dedication. */
+  static List<Constraint> extensionsOf(ServiceSpec spec) {
     TaskSpec.Placement placement = spec.task().placement();
     List<Constraint> all = new ArrayList<>();
-    placement.constraints().forEach(text -> all.add(parse(text)));
     placement.require().forEach(text -> all.add(parseExpression(text)));
     String dedicated = placement.dedicated();
     // The proxy is exempt by name, so that its spec is the same at every feature level.

@@ -7,6 +7,7 @@ import dev.skep.api.model.Task.EvictionCause;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.TaskState;
 import java.time.Duration;
+import java.util.Optional;
 
 /**
  * The reason why a task was evicted from its node. The cause is stored on the task. The detail is
@@ -34,6 +35,23 @@ public record EvictionReason(EvictionCause cause, Reason detail) {
   /** The eviction reason for a task on a node that is drained because its host shuts down. */
   public static final EvictionReason NODE_SHUTTING_DOWN =
       new EvictionReason(EvictionCause.NODE_DRAINED, ReasonCode.ASSIGNED_NODE_SHUTTING_DOWN.of());
+
+  /**
+   * Returns the eviction reason for a task that {@linkplain RuleViolations#shouldLeave should
+   * leave}.
+   *
+   * @param violation the rule that the task violates, or empty if it moves to a follower
+   */
+  public static EvictionReason ruleViolated(Optional<Reason> violation) {
+    return new EvictionReason(
+        EvictionCause.CONSTRAINTS_NOT_MET,
+        ReasonCode.PLACEMENT_RULE_VIOLATED.of().causedBy(violation.stream().toList()));
+  }
+
+  /** Returns whether the task stops only if it is replaced, regardless of its restart policy. */
+  public boolean needsReplacement() {
+    return detail.is(ReasonCode.PLACEMENT_RULE_VIOLATED);
+  }
 
   /** Returns the eviction reason for a task that exceeded its start deadline in the given state. */
   public static EvictionReason deadlineExceeded(TaskState state, Duration time, String host) {

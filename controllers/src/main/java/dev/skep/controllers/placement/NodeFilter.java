@@ -14,6 +14,7 @@ enum NodeFilter {
   ENCRYPTION("encrypted networks not supported"),
   HOST_PORTS("host-mode port already in use"),
   MAX_REPLICAS("max replicas per node limit exceed"),
+  AFFINITY("placement rules not satisfied"),
   /** Excludes a node only while a task can run on another one. */
   DISK_PRESSURE("disk pressure");
 
@@ -36,6 +37,7 @@ enum NodeFilter {
           ENGINE_VERSION,
           ENCRYPTION,
           HOST_PORTS,
+          AFFINITY,
           DISK_PRESSURE ->
           message + " on " + nodeCount;
     };

@@ -11,15 +11,15 @@ import dev.skep.api.model.Task;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.VolumeUse;
-import dev.skep.api.value.TaskState;
+import dev.skep.api.value.SlotKey;
 import dev.skep.controllers.placement.VolumeRequirement.AnyNode;
 import dev.skep.controllers.placement.VolumeRequirement.Blocked;
 import dev.skep.controllers.placement.VolumeRequirement.OnNode;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -43,15 +43,17 @@ public record Placement(
   static final Duration FAILURE_WINDOW = Duration.ofMinutes(5);
 
   /**
+   * Maximum time that a task waits for its predecessor to release the best node. It could not start
+   * earlier on another node either.
+   */
+  public static final Duration PREDECESSOR_TIMEOUT = Duration.ofMinutes(1);
+
+  /**
    * The assignment of a task to a node.
    *
    * @param volumes the names of the volumes that are bound to the node or that the assignment binds
    */
-  public record Assignment(Task task, Node node, List<String> volumes) {
-    Assignment(Task task, Node node) {
-      this(task, node, List.of());
-    }
-  }
+  public record Assignment(Task task, Node node, List<String> volumes) {}
 
   /**
    * Unschedulable tasks that belong to the same service revision.
@@ -74,12 +76,15 @@ public record Placement(
     VOLUME_UNAVAILABLE,
     /** The task's predecessor still uses its volume, which is normal during an update. */
     VOLUME_IN_USE,
+    /** The task's predecessor still occupies the best node, which is normal during an update. */
+    NODE_IN_USE,
     /** Tasks that are still stopping fill the quota, which is normal during an update. */
     QUOTA_IN_USE
   }
 
   /**
-   * Schedules the unassigned tasks of a state, one service at a time and oldest first.
+   * Schedules the unassigned tasks of a state, one service at a time and oldest first. Services
+   * that rules tie together are scheduled {@linkplain JointPlacement jointly}.
    *
    * @param now the current time, used to determine which failures are recent
    * @param limit the maximum number of tasks to assign
@@ -96,17 +101,21 @@ public record Placement(
             .thenComparing(Task::id);
 
     private final ClusterState state;
-    private final Instant failuresSince;
+    private final Instant now;
     private final int limit;
     private final VolumePlacement volumes;
     private final QuotaPlacement quotas;
-    private final Map<Id, CandidateNode> candidates = new LinkedHashMap<>();
+    private final PlacementModel model;
     private final List<Assignment> assignments = new ArrayList<>();
     private final List<Unschedulable> unschedulable = new ArrayList<>();
 
+    /** The nodes that a joint placement has chosen, by task ID. */
+    private final Map<Id, CandidateNode> planned = new HashMap<>();
+
     SchedulingPass(ClusterState state, Instant now, int limit) {
       this.state = state;
-      this.failuresSince = now.minus(FAILURE_WINDOW);
+      this.now = now;
+      this.model = new PlacementModel(state, now);
       this.limit = limit;
       this.volumes = new VolumePlacement(state);
       this.quotas = new QuotaPlacement(state);
@@ -117,19 +126,12 @@ public record Placement(
       if (services.isEmpty()) {
         return new Placement(List.of(), List.of(), true);
       }
-      for (Node node : state.nodesById()) {
-        CandidateNode candidate =
-            new CandidateNode(node, candidates.size(), state.reservations(node.id()));
-        candidates.put(node.id(), candidate);
-      }
-      ExpectedTasks.forEach(
-          state,
-          (node, spec) ->
-              Optional.ofNullable(candidates.get(node)).ifPresent(it -> it.expect(spec)));
-      for (Id service : services) {
-        if (assignments.size() >= limit) {
+      JointPlacement joint = new JointPlacement(model, volumes);
+      for (Id service : joint.targetsFirst(services)) {
+        if (assignments.size() >= limit || (joint.isExhausted() && !assignments.isEmpty())) {
           return new Placement(assignments, unschedulable, false);
         }
+        joint.plan(service).forEach(this::placeAsPlanned);
         placeService(service);
       }
       return new Placement(assignments, unschedulable, assignments.size() < limit);
@@ -156,62 +158,39 @@ public record Placement(
           .toList();
     }
 
+    private void placeAsPlanned(JointPlacement.Choice choice) {
+      SlotRequest request = choice.request();
+      state
+          .unassignedTasks(request.service())
+          .filter(task ->
+              task.slotKey().equals(request.slot()) && task.revision().equals(request.revision()))
+          .max(BY_AGE)
+          .ifPresent(task -> {
+            planned.put(task.id(), choice.node());
+            placeWithinQuota(List.of(task), request.spec());
+          });
+    }
+
     private void placeService(Id service) {
-      List<Task> pending = state.unassignedTasks(service).sorted(BY_AGE).toList();
-      List<Task> existing = state.tasksOfService(service).toList();
-      candidates.values().forEach(CandidateNode::resetService);
-      state.service(service).map(Service::update).stream()
-          .flatMap(update -> update.pullingNodes().stream())
-          .flatMap(node -> Optional.ofNullable(candidates.get(node)).stream())
-          .forEach(candidate -> candidate.setPreferred(true));
-      for (Task task : existing) {
-        @Nullable CandidateNode candidate = candidateOf(task);
-        if (candidate != null && task.occupiesNode() && task.shouldRun()) {
-          candidate.countTask();
-        }
-      }
       Map<Id, List<Task>> byRevision =
-          pending.stream()
+          state
+              .unassignedTasks(service)
+              .filter(task -> !planned.containsKey(task.id()))
+              .sorted(BY_AGE)
               .collect(
                   Collectors.groupingBy(Task::revision, LinkedHashMap::new, Collectors.toList()));
-      for (Map.Entry<Id, List<Task>> group : byRevision.entrySet()) {
-        countFailures(existing, group.getKey());
-        SchedulingSpec.of(state, service, group.getKey())
-            .ifPresent(spec -> placeWithinQuota(group.getValue(), spec));
-      }
-    }
-
-    private void countFailures(List<Task> existing, Id revision) {
-      candidates.values().forEach(CandidateNode::resetFailures);
-      for (Task task : existing) {
-        @Nullable CandidateNode candidate = candidateOf(task);
-        if (candidate != null && task.revision().equals(revision)) {
-          candidate.countFailures(failuresOf(task));
-        }
-      }
-    }
-
-    /**
-     * Returns how many failures to count against a node for the given task. A missed start deadline
-     * reaches the threshold immediately, because the next task would probably get stuck on that
-     * node too.
-     */
-    private int failuresOf(Task task) {
-      boolean failed = task.state() == TaskState.FAILED || task.state() == TaskState.REJECTED;
-      boolean stuck = EvictionReason.exceededDeadline(task, state);
-      boolean recent = !task.state().isTerminal() || task.status().at().isAfter(failuresSince);
-      return !recent ? 0 : stuck ? CandidateNode.FAILURE_THRESHOLD : failed ? 1 : 0;
-    }
-
-    private @Nullable CandidateNode candidateOf(Task task) {
-      return task.node() == null ? null : candidates.get(task.node());
+      byRevision.forEach((revision, tasks) ->
+          SchedulingSpec.of(state, service, revision)
+              .ifPresent(spec -> placeWithinQuota(tasks, spec)));
     }
 
     private void placeWithinQuota(List<Task> group, ServiceSpec spec) {
       ServiceRevision revision = state.serviceRevision(group.getFirst().revision()).orElseThrow();
       int permitted = (int) Math.min(group.size(), quotas.capacityFor(revision));
       int before = assignments.size();
-      placeGroup(group.subList(0, permitted), spec);
+      if (permitted > 0) {
+        placeRevision(group.subList(0, permitted), spec);
+      }
       quotas.recordAssignments(revision, assignments.size() - before);
       if (permitted < group.size()) {
         unschedulable.add(
@@ -222,8 +201,103 @@ public record Placement(
       }
     }
 
+    /** Schedules the tasks whose terms depend on their slot one by one, and the rest as a group. */
+    private void placeRevision(List<Task> all, ServiceSpec spec) {
+      SlotRequest first = SlotRequest.of(state, all.getFirst(), spec);
+      List<Task> tasks = new ArrayList<>(all);
+      if (model.requirementsOf(first).consumesCapacity()) {
+        tasks.removeIf(task -> awaitsPredecessor(task, spec));
+      }
+      List<RelatedServices.Link> links = model.links(first);
+      Set<SlotKey> occupied =
+          links.isEmpty()
+              ? Set.of()
+              : model.layout().members(first.service()).stream()
+                  .map(it -> it.request().slot())
+                  .collect(Collectors.toSet());
+      // Each assignment changes which followers are still alone.
+      boolean leads = links.stream().anyMatch(link -> link.together() && link.incoming());
+      List<Task> group = new ArrayList<>();
+      for (Task task : tasks) {
+        if (assignments.size() >= limit) {
+          return;
+        }
+        if (leads
+            || (task.slotNode() == null
+                && (occupied.contains(task.slotKey())
+                    || SlotRequest.fixedNode(state, task) != null))) {
+          int before = assignments.size();
+          placeGroup(List.of(task), spec);
+          leads &= assignments.size() > before || occupied.contains(task.slotKey());
+        } else {
+          group.add(task);
+        }
+      }
+      if (!group.isEmpty()) {
+        placeGroup(group, spec);
+      }
+    }
+
+    /**
+     * Holds a task if its stopping predecessor fills the best node, and another node would worsen
+     * the spread or leave followers behind.
+     */
+    private boolean awaitsPredecessor(Task task, ServiceSpec spec) {
+      Optional<CandidateNode> previous =
+          state
+              .tasksInSlot(task.service(), task.slotKey())
+              .filter(other -> other.occupiesNode() && !other.shouldRun())
+              .max(BY_AGE)
+              .flatMap(other -> model.findCandidate(other.node()))
+              .filter(it -> it.node().acceptsTasks());
+      if (previous.isEmpty()
+          || requiredNode(task) != null
+          || VolumeUse.isPinned(state, task)
+          || state.tasksInSlot(task.service(), task.slotKey()).filter(Task::shouldRun).count() > 1
+          || !now.isBefore(task.meta().createdAt().plus(PREDECESSOR_TIMEOUT))) {
+        return false;
+      }
+      CandidateNode node = previous.get();
+      SlotRequest request = SlotRequest.of(state, task, spec);
+      if (node.firstFailedFilter(model.prepare(request)) == null) {
+        return false;
+      }
+      List<CandidateNode> choices = model.choices(request);
+      boolean waits =
+          choices.indexOf(node) == 0
+              && (node.priority() > 0
+                  || (choices.size() > 1 && isBetter(node, choices.get(1), spec)));
+      if (waits) {
+        model.awaitPredecessor(request, node);
+        hold(
+            task,
+            ReasonCode.PREDECESSOR_STOPPING.of(node.node().meta().name()),
+            Obstacle.NODE_IN_USE);
+      }
+      return waits;
+    }
+
+    private static boolean isBetter(CandidateNode best, CandidateNode second, ServiceSpec spec) {
+      return best.compareSuitability(second) < 0
+          || spec.task().placement().spread().stream()
+              .anyMatch(label ->
+                  !Objects.equals(
+                      Constraint.label(best.node(), label),
+                      Constraint.label(second.node(), label)));
+    }
+
+    /** Returns the planned node of a task if it is still suitable, and otherwise all that are. */
+    private List<CandidateNode> feasibleNodes(Task task, TaskRequirements requirements) {
+      @Nullable CandidateNode node = planned.get(task.id());
+      return CandidateNode.feasible(
+          node != null && node.firstFailedFilter(requirements) == null
+              ? List.of(node)
+              : model.candidates(),
+          requirements);
+    }
+
     private void placeGroup(List<Task> group, ServiceSpec spec) {
-      TaskRequirements requirements = TaskRequirements.of(spec, state);
+      TaskRequirements requirements = model.prepare(SlotRequest.of(state, group.getFirst(), spec));
       List<Task> pending = new ArrayList<>();
       for (Task task : group) {
         VolumeUse.findHeld(state, task)
@@ -239,18 +313,17 @@ public record Placement(
       if (tasks.isEmpty()) {
         return;
       }
-      Map<Boolean, List<CandidateNode>> byPressure =
-          feasibleNodes(requirements, candidates.values()).stream()
-              .collect(Collectors.partitioningBy(node -> node.node().hasDiskPressure()));
-      List<CandidateNode> lastResort = byPressure.getOrDefault(true, List.of());
-      tasks = spread(tasks, byPressure.getOrDefault(false, List.of()), requirements);
+      List<CandidateNode> nodes = feasibleNodes(tasks.getFirst(), requirements);
+      List<CandidateNode> lastResort = new ArrayList<>();
+      nodes.removeIf(node -> node.node().hasDiskPressure() && lastResort.add(node));
+      tasks = spread(tasks, nodes, requirements);
       if (!tasks.isEmpty()
           && !lastResort.isEmpty()
           && !expectsOtherNode(tasks.getFirst(), requirements)) {
-        tasks = spread(tasks, lastResort, requirements);
+        tasks = spread(tasks, CandidateNode.feasible(lastResort, requirements), requirements);
       }
       if (!tasks.isEmpty() && assignments.size() < limit) {
-        Reason reason = UnschedulableReason.of(candidates.values(), requirements);
+        Reason reason = UnschedulableReason.of(model.candidates(), requirements);
         unschedulable.add(new Unschedulable(tasks, reason));
       }
     }
@@ -266,7 +339,7 @@ public record Placement(
         return spread(tasks, nodes, requirements, _ -> true);
       }
       List<Task> rest = spread(tasks, first, requirements, node -> node.leavesRoom(requirements));
-      return spread(rest, feasibleNodes(requirements, nodes), requirements, _ -> true);
+      return spread(rest, CandidateNode.feasible(nodes, requirements), requirements, _ -> true);
     }
 
     /** A node takes no further task once it fails the given condition. */
@@ -275,16 +348,23 @@ public record Placement(
         List<CandidateNode> nodes,
         TaskRequirements requirements,
         Predicate<CandidateNode> takesMore) {
-      SpreadTree tree = SpreadTree.of(nodes, requirements.spec().task().placement().spread());
+      SpreadTree tree = model.spreadTree(nodes, requirements);
       int placed = 0;
       while (placed < tasks.size() && assignments.size() < limit) {
+        if (placed > 0 && requirements.terms().assignmentAffectsOtherNodes()) {
+          nodes = CandidateNode.feasible(nodes, requirements);
+          nodes.removeIf(takesMore.negate());
+          tree = model.spreadTree(nodes, requirements);
+        }
+        Task task = tasks.get(placed);
         @Nullable CandidateNode chosen =
-            tree.selectNode(
-                node -> assignAndCheckCapacity(node, requirements) && takesMore.test(node));
+            tree.selectNode(node -> {
+              assign(task, node, List.of(), requirements);
+              return node.hasCapacityFor(requirements) && takesMore.test(node);
+            });
         if (chosen == null) {
           break;
         }
-        assignments.add(new Assignment(tasks.get(placed), chosen.node()));
         placed++;
       }
       return tasks.subList(placed, tasks.size());
@@ -302,7 +382,7 @@ public record Placement(
               .filter(other -> other.occupiesNode() && !other.shouldRun())
               .map(Task::node)
               .collect(Collectors.toSet());
-      for (CandidateNode candidate : candidates.values()) {
+      for (CandidateNode candidate : model.candidates()) {
         Node node = candidate.node();
         @Nullable NodeFilter failed = candidate.firstFailedFilter(requirements);
         boolean connecting =
@@ -345,17 +425,16 @@ public record Placement(
     /** Reserves the resources and host ports of a displaced task for the rest of this pass. */
     private void awaitRelease(Task task, Volume held, TaskRequirements requirements) {
       hold(task, VolumeWaitReasons.held(held), Obstacle.VOLUME_UNAVAILABLE);
-      @Nullable CandidateNode node = candidates.get(held.node());
+      @Nullable CandidateNode node = model.findCandidate(held.node()).orElse(null);
       if (node != null && task.displacement()) {
-        node.assign(requirements);
+        model.assign(SlotRequest.of(state, task, requirements.spec()), node, requirements);
       }
     }
 
     private void placeOnVolumeNode(Task task, OnNode required, TaskRequirements requirements) {
-      CandidateNode node = Objects.requireNonNull(candidates.get(required.node().id()));
+      CandidateNode node = model.candidate(required.node());
       Optional<Reason> unsuitable =
-          UnschedulableReason.forVolume(
-              state, required, it -> Objects.requireNonNull(candidates.get(it.id())), requirements);
+          UnschedulableReason.forVolume(state, required, model::candidate, requirements);
       Optional<String> inUse =
           node.node().acceptsTasks()
               ? volumes.findVolumeInUse(task, node.node(), required.volumes())
@@ -373,7 +452,7 @@ public record Placement(
     private void placeAndBind(Task task, AnyNode any, TaskRequirements requirements) {
       List<CandidateNode> feasible = new ArrayList<>();
       List<Reason> occupied = new ArrayList<>();
-      for (CandidateNode node : feasibleNodes(requirements, candidates.values())) {
+      for (CandidateNode node : feasibleNodes(task, requirements)) {
         VolumeCopies.findIncompleteCopy(node.node(), any.volumes())
             .ifPresentOrElse(occupied::add, () -> feasible.add(node));
       }
@@ -386,15 +465,14 @@ public record Placement(
               .filter(
                   node -> any.sharedConstraints().stream().allMatch(c -> c.matches(node.node())))
               .toList();
-      List<String> spread = requirements.spec().task().placement().spread();
       List<CandidateNode> suitable =
           CandidateNode.avoidingDiskPressure(shared.isEmpty() ? feasible : shared);
       List<CandidateNode> first = CandidateNode.leavingRoom(suitable, requirements);
       @Nullable CandidateNode chosen =
-          SpreadTree.of(first.isEmpty() ? suitable : first, spread).selectNode(_ -> false);
+          model.spreadTree(first.isEmpty() ? suitable : first, requirements).peek();
       if (chosen == null
           || (chosen.node().hasDiskPressure() && expectsOtherNode(task, requirements))) {
-        Reason reason = UnschedulableReason.of(candidates.values(), requirements);
+        Reason reason = UnschedulableReason.of(model.candidates(), requirements);
         hold(task, reason, Obstacle.NO_SUITABLE_NODE);
         return;
       }
@@ -408,15 +486,15 @@ public record Placement(
     }
 
     private Optional<CandidateNode> previousNode(Task task, TaskRequirements requirements) {
-      return PreviousNode.of(task, state)
-          .map(candidates::get)
+      return PreviousNode.of(task.service(), task.slotKey(), state)
+          .flatMap(model::findCandidate)
           .filter(node -> node.countedFailures() == 0)
           .filter(node -> node.firstFailedFilter(requirements) == null);
     }
 
     private void assign(
         Task task, CandidateNode node, List<String> names, TaskRequirements requirements) {
-      node.assign(requirements);
+      model.assign(SlotRequest.of(state, task, requirements.spec()), node, requirements);
       volumes.recordAssignment(task, node.node(), names);
       assignments.add(new Assignment(task, node.node(), names));
     }
@@ -448,10 +526,9 @@ public record Placement(
         if (assignments.size() >= limit) {
           break;
         }
-        @Nullable CandidateNode node = candidates.get(requiredNode(task));
+        @Nullable CandidateNode node = model.findCandidate(requiredNode(task)).orElse(null);
         if (node != null && node.firstFailedFilter(requirements) == null) {
-          node.assign(requirements);
-          assignments.add(new Assignment(task, node.node()));
+          assign(task, node, List.of(), requirements);
         } else {
           Reason reason =
               node == null
@@ -461,24 +538,6 @@ public record Placement(
         }
       }
       pending.forEach((reason, group) -> unschedulable.add(new Unschedulable(group, reason)));
-    }
-
-    private static List<CandidateNode> feasibleNodes(
-        TaskRequirements requirements, Collection<CandidateNode> all) {
-      List<CandidateNode> feasibleNodes = new ArrayList<>(all.size());
-      for (CandidateNode candidate : all) {
-        if (candidate.firstFailedFilter(requirements) == null) {
-          candidate.beginGroup(requirements);
-          feasibleNodes.add(candidate);
-        }
-      }
-      return feasibleNodes;
-    }
-
-    private static boolean assignAndCheckCapacity(
-        CandidateNode node, TaskRequirements requirements) {
-      node.assign(requirements);
-      return node.hasCapacityFor(requirements);
     }
   }
 }

@@ -8,14 +8,18 @@ import dev.skep.api.model.Task;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.api.state.index.NodeReservations;
+import dev.skep.controllers.placement.PlacementTerms.Purpose;
 import dev.skep.controllers.placement.VolumeRequirement.AnyNode;
 import dev.skep.controllers.placement.VolumeRequirement.Blocked;
 import dev.skep.controllers.placement.VolumeRequirement.OnNode;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Function;
 
 /**
@@ -26,6 +30,7 @@ public final class PlacementCheck {
   private final ClusterState state;
   private final Id service;
   private final TaskRequirements requirements;
+  private final PlacementModel model;
   private final VolumePlacement volumes;
   private final Map<Id, Boolean> currentRevisions = new HashMap<>();
   private final Map<Optional<Id>, Optional<Reason>> unschedulable = new HashMap<>();
@@ -35,6 +40,7 @@ public final class PlacementCheck {
   public PlacementCheck(ClusterState state, Id service) {
     this.state = state;
     this.service = service;
+    this.model = new PlacementModel(state);
     this.volumes = new VolumePlacement(state);
     this.requirements = TaskRequirements.of(state.spec(service).orElseThrow(), state);
   }
@@ -45,19 +51,90 @@ public final class PlacementCheck {
    * can exchange ports or nodes in one deployment.
    */
   public Optional<Reason> whyUnschedulable(Task task) {
-    return findReason(task, unschedulable, this::withUpToDateTasks);
+    return hasRules()
+        ? findReason(
+            task, withRules(task, Purpose.ASSIGN), new HashMap<>(), this::withUpToDateTasks)
+        : findReason(task, requirements, unschedulable, this::withUpToDateTasks);
   }
 
   /**
    * Returns the reason why no node could run the replacement of a task even if it were available
    * and empty, or empty if one could. Waiting does not help in that case. A user must change the
-   * spec or the nodes.
+   * spec or the nodes. The {@code with} and {@code apart} rules count if the update changes the
+   * placement.
    */
   public Optional<Reason> whyUnsatisfiable(Task task) {
     // A move ends, and a host can join again, without a change to the spec.
-    return volumeRequirement(task) instanceof Blocked
-        ? Optional.empty()
-        : findReason(task, unsatisfiable, PlacementCheck::availableAndEmpty);
+    if (volumeRequirement(task) instanceof Blocked) {
+      return Optional.empty();
+    }
+    return hasRules() && changesPlacement(task)
+        ? findReason(
+            task, withRules(task, Purpose.STAY), new HashMap<>(), PlacementCheck::availableAndEmpty)
+        : findReason(task, requirements, unsatisfiable, PlacementCheck::availableAndEmpty);
+  }
+
+  /**
+   * Returns whether placement rules send the replacement of a task to another node that may have
+   * room for only one. Such replacements must be scheduled one at a time.
+   */
+  public boolean competesForNode(Task task) {
+    Optional<Node> node =
+        Optional.ofNullable(task.node())
+            .filter(_ -> task.shouldRun() && task.occupiesNode() && task.slotNode() == null)
+            .flatMap(state::node);
+    if (hasRules()) {
+      return node.flatMap(it -> model.whyUnsuitable(service, task.slotKey(), it)).isPresent();
+    }
+    return node.isPresent()
+        && (requirements.consumesCapacity() || requirements.maxPerNode() > 0)
+        && !new RuleViolations(model).suitsCurrentSpec(task);
+  }
+
+  /** Returns whether a task {@link #competesForNode} with tasks that are about to be assigned. */
+  public boolean awaitsScheduler(Task task) {
+    return competesForNode(task)
+        && new RuleViolations(model)
+            .awaitsScheduler(SlotRequest.next(state, service, task.slotKey()));
+  }
+
+  /** Returns the nodes for the replacements of tasks, if their ranking depends on other tasks. */
+  Optional<Set<Id>> predictNodes(List<Task> replaced) {
+    if (model.links(service).isEmpty()) {
+      return Optional.empty();
+    }
+    PlacementModel future = new PlacementModel(state);
+    Set<Id> nodes = new HashSet<>();
+    for (Task task : replaced) {
+      SlotRequest request = SlotRequest.next(state, service, task.slotKey());
+      List<CandidateNode> choices = request.fixed() ? List.of() : future.choices(request);
+      if (!choices.isEmpty()) {
+        future.move(request, choices.getFirst());
+        nodes.add(choices.getFirst().node().id());
+      }
+    }
+    return Optional.of(nodes);
+  }
+
+  private boolean hasRules() {
+    return model.links(service).stream().anyMatch(link -> link.entry().isRule());
+  }
+
+  /**
+   * Returns whether the task that last ran in a slot has other placement rules than the service.
+   */
+  private boolean changesPlacement(Task task) {
+    return state
+        .tasksInSlot(service, task.slotKey())
+        .filter(it -> it.status().runningSince() != null)
+        .max(Comparator.comparingLong(it -> it.meta().version()))
+        .filter(it -> !specOf(it).hasSameConstraints(requirements.spec()))
+        .isPresent();
+  }
+
+  private TaskRequirements withRules(Task task, Purpose purpose) {
+    return requirements.withTerms(
+        PlacementTerms.of(model, SlotRequest.next(state, service, task.slotKey()), purpose));
   }
 
   /** Returns whether the replacement of a task is confined to the known node of its volume. */
@@ -90,31 +167,33 @@ public final class PlacementCheck {
 
   private Optional<Reason> findReason(
       Task task,
+      TaskRequirements needs,
       Map<Optional<Id>, Optional<Reason>> cache,
       Function<Node, CandidateNode> toCandidate) {
     return switch (volumeRequirement(task)) {
       case Blocked(Reason reason) -> Optional.of(reason);
-      case OnNode required ->
-          UnschedulableReason.forVolume(state, required, toCandidate, requirements);
+      case OnNode required -> UnschedulableReason.forVolume(state, required, toCandidate, needs);
       case AnyNode _ ->
           cache.computeIfAbsent(
-              Optional.ofNullable(task.slotNode()), node -> findReason(node, toCandidate));
+              Optional.ofNullable(task.slotNode()), node -> findReason(node, needs, toCandidate));
     };
   }
 
   private Optional<Reason> findReason(
-      Optional<Id> requiredNode, Function<Node, CandidateNode> toCandidate) {
+      Optional<Id> requiredNode,
+      TaskRequirements needs,
+      Function<Node, CandidateNode> toCandidate) {
     List<Node> nodes =
         requiredNode.map(id -> state.node(id).stream().toList()).orElseGet(state::nodesById);
     List<CandidateNode> rejected = new ArrayList<>();
     for (Node node : nodes) {
       CandidateNode candidate = toCandidate.apply(node);
-      if (candidate.firstFailedFilter(requirements) == null) {
+      if (candidate.firstFailedFilter(needs) == null) {
         return Optional.empty();
       }
       rejected.add(candidate);
     }
-    return Optional.of(UnschedulableReason.of(rejected, requirements));
+    return Optional.of(UnschedulableReason.of(rejected, needs));
   }
 
   private static CandidateNode availableAndEmpty(Node node) {

@@ -6,6 +6,7 @@ import dev.skep.api.model.ContainerSpec.Mount;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.value.SlotKey;
 import dev.skep.api.value.TaskState;
 import java.util.Comparator;
 import java.util.Optional;
@@ -31,9 +32,9 @@ final class PreviousNode {
    * Returns the node of the newest assigned task in the same slot. Returns empty if there is none,
    * or if that node rejected the task, for example because a bind mount's source is missing.
    */
-  static Optional<Id> of(Task task, ClusterState state) {
+  static Optional<Id> of(Id service, SlotKey slot, ClusterState state) {
     return state
-        .tasksInSlot(task.service(), task.slotKey())
+        .tasksInSlot(service, slot)
         .filter(other -> other.node() != null && !other.isAbandonedMove())
         .max(Comparator.comparingLong(other -> other.meta().version()))
         .filter(other -> other.state() != TaskState.REJECTED)

@@ -51,6 +51,9 @@ public final class ReplacementNodes {
     TaskRequirements requirements = check.requirements();
     List<Node> suitable =
         state.nodesById().stream().filter(node -> check.whyUnsuitable(node).isEmpty()).toList();
+    Optional<Set<Id>> predicted = check.predictNodes(replaced);
+    predicted.ifPresent(selected::addAll);
+    int tasks = predicted.isPresent() ? 0 : movable + overlap(movable, policy, requirements);
     List<CandidateNode> candidates = new ArrayList<>();
     for (Node node : suitable) {
       CandidateNode candidate =
@@ -63,7 +66,7 @@ public final class ReplacementNodes {
         SpreadTree.of(
             CandidateNode.avoidingDiskPressure(candidates),
             requirements.spec().task().placement().spread());
-    for (int i = movable + overlap(movable, policy, requirements); i > 0; i--) {
+    for (int i = tasks; i > 0; i--) {
       tree.selectNode(candidate -> {
         selected.add(candidate.node().id());
         candidate.assign(requirements);
@@ -78,7 +81,9 @@ public final class ReplacementNodes {
    * stopping task holds its reservations and host ports until it has terminated.
    */
   private static int overlap(int slots, UpdatePolicy policy, TaskRequirements requirements) {
-    if (policy.order() == UpdatePolicy.Order.STOP_FIRST && !requirements.consumesCapacity()) {
+    boolean limited =
+        policy.order() == UpdatePolicy.Order.START_FIRST && requirements.maxPerNode() > 0;
+    if (!limited && !requirements.consumesCapacity()) {
       return 0;
     }
     return policy.parallelism() == 0 ? slots : Math.min(slots, policy.parallelism());

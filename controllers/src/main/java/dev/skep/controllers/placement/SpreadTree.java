@@ -2,8 +2,8 @@ package dev.skep.controllers.placement;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.PriorityQueue;
-import java.util.SequencedMap;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -25,8 +25,18 @@ abstract sealed class SpreadTree {
    * one branch.
    */
   static SpreadTree of(List<CandidateNode> nodes, List<String> labels) {
-    SpreadTree branch = labels.isEmpty() ? new Leaf(nodes) : new InnerNode(nodes, labels);
-    branch.taskCount = nodes.stream().mapToInt(CandidateNode::tasksOfService).sum();
+    return of(nodes, nodes, labels);
+  }
+
+  /**
+   * Builds a tree in which the tasks of the {@code counted} nodes determine the branches' loads.
+   */
+  static SpreadTree of(
+      List<CandidateNode> nodes, List<CandidateNode> counted, List<String> labels) {
+    SpreadTree branch = labels.isEmpty() ? new Leaf(nodes) : new InnerNode(nodes, counted, labels);
+    for (CandidateNode node : counted) {
+      branch.taskCount += node.tasksOfService();
+    }
     return branch;
   }
 
@@ -44,7 +54,20 @@ abstract sealed class SpreadTree {
     return chosen;
   }
 
-  abstract boolean isEmpty();
+  /** Removes all nodes, and returns them from best to worst for one task. */
+  List<CandidateNode> ranked() {
+    List<CandidateNode> ranked = new ArrayList<>();
+    for (CandidateNode next = poll(); next != null; next = poll()) {
+      ranked.add(next);
+    }
+    return ranked;
+  }
+
+  /** Returns the best node, or null if no node is left. */
+  abstract @Nullable CandidateNode peek();
+
+  /** Like {@link #peek}, but removes the node. */
+  abstract @Nullable CandidateNode poll();
 
   abstract @Nullable CandidateNode choose(Predicate<CandidateNode> assign);
 
@@ -61,8 +84,13 @@ abstract sealed class SpreadTree {
     }
 
     @Override
-    boolean isEmpty() {
-      return nodes.isEmpty();
+    @Nullable CandidateNode peek() {
+      return nodes.peek();
+    }
+
+    @Override
+    @Nullable CandidateNode poll() {
+      return nodes.poll();
     }
 
     @Override
@@ -80,31 +108,62 @@ abstract sealed class SpreadTree {
   private static final class InnerNode extends SpreadTree {
     private final List<SpreadTree> branches = new ArrayList<>();
 
-    InnerNode(List<CandidateNode> nodes, List<String> labels) {
-      SequencedMap<String, List<CandidateNode>> byValue = new TreeMap<>();
+    InnerNode(List<CandidateNode> nodes, List<CandidateNode> counted, List<String> labels) {
+      Map<String, List<CandidateNode>> loads = partition(counted, labels.getFirst());
+      List<String> remainingLabels = labels.subList(1, labels.size());
+      partition(nodes, labels.getFirst())
+          .forEach((value, part) ->
+              branches.add(
+                  SpreadTree.of(part, loads.getOrDefault(value, List.of()), remainingLabels)));
+    }
+
+    private static Map<String, List<CandidateNode>> partition(
+        List<CandidateNode> nodes, String label) {
+      Map<String, List<CandidateNode>> byValue = new TreeMap<>();
       for (CandidateNode node : nodes) {
-        @Nullable String value = Constraint.label(node.node(), labels.getFirst());
+        @Nullable String value = Constraint.label(node.node(), label);
         byValue.computeIfAbsent(value == null ? "" : value, v -> new ArrayList<>()).add(node);
       }
-      List<String> remainingLabels = labels.subList(1, labels.size());
-      byValue.values().forEach(part -> branches.add(SpreadTree.of(part, remainingLabels)));
+      return byValue;
     }
 
     @Override
-    boolean isEmpty() {
-      return branches.stream().allMatch(SpreadTree::isEmpty);
+    @Nullable CandidateNode peek() {
+      @Nullable SpreadTree best = bestBranch();
+      return best == null ? null : best.peek();
+    }
+
+    @Override
+    @Nullable CandidateNode poll() {
+      @Nullable SpreadTree best = bestBranch();
+      return best == null ? null : best.poll();
     }
 
     @Override
     @Nullable CandidateNode choose(Predicate<CandidateNode> assign) {
-      @Nullable SpreadTree leastLoaded = null;
+      @Nullable SpreadTree best = bestBranch();
+      return best == null ? null : best.selectNode(assign);
+    }
+
+    /** Only a node's priority precedes the load of its branch. The best nodes break a tie. */
+    private @Nullable SpreadTree bestBranch() {
+      @Nullable SpreadTree best = null;
+      @Nullable CandidateNode bestNode = null;
       for (SpreadTree branch : branches) {
-        if (!branch.isEmpty()
-            && (leastLoaded == null || branch.taskCount() < leastLoaded.taskCount())) {
-          leastLoaded = branch;
+        @Nullable CandidateNode node = branch.peek();
+        if (node == null) {
+          continue;
+        }
+        if (best == null
+            || bestNode == null
+            || (node.priority() == bestNode.priority() && branch.taskCount() != best.taskCount()
+                ? branch.taskCount() < best.taskCount()
+                : node.compareSuitability(bestNode) < 0)) {
+          best = branch;
+          bestNode = node;
         }
       }
-      return leastLoaded == null ? null : leastLoaded.selectNode(assign);
+      return best;
     }
   }
 }

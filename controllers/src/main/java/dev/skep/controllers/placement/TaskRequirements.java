@@ -6,6 +6,7 @@ import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.PublishedPort.PublishMode;
 import dev.skep.api.model.TaskSpec.Amount;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.VolumeUse;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -21,6 +22,9 @@ import org.jspecify.annotations.Nullable;
  * @param hasReservations whether the tasks reserve resources
  * @param usesHostPorts whether the tasks need a specific host port
  * @param maxPerNode the maximum number of the service's tasks per node, or 0 for no limit
+ * @param bindsNodes whether each task pins a volume, so that its first node is permanent
+ * @param terms the preferences, and the rules about other tasks once {@link PlacementModel} has
+ *     added them for a slot
  */
 record TaskRequirements(
     ServiceSpec spec,
@@ -30,9 +34,15 @@ record TaskRequirements(
     boolean needsEncryption,
     boolean hasReservations,
     boolean usesHostPorts,
-    int maxPerNode) {
+    int maxPerNode,
+    boolean bindsNodes,
+    PlacementTerms terms) {
 
   static TaskRequirements of(ServiceSpec spec, ClusterState state) {
+    return of(spec, state, new TaskLayout(state));
+  }
+
+  static TaskRequirements of(ServiceSpec spec, ClusterState state, TaskLayout layout) {
     return new TaskRequirements(
         spec,
         PluginFilter.requiredBy(spec),
@@ -42,7 +52,23 @@ record TaskRequirements(
         !spec.task().resources().reservations().equals(Amount.zero()),
         spec.endpoint().ports().stream()
             .anyMatch(port -> port.mode() == PublishMode.HOST && port.published() != 0),
-        spec.task().placement().maxReplicasPerNode());
+        spec.task().placement().maxReplicasPerNode(),
+        VolumeUse.pinsVolumes(spec),
+        new PlacementTerms(layout, spec));
+  }
+
+  TaskRequirements withTerms(PlacementTerms changed) {
+    return new TaskRequirements(
+        spec,
+        plugins,
+        engineFeatures,
+        constraints,
+        needsEncryption,
+        hasReservations,
+        usesHostPorts,
+        maxPerNode,
+        bindsNodes,
+        changed);
   }
 
   private static boolean isEncrypted(String network, ClusterState state) {

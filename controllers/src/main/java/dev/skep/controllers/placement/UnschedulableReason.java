@@ -150,13 +150,17 @@ final class UnschedulableReason {
               ReasonCode.PLUGIN_MISSING,
               String.valueOf(PluginFilter.findMissing(node, requirements.plugins())));
       case CONSTRAINTS ->
-          new Cause(
-              ReasonCode.CONSTRAINT_MISMATCH,
+          mismatch(
               requirements.constraints().stream()
                   .filter(constraint -> !constraint.matches(node))
                   .findFirst()
-                  .map(Constraint::text)
-                  .orElse(""));
+                  .orElseThrow(),
+              node);
+      case AFFINITY -> {
+        PlacementTerms.Rule rule =
+            Objects.requireNonNull(requirements.terms().findViolated(candidate));
+        yield new Cause(rule.code(), rule.link().name(), rule.link().entry().per());
+      }
       case PLATFORM ->
           new Cause(
               ReasonCode.PLATFORM_MISMATCH,
@@ -175,6 +179,20 @@ final class UnschedulableReason {
                   .orElse("unknown"));
       case MAX_REPLICAS -> new Cause(ReasonCode.REPLICA_LIMIT_REACHED, requirements.maxPerNode());
     };
+  }
+
+  /** Returns the reason for a constraint that a node fails, worded to follow the node's name. */
+  static Reason forConstraint(Constraint constraint, Node node) {
+    return mismatch(constraint, node).toReason("");
+  }
+
+  private static Cause mismatch(Constraint constraint, Node node) {
+    if (!constraint.isDedication()) {
+      return new Cause(ReasonCode.CONSTRAINT_MISMATCH, constraint.text());
+    }
+    return constraint.positive()
+        ? new Cause(ReasonCode.NODE_NOT_DEDICATED, constraint.values().getFirst())
+        : new Cause(ReasonCode.NODE_DEDICATED, node.dedicated());
   }
 
   private static ReasonCode unavailable(CandidateNode candidate, TaskRequirements requirements) {

@@ -17,6 +17,8 @@ import dev.skep.controllers.Plan;
 import dev.skep.controllers.placement.Constraint;
 import dev.skep.controllers.placement.NodeEligibility;
 import dev.skep.controllers.placement.PlacementCheck;
+import dev.skep.controllers.placement.PlacementModel;
+import dev.skep.controllers.placement.RuleViolations;
 import dev.skep.controllers.slots.Dependents;
 import dev.skep.controllers.slots.PlacedTask;
 import dev.skep.controllers.slots.ServiceSlots;
@@ -188,12 +190,14 @@ public final class RollingUpdateController implements Controller<Id, RollingUpda
       return List.of();
     }
     List<Constraint> constraints = Constraint.of(spec);
+    RuleViolations rules = new RuleViolations(new PlacementModel(view.state()));
     return view.slots().slots().stream()
         .flatMap(slot -> slot.desiredTasks().stream())
         .filter(placed -> revisions.contains(placed.task().revision()))
         .filter(placed -> placed.task().state() == TaskState.RUNNING && !placed.needsReplacement())
         .filter(
             placed -> constraints.stream().allMatch(c -> c.matches(placed.node().orElseThrow())))
+        .filter(placed -> rules.suitsCurrentSpec(placed.task()))
         .limit(SlotChanges.MAX_TASKS_PER_PLAN)
         .toList();
   }

@@ -295,9 +295,15 @@ final class UpdateSteps {
     List<Slot> inProgress = rollout.inProgress(now);
     int parallelism = rollout.policy().parallelism();
     int free = parallelism == 0 ? MAX_SLOTS_PER_PLAN : Math.max(0, parallelism - inProgress.size());
+    Optional<Slot> competitor =
+        outdated.stream()
+            .filter(slot ->
+                free > 0 && competesForNode(slot) && whyBlocked(slot, rollout.policy()).isEmpty())
+            .findFirst();
     List<Slot> next =
         outdated.stream()
             .filter(slot -> whyBlocked(slot, rollout.policy()).isEmpty())
+            .filter(slot -> !competesForNode(slot) || competitor.equals(Optional.of(slot)))
             .limit(Math.min(free, MAX_SLOTS_PER_PLAN))
             .toList();
     next.forEach(slot -> replace(slot, rollout.policy()));
@@ -351,9 +357,16 @@ final class UpdateSteps {
       }
       return placement.whyUnsatisfiable(newestTask(slot)).filter(_ -> slot.hasRunNewestRevision());
     }
+    if (placement.awaitsScheduler(newestTask(slot))) {
+      return Optional.of(ReasonCode.SCHEDULING_PENDING.of());
+    }
     return policy.order() == Order.STOP_FIRST
         ? placement.whyUnschedulable(newestTask(slot))
         : Optional.empty();
+  }
+
+  private boolean competesForNode(Slot slot) {
+    return placement.competesForNode(newestTask(slot));
   }
 
   /** Returns whether the slot is stopped only because of an operation on its volume. */

@@ -1,6 +1,8 @@
 package dev.skep.controllers.runtime;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.Reason;
+import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.Stack;
 import dev.skep.api.model.Task;
@@ -46,6 +48,7 @@ final class PlanBatch {
   private final Set<Id> requiredObjects = new HashSet<>();
 
   private boolean deletesTaskDependency;
+  private boolean reliesOnFreeNode;
   private int bytes;
 
   PlanBatch(int maxPlans, int maxBytes) {
@@ -84,6 +87,8 @@ final class PlanBatch {
    *       network.
    *   <li>One plan assigns tasks to a node and another changes the description, and possibly the
    *       capacity, of that node.
+   *   <li>One plan stops a task because a node has room for its replacement, and another creates or
+   *       assigns tasks that could take that room.
    *   <li>It binds a volume that another plan in the batch also binds.
    *   <li>It stores a volume that an earlier plan can change as a side effect, for example by
    *       reporting that its node no longer has it, or that another node has a newer copy. The
@@ -111,6 +116,11 @@ final class PlanBatch {
     if ((deletes && !createdTasks.isEmpty()) || (deletesTaskDependency && !tasks.isEmpty())) {
       return false;
     }
+    boolean relies = planMutations.stream().anyMatch(PlanBatch::reliesOnFreeNode);
+    if ((relies && !(createdTasks.isEmpty() && assignedNodes.isEmpty()))
+        || (reliesOnFreeNode && !tasks.isEmpty())) {
+      return false;
+    }
     if (planMutations.stream().anyMatch(this::conflictsOnNode)) {
       return false;
     }
@@ -128,6 +138,7 @@ final class PlanBatch {
     requiredObjects.addAll(required);
     boundVolumes.addAll(volumes);
     planMutations.forEach(this::trackNode);
+    reliesOnFreeNode |= relies;
     deletesTaskDependency |= deletes;
     createdTasks.addAll(tasks);
     bytes += size;
@@ -137,9 +148,15 @@ final class PlanBatch {
     return true;
   }
 
+  private static boolean reliesOnFreeNode(Mutation mutation) {
+    return mutation instanceof Mutation.SetWaitReason(_, _, Reason reason)
+        && reason != null
+        && reason.is(ReasonCode.PLACEMENT_RULE_VIOLATED);
+  }
+
   private boolean conflictsOnNode(Mutation mutation) {
     return switch (mutation) {
-      case Mutation.AssignTask assign -> describedNodes.contains(assign.node());
+      case Mutation.AssignTask assign -> reliesOnFreeNode || describedNodes.contains(assign.node());
       case Mutation.DescribeNode describe -> assignedNodes.contains(describe.node());
       case Mutation.Put(Volume volume) ->
           !describedNodes.isEmpty()

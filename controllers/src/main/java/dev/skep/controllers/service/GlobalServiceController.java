@@ -11,6 +11,7 @@ import dev.skep.api.value.SlotKey;
 import dev.skep.controllers.Controller;
 import dev.skep.controllers.Observations;
 import dev.skep.controllers.Plan;
+import dev.skep.controllers.placement.Constraint;
 import dev.skep.controllers.placement.NodeEligibility;
 import dev.skep.controllers.slots.PlacedTask;
 import dev.skep.controllers.slots.ServiceSlots;
@@ -113,6 +114,7 @@ public final class GlobalServiceController implements Controller<Id, ServiceSlot
     NodeEligibility eligibility = NodeEligibility.of(view.spec());
     Map<Id, Node> nodesById =
         view.nodes().stream().collect(Collectors.toMap(Node::id, Function.identity()));
+    boolean matchesNoNode = view.nodes().stream().noneMatch(eligibility::matches);
     List<Slot> kept = new ArrayList<>();
     List<Slot> orphaned = new ArrayList<>();
     Map<String, List<Slot>> ineligible = new TreeMap<>();
@@ -121,7 +123,9 @@ public final class GlobalServiceController implements Controller<Id, ServiceSlot
       @Nullable Node node = id == null ? null : nodesById.get(id);
       if (node == null) {
         orphaned.add(slot);
-      } else if (!eligibility.canKeepTask(node) && !outlastsOutage(view, slot, node)) {
+      } else if (!eligibility.canKeepTask(node)
+          && !outlastsOutage(view, slot, node)
+          && !(matchesNoNode && outlastsNewRule(view, slot, node))) {
         // The restart controller stops one-time work, after it has had time to finish.
         if (slot.newestDesired().filter(PlacedTask::finishesFirst).isEmpty()) {
           ineligible.computeIfAbsent(shutdownMessage(node), reason -> new ArrayList<>()).add(slot);
@@ -145,6 +149,14 @@ public final class GlobalServiceController implements Controller<Id, ServiceSlot
     return !view.spec().isJob()
         && slot.hasRunningTask()
         && NodeEligibility.of(view.spec()).canKeepTaskWhenUp(node);
+  }
+
+  /** Returns whether only an update of {@code x-skep.placement} excludes a running task's node. */
+  private static boolean outlastsNewRule(ServiceSlots view, Slot slot, Node node) {
+    return !view.spec().isJob()
+        && slot.isRunning()
+        && slot.isOutdated(view.attempts())
+        && new NodeEligibility(Constraint.swarmConstraintsOf(view.spec())).canKeepTaskWhenUp(node);
   }
 
   private static String shutdownMessage(Node node) {

@@ -6,6 +6,7 @@ import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.UpdatePolicy;
 import dev.skep.api.model.Task;
+import dev.skep.api.model.Volume;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
@@ -15,6 +16,8 @@ import dev.skep.controllers.Controller;
 import dev.skep.controllers.Observations;
 import dev.skep.controllers.Plan;
 import dev.skep.controllers.placement.EvictionReason;
+import dev.skep.controllers.placement.RelatedServices;
+import dev.skep.controllers.placement.RuleViolations;
 import dev.skep.controllers.slots.PlacedTask;
 import dev.skep.controllers.slots.Slot;
 import dev.skep.controllers.slots.SlotChanges;
@@ -48,12 +51,14 @@ public final class ConstraintEnforcementController
    * @param limit the maximum number of concurrent evictions
    * @param obsoleteReplacements the unassigned replacements of tasks that can stay on their nodes
    *     after all
+   * @param awaitsNode whether further tasks should move for a placement rule, but cannot yet
    */
   public record View(
       List<MisplacedTask> misplaced,
       List<Instant> busyUntil,
       int limit,
-      List<Task> obsoleteReplacements) {}
+      List<Task> obsoleteReplacements,
+      boolean awaitsNode) {}
 
   /**
    * A task that must leave its node.
@@ -72,6 +77,38 @@ public final class ConstraintEnforcementController
 
   @Override
   public Set<Id> affectedKeys(Change change, ClusterState state) {
+    Set<Id> own = ownServices(change, state);
+    List<Id> related = relatedServices(change, state);
+    return related.isEmpty()
+        ? own
+        : Stream.concat(own.stream(), related.stream()).collect(Collectors.toSet());
+  }
+
+  /** Returns the services whose {@code with} or {@code apart} rules a change can violate. */
+  private static List<Id> relatedServices(Change change, ClusterState state) {
+    return switch (change) {
+      case Change.Updated(Task before, Task after)
+          when before.occupiesNode() != after.occupiesNode()
+              || before.shouldRun() != after.shouldRun()
+              || !before.revision().equals(after.revision()) ->
+          RelatedServices.of(state, after);
+      case Change.Created(Task task) -> RelatedServices.of(state, task);
+      case Change.Deleted(Task task) -> RelatedServices.of(state, task);
+      // A task that waits for the node of its volume is not among the tasks of that node.
+      case Change.Updated(Node before, Node after) when affectsPlacement(before, after) ->
+          RelatedServices.all(state);
+      case Change.Deleted(Node _) -> RelatedServices.all(state);
+      default ->
+          switch (change.resource()) {
+            case Service service -> RelatedServices.including(state, Stream.of(service));
+            case Volume volume ->
+                RelatedServices.including(state, state.servicesMounting(volume.name()));
+            case null, default -> List.of();
+          };
+    };
+  }
+
+  private static Set<Id> ownServices(Change change, ClusterState state) {
     return switch (change) {
       case Change.Updated(Node before, Node after) when affectsPlacement(before, after) ->
           state.tasksOnNode(after.id()).map(Task::service).collect(Collectors.toSet());
@@ -163,7 +200,19 @@ public final class ConstraintEnforcementController
     }
     int max = Eviction.MAX_CONCURRENT_PER_SERVICE;
     int limit = policy.parallelism() == 0 ? max : Math.min(policy.parallelism(), max);
-    return Optional.of(new View(misplaced, busyUntil, limit, obsolete));
+    // Only one of these begins per plan, because the next must see where its replacement went.
+    List<MisplacedTask> needingNode =
+        misplaced.stream().filter(ConstraintEnforcementController::needsNode).toList();
+    misplaced.removeIf(ConstraintEnforcementController::needsNode);
+    needingNode.stream()
+        .filter(it -> violations.canLeave(it.eviction().evicted()))
+        .findFirst()
+        .ifPresent(misplaced::add);
+    return Optional.of(new View(misplaced, busyUntil, limit, obsolete, !needingNode.isEmpty()));
+  }
+
+  private static boolean needsNode(MisplacedTask task) {
+    return task.isNewest() && task.eviction().reason().needsReplacement();
   }
 
   /**
@@ -194,7 +243,7 @@ public final class ConstraintEnforcementController
       PlacedTask placed,
       EvictionReason reason) {
     boolean isNewest = slot.desiredTasks().getLast().equals(placed);
-    if (isNewest && slot.isMoving()) {
+    if ((isNewest || reason.needsReplacement()) && slot.isMoving()) {
       // The rebalance abandons the move.
       return Optional.empty();
     }
@@ -269,6 +318,9 @@ public final class ConstraintEnforcementController
         mutations.addAll(eviction.begin());
         preconditions.addAll(eviction.preconditions());
       }
+    }
+    if (view.awaitsNode()) {
+      requeueTimes.add(now.plus(RuleViolations.RECHECK_INTERVAL));
     }
     if (limitReached) {
       busyUntil.stream().filter(Instant.MAX::isAfter).forEach(requeueTimes::add);

@@ -13,6 +13,8 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.index.NodeReservations;
 import dev.skep.controllers.placement.Constraint;
 import dev.skep.controllers.placement.EvictionReason;
+import dev.skep.controllers.placement.PlacementModel;
+import dev.skep.controllers.placement.RuleViolations;
 import dev.skep.controllers.placement.SchedulingSpec;
 import dev.skep.controllers.slots.PlacedTask;
 import java.util.Comparator;
@@ -26,16 +28,18 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Determines which tasks must be evicted because their nodes are drained or no longer satisfy their
- * constraints or reservations. An instance is bound to one cluster state and caches its results per
- * revision and per node.
+ * constraints, reservations or {@linkplain RuleViolations placement rules}. An instance is bound to
+ * one cluster state and caches its results per revision and per node.
  */
 final class ConstraintViolations {
   private final ClusterState state;
+  private final RuleViolations rules;
   private final Map<Id, List<Constraint>> constraints = new HashMap<>();
   private final Map<Id, Set<Id>> overcommitted = new HashMap<>();
 
   ConstraintViolations(ClusterState state) {
     this.state = state;
+    this.rules = new RuleViolations(new PlacementModel(state));
   }
 
   /** Returns the reason why a task must be evicted, or empty if it can stay on its node. */
@@ -46,9 +50,20 @@ final class ConstraintViolations {
               ? EvictionReason.NODE_SHUTTING_DOWN
               : EvictionReason.NODE_DRAINED);
     }
-    return !placed.finishesFirst() && isMisplaced(placed)
-        ? Optional.of(EvictionReason.CONSTRAINTS_NOT_MET)
-        : Optional.empty();
+    if (placed.finishesFirst()) {
+      return Optional.empty();
+    } else if (isMisplaced(placed)) {
+      return Optional.of(EvictionReason.CONSTRAINTS_NOT_MET);
+    }
+    return placed
+        .node()
+        .filter(node -> isEnforced(node) && rules.shouldLeave(placed.task()))
+        .map(_ -> EvictionReason.ruleViolated(rules.whyMisplaced(placed.task())));
+  }
+
+  /** Returns whether an eviction for a placement rule can begin now. */
+  boolean canLeave(PlacedTask placed) {
+    return rules.canLeave(placed.task());
   }
 
   /** Returns whether a task must be evicted. */
@@ -106,7 +121,7 @@ final class ConstraintViolations {
         state.service(service).map(Service::update).filter(UpdateStatus::isPaused).isPresent();
     return SchedulingSpec.of(state, service, revision)
         .filter(spec -> paused || state.spec(service).filter(spec::hasSameConstraints).isPresent())
-        .map(Constraint::of)
+        .map(Constraint::swarmConstraintsOf)
         .orElse(List.of());
   }
 

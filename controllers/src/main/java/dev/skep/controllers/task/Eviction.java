@@ -98,7 +98,11 @@ public record Eviction(SlotView slot, PlacedTask evicted, EvictionReason reason)
    */
   private boolean startsFirst() {
     long desiredCount = slot.tasks().stream().filter(placed -> placed.task().shouldRun()).count();
-    return desiredCount == 1 && canOverlap() && slot.mayReplace(evicted);
+    return desiredCount == 1 && canOverlap() && mayReplace();
+  }
+
+  private boolean mayReplace() {
+    return reason.needsReplacement() || slot.mayReplace(evicted);
   }
 
   private boolean canOverlap() {
@@ -128,7 +132,7 @@ public record Eviction(SlotView slot, PlacedTask evicted, EvictionReason reason)
   /** Stops the evicted task and creates a replacement that waits for it. */
   private List<Mutation> stopAndReplace() {
     List<Mutation> mutations = new ArrayList<>(stop());
-    if (slot.mayReplace(evicted)) {
+    if (mayReplace()) {
       mutations.add(new Mutation.Put(createReplacement(TaskState.READY)));
       mutations.add(event(reason.message() + "; its replacement will start after it has stopped"));
     } else {
@@ -139,7 +143,7 @@ public record Eviction(SlotView slot, PlacedTask evicted, EvictionReason reason)
 
   private Task createReplacement(TaskState desired) {
     return slot.createReplacement(evicted.task(), desired)
-        .withDisplacement(slot.isDisplacement(evicted));
+        .withDisplacement(reason.needsReplacement() || slot.isDisplacement(evicted));
   }
 
   /** Returns the mutations that complete a start-first eviction. */
@@ -162,7 +166,11 @@ public record Eviction(SlotView slot, PlacedTask evicted, EvictionReason reason)
    * start-first}, it waits until the replacement is running, however long that takes.
    */
   public boolean canFinish() {
-    return !canOverlap() || (slot.slot().isRunning() && !slot.slot().isRestarting());
+    boolean waits =
+        canOverlap()
+            || (reason.needsReplacement()
+                && slot.newestDesired().filter(it -> it.task().node() == null).isPresent());
+    return !waits || (slot.slot().isRunning() && !slot.slot().isRestarting());
   }
 
   /**

@@ -24,6 +24,7 @@ import dev.skep.controllers.placement.Placement;
 import dev.skep.controllers.placement.Placement.Assignment;
 import dev.skep.controllers.placement.Placement.Obstacle;
 import dev.skep.controllers.placement.Placement.Unschedulable;
+import dev.skep.controllers.placement.RelatedServices;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -77,9 +78,14 @@ public final class SchedulerController
           case Change.Updated(Task before, Task after) ->
               before.occupiesNode() != after.occupiesNode()
                   || before.isNew() != after.isNew()
-                  || (before.shouldRun() && !after.shouldRun() && hasUnassignedMove(after, state));
+                  || !before.revision().equals(after.revision())
+                  || (before.shouldRun()
+                      && !after.shouldRun()
+                      && (hasUnassignedMove(after, state)
+                          || !RelatedServices.of(state, after).isEmpty()));
           case Change.Updated(Service before, Service after) ->
-              !before.revision().equals(after.revision());
+              !before.revision().equals(after.revision())
+                  || before.isRemoving() != after.isRemoving();
           case Change.Deleted(Task task) -> task.node() != null;
           // Removing a node changes the wait reasons of pending tasks.
           case Change.Deleted(Node ignored) -> true;
@@ -125,8 +131,16 @@ public final class SchedulerController
     return new Plan(
         unchangedNodes(placement.assignments()),
         mutations,
-        complete ? Optional.empty() : Optional.of(now),
+        complete ? nextTimeout(placement) : Optional.of(now),
         waitReasons);
+  }
+
+  private static Optional<Instant> nextTimeout(Placement placement) {
+    return placement.unschedulable().stream()
+        .filter(group -> group.obstacle() == Obstacle.NODE_IN_USE)
+        .map(group ->
+            group.tasks().getFirst().meta().createdAt().plus(Placement.PREDECESSOR_TIMEOUT))
+        .min(Instant::compareTo);
   }
 
   /**
@@ -206,6 +220,7 @@ public final class SchedulerController
   /** Returns whether a wait is part of normal operation, so that it needs no warning event. */
   private static boolean isRoutineWait(Unschedulable group) {
     return group.obstacle() == Obstacle.VOLUME_IN_USE
+        || group.obstacle() == Obstacle.NODE_IN_USE
         || group.obstacle() == Obstacle.QUOTA_IN_USE
         || group.reason().has(ReasonCode.NODE_CONNECTING);
   }

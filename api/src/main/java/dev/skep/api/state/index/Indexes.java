@@ -13,6 +13,7 @@ import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
+import dev.skep.api.model.TaskSpec;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.StateTables;
 import dev.skep.api.value.Kind;
@@ -36,6 +37,8 @@ import org.jspecify.annotations.Nullable;
  *     have a standby or whose switchover has been given up, by kind
  * @param mounts the IDs of the active services, by the names of their volumes. The volume of a slot
  *     is listed under its {@link #slotKey}.
+ * @param affinities the IDs of the active services, by the names in their {@code with} and {@code
+ *     apart} entries
  * @param oneOffs the IDs of the jobs of one-off tasks, by the ID of the service that they run
  * @param disruptionGroups the IDs of the active services, by {@link DisruptionSpec#groupKey}
  * @param ports the index of published ports
@@ -52,6 +55,7 @@ public record Indexes(
     RouteIndex routes,
     IdMultimap<Kind> standbys,
     IdMultimap<String> mounts,
+    IdMultimap<String> affinities,
     IdMultimap<Id> oneOffs,
     IdMultimap<String> disruptionGroups,
     PortIndex ports,
@@ -67,6 +71,7 @@ public record Indexes(
           IdMultimap.empty(),
           IdMultimap.empty(),
           RouteIndex.EMPTY,
+          IdMultimap.empty(),
           IdMultimap.empty(),
           IdMultimap.empty(),
           IdMultimap.empty(),
@@ -111,6 +116,7 @@ public record Indexes(
             .withRoutes(routes.added(service, spec))
             .withStandbys(standbys.withAll(standbyKind(service, spec), service.id()))
             .withMounts(mounts.withAll(volumeKeys(service, spec), service.id()))
+            .withAffinities(affinities.withAll(affinityTargets(service, spec), service.id()))
             .withOneOffs(oneOffs.move(null, service.oneOffOf(), service.id()))
             .withDisruptionGroups(disruptionGroups.withAll(groupKey(service, spec), service.id()))
             .withAllocations(allocations.withService(service));
@@ -147,6 +153,7 @@ public record Indexes(
             .withRoutes(routes.removed(service, spec))
             .withStandbys(standbys.withoutAll(standbyKind(service, spec), service.id()))
             .withMounts(mounts.withoutAll(volumeKeys(service, spec), service.id()))
+            .withAffinities(affinities.withoutAll(affinityTargets(service, spec), service.id()))
             .withOneOffs(oneOffs.move(service.oneOffOf(), null, service.id()))
             .withDisruptionGroups(
                 disruptionGroups.withoutAll(groupKey(service, spec), service.id()))
@@ -209,6 +216,7 @@ public record Indexes(
         routes,
         standbys,
         mounts,
+        affinities,
         oneOffs,
         disruptionGroups,
         ports,
@@ -220,6 +228,14 @@ public record Indexes(
   @SuppressWarnings("ReferenceEquality") // Identity is a fast path.
   private Indexes with(UsageIndex changed) {
     return changed == usage ? this : withUsage(changed);
+  }
+
+  private static Stream<String> affinityTargets(Service service, ServiceSpec spec) {
+    TaskSpec.Placement placement = spec.task().placement();
+    return Stream.concat(placement.affinity().stream(), placement.antiAffinity().stream())
+        .filter(_ -> !service.isRemoving())
+        .map(TaskSpec.Affinity::service)
+        .distinct();
   }
 
   private static Stream<String> volumeKeys(Service service, ServiceSpec spec) {
