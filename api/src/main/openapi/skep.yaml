@@ -4181,6 +4181,7 @@ components:
         - nanoCpus
         - memoryBytes
         - genericResources
+        - namedResources
         - engineVersion
         - engineLabels
         - plugins
@@ -4210,6 +4211,13 @@ components:
             type: integer
             format: int64
           description: The quantities of user-defined resources, by name.
+        namedResources:
+          type: object
+          additionalProperties:
+            type: array
+            items:
+              type: string
+          description: The names of the generic resources that have names, by kind.
         engineVersion:
           type: string
           description: The container engine's version, or empty if there is no engine.

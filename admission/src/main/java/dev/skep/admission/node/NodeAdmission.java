@@ -166,7 +166,8 @@ public final class NodeAdmission {
         Metadata.of(desired.id(), desired.description().hostname(), Map.of()),
         desired.role(),
         desired.availability(),
-        desired.description(),
+        // The first session adds the names if the feature level permits them.
+        desired.description().withNamedResources(Map.of()),
         desired.role() == Node.Role.MANAGER ? desired.manager().orElse(null) : null,
         Node.Status.unknown(),
         desired.role() == Node.Role.MANAGER ? null : desired.manager().orElse(null),

@@ -114,11 +114,14 @@ final class ContainerRequest {
   private List<String> environment() {
     List<String> env = new ArrayList<>(container.env());
     Map<String, Long> reserved = task.spec().resources().reservations().generic();
-    // As in Swarm, each reserved generic resource is exposed to the container as an environment
-    // variable.
+    // As in Swarm, the container gets the names of each kind of resource, or else the amount.
     new TreeMap<>(reserved)
-        .forEach((name, amount) ->
-            env.add(RESOURCE_ENV_PREFIX + name.toUpperCase(Locale.ROOT) + "=" + amount));
+        .forEach((kind, amount) -> {
+          List<String> values =
+              task.namedResources().getOrDefault(kind, List.of(amount.toString()));
+          env.add(
+              RESOURCE_ENV_PREFIX + kind.toUpperCase(Locale.ROOT) + "=" + String.join(",", values));
+        });
     return env;
   }
 

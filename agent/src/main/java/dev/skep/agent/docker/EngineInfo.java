@@ -12,9 +12,11 @@ import dev.skep.api.model.EngineFeature;
 import dev.skep.api.model.Node;
 import dev.skep.api.state.FeatureLevel;
 import dev.skep.api.wire.docker.ApiVersion;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BiConsumer;
 
 /** Interprets the engine's {@code /info} and {@code /version} responses. */
 final class EngineInfo {
@@ -55,7 +57,8 @@ final class EngineInfo {
         null,
         FeatureLevel.supported(),
         null,
-        Runtime.getRuntime().maxMemory());
+        Runtime.getRuntime().maxMemory(),
+        namedResources(info));
   }
 
   /** Rejects a container that uses a feature that the engine would silently ignore. */
@@ -99,17 +102,40 @@ final class EngineInfo {
     return orEmpty(info.getSecurityOptions()).contains("name=" + name);
   }
 
-  /** Sums the engine's {@code node-generic-resources}. Each named resource counts as one. */
+  /** Sums the engine's {@code node-generic-resources}. Each name counts as one. */
   private static Map<String, Long> genericResources(SystemInfo info) {
-    Map<String, Long> resources = new HashMap<>();
+    Map<String, Long> amounts = new HashMap<>();
+    forEachResource(
+        info,
+        (kind, value) -> {
+          if (value instanceof Number number) {
+            amounts.merge(kind, number.longValue(), Long::sum);
+          }
+        });
+    namedResources(info).forEach((kind, names) -> amounts.put(kind, (long) names.size()));
+    return amounts;
+  }
+
+  private static Map<String, List<String>> namedResources(SystemInfo info) {
+    Map<String, List<String>> named = new HashMap<>();
+    forEachResource(
+        info,
+        (kind, value) -> {
+          if (value instanceof String name) {
+            named.computeIfAbsent(kind, _ -> new ArrayList<>()).add(name);
+          }
+        });
+    named.replaceAll((_, names) -> names.stream().distinct().toList());
+    return named;
+  }
+
+  private static void forEachResource(SystemInfo info, BiConsumer<String, Object> action) {
     for (var entry : orEmpty(info.genericResources)) {
       for (GenericResource spec : entry.values()) {
-        if (spec != null && spec.kind() != null) {
-          long amount = spec.value() instanceof Number number ? number.longValue() : 1;
-          resources.merge(spec.kind(), amount, Long::sum);
+        if (spec != null && spec.kind() != null && spec.value() != null) {
+          action.accept(spec.kind(), spec.value());
         }
       }
     }
-    return resources;
   }
 }

@@ -206,14 +206,6 @@ record EngineSettings(
               "selects a sandbox with its own kernel, in which service names and the proxy can fail; set it to 'runc', and set 'runtime' on the services that need the sandbox",
               null));
     }
-    if (orEmpty(info.genericResources).stream()
-        .anyMatch(it -> it.get("NamedResourceSpec") != null)) {
-      found.add(
-          problem(
-              "node-generic-resources",
-              "names single devices, but a task gets only a count in its DOCKER_RESOURCE variable; use a count such as 'gpu=2', and select devices with 'device_ids'",
-              task -> !task.spec().resources().reservations().generic().isEmpty()));
-    }
     return found;
   }
 

@@ -366,6 +366,8 @@ class DockerEngineTest {
 
     assertThat(EngineInfo.describe(EngineInfo.query(engine), "1").genericResources())
         .isEqualTo(Map.of("ssd", 3L, "gpu", 1L));
+    assertThat(EngineInfo.describe(EngineInfo.query(engine), "1").namedResources())
+        .isEqualTo(Map.of("gpu", List.of("7")));
     assertThat(EngineSwarmInfo.of(engine).isActive()).isTrue();
   }
 

@@ -120,7 +120,6 @@ class EngineSettingsTest {
           selinux-enabled        | '' | '' | "SecurityOptions": ["name=selinux"],
           rootless               | '' | '' | "SecurityOptions": ["name=rootless"],
           default-runtime        | '' | '' | "DefaultRuntime": "runsc",
-          node-generic-resources | '' | '' | "GenericResources": [{"NamedResourceSpec": {"Kind": "gpu", "Value": "a"}}],
           """)
   void unsupportedSettingIsReportedAndDocumented(String key, String flags, String file, String info)
       throws Exception {

@@ -1,6 +1,7 @@
 package dev.skep.api.model;
 
 import dev.skep.api.Id;
+import dev.skep.api.SinceLevel;
 import dev.skep.api.Withers;
 import dev.skep.api.engine.OverlayOptions;
 import dev.skep.api.value.Cidr;
@@ -147,16 +148,41 @@ public record Network(Metadata meta, Spec spec, @Nullable Status status)
    * @param vni the VXLAN network identifier (RFC 7348)
    * @param subnets the subnets from which addresses are allocated
    * @param loadBalancers the per-node load balancer allocations, sorted by node ID
+   * @param released the addresses that tasks and services have released, oldest first. Clients may
+   *     still remember them, so they are reused last. An address stays listed when it is reused.
    */
   @Withers
-  public record Status(int vni, List<Subnet> subnets, List<LoadBalancer> loadBalancers)
+  public record Status(
+      int vni,
+      List<Subnet> subnets,
+      List<LoadBalancer> loadBalancers,
+      @SinceLevel(2) List<ReleasedAddress> released)
       implements NetworkStatusBuilder.With {
+    /** Maximum number of released addresses that a network records. It covers a /22 subnet. */
+    public static final int MAX_RELEASED = 1_024;
+
     public Status {
+      released = Immutable.list(released);
       subnets = Immutable.list(subnets);
       loadBalancers =
           Immutable.list(loadBalancers).stream()
               .sorted(Comparator.comparing(LoadBalancer::node))
               .toList();
+    }
+
+    /** Creates the status of a network on which no address has been released. */
+    public Status(int vni, List<Subnet> subnets, List<LoadBalancer> loadBalancers) {
+      this(vni, subnets, loadBalancers, List.of());
+    }
+
+    /** Returns the address that a task's slot has kept, or empty if there is none. */
+    public Optional<Ipv4> findSlotAddress(Task task) {
+      for (ReleasedAddress entry : released) {
+        if (entry.slot() == task.slot() && task.service().equals(entry.service())) {
+          return Optional.of(entry.address());
+        }
+      }
+      return Optional.empty();
     }
 
     /** Returns whether an address can be allocated to a task, service, or load balancer. */
@@ -190,6 +216,25 @@ public record Network(Metadata meta, Spec spec, @Nullable Status status)
     /** Returns the total number of addresses available to tasks, services, and nodes. */
     public long capacity() {
       return subnets.stream().mapToLong(Subnet::capacity).sum();
+    }
+  }
+
+  /**
+   * An address that a task or service has released.
+   *
+   * @param service the service whose slot keeps the address for its next task, or null if no slot
+   *     keeps it
+   * @param slot the number of that slot, or 0
+   */
+  public record ReleasedAddress(Ipv4 address, @Nullable Id service, int slot) {
+    /** Returns the entry for an address that no slot keeps. */
+    public static ReleasedAddress of(Ipv4 address) {
+      return new ReleasedAddress(address, null, 0);
+    }
+
+    /** Returns whether one slot keeps both addresses. */
+    public boolean hasSameSlot(ReleasedAddress other) {
+      return service != null && slot == other.slot && service.equals(other.service);
     }
   }
 

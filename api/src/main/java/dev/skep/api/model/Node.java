@@ -365,6 +365,8 @@ public record Node(
    *     unknown
    * @param diskPressure the node's nearly full disk, or null if it has none
    * @param heapBytes the maximum heap size of the node's daemon, or 0 if it is unknown
+   * @param namedResources the names of the generic resources that have names, by kind. Each also
+   *     counts as one in {@code genericResources}.
    */
   @Withers
   public record Description(
@@ -387,10 +389,12 @@ public record Node(
       @Nullable Tls tls,
       int featureLevel,
       @Nullable DiskPressure diskPressure,
-      long heapBytes)
+      long heapBytes,
+      @SinceLevel(2) Map<String, List<String>> namedResources)
       implements NodeDescriptionBuilder.With {
     public Description {
       genericResources = Immutable.map(genericResources);
+      namedResources = Immutable.map(namedResources);
       engineLabels = Immutable.map(engineLabels);
       plugins = Immutable.list(plugins);
       dataPathAddress = Immutable.string(dataPathAddress);
@@ -401,7 +405,7 @@ public record Node(
     public static Description unknown(String hostname) {
       return new Description(
           hostname, "", "", 0, 0, Map.of(), "", Map.of(), List.of(), "", "", "", List.of(), null,
-          null, false, null, 0, null, 0);
+          null, false, null, 0, null, 0, Map.of());
     }
 
     /**

@@ -37,8 +37,9 @@ import org.jspecify.annotations.Nullable;
  * @param slotNode for a task of a global service or job, the node that acts as its slot and is the
  *     only node it can run on; null for numbered slots. The node may have left the cluster.
  * @param addresses the task's addresses, in the order of {@link ServiceSpec#addressedNetworks};
- *     empty until they are allocated. They remain listed after the task terminates, but are then no
- *     longer reserved for it.
+ *     empty until they are allocated. If the slot has kept its addresses, those replace them when
+ *     the task is assigned. They remain listed after the task terminates, but are then no longer
+ *     reserved for it.
  * @param partOfRollout whether the task introduces a new spec to its slot, because its predecessor
  *     ran a different spec or failed to start the new one. These tasks determine whether an update
  *     succeeds.
@@ -55,6 +56,8 @@ import org.jspecify.annotations.Nullable;
  *     not count as a restart attempt, and keeps its capacity during a hold.
  * @param canary whether the task is a {@linkplain RolloutSpec.Canary canary}. Its slot is not one
  *     of the service's replicas, and only the proxy sends requests to it.
+ * @param namedResources the names of the generic resources that the task got with its node, by
+ *     kind. They are free again when it terminates.
  */
 @Withers
 public record Task(
@@ -74,7 +77,8 @@ public record Task(
     @JsonInclude(JsonInclude.Include.NON_DEFAULT) int precedingFailures,
     @Nullable Id moveTarget,
     @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean displacement,
-    @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean canary)
+    @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean canary,
+    @SinceLevel(2) Map<String, List<String>> namedResources)
     implements Resource, TaskBuilder.With {
   /** The reasons for which a controller takes a task off its node. */
   public enum EvictionCause {
@@ -96,6 +100,7 @@ public record Task(
 
   public Task {
     addresses = Immutable.list(addresses);
+    namedResources = Immutable.map(namedResources);
   }
 
   /**
@@ -125,7 +130,8 @@ public record Task(
         0,
         null,
         false,
-        false);
+        false,
+        Map.of());
   }
 
   /** Returns an equal task that reuses the given ID instances, to save memory. */

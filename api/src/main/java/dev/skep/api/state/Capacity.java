@@ -4,10 +4,15 @@ import dev.skep.api.model.Node;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.PublishedPort;
 import dev.skep.api.model.ServiceSpec.PublishedPort.PublishMode;
+import dev.skep.api.model.Task;
 import dev.skep.api.model.TaskSpec;
 import dev.skep.api.state.index.NodeReservations;
+import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -51,6 +56,36 @@ public final class Capacity {
     return requirement.getValue()
         <= available.genericResources().getOrDefault(requirement.getKey(), 0L)
             - reservations.reserved(requirement.getKey());
+  }
+
+  /**
+   * Returns a task that is being assigned, with a name for each generic resource that it reserves
+   * and that the node names. The names of tasks that have not terminated are in use.
+   */
+  static Task withNamedResources(StateDraft draft, Node node, Task task) {
+    Map<String, List<String>> offered = node.description().namedResources();
+    if (offered.isEmpty()) {
+      return task;
+    }
+    Map<String, List<String>> assigned = new TreeMap<>();
+    draft
+        .specOf(task.revision())
+        .task()
+        .resources()
+        .reservations()
+        .generic()
+        .forEach((kind, amount) -> {
+          if (offered.containsKey(kind)) {
+            Set<String> free = new LinkedHashSet<>(offered.get(kind));
+            draft
+                .tasksOnNode(node.id())
+                .filter(Task::occupiesNode)
+                .flatMap(other -> other.namedResources().getOrDefault(kind, List.of()).stream())
+                .forEach(free::remove);
+            assigned.put(kind, free.stream().limit(Math.max(0, amount)).toList());
+          }
+        });
+    return task.withNamedResources(assigned);
   }
 
   /**

@@ -58,6 +58,7 @@ final class Commit {
     if (routeConflict != null) {
       return reject(tx.id(), new TransactionOutcome.Rejected(routeConflict));
     }
+    AddressHistory.record(before, draft);
     TransactionOutcome outcome = new TransactionOutcome.Accepted(draft.revision());
     return new ApplyResult(draft.finish(tx.id(), outcome), outcome, draft.changes());
   }
@@ -211,7 +212,11 @@ final class Commit {
     }
     if (rejection == null) {
       Task.Status status = Task.Status.of(TaskState.ASSIGNED, assign.message());
-      draft.replace(task, task.withNode(node.get().id()).withStatus(status.withAt(draft.time())));
+      Task assigned =
+          Capacity.withNamedResources(
+              draft, node.get(), AddressHistory.withSlotAddresses(draft, task));
+      draft.replace(
+          task, assigned.withNode(node.get().id()).withStatus(status.withAt(draft.time())));
       draft.setWaitReason(Kind.TASK, task.id(), null);
     }
     return rejection;

@@ -30,6 +30,12 @@ public final class FeatureLevel {
   /** The level from which a node can be renamed, and only a rename changes its stored hostname. */
   public static final int NODE_RENAME = 2;
 
+  /** The level from which a network records its released addresses, and slots keep theirs. */
+  public static final int ADDRESS_HISTORY = 2;
+
+  /** The level from which generic resources are assigned by name. */
+  public static final int NAMED_RESOURCES = 2;
+
   private static final int SUPPORTED = 2;
 
   private FeatureLevel() {}

@@ -143,6 +143,13 @@ public record VolumeUse(String name, boolean writable, Scope scope) {
         && of(ANY_SERVICE, spec, spec.mode(), 1).stream().anyMatch(VolumeUse::pins);
   }
 
+  /**
+   * Returns whether each replica of a spec has its own data, so that its slot keeps its addresses.
+   */
+  public static boolean hasStableIdentity(ServiceSpec spec) {
+    return !spec.isJob() && pinsVolumes(spec);
+  }
+
   /** Returns whether the tasks of a spec mount a named local volume. */
   public static boolean usesVolumes(ServiceSpec spec) {
     return !of(ANY_SERVICE, spec, spec.mode(), 1).isEmpty();

@@ -64,7 +64,8 @@ public final class Samples {
             null,
             0,
             null,
-            0);
+            0,
+            Map.of());
     return new Node(
         Metadata.of(id(name), name, Map.of()),
         Node.Role.MANAGER,

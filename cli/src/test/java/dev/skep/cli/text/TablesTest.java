@@ -42,7 +42,8 @@ class TablesTest {
             Map.of(),
             List.of(),
             runtime,
-            "0.1.0");
+            "0.1.0",
+            Map.of());
     return new NodeView(
         id,
         hostname,

@@ -339,7 +339,8 @@ final class AllocationRound {
         allocationCount++;
         mutations.add(
             new Mutation.AllocateTask(
-                task.id(), names.stream().map(allocator::allocateAddress).toList()));
+                task.id(),
+                names.stream().map(name -> allocator.allocateAddress(name, task)).toList()));
       } else if (setWaitReason(Kind.TASK, task.id(), reason.get())) {
         reportedReason = reason;
       }

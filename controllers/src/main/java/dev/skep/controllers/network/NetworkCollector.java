@@ -111,11 +111,12 @@ final class NetworkCollector {
         .filter(Task::holdsAddresses)
         .forEach(task -> {
           @Nullable Id node = task.node();
+          List<String> names =
+              networks.computeIfAbsent(task.revision(), id -> spec(id).addressedNetworks());
           if (node != null) {
-            add(
-                task,
-                node,
-                networks.computeIfAbsent(task.revision(), id -> spec(id).addressedNetworks()));
+            add(task, node, names);
+          } else {
+            names.forEach(name -> Objects.requireNonNull(byName.get(name)).addPending(task));
           }
         });
   }

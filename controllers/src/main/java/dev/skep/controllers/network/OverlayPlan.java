@@ -131,6 +131,11 @@ final class OverlayPlan {
     service.add(task, backend);
   }
 
+  /** Records a task that waits for a node, if its service is on the network. */
+  void addPending(Task task) {
+    Optional.ofNullable(plans.get(task.service())).ifPresent(plan -> plan.addPending(task));
+  }
+
   /** Finalizes the overlay plan and discards intermediate data that nodes do not need. */
   void complete() {
     endpoints = List.copyOf(endpointsByAddress.values());

@@ -1,5 +1,6 @@
 package dev.skep.controllers.network;
 
+import dev.skep.api.engine.PlaceholderContext;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.RolloutSpec;
 import dev.skep.api.model.Route;
@@ -8,6 +9,7 @@ import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.PublishedPort;
 import dev.skep.api.model.ServiceSpec.PublishedPort.PublishMode;
 import dev.skep.api.model.Task;
+import dev.skep.api.state.VolumeUse;
 import dev.skep.api.value.HostIp;
 import dev.skep.api.value.Ipv4;
 import dev.skep.api.wire.agent.NodeNetworks;
@@ -28,9 +30,13 @@ final class ServicePlan {
           .thenComparingLong(member -> member.task.meta().version())
           .thenComparing(member -> member.task.id());
 
+  /** Bounds the names that a node indexes for slots without a task. */
+  private static final int MAX_SLOT_NAMES = 1_024;
+
   private final Service service;
   private final ServiceSpec spec;
   private final List<Member> members = new ArrayList<>();
+  private int highestSlot;
 
   /** A task and its load balancer backend. */
   private record Member(Task task, Backend backend) {}
@@ -50,14 +56,14 @@ final class ServicePlan {
   }
 
   /**
-   * Returns the service's entry in the network configuration, or empty if its virtual IP has not
-   * been allocated yet.
+   * Returns the service's entry in the network configuration, or empty if its virtual IP on the
+   * ingress network has not been allocated yet. On other networks, its names exist from the start.
    */
   Optional<NodeNetworks.Service> forNetwork(String network) {
     Optional<Ipv4> address = service.allocatedEndpoint().findAddress(network);
     boolean awaitsVirtualIp =
         address.isEmpty() && !service.isRemoving() && spec.vipNetworks().contains(network);
-    return awaitsVirtualIp
+    return awaitsVirtualIp && network.equals(Network.INGRESS)
         ? Optional.empty()
         : Optional.of(
             new NodeNetworks.Service(
@@ -70,7 +76,26 @@ final class ServicePlan {
                     : ingressPorts(),
                 tasks(),
                 network.equals(Network.INGRESS) ? routedPorts() : List.of(),
-                network.equals(Network.INGRESS) ? watchedUpdate() : null));
+                network.equals(Network.INGRESS) ? watchedUpdate() : null,
+                network.equals(Network.INGRESS) || service.isRemoving() ? null : slotNames()));
+  }
+
+  /** Records a task that waits for a node. Its slot can be above the number of replicas. */
+  void addPending(Task task) {
+    highestSlot = Math.max(highestSlot, task.slot());
+  }
+
+  private NodeNetworks.@Nullable SlotNames slotNames() {
+    String hostname = spec.task().container().hostname();
+    if (hostname.isEmpty() || spec.isJob()) {
+      return null;
+    }
+    int slots = Math.clamp(Math.max(spec.replicas().orElse(1), highestSlot), 0, MAX_SLOT_NAMES);
+    int marker = spec.replicas().isPresent() ? Integer.MAX_VALUE : 0;
+    return PlaceholderContext.expandForSlot(hostname, service.id(), spec, marker)
+        .map(name -> List.of(name.split(String.valueOf(Integer.MAX_VALUE), -1)))
+        .map(parts -> new NodeNetworks.SlotNames(parts, slots, VolumeUse.hasStableIdentity(spec)))
+        .orElse(null);
   }
 
   private NodeNetworks.@Nullable WatchedUpdate watchedUpdate() {

@@ -7,6 +7,7 @@ import dev.skep.api.model.NodeNetworkStatus.Attachment;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.Task;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.Ipv4;
 import dev.skep.api.value.Kind;
@@ -101,7 +102,8 @@ final class SubnetAllocator {
         status,
         state.networkUsage(name),
         reserved.getOrDefault(name, Set.of()),
-        state.idByName(Kind.NETWORK, name).map(standalone::get).orElse(Set.of()));
+        state.idByName(Kind.NETWORK, name).map(standalone::get).orElse(Set.of()),
+        service -> state.service(service).isPresent());
   }
 
   /**
@@ -132,9 +134,9 @@ final class SubnetAllocator {
     return byNetwork;
   }
 
-  /** Allocates an IP address on a network. The network must have a free address. */
-  Ipv4 allocateAddress(String name) {
-    return addresses(name).orElseThrow().allocate();
+  /** Allocates a task's IP address on a network. The network must have a free address. */
+  Ipv4 allocateAddress(String name, Task task) {
+    return addresses(name).orElseThrow().allocate(task);
   }
 
   /**

@@ -17,8 +17,9 @@
  *       keeps them until the node reports again, the node is removed, or the task is orphaned.
  *   <li>Allocations are stored on their owner, so deleting the owner releases them immediately and
  *       exactly once.
- *   <li>The lowest free address or port is allocated first, and a service is allocated before its
- *       tasks.
+ *   <li>The least recently used address and the lowest free port are allocated first, and a service
+ *       is allocated before its tasks.
+ *   <li>An address that a slot keeps goes to another owner only if no other address is free.
  *   <li>An address that a node reports for a standalone container is not allocated.
  *   <li>If a pool is exhausted, the object gets a wait reason and is reconciled again when part of
  *       the pool is released.

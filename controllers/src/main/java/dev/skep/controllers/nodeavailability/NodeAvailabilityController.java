@@ -8,6 +8,7 @@ import dev.skep.api.model.NodeNetworkStatus;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.FeatureLevel;
 import dev.skep.api.state.Mutation;
 import dev.skep.controllers.Controller;
 import dev.skep.controllers.Observations;
@@ -21,6 +22,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -130,6 +132,7 @@ public final class NodeAvailabilityController
     Optional<NodeObservation> observation =
         observations
             .node(key)
+            .map(seen -> forFeatureLevel(seen, state))
             .map(seen -> withoutForeignKey(endLeaseIfUnreachable(seen, probe, lease), state, key));
     return state
         .node(key)
@@ -143,6 +146,12 @@ public final class NodeAvailabilityController
                 observations.lastArrival(),
                 lease,
                 node.isShuttingDown() && state.tasksOnNode(key).anyMatch(Task::occupiesNode)));
+  }
+
+  private static NodeObservation forFeatureLevel(NodeObservation observation, ClusterState state) {
+    return state.featureLevel() >= FeatureLevel.NAMED_RESOURCES
+        ? observation
+        : observation.withDescription(observation.description().withNamedResources(Map.of()));
   }
 
   /**

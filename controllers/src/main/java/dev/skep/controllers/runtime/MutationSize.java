@@ -6,6 +6,7 @@ import dev.skep.api.model.Reason;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.state.Mutation;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -93,6 +94,7 @@ final class MutationSize {
   private static int description(Node.Description description) {
     int entries =
         description.genericResources().size()
+            + description.namedResources().values().stream().mapToInt(List::size).sum()
             + description.engineLabels().size()
             + description.plugins().size()
             + description.conflictingPorts().size();

@@ -45,7 +45,8 @@ class ConstraintTest {
                 null,
                 current.featureLevel(),
                 null,
-                0));
+                0,
+                Map.of()));
   }
 
   @ParameterizedTest(name = "{0}: {1}")

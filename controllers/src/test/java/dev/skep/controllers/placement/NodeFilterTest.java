@@ -291,7 +291,8 @@ class NodeFilterTest {
             null,
             current.featureLevel(),
             null,
-            0));
+            0,
+            Map.of()));
   }
 
   @ParameterizedTest(name = "{0} on an engine with {1}: {2}")

@@ -239,7 +239,8 @@ class ConstraintEnforcementControllerTest {
         null,
         current.featureLevel(),
         null,
-        0);
+        0,
+        Map.of());
   }
 
   @Test

@@ -19,7 +19,7 @@ public sealed interface DnsAnswer {
   /**
    * The PTR record of an address.
    *
-   * @param name the hostname, qualified with the network name
+   * @param name a slot's hostname, or a name that is qualified with the network name
    */
   record HostName(String name) implements DnsAnswer {}
 

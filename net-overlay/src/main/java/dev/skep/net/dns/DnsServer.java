@@ -99,6 +99,7 @@ public final class DnsServer implements AutoCloseable {
     this.responder =
         new Responder(
             () -> records,
+            new SearchFilter(new ResolvConf(ResolvConf.HOST_PATH)::searchDomains, System::nanoTime),
             new Forwarder(
                 loop.next(),
                 new Upstreams(this::upstreams, System::nanoTime),

@@ -3,6 +3,7 @@ package dev.skep.net.dns;
 import dev.skep.api.Id;
 import dev.skep.api.model.NodeNetworkStatus.Attachment;
 import dev.skep.api.value.Ipv4;
+import dev.skep.api.wire.agent.NodeNetworks;
 import dev.skep.api.wire.agent.NodeNetworks.Backend;
 import dev.skep.api.wire.agent.NodeNetworks.Backend.State;
 import dev.skep.api.wire.agent.NodeNetworks.Overlay;
@@ -58,6 +59,7 @@ final class NameIndex {
   private final Map<OwnName, Ipv4> ownAddresses = new HashMap<>();
   private final Map<String, Entry> entries = new HashMap<>();
   private final Map<Ipv4, String> names = new HashMap<>();
+  private final Map<Ipv4, String> hostnames = new HashMap<>();
 
   NameIndex(Overlay overlay) {
     // The ingress network has no DNS records. It only carries published-port traffic, and clients
@@ -66,6 +68,7 @@ final class NameIndex {
       for (Service service : overlay.services()) {
         addService(service);
         service.tasks().forEach(this::addTask);
+        addSlots(service);
       }
       overlay.containers().forEach(container -> addContainer(container.attachment()));
       overlay.services().forEach(this::addOwnNames);
@@ -142,6 +145,16 @@ final class NameIndex {
     names.put(task.address(), task.name());
   }
 
+  private void addSlots(Service service) {
+    NodeNetworks.SlotNames slots = service.slots();
+    if (slots != null) {
+      slots.hostnames().forEach(name -> add(name, Precedence.UNAVAILABLE, List.of()));
+      service.tasks().stream()
+          .filter(task -> slots.reverse() && !task.hostname().isEmpty())
+          .forEach(task -> hostnames.put(task.address(), task.hostname()));
+    }
+  }
+
   private void addContainer(Attachment container) {
     List<Ipv4> addresses = List.of(container.address());
     container.names().forEach(name -> add(name, Precedence.SERVING, addresses));
@@ -179,6 +192,11 @@ final class NameIndex {
   private Optional<List<Ipv4>> addresses(String name) {
     return Optional.ofNullable(entries.get(name))
         .map(entry -> entry.addresses().stream().distinct().toList());
+  }
+
+  /** Returns the hostname of the slot that keeps an address, or empty if there is none. */
+  Optional<String> hostname(Ipv4 address) {
+    return Optional.ofNullable(hostnames.get(address));
   }
 
   /** Returns the name of the service or container that has an address. */

@@ -38,6 +38,7 @@ public final class ResolvConf implements Supplier<List<InetSocketAddress>> {
   private final Path file;
   private @Nullable FileStamp version;
   private List<InetSocketAddress> servers = List.of();
+  private List<String> searchDomains = List.of();
 
   /** File attributes that are used to detect changes without reading the file. */
   private record FileStamp(@Nullable Object key, long modified, long size) {}
@@ -72,12 +73,22 @@ public final class ResolvConf implements Supplier<List<InetSocketAddress>> {
 
   @Override
   public List<InetSocketAddress> get() {
+    refresh();
+    return servers;
+  }
+
+  /** Returns the file's search domains, in canonical form. */
+  List<String> searchDomains() {
+    refresh();
+    return searchDomains;
+  }
+
+  private void refresh() {
     FileStamp current = version();
     if (!current.equals(version)) {
       version = current;
       read();
     }
-    return servers;
   }
 
   private FileStamp version() {
@@ -93,9 +104,16 @@ public final class ResolvConf implements Supplier<List<InetSocketAddress>> {
   private void read() {
     // Comments can be in any encoding. ISO 8859-1 maps every byte to a character, so decoding never
     // fails.
-    try (Stream<String> lines = Files.lines(file, StandardCharsets.ISO_8859_1)) {
-      servers = servers(lines);
-    } catch (IOException | java.io.UncheckedIOException e) {
+    try {
+      List<String> lines = Files.readAllLines(file, StandardCharsets.ISO_8859_1);
+      servers = servers(lines.stream());
+      searchDomains =
+          lines.stream()
+              .filter(line -> line.startsWith("search") || line.startsWith("domain"))
+              .flatMap(line -> Stream.of(line.split("\\s+")).skip(1))
+              .map(Question::canonicalize)
+              .toList();
+    } catch (IOException e) {
       LOG.warn(
           "cannot read the host's DNS servers from {}; continuing to use {}", file, servers, e);
     }

@@ -19,7 +19,11 @@ import java.util.random.RandomGenerator;
  * @param random used to shuffle the addresses in a response. Most clients use the first address, so
  *     shuffling spreads the load across tasks.
  */
-record Responder(Supplier<DnsRecords> records, Forwarder forwarder, RandomGenerator random) {
+record Responder(
+    Supplier<DnsRecords> records,
+    SearchFilter search,
+    Forwarder forwarder,
+    RandomGenerator random) {
   /**
    * Sends exactly one response to a query, either immediately or asynchronously.
    *
@@ -37,7 +41,7 @@ record Responder(Supplier<DnsRecords> records, Forwarder forwarder, RandomGenera
     } else if (message.dnsClass() != DnsRecord.CLASS_IN || isZoneTransfer(question.type())) {
       reply.accept(DnsResponseWriter.of(message, DnsResponseCode.REFUSED));
     } else {
-      switch (records.get().resolve(question, client)) {
+      switch (search.apply(question, client, records.get().resolve(question, client))) {
         case DnsAnswer.NoRecords.FORWARD -> forward(query, client, reply);
         case DnsAnswer response -> reply.accept(encode(query, response));
       }

@@ -50,12 +50,16 @@ final class Zone {
   }
 
   /**
-   * Returns the name for an address, qualified with the network name. Tasks that are no longer
+   * Returns the hostname of the slot that keeps an address, because peers compare it with
+   * certificates. Any other name is qualified with the network name. Tasks that are no longer
    * returned by forward lookups keep their reverse record, which helps to identify addresses found
    * in logs.
    */
   Optional<String> reverseLookup(Ipv4 address) {
-    return index().name(address).map(name -> name + "." + network).filter(DnsName::isEncodable);
+    return index()
+        .hostname(address)
+        .or(() -> index().name(address).map(name -> name + "." + network))
+        .filter(DnsName::isEncodable);
   }
 
   /** Returns whether one of the network's subnets contains the whole address range. */

@@ -37,6 +37,7 @@ class DnsQueryFuzzTest implements FuzzTarget {
   private final Responder responder =
       new Responder(
           () -> records,
+          new SearchFilter(() -> List.of("office.test"), System::nanoTime),
           new Forwarder(
               new EmbeddedChannel().eventLoop(),
               new Upstreams(_ -> List.of(), () -> 0),

@@ -197,7 +197,8 @@ record HostRuntime(
         null,
         FeatureLevel.supported(),
         null,
-        jvm.maxMemory());
+        jvm.maxMemory(),
+        Map.of());
   }
 
   /**

@@ -381,7 +381,8 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
         null,
         FeatureLevel.supported(),
         null,
-        0);
+        0,
+        Map.of());
   }
 
   @Override

@@ -106,7 +106,8 @@ final class SyntheticCluster {
             null,
             FeatureLevel.supported(),
             null,
-            0);
+            0,
+            Map.of());
     return new Node(
         Metadata.of(nodeId(number), name, labels),
         Node.Role.WORKER,

@@ -142,7 +142,8 @@ final class SimWorld {
         null,
         FeatureLevel.supported(),
         null,
-        0);
+        0,
+        Map.of());
   }
 
   private void initialize() {

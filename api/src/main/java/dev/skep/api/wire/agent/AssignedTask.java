@@ -43,6 +43,7 @@ import java.util.stream.Stream;
  * @param stackGroup names the stacks of the deployer that wrote the spec, such as {@code team-*},
  *     or is empty if an administrator wrote it
  * @param nodeName the node's hostname for templates, or empty if the leader runs skep 0.1
+ * @param namedResources the names of the task's generic resources, by kind
  */
 @Withers
 public record AssignedTask(
@@ -62,7 +63,8 @@ public record AssignedTask(
     boolean started,
     long logLimitBytes,
     String stackGroup,
-    String nodeName)
+    String nodeName,
+    Map<String, List<String>> namedResources)
     implements AssignedTaskBuilder.With {
   public AssignedTask {
     serviceLabels = Map.copyOf(serviceLabels);
@@ -70,6 +72,7 @@ public record AssignedTask(
     addresses = List.copyOf(addresses);
     logins = Immutable.list(logins);
     stackGroup = Objects.requireNonNullElse(stackGroup, "");
+    namedResources = Immutable.map(namedResources);
     nodeName = Immutable.string(nodeName);
   }
 
@@ -106,7 +109,8 @@ public record AssignedTask(
         started,
         0,
         "",
-        "");
+        "",
+        Map.of());
   }
 
   /**

@@ -11,6 +11,8 @@ import dev.skep.api.value.Ipv4;
 import dev.skep.api.value.Protocol;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -178,6 +180,7 @@ public record NodeNetworks(
    *     only on the ingress network
    * @param update the update whose responses the proxy counts, or null if there is none; set only
    *     on the ingress network
+   * @param slots the hostnames of the service's slots, or null if they have none
    */
   @Withers
   public record Service(
@@ -188,7 +191,8 @@ public record NodeNetworks(
       List<IngressPort> ports,
       List<Backend> tasks,
       List<Integer> routedPorts,
-      @Nullable WatchedUpdate update)
+      @Nullable WatchedUpdate update,
+      @Nullable SlotNames slots)
       implements NetworkStateLine, NodeNetworksServiceBuilder.With {
     public Service {
       aliases = List.copyOf(aliases);
@@ -205,7 +209,7 @@ public record NodeNetworks(
         @Nullable Ipv4 address,
         List<IngressPort> ports,
         List<Backend> tasks) {
-      this(id, name, aliases, address, ports, tasks, List.of(), null);
+      this(id, name, aliases, address, ports, tasks, List.of(), null, null);
     }
 
     /** Returns whether this is the proxy, even if it is being removed and has released its name. */
@@ -213,6 +217,25 @@ public record NodeNetworks(
       return name.isEmpty()
           ? tasks.stream().anyMatch(task -> task.name().startsWith(ProxyService.NAME + "."))
           : ProxyService.isProxy(name);
+    }
+  }
+
+  /**
+   * The hostnames of a service's slots, which exist even while a slot has no task.
+   *
+   * @param parts the literal parts of a hostname, between which the slot number is inserted
+   * @param highestSlot the highest slot number
+   * @param reverse whether a task's hostname is the reverse record of its address
+   */
+  public record SlotNames(List<String> parts, int highestSlot, boolean reverse) {
+    public SlotNames {
+      parts = List.copyOf(parts);
+    }
+
+    /** Returns the hostname of each slot. */
+    public Stream<String> hostnames() {
+      return IntStream.rangeClosed(1, highestSlot)
+          .mapToObj(slot -> String.join(String.valueOf(slot), parts));
     }
   }
 

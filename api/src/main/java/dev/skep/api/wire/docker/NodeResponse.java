@@ -5,6 +5,7 @@ import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.api.wire.rest.HostView;
 import dev.skep.api.wire.rest.NodeView;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -47,7 +48,9 @@ public final class NodeResponse {
             .put("Platform.OS", Tree.of(host.os()))
             .put("Resources.NanoCPUs", Tree.of(host.nanoCpus()))
             .put("Resources.MemoryBytes", Tree.of(host.memoryBytes()))
-            .putIfNotEmpty("Resources.GenericResources", generic(host.genericResources()))
+            .putIfNotEmpty(
+                "Resources.GenericResources",
+                generic(host.genericResources(), host.namedResources()))
             .put("Engine.EngineVersion", Tree.of(host.engineVersion()))
             .putIfNotEmpty("Engine.Labels", Tree.ofSortedStringMap(host.engineLabels()))
             .putIfNotEmpty(
@@ -59,15 +62,26 @@ public final class NodeResponse {
         .build();
   }
 
-  private static Tree generic(Map<String, Long> amounts) {
-    List<Map.Entry<String, Long>> sorted = List.copyOf(new TreeMap<>(amounts).entrySet());
-    return Tree.of(sorted.stream().map(NodeResponse::discrete).toList());
+  /** Returns one entry for each name, and one for each kind of resource that has no names. */
+  static Tree generic(Map<String, Long> amounts, Map<String, List<String>> names) {
+    List<Mapping> entries = new ArrayList<>();
+    new TreeMap<>(amounts)
+        .forEach((kind, amount) -> {
+          if (names.containsKey(kind)) {
+            names
+                .get(kind)
+                .forEach(name -> entries.add(resource("NamedResourceSpec", kind, Tree.of(name))));
+          } else {
+            entries.add(resource("DiscreteResourceSpec", kind, Tree.of(amount)));
+          }
+        });
+    return Tree.of(entries);
   }
 
-  private static Mapping discrete(Map.Entry<String, Long> amount) {
+  private static Mapping resource(String type, String kind, Tree value) {
     return new JsonObjectBuilder()
-        .put("DiscreteResourceSpec.Kind", Tree.of(amount.getKey()))
-        .put("DiscreteResourceSpec.Value", Tree.of(amount.getValue()))
+        .put(type + ".Kind", Tree.of(kind))
+        .put(type + ".Value", value)
         .build();
   }
 

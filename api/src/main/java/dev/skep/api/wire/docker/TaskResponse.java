@@ -57,6 +57,11 @@ public final class TaskResponse {
                 "NetworksAttachments",
                 spec.map(value -> attachments(state, task, value, networks))
                     .orElse(Tree.of(List.of())));
+    spec.filter(_ -> task.node() != null)
+        .map(value -> value.task().resources().reservations().generic())
+        .ifPresent(amounts ->
+            json.putIfNotEmpty(
+                "GenericResources", NodeResponse.generic(amounts, task.namedResources())));
     jobIteration.ifPresent(
         number -> json.nested("JobIteration", true).putIfNotEmpty("Index", Tree.of(number)));
     return json.put("Volumes", Scalar.NULL_VALUE).build();

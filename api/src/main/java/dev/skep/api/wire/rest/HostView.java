@@ -18,6 +18,7 @@ import java.util.Map;
  * @param plugins the engine's plugins, as {@code type/name}
  * @param runtime {@code docker}, or {@code simulated} if the node does not run real containers
  * @param skepVersion the agent's version
+ * @param namedResources the names of the generic resources that have names, by kind
  */
 public record HostView(
     String hostname,
@@ -30,13 +31,15 @@ public record HostView(
     Map<String, String> engineLabels,
     List<String> plugins,
     String runtime,
-    String skepVersion) {
+    String skepVersion,
+    Map<String, List<String>> namedResources) {
   /** Name of the simulated runtime, which does not start real containers. */
   public static final String SIMULATED = "simulated";
 
   public HostView {
     genericResources = WireDefaults.map(genericResources);
     engineLabels = WireDefaults.map(engineLabels);
+    namedResources = WireDefaults.map(namedResources);
     plugins = Immutable.list(plugins);
   }
 }

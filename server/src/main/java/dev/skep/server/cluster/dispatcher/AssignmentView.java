@@ -91,7 +91,8 @@ final class AssignmentView {
               task.state() == TaskState.RUNNING,
               state.settings().effectiveLogLimitBytes(),
               stackGroup(revision),
-              state.node(node).map(it -> it.description().hostname()).orElse(""));
+              state.node(node).map(it -> it.description().hostname()).orElse(""),
+              task.namedResources());
         });
   }
 
@@ -184,7 +185,8 @@ final class AssignmentView {
         false,
         0,
         stackGroup(state.serviceRevision(service.revision()).orElseThrow()),
-        state.node(node).map(it -> it.description().hostname()).orElse(""));
+        state.node(node).map(it -> it.description().hostname()).orElse(""),
+        Map.of());
   }
 
   /** Returns the registry logins to try for pulling the image of a service's task. */

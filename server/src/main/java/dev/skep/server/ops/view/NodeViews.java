@@ -130,7 +130,8 @@ public final class NodeViews {
         description.engineLabels(),
         description.plugins(),
         description.runtime(),
-        description.skepVersion());
+        description.skepVersion(),
+        description.namedResources());
   }
 
   /** Returns the API spelling of an enum constant: lower case, with hyphens. */

@@ -2,6 +2,7 @@ package dev.skep.server.ops.view;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Event;
+import dev.skep.api.model.Network;
 import dev.skep.api.model.Notification;
 import dev.skep.api.model.Resource;
 import dev.skep.api.model.Task;
@@ -43,11 +44,20 @@ public final class WatchEntries {
   }
 
   /**
-   * Returns whether a change only increments a token's version or advances a notification's
-   * delivery cursor or alerts, which is of no interest to watchers.
+   * Returns whether a change only increments a token's version, records released addresses, or
+   * advances a notification's delivery cursor or alerts, which is of no interest to watchers.
    */
   private static boolean isBookkeeping(Change change) {
-    return change instanceof Change.Updated(Token _, _) || isCursorUpdate(change);
+    return change instanceof Change.Updated(Token _, _)
+        || isCursorUpdate(change)
+        || isRelease(change);
+  }
+
+  private static boolean isRelease(Change change) {
+    return change instanceof Change.Updated(Network before, Network after)
+        && before.status() != null
+        && after.status() != null
+        && !before.status().released().equals(after.status().released());
   }
 
   private static boolean isCursorUpdate(Change change) {
