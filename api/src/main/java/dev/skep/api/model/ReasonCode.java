@@ -805,7 +805,7 @@ public enum ReasonCode {
       "",
       "a placement rule requires another node[: the assigned node {causes}]"),
   SCHEDULING_PENDING(
-      "The task has to change nodes, and other tasks that could take the same node are about to be assigned.",
+      "Other tasks are about to be assigned, and their nodes determine whether the placement rules can be met.",
       "",
       "waiting for other tasks to be scheduled first"),
   LAST_REPLICA(

@@ -45,8 +45,9 @@ public final class Capacity {
             || required.nanoCpus() <= available.nanoCpus() - reservations.nanoCpus())
         && (required.memoryBytes() == 0
             || required.memoryBytes() <= available.memoryBytes() - reservations.memoryBytes())
-        && required.generic().entrySet().stream()
-            .allMatch(requirement -> hasGeneric(available, reservations, requirement));
+        && (required.generic().isEmpty()
+            || required.generic().entrySet().stream()
+                .allMatch(requirement -> hasGeneric(available, reservations, requirement)));
   }
 
   private static boolean hasGeneric(

@@ -288,8 +288,8 @@ final class CandidateNode implements Comparable<CandidateNode> {
     if (PluginFilter.findMissing(node, requirements.plugins()) != null) {
       return NodeFilter.PLUGINS;
     }
-    for (Constraint constraint : requirements.constraints()) {
-      if (!constraint.matches(node)) {
+    for (int i = 0; i < requirements.constraints().size(); i++) {
+      if (!requirements.constraints().get(i).matches(node)) {
         return NodeFilter.CONSTRAINTS;
       }
     }

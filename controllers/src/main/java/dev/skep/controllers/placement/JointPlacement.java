@@ -73,6 +73,11 @@ final class JointPlacement {
 
   /** Returns the services in the given order, except that a target precedes its followers. */
   List<Id> targetsFirst(Collection<Id> services) {
+    // The second sort lets a rule prevail over a preference in the opposite direction.
+    return targetsFirst(targetsFirst(services, false), true);
+  }
+
+  private List<Id> targetsFirst(Collection<Id> services, boolean onlyRules) {
     Set<Id> remaining = new HashSet<>(services);
     List<Id> sorted = new ArrayList<>();
     Deque<Id> path = new ArrayDeque<>();
@@ -82,7 +87,7 @@ final class JointPlacement {
       }
       while (!path.isEmpty()) {
         Optional<Id> target =
-            model.targetsOf(path.getFirst()).filter(remaining::contains).findFirst();
+            model.targetsOf(path.getFirst(), onlyRules).filter(remaining::contains).findFirst();
         target.ifPresent(remaining::remove);
         target.ifPresentOrElse(path::push, () -> sorted.add(path.pop()));
       }

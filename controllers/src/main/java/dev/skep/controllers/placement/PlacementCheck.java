@@ -91,11 +91,37 @@ public final class PlacementCheck {
         && !new RuleViolations(model).suitsCurrentSpec(task);
   }
 
-  /** Returns whether a task {@link #competesForNode} with tasks that are about to be assigned. */
+  /** Returns whether the replacement of a task must wait until other tasks have been assigned. */
   public boolean awaitsScheduler(Task task) {
-    return competesForNode(task)
-        && new RuleViolations(model)
-            .awaitsScheduler(SlotRequest.next(state, service, task.slotKey()));
+    return (awaitsRelatedServices() && changesPlacement(task))
+        || (competesForNode(task)
+            && new RuleViolations(model)
+                .awaitsScheduler(SlotRequest.next(state, service, task.slotKey())));
+  }
+
+  /**
+   * Returns whether a service that is tied to this one has a task that is about to be assigned. A
+   * new rule must not take effect in the meantime, because it could exclude that task's only node.
+   */
+  public boolean awaitsRelatedServices() {
+    return RelatedServices.of(state, service, requirements.spec()).stream()
+        .anyMatch(
+            other -> !other.equals(service) && new RuleViolations(model).hasUnscheduledTask(other));
+  }
+
+  /**
+   * Returns why the rules that an update adds leave no node for the replacement of a task, or empty
+   * if they leave one or the service has no such rules.
+   */
+  public Optional<Reason> whyNewRulesFail(Task task) {
+    return requirements
+            .spec()
+            .task()
+            .placement()
+            .extensions()
+            .equals(specOf(task).task().placement().extensions())
+        ? Optional.empty()
+        : whyUnsatisfiable(task);
   }
 
   /** Returns the nodes for the replacements of tasks, if their ranking depends on other tasks. */

@@ -26,6 +26,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -45,6 +46,7 @@ public final class PlacementModel {
   private final List<CandidateNode> candidates = new ArrayList<>();
   private final Map<Id, TaskRequirements> requirements = new HashMap<>();
   private final Map<Id, List<Link>> links = new HashMap<>();
+  private final Map<Id, List<Integer>> eligible = new HashMap<>();
   private final Map<String, List<Integer>> expected = new HashMap<>();
 
   /** The nodes that have counters for the service that was prepared last. */
@@ -194,20 +196,34 @@ public final class PlacementModel {
     return expected.getOrDefault(service, List.of());
   }
 
+  /** Returns the nodes that satisfy the constraints of a service's current spec. */
+  List<Integer> eligibleNodes(Id service) {
+    return eligible.computeIfAbsent(
+        service,
+        _ -> {
+          NodeEligibility eligibility = NodeEligibility.of(state.spec(service).orElseThrow());
+          return IntStream.range(0, state.nodesById().size())
+              .filter(it -> eligibility.matches(layout.node(it)))
+              .boxed()
+              .toList();
+        });
+  }
+
   /** Returns whether a chain of {@code with} rules leads from one service to another. */
   boolean follows(Id follower, Id target) {
     Set<Id> reached = new HashSet<>();
     Deque<Id> queue = new ArrayDeque<>(List.of(follower));
     while (!queue.isEmpty()) {
-      targetsOf(queue.remove()).filter(reached::add).forEach(queue::add);
+      targetsOf(queue.remove(), true).filter(reached::add).forEach(queue::add);
     }
     return reached.contains(target);
   }
 
-  /** Returns the services that the {@code with} rules of a service name. */
-  Stream<Id> targetsOf(Id service) {
+  /** Returns the services that the {@code with} entries of a service name. */
+  Stream<Id> targetsOf(Id service, boolean onlyRules) {
     return links(service).stream()
-        .filter(link -> link.together() && !link.incoming() && link.entry().isRule())
+        .filter(
+            link -> link.together() && !link.incoming() && (!onlyRules || link.entry().isRule()))
         .flatMap(link -> Stream.ofNullable(link.other()));
   }
 

@@ -38,6 +38,9 @@ final class PlacementTerms {
   /** The terms that count the tasks of the task's own service. */
   private final List<Term> own = new ArrayList<>();
 
+  /** For each follower that depends on this task, the domains in which the follower can run. */
+  private final List<Term> needs = new ArrayList<>();
+
   private boolean hasOwnLabelTerm;
 
   /** The question that the rules answer. It determines whether a task that is leaving counts. */
@@ -171,7 +174,14 @@ final class PlacementTerms {
       }
       // A new rule binds once the other task has it, so that a blocked update blocks no restart.
       // A task that cannot move gets the rule only after this one has left.
-      boolean yields = purpose == Purpose.STAY && member.request().fixed() && !request.fixed();
+      boolean yields =
+          purpose == Purpose.STAY
+              && !request.fixed()
+              && (member.request().fixed()
+                  || (link.incoming()
+                      && model
+                          .eligibleNodes(member.request().service())
+                          .equals(List.of(member.node()))));
       if (isRule && link.incoming() && !link.isDeclaredBy(member.request().spec()) && !yields) {
         upcoming.add(member.node());
       } else {
@@ -225,6 +235,18 @@ final class PlacementTerms {
           Stream.concat(room.stream(), members.stream().map(Member::node))
               .anyMatch(node -> covered.at(node) > 0);
       addPriority(link, served ? List.of() : room, ROOM_FOR_FOLLOWER);
+    }
+    // A follower that is eligible for none of the other tasks' domains depends on this one.
+    List<Integer> eligible =
+        model.eligibleNodes(follower).stream()
+            .filter(it -> !layout.node(it).evictsTasks())
+            .toList();
+    if (!fixed.isEmpty()) {
+      needs.add(mark(link, fixed.stream().mapToInt(it -> it), 0));
+    } else if (!eligible.isEmpty()
+        && eligible.stream().allMatch(node -> covered.at(node) == 0)
+        && !layout.newestDesired(follower).isEmpty()) {
+      needs.add(mark(link, eligible.stream().mapToInt(it -> it), 0));
     }
   }
 
@@ -300,10 +322,9 @@ final class PlacementTerms {
                 && term.domains[source] != term.domains[target]);
   }
 
-  /** Returns whether followers that cannot move need this task, and none of them at a node. */
+  /** Returns whether a follower that depends on this task cannot come to a node's domain. */
   boolean isNeededElsewhere(int node) {
-    List<Term> fixed = priorities.stream().filter(term -> term.weight == FIXED_FOLLOWER).toList();
-    return !fixed.isEmpty() && fixed.stream().allMatch(term -> term.at(node) == 0);
+    return needs.stream().anyMatch(term -> term.at(node) == 0);
   }
 
   /** Returns whether the assignment of a task changes the verdict or the rank of other nodes. */

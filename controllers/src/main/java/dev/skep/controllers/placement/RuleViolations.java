@@ -43,6 +43,9 @@ public final class RuleViolations {
   private final Map<Id, ServiceSpec> specs = new HashMap<>();
   private final Map<Id, List<Constraint>> constraints = new HashMap<>();
 
+  /** The revisions for which no node is suitable, with the layout version at that time. */
+  private final Map<Id, Integer> withoutChoices = new HashMap<>();
+
   /** Creates a check that includes the hypothetical moves of a model. */
   public RuleViolations(PlacementModel model) {
     this.model = model;
@@ -66,7 +69,7 @@ public final class RuleViolations {
     return nodeOf(task).filter(node -> findViolation(next(task), node).isEmpty()).isPresent();
   }
 
-  /** Returns whether a movable task is misplaced, or a follower that cannot move needs it. */
+  /** Returns whether a movable task is misplaced, or a follower cannot come to its node. */
   public boolean shouldLeave(Task task) {
     return (whyMisplaced(task).isPresent()
             || nodeOf(task).filter(node -> isNeededElsewhere(request(task), node)).isPresent())
@@ -177,12 +180,18 @@ public final class RuleViolations {
   /** Returns the node of a task's replacement, if the task can move and that node is a remedy. */
   private Optional<CandidateNode> findTarget(Task task) {
     SlotRequest request = request(task);
-    return !isMovable(task)
-        ? Optional.empty()
-        : model.choices(request).stream()
-            .findFirst()
-            .filter(it -> findViolation(request, it.node()).isEmpty())
-            .filter(it -> whyMisplaced(task).isPresent() || !isNeededElsewhere(request, it.node()));
+    if (!isMovable(task) || withoutChoices.getOrDefault(task.revision(), -1) == layout.version()) {
+      return Optional.empty();
+    }
+    List<CandidateNode> choices = model.choices(request);
+    // Unless a rule names the service itself, the other slots have no further node either.
+    if (choices.isEmpty() && !RelatedServices.of(state, task).contains(task.service())) {
+      withoutChoices.put(task.revision(), layout.version());
+    }
+    return choices.stream()
+        .findFirst()
+        .filter(it -> findViolation(request, it.node()).isEmpty())
+        .filter(it -> whyMisplaced(task).isPresent() || !isNeededElsewhere(request, it.node()));
   }
 
   /** One-time work finishes where it has begun, and a paused node keeps its tasks. */
@@ -207,7 +216,7 @@ public final class RuleViolations {
     return competitors.anyMatch(this::hasUnscheduledTask);
   }
 
-  private boolean hasUnscheduledTask(Id service) {
+  boolean hasUnscheduledTask(Id service) {
     return Stream.concat(state.unassignedTasks(service), state.newTasks(service))
         .anyMatch(task ->
             state

@@ -30,6 +30,7 @@ final class TaskLayout {
   private final Map<Id, List<Planned>> planned = new HashMap<>();
   private final Map<Partition, int[]> domains = new HashMap<>();
   private final Map<String, int[]> matches = new HashMap<>();
+  private int version;
 
   /** How a task relates to a node. */
   enum Presence {
@@ -73,6 +74,11 @@ final class TaskLayout {
   TaskLayout(ClusterState state) {
     this.state = state;
     this.nodes = state.nodesById();
+  }
+
+  /** Returns a number that changes with each planned placement. */
+  int version() {
+    return version;
   }
 
   Node node(int index) {
@@ -145,6 +151,7 @@ final class TaskLayout {
    * @param vacates whether to assume that the slot's other tasks have stopped
    */
   void add(Member member, boolean vacates) {
+    version++;
     planned
         .computeIfAbsent(member.request.service(), _ -> new ArrayList<>())
         .add(new Planned(member, vacates));
@@ -152,6 +159,7 @@ final class TaskLayout {
 
   /** Undoes the latest {@link #add} for a service. */
   void removeLast(Id service) {
+    version++;
     Objects.requireNonNull(planned.get(service)).removeLast();
   }
 

@@ -18,6 +18,7 @@ import dev.skep.controllers.placement.Constraint;
 import dev.skep.controllers.placement.NodeEligibility;
 import dev.skep.controllers.placement.PlacementCheck;
 import dev.skep.controllers.placement.PlacementModel;
+import dev.skep.controllers.placement.RelatedServices;
 import dev.skep.controllers.placement.RuleViolations;
 import dev.skep.controllers.slots.Dependents;
 import dev.skep.controllers.slots.PlacedTask;
@@ -72,6 +73,14 @@ public final class RollingUpdateController implements Controller<Id, RollingUpda
         // The first start of a task in an up-to-date service does not affect any other slot.
       }
       default -> ServiceSlots.affectedBy(change).ifPresent(affected::add);
+    }
+    // A task can adopt a new rule once the other service's task has arrived or left.
+    if (change instanceof Change.Updated(Task before, Task after)
+        && (before.occupiesNode() != after.occupiesNode()
+            || before.shouldRun() != after.shouldRun())) {
+      affected.addAll(RelatedServices.of(state, after));
+    } else if (change instanceof Change.WaitReasonChanged(_, Id object, _)) {
+      state.task(object).ifPresent(task -> affected.addAll(RelatedServices.of(state, task)));
     }
     Dependents.affectedBy(change, state).forEach(service -> affected.add(service.id()));
     return affected;
@@ -136,7 +145,7 @@ public final class RollingUpdateController implements Controller<Id, RollingUpda
     ServiceSlots slots = view.slots();
     PlacementCheck placement = new PlacementCheck(view.state(), slots.service().id());
     UpdateSteps steps = new UpdateSteps(view.state(), slots, placement, now);
-    List<PlacedTask> reusable = reusableTasks(view);
+    List<PlacedTask> reusable = placement.awaitsRelatedServices() ? List.of() : reusableTasks(view);
     if (!reusable.isEmpty()) {
       return steps.keep(reusable);
     }

@@ -362,7 +362,7 @@ final class UpdateSteps {
     }
     return policy.order() == Order.STOP_FIRST
         ? placement.whyUnschedulable(newestTask(slot))
-        : Optional.empty();
+        : placement.whyNewRulesFail(newestTask(slot));
   }
 
   private boolean competesForNode(Slot slot) {

@@ -173,7 +173,10 @@ public final class Speculation {
         if (next.isEmpty()) {
           return true;
         }
-        now = next.get();
+        // Controllers that poll run less often the longer nothing has changed.
+        now =
+            Collections.max(
+                List.of(next.get(), now.plus(Duration.between(state.time(), now).dividedBy(10))));
         queue.enqueueDue(now);
       }
     }

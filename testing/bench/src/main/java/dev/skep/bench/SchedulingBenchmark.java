@@ -12,12 +12,13 @@ import dev.skep.controllers.task.SchedulerController;
 import dev.skep.testbed.measurement.MeasurementLog;
 import java.time.Duration;
 import java.util.List;
+import java.util.function.IntFunction;
 
 /**
  * Measures scheduler placements per second for 1,000 nodes and 100 services. Like the driver, it
  * alternates between planning and applying until no task is pending. The two phases are timed
  * separately: planning is the scheduler's cost, and applying is the cost that every manager pays
- * for each assignment.
+ * for each assignment. It also compares the cost of placement rules with that of constraints.
  */
 public final class SchedulingBenchmark {
   private static final int NODES = 1_000;
@@ -29,6 +30,10 @@ public final class SchedulingBenchmark {
    */
   private static final int TOTAL_PLACEMENTS = 300_000;
 
+  private static final TaskSpec.Placement CONSTRAINED =
+      new TaskSpec.Placement(
+          List.of("node.labels.disk == ssd"), List.of("node.labels.zone"), 0, List.of());
+
   private static final Id ROOT = new Id(0, 0);
 
   private SchedulingBenchmark() {}
@@ -36,14 +41,46 @@ public final class SchedulingBenchmark {
   public static void main(String[] arguments) {
     for (int tasks : TASKS) {
       for (boolean constrained : new boolean[] {false, true}) {
-        measure(tasks, constrained);
+        measure(
+            tasks,
+            SERVICES,
+            constrained ? " with constraints" : "",
+            _ -> constrained ? CONSTRAINED : TaskSpec.Placement.unconstrained());
       }
     }
+    compareRules();
   }
 
-  private static void measure(int tasks, boolean constrained) {
-    ClusterState waiting = waiting(tasks, constrained);
-    int runs = Math.max(5, TOTAL_PLACEMENTS / tasks / 2);
+  /** Rules may take at most twice as long as a constraint and a spread for the same services. */
+  private static void compareRules() {
+    long baseline =
+        measure(TASKS[0], NODES, " of 1000 services with constraints", _ -> CONSTRAINED);
+    long own =
+        measure(
+            TASKS[0],
+            NODES,
+            " of 1000 services apart from themselves",
+            SchedulingBenchmark::apartFrom);
+    long pairs =
+        measure(
+            TASKS[0], NODES, " of 1000 services apart in pairs", service -> apartFrom(service ^ 1));
+    double ratio = Math.max(own, pairs) / (double) baseline;
+    System.out.printf("a preference and a rule take %.2f times as long as constraints%n", ratio);
+    require(ratio <= 2, "placement rules take more than twice as long as constraints");
+  }
+
+  private static TaskSpec.Placement apartFrom(int service) {
+    return TaskSpec.Placement.unconstrained()
+        .withPrefer(List.of(new TaskSpec.Preference("node.labels.disk == ssd", 50)))
+        .withAntiAffinity(
+            List.of(new TaskSpec.Affinity(SyntheticCluster.serviceName(service), "", 0)));
+  }
+
+  /** Returns the median CPU time for planning, in nanoseconds. */
+  private static long measure(
+      int tasks, int services, String workload, IntFunction<TaskSpec.Placement> placement) {
+    ClusterState waiting = waiting(tasks, services, placement);
+    int runs = Math.max(5, TOTAL_PLACEMENTS / tasks / 2 * SERVICES / services);
     long[] planning = new long[runs];
     long[] planningCpu = new long[runs];
     long[] applying = new long[runs];
@@ -59,21 +96,19 @@ public final class SchedulingBenchmark {
     long planned = MedianTimer.median(planning);
     String name =
         "scheduling: %d tasks%s, %s options"
-            .formatted(
-                tasks,
-                constrained ? " with constraints" : "",
-                System.getProperty("skep.options", "default"));
+            .formatted(tasks, workload, System.getProperty("skep.options", "default"));
     MeasurementLog.recordTime(name + ", planning", (double) MedianTimer.median(planningCpu));
     MeasurementLog.recordTime(name + ", applying", (double) MedianTimer.median(applying));
     System.out.printf(
-        "%d tasks on %d nodes%s: planning %s (%.0f placements/s; %s CPU time), applying %s%n",
+        "%d tasks%s on %d nodes: planning %s (%.0f placements/s; %s CPU time), applying %s%n",
         tasks,
+        workload,
         NODES,
-        constrained ? ", label constraint and spread preference" : "",
         MedianTimer.formatMillis(Duration.ofNanos(planned)),
         tasks / (planned / 1e9),
         MedianTimer.formatMillis(Duration.ofNanos(MedianTimer.median(planningCpu))),
         MedianTimer.formatMillis(Duration.ofNanos(MedianTimer.median(applying))));
+    return MedianTimer.median(planningCpu);
   }
 
   /** The durations of one run, in nanoseconds. */
@@ -110,16 +145,13 @@ public final class SchedulingBenchmark {
     return applied.state();
   }
 
-  private static ClusterState waiting(int tasks, boolean constrained) {
-    TaskSpec.Placement placement =
-        constrained
-            ? new TaskSpec.Placement(
-                List.of("node.labels.disk == ssd"), List.of("node.labels.zone"), 0, List.of())
-            : TaskSpec.Placement.unconstrained();
+  private static ClusterState waiting(
+      int tasks, int services, IntFunction<TaskSpec.Placement> placement) {
     SyntheticCluster population = new SyntheticCluster();
     population.nodes(NODES);
-    for (int service = 0; service < SERVICES; service++) {
-      population.service(service, tasks / SERVICES, placement);
+    population.finalizeUpgrade();
+    for (int service = 0; service < services; service++) {
+      population.service(service, tasks / services, placement.apply(service));
     }
     return population.state();
   }

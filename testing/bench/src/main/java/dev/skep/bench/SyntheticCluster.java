@@ -77,6 +77,11 @@ final class SyntheticCluster {
     }
   }
 
+  /** Raises the feature level, so that specs can use all settings. */
+  void finalizeUpgrade() {
+    put(new Mutation.RaiseFeatureLevel(FeatureLevel.supported()));
+  }
+
   static Id nodeId(int number) {
     return Id.derive(ROOT, "node", number);
   }
