@@ -24,8 +24,9 @@
  * <ul>
  *   <li>A task is <em>dead</em> if it is the newest desired task in its slot and it has terminated,
  *       or its node is down, drained or removed. A running task of a replicated {@code start-first}
- *       service is evicted from a drained node instead. A node that is shutting down counts as
- *       drained. A singleton is also dead once a restart of skepd has outlasted its lease.
+ *       service, or one with a disruption budget, is evicted from a drained node instead. A node
+ *       that is shutting down counts as drained. A singleton is also dead once a restart of skepd
+ *       has outlasted its lease.
  *   <li>A task with a pinned volume is not dead while its node is down. It is dead if the volume is
  *       being moved, is held, or is bound to another node.
  *   <li>A node is <em>ineligible</em> if it has a task of a global service or global job that
@@ -43,8 +44,10 @@
  * and restores through admission, and {@code BackupController} fails those that exceed a deadline.
  * Admission records the final outcome of a stack revision when it adds the next one. It also renews
  * the lifetime of a stack, and creates the volume cleanup of an expiring stack that a user removes.
- * Any controller can record events. The writer {@code Eviction} means the controllers that use that
- * class, and {@code gc} means the controllers in that package.
+ * Any controller can record events, and can raise the version of a service to claim its disruption
+ * budget. An update removes its override of that budget when it completes. The writer {@code
+ * Eviction} means the controllers that use that class, and {@code gc} means the controllers in that
+ * package.
  *
  * <table>
  * <caption>Writers of system-managed state</caption>

@@ -81,6 +81,11 @@ public final class ProgressDeadline {
           default -> Stream.empty();
         };
     Instant progress = times.reduce(object.meta().updatedAt(), ProgressDeadline::latest);
+    Optional<Reason> budgetWait =
+        object instanceof Service service ? budgetWait(service) : Optional.empty();
+    if (budgetWait.isPresent() && missed(health, progress, now).isPresent()) {
+      return apply(health, progress, now).withRemedies(budgetWait.get().remedies());
+    }
     return waitsFor(object, ReasonCode.CANARY_AWAITS_PROMOTION)
         ? missed(health, progress, now)
             .map(since ->
@@ -102,7 +107,11 @@ public final class ProgressDeadline {
   private Stream<Instant> ofService(Service service, HealthView health) {
     ServiceSpec spec = state.spec(service.id()).orElseThrow();
     Instant changed =
-        Stream.of(ofTasks(service), ofDependencies(spec, health), ofNodes(spec, health))
+        Stream.of(
+                ofTasks(service),
+                ofDependencies(spec, health),
+                ofNodes(spec, health),
+                ofBudget(service, spec))
             .flatMap(times -> times)
             .reduce(health.since(), ProgressDeadline::latest);
     return Stream.concat(Stream.of(changed), ofUpdate(service, spec, changed));
@@ -144,6 +153,28 @@ public final class ProgressDeadline {
                             .filter(it -> it.is(HealthView.HEALTHY))
                             .isEmpty()))
                 : state.tasksOfService(dependency.id()).map(task -> task.status().at()));
+  }
+
+  /** A service waits for its disruption budget for as long as the other members make progress. */
+  private Stream<Instant> ofBudget(Service service, ServiceSpec spec) {
+    if (budgetWait(service).isEmpty()) {
+      return Stream.empty();
+    }
+    return Stream.concat(
+        // An eviction begins with a change to the task's node.
+        state
+            .tasksOfService(service.id())
+            .filter(task -> waitsFor(task, ReasonCode.EVICTION_AWAITS_BUDGET))
+            .flatMap(task -> Optional.ofNullable(task.node()).flatMap(state::node).stream())
+            .map(node -> node.meta().updatedAt()),
+        state.disruptionGroup(spec).flatMap(this::ofTasks));
+  }
+
+  private Optional<Reason> budgetWait(Service service) {
+    return Stream.concat(Stream.of(service.id()), state.tasksOfService(service.id()).map(Task::id))
+        .flatMap(id -> state.waitReason(id).stream())
+        .filter(reason -> reason.has(ReasonCode.BUDGET_EXHAUSTED))
+        .findFirst();
   }
 
   /** A change to a node can require a task without changing the service or its other tasks. */

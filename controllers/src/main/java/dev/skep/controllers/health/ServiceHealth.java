@@ -131,6 +131,7 @@ final class ServiceHealth {
         .or(this::update)
         .or(this::incompleteJob)
         .or(() -> worstSlot(HealthView.PROGRESSING))
+        .or(this::waitingEviction)
         .orElseGet(() -> settled().withWarnings(warnings()));
   }
 
@@ -292,7 +293,12 @@ final class ServiceHealth {
       return Optional.of(
           progressing(
               HealthReason.ROLLING_BACK,
-              update.message() + describeHealthCheck(),
+              update.message()
+                  + waitReason
+                      .filter(it -> it.is(ReasonCode.UPDATE_AWAITS_BUDGET))
+                      .map(it -> "; " + it.message())
+                      .orElse("")
+                  + describeHealthCheck(),
               update.startedAt()));
     }
     String message =
@@ -305,6 +311,7 @@ final class ServiceHealth {
   /** Returns whether an update that waits for the given reason needs an operator. */
   private static boolean blocksUpdate(Reason reason) {
     return reason.is(ReasonCode.REPLACEMENTS_ABANDONED)
+        || reason.has(ReasonCode.GROUP_UPDATE_FAILED)
         || (reason.is(ReasonCode.REPLACEMENTS_UNSCHEDULABLE)
             && !reason.has(ReasonCode.NODE_CONNECTING));
   }
@@ -327,6 +334,15 @@ final class ServiceHealth {
         .min(Comparator.comparing((Task task) -> task.meta().createdAt()).thenComparing(Task::id))
         .map(task -> "; " + task.status().message())
         .orElse("");
+  }
+
+  private Optional<HealthView> waitingEviction() {
+    return state
+        .tasksOfService(service.id())
+        .flatMap(task -> state.waitReason(task.id()).stream())
+        .filter(reason -> reason.is(ReasonCode.EVICTION_AWAITS_BUDGET))
+        .findFirst()
+        .map(reason -> progressing(HealthReason.RESCHEDULING, reason.message(), changedAt()));
   }
 
   private Optional<HealthView> incompleteJob() {

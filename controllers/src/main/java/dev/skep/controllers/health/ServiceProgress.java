@@ -182,7 +182,7 @@ public final class ServiceProgress {
         update != null && update.state() == UpdateStatus.State.ROLLBACK_STARTED
             ? update.message()
             : "",
-        slots.isEmpty() ? waitMessage() : "",
+        slots.isEmpty() || waitsFor(ReasonCode.UPDATE_AWAITS_BUDGET) ? waitMessage() : "",
         warning(),
         errorRates(),
         listedSlots(),
@@ -244,6 +244,8 @@ public final class ServiceProgress {
       return ProgressView.UNSCHEDULABLE;
     } else if (finished >= total && portConflict(ReasonCode.PORT_UNAVAILABLE).isPresent()) {
       return ProgressView.PORT_UNAVAILABLE;
+    } else if (waitsFor(ReasonCode.GROUP_UPDATE_FAILED)) {
+      return ProgressView.STUCK;
     } else if (awaitsUpdate && unplacedCanary().isPresent()) {
       return ProgressView.UNSCHEDULABLE;
     } else if (awaitsUpdate && (done == total || hasCanary())) {
@@ -304,6 +306,9 @@ public final class ServiceProgress {
       return ReasonCode.NO_ELIGIBLE_NODE.of().message();
     } else if (requestProblem().isPresent()) {
       return requestProblem().get().message();
+    } else if (waitsFor(ReasonCode.UPDATE_AWAITS_BUDGET)) {
+      return "%s; %s (to continue anyway, run 'skep service update --ignore-budget %s')"
+          .formatted(describeCount(), waitMessage(), service.meta().name());
     }
     if (!spec.isJob() && stateOfTasks().equals(ProgressView.STUCK)) {
       return "%s (retry with 'skep service update --force %s')"
@@ -318,13 +323,17 @@ public final class ServiceProgress {
         .orElseGet(this::describeTasks);
   }
 
+  private String describeCount() {
+    return "%d out of %d tasks are in the desired state".formatted(done, total);
+  }
+
   private String describeTasks() {
     if (awaitsUpdate && unplacedCanary().isPresent()) {
       return "the canary cannot start: " + unplacedCanary().get().message();
     } else if (stateOfTasks().equals(ProgressView.MONITORING)) {
       return waitReason.orElseGet(ReasonCode.ERROR_RATE_PENDING::of).message();
     }
-    String summary = "%d out of %d tasks are in the desired state".formatted(done, total);
+    String summary = describeCount();
     if (isUpdateWaitingForNode() || (slots.isEmpty() && waitReason.isPresent())) {
       return summary + "; " + waitMessage();
     }

@@ -21,6 +21,7 @@ import dev.skep.controllers.placement.PlacementModel;
 import dev.skep.controllers.placement.RelatedServices;
 import dev.skep.controllers.placement.RuleViolations;
 import dev.skep.controllers.slots.Dependents;
+import dev.skep.controllers.slots.DisruptionBudget;
 import dev.skep.controllers.slots.PlacedTask;
 import dev.skep.controllers.slots.ServiceSlots;
 import dev.skep.controllers.slots.SlotChanges;
@@ -53,7 +54,7 @@ public final class RollingUpdateController implements Controller<Id, RollingUpda
 
   @Override
   public Set<Id> affectedKeys(Change change, ClusterState state) {
-    Set<Id> affected = new HashSet<>();
+    Set<Id> affected = new HashSet<>(DisruptionBudget.affectedBy(change, state));
     switch (change) {
       // A node change can mean that an old task running alongside its replacement is no longer
       // needed. It can also unblock the update of a global service's slot, even if that slot's task

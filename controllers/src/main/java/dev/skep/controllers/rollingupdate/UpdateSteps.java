@@ -1,6 +1,7 @@
 package dev.skep.controllers.rollingupdate;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.BudgetOverride;
 import dev.skep.api.model.EventReason;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
@@ -23,6 +24,7 @@ import dev.skep.controllers.slots.Slot;
 import dev.skep.controllers.slots.SlotChanges;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -51,6 +53,7 @@ final class UpdateSteps {
   private final Service service;
   private final Instant now;
   private final SlotChanges changes;
+  private final UpdateBudget budget;
   private Optional<Instant> requeueAt = Optional.empty();
 
   UpdateSteps(ClusterState state, ServiceSlots view, PlacementCheck placement, Instant now) {
@@ -59,6 +62,7 @@ final class UpdateSteps {
     this.placement = placement;
     this.service = view.service();
     this.now = now;
+    this.budget = new UpdateBudget(state, service, now);
     this.changes = new SlotChanges(RollingUpdateController.EVENT_SOURCE, view);
   }
 
@@ -114,7 +118,7 @@ final class UpdateSteps {
               ReasonCode.PLACEMENT_UNSATISFIABLE.of().causedBy(unsatisfiable.get())));
       return toPlan(Optional.empty());
     }
-    shutDown(rollout.supersededTasks());
+    shutDownSuperseded(rollout);
     if (pull.isPresent()) {
       return awaitPull(rollout, status, pull.get());
     }
@@ -270,14 +274,22 @@ final class UpdateSteps {
 
   /** Stops superseded tasks without updating any further slots. */
   Plan stopSuperseded(Rollout rollout, Optional<Reason> cause) {
-    shutDown(rollout.supersededTasks());
+    shutDownSuperseded(rollout);
     return waitFor(cause);
   }
 
   /** Stops the superseded tasks of a paused update, and shows the pause as the wait reason. */
   Plan stayPaused(Rollout rollout) {
-    shutDown(rollout.supersededTasks());
+    shutDownSuperseded(rollout);
     return toPlan(Optional.of(rollout.status().reason()));
+  }
+
+  private void shutDownSuperseded(Rollout rollout) {
+    for (PlacedTask placed : rollout.supersededTasks()) {
+      if (budget.tryStop(List.of(placed))) {
+        shutDown(List.of(placed));
+      }
+    }
   }
 
   private void shutDown(List<PlacedTask> tasks) {
@@ -292,21 +304,23 @@ final class UpdateSteps {
    */
   private Optional<Reason> updateNextBatch(Rollout rollout) {
     List<Slot> outdated = rollout.outdated();
-    List<Slot> inProgress = rollout.inProgress(now);
+    List<Slot> inProgress =
+        rollout.inProgress(now).stream().filter(slot -> !budget.isAbsent(state, slot)).toList();
     int parallelism = rollout.policy().parallelism();
     int free = parallelism == 0 ? MAX_SLOTS_PER_PLAN : Math.max(0, parallelism - inProgress.size());
-    Optional<Slot> competitor =
-        outdated.stream()
-            .filter(slot ->
-                free > 0 && competesForNode(slot) && whyBlocked(slot, rollout.policy()).isEmpty())
-            .findFirst();
-    List<Slot> next =
-        outdated.stream()
-            .filter(slot -> whyBlocked(slot, rollout.policy()).isEmpty())
-            .filter(slot -> !competesForNode(slot) || competitor.equals(Optional.of(slot)))
-            .limit(Math.min(free, MAX_SLOTS_PER_PLAN))
-            .toList();
-    next.forEach(slot -> replace(slot, rollout.policy()));
+    boolean outage = budget.isOutage();
+    boolean hasCompetitor = false;
+    List<Slot> next = new ArrayList<>();
+    for (Slot slot : outdated) {
+      if (next.size() < MAX_SLOTS_PER_PLAN
+          && (next.size() < free || (outage && isUnready(slot)))
+          && whyBlocked(slot, rollout.policy()).isEmpty()
+          && !(hasCompetitor && competesForNode(slot))
+          && tryReplace(slot, rollout.policy())) {
+        next.add(slot);
+        hasCompetitor |= competesForNode(slot);
+      }
+    }
     if (!next.isEmpty()) {
       changes.event(
           EventReason.UPDATE_PROGRESSING,
@@ -319,6 +333,9 @@ final class UpdateSteps {
       return Optional.empty();
     }
     rollout.nextDelayEnd(now).ifPresent(this::requeueNoLaterThan);
+    if (next.isEmpty() && budget.whyBlocked().isPresent()) {
+      return budget.whyBlocked();
+    }
     if (next.isEmpty() && free > 0) {
       requeueNoLaterThan(now.plus(PLACEMENT_RECHECK_INTERVAL));
       return whyBlocked(outdated.getFirst(), rollout.policy())
@@ -379,7 +396,12 @@ final class UpdateSteps {
     return slots.sorted(Comparator.comparing(Slot::key)).toList();
   }
 
-  private void replace(Slot slot, UpdatePolicy policy) {
+  private static boolean isUnready(Slot slot) {
+    return newestTask(slot).status().awaitsReadiness();
+  }
+
+  /** Replaces a slot's task, and returns false if the disruption budget does not allow it. */
+  private boolean tryReplace(Slot slot, UpdatePolicy policy) {
     List<PlacedTask> kept =
         policy.order() == Order.START_FIRST
             ? slot.desiredTasks().reversed().stream()
@@ -388,13 +410,19 @@ final class UpdateSteps {
                 .limit(1)
                 .toList()
             : List.of();
-    shutDown(slot.desiredTasks().stream().filter(placed -> !kept.contains(placed)).toList());
+    List<PlacedTask> stopped =
+        slot.desiredTasks().stream().filter(placed -> !kept.contains(placed)).toList();
+    if (!budget.tryStop(stopped)) {
+      return false;
+    }
+    shutDown(stopped);
     boolean mustWait =
         slot.tasks().stream().anyMatch(placed -> placed.mayBeRunning() && !kept.contains(placed))
             || view.fenced();
     TaskState desired = mustWait ? TaskState.READY : TaskState.RUNNING;
     Task next = Slot.replacement(view.taskIds(), newestTask(slot), service.revision(), desired);
     changes.add(new Mutation.Put(next.withPartOfRollout(true).withDisplacement(isResuming(slot))));
+    return true;
   }
 
   private UpdateStatus completeIfMonitored(Rollout rollout, UpdateStatus status) {
@@ -422,6 +450,9 @@ final class UpdateSteps {
           .withUpdate(done)
           .updateWarning()
           .ifPresent(it -> changes.event(EventReason.UPDATE_UNVERIFIED, it));
+    }
+    if (BudgetOverride.covers(service)) {
+      changes.add(new Mutation.Put(service.withMeta(BudgetOverride.revoke(service.meta()))));
     }
     return done;
   }
@@ -471,10 +502,20 @@ final class UpdateSteps {
 
   /** Returns the plan for an update that waits for the given cause, if there is one. */
   private Plan waitFor(Optional<Reason> cause) {
-    return toPlan(cause.map(ReasonCode.UPDATE_WAITING.of()::causedBy));
+    Optional<Reason> reason =
+        cause.or(budget::whyBlocked).map(ReasonCode.UPDATE_WAITING.of()::causedBy);
+    if (awaitsBudget(reason) && !awaitsBudget(view.waitReason())) {
+      changes.event(EventReason.WAITING_FOR_BUDGET, reason.orElseThrow());
+    }
+    reason.flatMap(_ -> budget.recheckAt()).ifPresent(this::requeueNoLaterThan);
+    return toPlan(reason);
+  }
+
+  private static boolean awaitsBudget(Optional<Reason> reason) {
+    return reason.filter(it -> it.has(ReasonCode.UPDATE_AWAITS_BUDGET)).isPresent();
   }
 
   private Plan toPlan(Optional<Reason> waitReason) {
-    return changes.toPlan(waitReason).withRequeueAt(requeueAt);
+    return budget.addTo(changes.toPlan(waitReason)).withRequeueAt(requeueAt);
   }
 }

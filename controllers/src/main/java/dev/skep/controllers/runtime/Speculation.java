@@ -231,8 +231,8 @@ public final class Speculation {
   }
 
   /**
-   * Resumes the work in progress of a service and its dependencies, because the service's next
-   * steps can wait for that work.
+   * Resumes the work in progress of a service, its dependencies and its disruption group, because
+   * the service's next steps can wait for that work.
    */
   private void involve(Id first) {
     Deque<Id> remaining = new ArrayDeque<>(List.of(first));
@@ -240,6 +240,11 @@ public final class Speculation {
       Id service = remaining.pop();
       if (services.add(service)) {
         state.tasksOfService(service).forEach(this::resume);
+        state.spec(service).stream()
+            .flatMap(state::disruptionGroup)
+            .map(Service::id)
+            .sorted()
+            .forEach(remaining::add);
         state.spec(service).stream()
             .flatMap(spec -> spec.dependencies().stream())
             .flatMap(dependency -> state.idByName(Kind.SERVICE, dependency.service()).stream())

@@ -127,7 +127,10 @@ public final class GlobalServiceController implements Controller<Id, ServiceSlot
           && !outlastsOutage(view, slot, node)
           && !(matchesNoNode && outlastsNewRule(view, slot, node))) {
         // The restart controller stops one-time work, after it has had time to finish.
-        if (slot.newestDesired().filter(PlacedTask::finishesFirst).isEmpty()) {
+        // A task with a disruption budget is evicted from a drained node.
+        if (slot.newestDesired().filter(PlacedTask::finishesFirst).isEmpty()
+            && !(eligibility.matches(node)
+                && slot.desiredTasks().stream().anyMatch(PlacedTask::outlastsDrain))) {
           ineligible.computeIfAbsent(shutdownMessage(node), reason -> new ArrayList<>()).add(slot);
         }
       } else {

@@ -4,6 +4,7 @@ import dev.skep.api.Id;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Service;
+import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.Dependency;
 import dev.skep.api.model.ServiceSpec.Dependency.Condition;
@@ -41,8 +42,13 @@ record DependencyCondition(
     long requiredCount,
     Set<Id> equivalentRevisions) {
 
-  /** Returns the reason why the condition is not met, or empty if it is met. */
-  static Optional<Reason> describeIfUnmet(ClusterState state, Dependency dependency) {
+  /**
+   * Returns the reason why the condition is not met, or empty if it is met.
+   *
+   * @param anyRevision whether tasks with an earlier spec also count
+   */
+  static Optional<Reason> describeIfUnmet(
+      ClusterState state, Dependency dependency, boolean anyRevision) {
     Optional<Service> target = state.serviceByName(dependency.service());
     Optional<ServiceSpec> spec = target.flatMap(service -> state.spec(service.id()));
     if (target.isEmpty() || spec.isEmpty()) {
@@ -50,11 +56,15 @@ record DependencyCondition(
           ? Optional.of(ReasonCode.DEPENDENCY_MISSING.of(dependency.service()))
           : Optional.empty();
     }
-    return of(state, dependency, target.get(), spec.get()).describeIfUnmet();
+    return of(state, dependency, target.get(), spec.get(), anyRevision).describeIfUnmet();
   }
 
   private static DependencyCondition of(
-      ClusterState state, Dependency dependency, Service service, ServiceSpec spec) {
+      ClusterState state,
+      Dependency dependency,
+      Service service,
+      ServiceSpec spec,
+      boolean anyRevision) {
     List<Slot> slots =
         Slot.all(state, service.id()).stream()
             .filter(slot -> !slot.retainedTasks().isEmpty() && !slot.isCanary())
@@ -70,7 +80,10 @@ record DependencyCondition(
         requiredCount = expectedSlots.size();
       }
     }
-    Set<Id> equivalentRevisions = RolloutAttempts.equivalentRevisions(state, service.id(), spec);
+    Set<Id> equivalentRevisions =
+        anyRevision
+            ? state.revisionsOf(service.id()).map(ServiceRevision::id).collect(Collectors.toSet())
+            : RolloutAttempts.equivalentRevisions(state, service.id(), spec);
     return new DependencyCondition(dependency, service, slots, requiredCount, equivalentRevisions);
   }
 

@@ -113,10 +113,36 @@ public record DependencyGate(List<Unmet> unmet) {
         revision.spec().dependencies().stream()
             .flatMap(dependency ->
                 describeIfRolledBack(state, dependency, revision.spec())
-                    .or(() -> DependencyCondition.describeIfUnmet(state, dependency))
+                    .or(() -> describeIfUnmet(state, service, dependency))
                     .stream()
                     .map(reason -> new Unmet(dependency.service(), reason)))
             .toList());
+  }
+
+  /**
+   * The update of a dependency in the same disruption group waits for this service's unavailable
+   * members, so they cannot wait for that update. The dependency's earlier tasks then count. A
+   * member that runs but is not ready does not wait at all, because the dependency may need it to
+   * become ready.
+   */
+  private static Optional<Reason> describeIfUnmet(
+      ClusterState state, Service service, Dependency dependency) {
+    List<Slot> unavailable =
+        state.spec(service.id()).stream()
+            .flatMap(state::disruptionGroup)
+            .filter(other -> other.meta().name().equals(dependency.service()))
+            .flatMap(_ -> DisruptionBudget.of(state, service.id()).stream())
+            .flatMap(budget -> budget.unavailable().stream())
+            .filter(it ->
+                it.service().id().equals(service.id())
+                    && it.status() == BudgetMember.Status.UNAVAILABLE)
+            .map(BudgetMember::slot)
+            .toList();
+    return unavailable.stream()
+            .flatMap(slot -> slot.desiredTasks().stream())
+            .anyMatch(placed -> placed.task().status().awaitsReadiness())
+        ? Optional.empty()
+        : DependencyCondition.describeIfUnmet(state, dependency, !unavailable.isEmpty());
   }
 
   /**

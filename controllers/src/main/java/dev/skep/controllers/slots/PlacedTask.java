@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * @param node the task's node; empty if the task is unassigned or its node left the cluster
  * @param outlastsDrain whether the task keeps running on its drained node until an eviction has
  *     replaced it. This applies to the running tasks of replicated {@code start-first} services
- *     that pin no volume.
+ *     that pin no volume, and to those with a {@link DisruptionBudget}.
  * @param awaitsSwitchover whether the task keeps running on its drained node until the switchover
  *     of its volumes stops it
  * @param volume the binding that confines the task; empty if there is none, or if the task is
@@ -61,6 +61,13 @@ public record PlacedTask(
             && OneTimeWork.isPerformedBy(state, task.service());
     boolean awaitsSwitchover =
         runsOnDrainedNode && Switchovers.keepsRunning(state, task, node.get());
+    // A shutdown cannot wait, and an operation on a volume has already claimed the budget.
+    outlastsDrain |=
+        runsOnDrainedNode
+            && !node.get().isShuttingDown()
+            && !awaitsSwitchover
+            && volume.filter(VolumeStatus::displaced).isEmpty()
+            && DisruptionBudget.covers(state, task.service());
     return new PlacedTask(
         task, node, outlastsDrain && !finishesFirst, awaitsSwitchover, volume, finishesFirst);
   }

@@ -18,6 +18,7 @@ import dev.skep.controllers.Plan;
 import dev.skep.controllers.placement.EvictionReason;
 import dev.skep.controllers.placement.RelatedServices;
 import dev.skep.controllers.placement.RuleViolations;
+import dev.skep.controllers.slots.DisruptionBudget;
 import dev.skep.controllers.slots.PlacedTask;
 import dev.skep.controllers.slots.Slot;
 import dev.skep.controllers.slots.SlotChanges;
@@ -25,6 +26,7 @@ import dev.skep.controllers.slots.SlotId;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -36,8 +38,8 @@ import java.util.stream.Stream;
 
 /**
  * Evicts a task when its node's labels, role or resources no longer meet the task's requirements,
- * and moves the tasks of {@code start-first} services off drained nodes. Evictions follow the
- * parallelism, delay and order of the service's update policy.
+ * and moves the tasks of {@code start-first} services and those with a disruption budget off
+ * drained nodes. Evictions follow the parallelism, delay and order of the service's update policy.
  */
 public final class ConstraintEnforcementController
     implements Controller<Id, ConstraintEnforcementController.View> {
@@ -54,6 +56,8 @@ public final class ConstraintEnforcementController
    * @param awaitsNode whether further tasks should move for a placement rule, but cannot yet
    */
   public record View(
+      ClusterState state,
+      Service service,
       List<MisplacedTask> misplaced,
       List<Instant> busyUntil,
       int limit,
@@ -79,9 +83,12 @@ public final class ConstraintEnforcementController
   public Set<Id> affectedKeys(Change change, ClusterState state) {
     Set<Id> own = ownServices(change, state);
     List<Id> related = relatedServices(change, state);
-    return related.isEmpty()
+    Set<Id> sharingBudget = DisruptionBudget.affectedBy(change, state);
+    return related.isEmpty() && sharingBudget.isEmpty()
         ? own
-        : Stream.concat(own.stream(), related.stream()).collect(Collectors.toSet());
+        : Stream.of(own, related, sharingBudget)
+            .flatMap(Collection::stream)
+            .collect(Collectors.toSet());
   }
 
   /** Returns the services whose {@code with} or {@code apart} rules a change can violate. */
@@ -181,6 +188,7 @@ public final class ConstraintEnforcementController
             .limit(SlotChanges.MAX_TASKS_PER_PLAN)
             .toList();
     if (obsolete.isEmpty()
+        && EvictionWaits.waitingTasks(state, service).findAny().isEmpty()
         && state
             .tasksOfService(service.id())
             .noneMatch(task -> violations.contains(PlacedTask.of(task, state)))) {
@@ -205,10 +213,12 @@ public final class ConstraintEnforcementController
         misplaced.stream().filter(ConstraintEnforcementController::needsNode).toList();
     misplaced.removeIf(ConstraintEnforcementController::needsNode);
     needingNode.stream()
+        .sorted(Comparator.comparing(it -> it.eviction().evicted().task().isServing()))
         .filter(it -> violations.canLeave(it.eviction().evicted()))
         .findFirst()
         .ifPresent(misplaced::add);
-    return Optional.of(new View(misplaced, busyUntil, limit, obsolete, !needingNode.isEmpty()));
+    return Optional.of(
+        new View(state, service, misplaced, busyUntil, limit, obsolete, !needingNode.isEmpty()));
   }
 
   private static boolean needsNode(MisplacedTask task) {
@@ -299,21 +309,26 @@ public final class ConstraintEnforcementController
     List<Instant> busyUntil = view.busyUntil().stream().filter(now::isBefore).toList();
     int free = view.limit() - busyUntil.size();
     boolean limitReached = false;
+    EvictionWaits waits = new EvictionWaits(view.state(), view.service());
     for (MisplacedTask misplaced : view.misplaced()) {
       Eviction eviction = misplaced.eviction();
       boolean running = eviction.evicted().task().state() == TaskState.RUNNING;
       Optional<Instant> deadline = eviction.shutdownDeadline();
       deadline.filter(now::isBefore).ifPresent(requeueTimes::add);
       if (!misplaced.isNewest()) {
-        if (eviction.canFinish() || deadline.filter(time -> !now.isBefore(time)).isPresent()) {
+        if ((eviction.canFinish() || deadline.filter(time -> !now.isBefore(time)).isPresent())
+            && waits.tryStop(eviction)) {
           mutations.addAll(eviction.finish());
           preconditions.addAll(eviction.preconditions());
         }
       } else if (now.isBefore(misplaced.notBefore())) {
         requeueTimes.add(misplaced.notBefore());
-      } else if (running && free <= 0 && deadline.isEmpty()) {
+      } else if (running
+          && free <= 0
+          && deadline.isEmpty()
+          && !waits.ignoresUpdatePolicy(eviction)) {
         limitReached = true;
-      } else {
+      } else if (eviction.startsFirst() || waits.tryStop(eviction)) {
         free -= running ? 1 : 0;
         mutations.addAll(eviction.begin());
         preconditions.addAll(eviction.preconditions());
@@ -325,10 +340,12 @@ public final class ConstraintEnforcementController
     if (limitReached) {
       busyUntil.stream().filter(Instant.MAX::isAfter).forEach(requeueTimes::add);
     }
-    return new Plan(
-        List.copyOf(preconditions),
-        mutations,
-        requeueTimes.stream().min(Instant::compareTo),
-        List.of());
+    return waits.addTo(
+        new Plan(
+            List.copyOf(preconditions),
+            mutations,
+            requeueTimes.stream().min(Instant::compareTo),
+            List.of()),
+        now);
   }
 }

@@ -87,7 +87,7 @@ public record Eviction(SlotView slot, PlacedTask evicted, EvictionReason reason)
         .map(shutdown -> unschedulable ? Instant.EPOCH : shutdown.since().plus(SHUTDOWN_OVERLAP));
   }
 
-  private boolean isDrain() {
+  boolean isDrain() {
     return reason.cause() == Task.EvictionCause.NODE_DRAINED;
   }
 
@@ -96,7 +96,7 @@ public record Eviction(SlotView slot, PlacedTask evicted, EvictionReason reason)
    * the slot already has two desired tasks, or if the replacement needs resources that the evicted
    * task holds on the same node.
    */
-  private boolean startsFirst() {
+  boolean startsFirst() {
     long desiredCount = slot.tasks().stream().filter(placed -> placed.task().shouldRun()).count();
     return desiredCount == 1 && canOverlap() && mayReplace();
   }
@@ -114,6 +114,9 @@ public record Eviction(SlotView slot, PlacedTask evicted, EvictionReason reason)
 
   /** Returns the mutations that begin the eviction. */
   public List<Mutation> begin() {
+    if (isDrain() && evicted.task().slotNode() != null) {
+      return finish(); // A drained node gets no task of a global service.
+    }
     return startsFirst() ? startReplacementFirst() : stopAndReplace();
   }
 

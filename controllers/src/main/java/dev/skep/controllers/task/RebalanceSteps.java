@@ -14,6 +14,7 @@ import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Transaction.Precondition;
 import dev.skep.api.value.TaskState;
 import dev.skep.controllers.Plan;
+import dev.skep.controllers.slots.DisruptionBudget;
 import dev.skep.controllers.slots.PlacedTask;
 import dev.skep.controllers.slots.RestartRule;
 import dev.skep.controllers.slots.Slot;
@@ -115,6 +116,12 @@ final class RebalanceSteps {
     }
     // If both tasks are misplaced, an eviction stops the old one, so the new one must be kept.
     if (!slot.isRunning() || (violations.contains(next) && !violations.contains(old))) {
+      return false;
+    }
+    // A move never uses the budget, because it can wait until its new task is known to serve.
+    if (DisruptionBudget.of(state, service.id())
+        .filter(it -> it.isDisruptedBy(List.of(old.task())))
+        .isPresent()) {
       return false;
     }
     next.node().map(Precondition::unchanged).ifPresent(preconditions::add);

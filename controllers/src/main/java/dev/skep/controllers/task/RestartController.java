@@ -225,7 +225,11 @@ public final class RestartController implements Controller<SlotId, SlotView> {
     Optional<Instant> leaseLost = leaseLostAt(view, desiredTask.get());
     return leaseLost.filter(time -> !now.isBefore(time)).isPresent()
         ? planReplacement(view, desiredTask.get(), now)
-        : withWaitReason(view, task, Optional.empty(), Plan.empty().withRequeueAt(leaseLost));
+        : withWaitReason(
+            view,
+            task,
+            view.waitReason().filter(EvictionWaits::owns),
+            Plan.empty().withRequeueAt(leaseLost));
   }
 
   /** Lets one-time work finish until its deadline, and then stops it. */

@@ -31,7 +31,7 @@ public record VolumeCluster(ClusterFixture fixture) {
     for (int round = 0; round < MAX_ROUNDS; round++) {
       ClusterState before = fixture.state();
       runControllers();
-      fixture.state().tasks().toList().forEach(this::runAgent);
+      runAgents();
       if (fixture.state().revision().equals(before.revision())) {
         return;
       }
@@ -63,6 +63,11 @@ public record VolumeCluster(ClusterFixture fixture) {
         fixture.commit(plan);
       }
     }
+  }
+
+  /** Lets the reachable nodes report the desired state of each task. */
+  public void runAgents() {
+    fixture.state().tasks().toList().forEach(this::runAgent);
   }
 
   private void runAgent(Task task) {

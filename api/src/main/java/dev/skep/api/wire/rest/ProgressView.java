@@ -22,7 +22,8 @@ import org.jspecify.annotations.Nullable;
  * @param monitorMillis how long the state must remain {@link #DONE} until the service counts as
  *     stable, in milliseconds
  * @param rollback the reason for a rollback in progress; otherwise empty
- * @param waitingOn the reason why no task of the desired spec exists yet; otherwise empty
+ * @param waitingOn the reason why no task of the desired spec exists yet, or why the update waits
+ *     for a disruption budget; otherwise empty
  * @param warning a problem that does not prevent convergence, or empty if there is none
  * @param errorRates the latest comparison of the error rates of new and old tasks; otherwise empty
  * @param slots the status of each slot; empty if there are more than {@link #MAX_SLOTS}

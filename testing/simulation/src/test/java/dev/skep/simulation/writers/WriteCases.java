@@ -73,6 +73,10 @@ final class WriteCases {
       case Mutation.Put(VolumeCleanup _) -> writeCase("VolumeCleanup.kept", ALWAYS, mutation);
       case Mutation.Put(Service service) when service.jobHistory() != null ->
           writeCase("Service.jobHistory", ALWAYS, mutation);
+      // The claim of a disruption budget and the end of an override change only the metadata.
+      case Mutation.Put(Service service)
+          when state.service(service.id()).orElseThrow().withMeta(service.meta()).equals(service) ->
+          Optional.empty();
       case Mutation.Put(Service ignored) -> writeCase("Service", UPDATE_FAILED, mutation);
       case Mutation.Put(ServiceRevision ignored) ->
           writeCase("ServiceRevision", UPDATE_FAILED, mutation);

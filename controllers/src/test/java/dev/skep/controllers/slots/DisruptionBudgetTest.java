@@ -1,0 +1,325 @@
+package dev.skep.controllers.slots;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.skep.api.model.BudgetOverride;
+import dev.skep.api.model.DisruptionSpec;
+import dev.skep.api.model.HealthReason;
+import dev.skep.api.model.Node;
+import dev.skep.api.model.Reason;
+import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.ServiceSpec.Dependency;
+import dev.skep.api.model.ServiceSpec.UpdatePolicy.FailureAction;
+import dev.skep.api.model.Stack;
+import dev.skep.api.model.Task;
+import dev.skep.api.state.Mutation;
+import dev.skep.api.state.Samples;
+import dev.skep.api.state.SpecModifier;
+import dev.skep.api.state.TransactionOutcome;
+import dev.skep.api.value.TaskState;
+import dev.skep.api.wire.rest.HealthView;
+import dev.skep.controllers.ClusterFixture;
+import dev.skep.controllers.Plan;
+import dev.skep.controllers.health.ClusterHealth;
+import dev.skep.controllers.rollingupdate.RollingUpdateController;
+import dev.skep.controllers.task.ConstraintEnforcementController;
+import dev.skep.controllers.task.VolumeCluster;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Runs all controllers, and checks how many members they make unavailable at once. */
+class DisruptionBudgetTest {
+  private static final List<String> NODES = List.of("a", "b", "c");
+  private static final List<String> GROUP = List.of("ma", "mb", "mc");
+  private static final SpecModifier OWN_VOLUMES = SpecModifier.volume("data-{{.Task.Slot}}");
+  private static final SpecModifier BUDGET =
+      spec -> spec.withDisruption(new DisruptionSpec(1, "etcd"));
+  private static final SpecModifier RELEASE = SpecModifier.image("db:2");
+
+  private final ClusterFixture fixture = ClusterFixture.nodes("a", "b", "c");
+  private final VolumeCluster cluster = new VolumeCluster(fixture);
+
+  private void startReplicas(SpecModifier... modifiers) {
+    fixture.service("db", 3, modifiers);
+    cluster.settleAfter(Duration.ofMinutes(1));
+  }
+
+  private void startGroup(SpecModifier modifier) {
+    for (String node : NODES) {
+      cluster.hasVolumes(node, "data" + node);
+      fixture.service("m" + node, 1, BUDGET, SpecModifier.volume("data" + node), modifier);
+    }
+    cluster.settleAfter(Duration.ofMinutes(1));
+  }
+
+  private void releaseGroup() {
+    GROUP.forEach(name -> fixture.updateService(name, RELEASE));
+  }
+
+  private long serving() {
+    return fixture.state().tasks().filter(task -> task.shouldRun() && task.isServing()).count();
+  }
+
+  private List<Task> released() {
+    return fixture
+        .state()
+        .tasks()
+        .filter(Task::shouldRun)
+        .filter(task ->
+            fixture
+                .state()
+                .serviceRevision(task.revision())
+                .orElseThrow()
+                .spec()
+                .task()
+                .container()
+                .image()
+                .equals("db:2"))
+        .toList();
+  }
+
+  /** Runs the cluster for a minute, and returns the lowest number of serving tasks. */
+  private long run() {
+    long lowest = serving();
+    for (int round = 0; round < 30; round++) {
+      cluster.runControllers();
+      lowest = Math.min(lowest, serving());
+      cluster.runAgents();
+      fixture.advanceTime(Duration.ofSeconds(2));
+    }
+    return lowest;
+  }
+
+  private void reportUnready(Task task) {
+    fixture.apply(
+        new Mutation.ReportTask(
+            task.id(), task.node(), task.status().withCause(Task.StatusCause.NOT_READY)));
+  }
+
+  private Optional<Reason> waitOn(String node) {
+    return fixture
+        .state()
+        .tasksOnNode(Samples.id(node))
+        .flatMap(task -> fixture.state().waitReason(task.id()).stream())
+        .findFirst();
+  }
+
+  private HealthView health(String service) {
+    return new ClusterHealth(fixture.state(), fixture.now()).of(fixture.service(service));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1, 2", "2, 1", "0, 0"})
+  void defaultBudgetOfReplicasWithOwnVolumesIsTheirParallelism(int parallelism, long remaining) {
+    startReplicas(OWN_VOLUMES, SpecModifier.parallelism(parallelism));
+    NODES.forEach(node -> fixture.node(node, Node.Availability.DRAIN));
+
+    assertThat(run()).isEqualTo(remaining);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void secondDrainWaitsUntilTheFirstMemberHasReturned(boolean global) {
+    startReplicas(
+        global ? spec -> BUDGET.apply(spec).withMode(new ServiceSpec.Mode.Global()) : OWN_VOLUMES);
+    fixture.node("a", Node.Availability.DRAIN);
+    cluster.settle();
+    fixture.node("b", Node.Availability.DRAIN);
+
+    assertThat(run()).isEqualTo(2);
+    assertThat(waitOn("b").orElseThrow().message()).endsWith("(node a is drained)");
+    assertThat(waitOn("b").orElseThrow().remedies().getFirst().command())
+        .isEqualTo("skep node update --availability active a");
+    assertThat(fixture.events()).filteredOn(it -> it.startsWith("WaitingForBudget")).hasSize(1);
+
+    fixture.node("a", Node.Availability.ACTIVE);
+    assertThat(run()).isEqualTo(2);
+    assertThat(cluster.running("db")).hasSize(2).noneMatch(it -> it.endsWith("@b"));
+  }
+
+  @Test
+  void waitingDrainCanBeCanceledOrOverridden() {
+    startReplicas(OWN_VOLUMES);
+    fixture.node("a", Node.State.DOWN).node("b", Node.Availability.DRAIN);
+    assertThat(run()).isEqualTo(3);
+
+    fixture.node("b", Node.Availability.ACTIVE);
+    cluster.settle();
+    assertThat(waitOn("b")).isEmpty();
+
+    fixture.put(BudgetOverride.grant(fixture.node("b").withAvailability(Node.Availability.DRAIN)));
+    assertThat(run()).isEqualTo(2);
+  }
+
+  @Test
+  void shutdownOfAHostDoesNotWait() {
+    startReplicas(OWN_VOLUMES);
+    fixture.node("a", Node.Availability.DRAIN);
+    cluster.settle();
+    fixture.node("b", Node.Departure.Kind.SHUTDOWN);
+
+    assertThat(run()).isEqualTo(1);
+  }
+
+  @Test
+  void memberThatCanMoveLeavesADrainedNodeBeforeAPinnedOne() {
+    startGroup(spec -> spec);
+    fixture.service("witness", 1, BUDGET).tasks("witness", "1 running@a");
+    fixture
+        .node("a", Node.Availability.DRAIN)
+        .reconcile(new ConstraintEnforcementController(), Samples.id("ma"));
+
+    assertThat(run()).isEqualTo(3);
+    assertThat(fixture.state().tasksOnNode(Samples.id("a"))).noneMatch(Task::shouldRun);
+  }
+
+  @Test
+  void evictionsForAConstraintStopOneMemberAtATime() {
+    startReplicas(
+        BUDGET, SpecModifier.parallelism(0), SpecModifier.constraints("node.labels.old != true"));
+    for (Node node : List.of(fixture.node("a"), fixture.node("b"))) {
+      fixture.put(node.withMeta(node.meta().withLabels(Map.of("old", "true"))));
+    }
+
+    assertThat(run()).isEqualTo(2);
+    assertThat(cluster.running("db")).containsExactly("1@c", "2@c", "3@c");
+  }
+
+  @Test
+  void servicesOfAGroupAreUpdatedOneAtATime() {
+    startGroup(spec -> spec);
+    releaseGroup();
+
+    assertThat(run()).isEqualTo(2);
+    assertThat(released()).hasSize(3).allMatch(Task::isServing);
+  }
+
+  @Test
+  void budgetLimitsTheParallelismOfAGlobalService() {
+    startReplicas(
+        BUDGET, SpecModifier.mode(new ServiceSpec.Mode.Global()), SpecModifier.parallelism(0));
+    fixture.updateService("db", RELEASE);
+
+    assertThat(run()).isEqualTo(2);
+    assertThat(released()).hasSize(3);
+  }
+
+  @Test
+  void groupDoesNotIncludeTheServicesOfAnotherStack() {
+    startGroup(spec -> spec);
+    fixture.service(
+        "other", 1, BUDGET, SpecModifier.labels(Map.of(Stack.NAMESPACE_LABEL, "other")));
+
+    assertThat(DisruptionBudget.of(fixture.state(), Samples.id("ma")).orElseThrow().unavailable())
+        .isEmpty();
+  }
+
+  @Test
+  void onlyOneOfTwoConcurrentPlansTakesTheLastUnit() {
+    startGroup(spec -> spec);
+    fixture.updateService("ma", RELEASE).node("b", Node.Availability.DRAIN);
+    Plan eviction = fixture.plan(new ConstraintEnforcementController(), Samples.id("mb"));
+    fixture.reconcile(new RollingUpdateController(), Samples.id("ma"));
+
+    assertThat(fixture.tryCommit(eviction)).isInstanceOf(TransactionOutcome.Conflicted.class);
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"PAUSE", "ROLLBACK"})
+  void releaseThatCrashesAfterItsStartStopsAtTheFirstMember(FailureAction action) {
+    startGroup(spec -> SpecModifier.onFailure(action, 0).apply(spec).withDisruption(null));
+    GROUP.forEach(name -> fixture.updateService(name, RELEASE, BUDGET));
+    cluster.settleAfter(Duration.ofSeconds(2));
+    fixture.reportTask(released().getFirst(), TaskState.FAILED);
+
+    assertThat(run()).isEqualTo(2);
+    assertThat(GROUP)
+        .filteredOn(name -> fixture.tasks(name).size() == 1)
+        .hasSize(2)
+        .allMatch(name -> health(name).is(HealthReason.UPDATE_BLOCKED));
+
+    GROUP.forEach(name -> fixture.updateService(name, SpecModifier.image("db:3")));
+    assertThat(run()).isEqualTo(2);
+    assertThat(GROUP).allMatch(name -> health(name).is(HealthView.HEALTHY));
+  }
+
+  @Test
+  void noMemberStopsUntilTheNodesHaveConnectedToANewLeader() {
+    startGroup(spec -> spec);
+    NODES.forEach(node -> fixture.node(node, Node.State.UNKNOWN));
+
+    assertThat(
+            new BudgetClaim(fixture.state())
+                .tryStop(List.of(fixture.newestTask("ma", 1)))
+                .orElseThrow()
+                .message())
+        .isEqualTo(
+            "the disruption budget of group etcd allows 1 unavailable member; waiting for mb.1 (node b is not connected), mc.1 (node c is not connected)");
+  }
+
+  @Test
+  void updateThatWaitsIsNotRolledBackAndEventuallyStalls() {
+    startGroup(SpecModifier.onFailure(FailureAction.ROLLBACK, 0));
+    reportUnready(fixture.newestTask("mb", 1));
+    fixture.updateService("ma", RELEASE);
+
+    assertThat(run()).isEqualTo(2);
+    assertThat(health("ma").is(HealthReason.UPDATING)).isTrue();
+    cluster.settleAfter(Duration.ofHours(1));
+    assertThat(health("ma").is(HealthReason.STALLED)).isTrue();
+    assertThat(health("ma").message()).endsWith("waiting for mb.1 (not ready)");
+  }
+
+  @Test
+  void overrideLetsAnUpdatePassAnAbsentMemberAndEndsWithIt() {
+    startReplicas(OWN_VOLUMES);
+    fixture.node("a", Node.Availability.DRAIN);
+    cluster.settle();
+    fixture.updateService("db", RELEASE);
+    assertThat(run()).isEqualTo(2);
+    assertThat(fixture.waitReason(Samples.id("db"))).endsWith("(node a is drained)");
+
+    fixture.put(BudgetOverride.grant(fixture.service("db")));
+    assertThat(run()).isEqualTo(1);
+    assertThat(released()).hasSize(3);
+
+    fixture.node("a", Node.Availability.ACTIVE);
+    run();
+    assertThat(BudgetOverride.covers(fixture.service("db"))).isFalse();
+  }
+
+  @Test
+  void membersThatAreAllUnreadyAreReplacedWithoutWaitingForEachOther() {
+    startReplicas(OWN_VOLUMES);
+    fixture.state().tasks().toList().forEach(this::reportUnready);
+    fixture.updateService("db", RELEASE);
+    cluster.runControllers();
+
+    assertThat(released()).hasSize(3);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void unavailableMemberDoesNotWaitForTheUpdateOfItsDependency(boolean isNew) {
+    startGroup(spec -> spec);
+    SpecModifier dependency =
+        SpecModifier.dependsOn(
+            new Dependency("ma", Dependency.Condition.SERVICE_HEALTHY, true, false));
+    if (isNew) {
+      fixture.service("md", 1, BUDGET, dependency);
+    } else {
+      reportUnready(fixture.updateService("mb", dependency).newestTask("mb", 1));
+    }
+    releaseGroup();
+
+    assertThat(run()).isEqualTo(isNew ? 3 : 2);
+    assertThat(released()).hasSize(3).allMatch(Task::isServing);
+  }
+}
