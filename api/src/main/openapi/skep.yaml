@@ -528,6 +528,7 @@ paths:
       parameters:
         - $ref: "#/components/parameters/StackName"
         - $ref: "#/components/parameters/Force"
+        - $ref: "#/components/parameters/IgnoreBudget"
       requestBody:
         required: true
         content:
@@ -588,6 +589,7 @@ paths:
       parameters:
         - $ref: "#/components/parameters/StackName"
         - $ref: "#/components/parameters/Force"
+        - $ref: "#/components/parameters/IgnoreBudget"
       requestBody:
         required: true
         content:
@@ -705,6 +707,7 @@ paths:
       parameters:
         - $ref: "#/components/parameters/ServiceRef"
         - $ref: "#/components/parameters/Force"
+        - $ref: "#/components/parameters/IgnoreBudget"
       requestBody:
         required: true
         content:
@@ -858,6 +861,7 @@ paths:
       parameters:
         - $ref: "#/components/parameters/ServiceRef"
         - $ref: "#/components/parameters/Force"
+        - $ref: "#/components/parameters/IgnoreBudget"
       responses:
         "200":
           description: The rollback was committed.
@@ -1364,6 +1368,7 @@ paths:
       parameters:
         - $ref: "#/components/parameters/ApplySetName"
         - $ref: "#/components/parameters/Force"
+        - $ref: "#/components/parameters/IgnoreBudget"
       requestBody:
         required: true
         content:
@@ -1776,6 +1781,7 @@ paths:
       parameters:
         - $ref: "#/components/parameters/SecretRef"
         - $ref: "#/components/parameters/Force"
+        - $ref: "#/components/parameters/IgnoreBudget"
       requestBody:
         required: true
         content:
@@ -1856,6 +1862,7 @@ paths:
       parameters:
         - $ref: "#/components/parameters/ConfigRef"
         - $ref: "#/components/parameters/Force"
+        - $ref: "#/components/parameters/IgnoreBudget"
       requestBody:
         required: true
         content:
@@ -3469,6 +3476,12 @@ components:
       in: query
       description: Synchronize with the leader before reading, so that the response is up to date.
       schema: { type: boolean, default: false }
+    IgnoreBudget:
+      name: ignoreBudget
+      in: query
+      description: >-
+        Let this action stop tasks regardless of their disruption budgets. If the action is already waiting, it continues.
+      schema: { type: boolean, default: false }
     Force:
       name: force
       in: query
@@ -5068,7 +5081,7 @@ components:
           description: The reason for a rollback in progress. Otherwise empty.
         waitingOn:
           type: string
-          description: The reason why no task of the desired spec exists yet. Otherwise empty.
+          description: The reason why no task of the desired spec exists yet, or why the update waits for a disruption budget. Otherwise empty.
         warning:
           type: string
           description: A problem that does not prevent convergence, or empty if there is none.
@@ -5303,6 +5316,36 @@ components:
           type: array
           items: { $ref: "#/components/schemas/RouteView" }
           description: The service's HTTP routes and their status.
+        budget:
+          $ref: "#/components/schemas/ServiceViewBudget"
+          description: The service's disruption budget. Omitted if it has none.
+    ServiceViewBudget:
+      description: The state of a disruption budget.
+      type: object
+      required: [group, explicit, maxUnavailable, members, available, unavailable, ignored]
+      properties:
+        group:
+          type: string
+          description: The name of the group; empty if the budget covers only this service.
+        explicit:
+          type: boolean
+          description: Whether the file sets the budget. Otherwise, it is the default for replicas with their own volumes.
+        maxUnavailable:
+          type: integer
+          description: How many members may be unavailable after a voluntary stop.
+        members:
+          type: integer
+          description: The number of members.
+        available:
+          type: integer
+          description: The number of members that are known to be available.
+        unavailable:
+          type: array
+          items: { type: string }
+          description: At most 20 of the other members, each with its cause.
+        ignored:
+          type: boolean
+          description: Whether the service's current update ignores the budget.
     ServiceViewVirtualAddress:
       description: A virtual IP address that load-balances across a service's tasks.
       type: object

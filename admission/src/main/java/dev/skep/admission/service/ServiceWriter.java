@@ -152,7 +152,7 @@ public final class ServiceWriter {
   }
 
   /** Returns whether a rollout of the current spec is in progress, paused or about to start. */
-  private static boolean isRolloutIncomplete(ClusterState state, Service service) {
+  static boolean isRolloutIncomplete(ClusterState state, Service service) {
     @Nullable UpdateStatus update = service.update();
     if (update != null) {
       return !update.isCompleted();

@@ -51,6 +51,7 @@ public final class ServicePrettyPrinter {
     placement(task.placement());
     policy("UpdateConfig:", " Update order:      ", spec.update());
     policy("RollbackConfig:", " Rollback order:    ", spec.rollback());
+    budget(detail.budget());
     container(task.container());
     files(task.container());
     out.add("Resources:");
@@ -83,6 +84,20 @@ public final class ServicePrettyPrinter {
         out.add(" Max Concurrent:\t" + job.maxConcurrent());
       }
       case Mode.GlobalJob _ -> out.add(title + "Global Job");
+    }
+  }
+
+  private void budget(ServiceView.@Nullable Budget budget) {
+    if (budget != null) {
+      out.add("Disruption Budget:");
+      out.addIf(!budget.group().isEmpty(), " Group:\t\t" + budget.group());
+      out.add(
+          " Max unavailable: "
+              + budget.maxUnavailable()
+              + (budget.explicit() ? "" : " (default for replicas with their own volumes)"));
+      out.add(" Available:\t" + budget.available() + " of " + budget.members());
+      budget.unavailable().forEach(member -> out.add(" Unavailable:\t" + member));
+      out.addIf(budget.ignored(), " Ignored by:\tthe current update");
     }
   }
 

@@ -3,6 +3,7 @@ package dev.skep.manifests.support;
 import dev.skep.api.intent.DesiredStack;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.TaskSpec.RestartPolicy;
+import dev.skep.api.validation.rules.DisruptionRules;
 import dev.skep.api.validation.rules.PortClaims;
 import dev.skep.api.validation.rules.ServiceRules;
 import dev.skep.api.wire.json.Mapping;
@@ -122,6 +123,7 @@ public final class SupportCheck {
     }
     PortOwner owner = new PortOwner(name, SourceLocator.ofService(file, service));
     owner.locator().report(ServiceRules.check(spec), problems);
+    owner.locator().report(DisruptionRules.checkInStack(spec, converted.values()), problems);
     new ServiceWarnings(owner.locator(), problems).check(spec);
     service
         .value()

@@ -9,6 +9,7 @@ import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.decision.Request;
 import dev.skep.admission.diff.FieldChange;
 import dev.skep.admission.policy.PolicyReview;
+import dev.skep.admission.service.BudgetOverrides;
 import dev.skep.api.Bytes;
 import dev.skep.api.Id;
 import dev.skep.api.intent.ManifestKind;
@@ -48,6 +49,7 @@ import org.jspecify.annotations.Nullable;
  * @param set the name of the target apply set, or empty if the request is not for an apply set
  * @param locator maps a policy violation to its position in the user's files
  * @param force whether to commit a change even if one of its warnings requires force
+ * @param ignoreBudget whether the request's rollouts and drains ignore disruption budgets
  * @param bookkeeping adds the daemon's own records to a transaction that has been authorized
  */
 record ChangeRequest(
@@ -58,6 +60,7 @@ record ChangeRequest(
     String set,
     Function<PolicyViolation, Position> locator,
     boolean force,
+    boolean ignoreBudget,
     UnaryOperator<AdmissionFunction> bookkeeping) {
   /** Maximum number of policy violations to report, so that the list fits on one screen. */
   private static final int MAX_VIOLATIONS = 20;
@@ -65,7 +68,7 @@ record ChangeRequest(
   /** Returns a copy of this request for a stack or an apply set. One of the names is empty. */
   ChangeRequest withTarget(String newStack, String newSet) {
     return new ChangeRequest(
-        cluster, principal, notes, newStack, newSet, locator, force, bookkeeping);
+        cluster, principal, notes, newStack, newSet, locator, force, ignoreBudget, bookkeeping);
   }
 
   /**
@@ -73,23 +76,40 @@ record ChangeRequest(
    * positions.
    */
   ChangeRequest withLocator(Function<PolicyViolation, Position> newLocator) {
-    return new ChangeRequest(cluster, principal, notes, stack, set, newLocator, force, bookkeeping);
+    return new ChangeRequest(
+        cluster, principal, notes, stack, set, newLocator, force, ignoreBudget, bookkeeping);
   }
 
   /** Returns a copy of this request that is forced, or is not. */
   ChangeRequest withForce(boolean newForce) {
-    return new ChangeRequest(cluster, principal, notes, stack, set, locator, newForce, bookkeeping);
+    return new ChangeRequest(
+        cluster, principal, notes, stack, set, locator, newForce, ignoreBudget, bookkeeping);
+  }
+
+  /** Returns a copy of this request that ignores disruption budgets, or does not. */
+  ChangeRequest withIgnoreBudget(boolean ignore) {
+    return new ChangeRequest(
+        cluster, principal, notes, stack, set, locator, force, ignore, bookkeeping);
   }
 
   /** Returns a copy of this request that adds records to its transaction. */
   ChangeRequest withBookkeeping(UnaryOperator<AdmissionFunction> records) {
-    return new ChangeRequest(cluster, principal, notes, stack, set, locator, force, records);
+    return new ChangeRequest(
+        cluster, principal, notes, stack, set, locator, force, ignoreBudget, records);
   }
 
   /** Starts a request that has no target and is not forced. */
   static ChangeRequest of(ClusterAccess cluster, Principal principal, AuditNotes notes) {
     return new ChangeRequest(
-        cluster, principal, notes, "", "", _ -> Position.NONE, false, UnaryOperator.identity());
+        cluster,
+        principal,
+        notes,
+        "",
+        "",
+        _ -> Position.NONE,
+        false,
+        false,
+        UnaryOperator.identity());
   }
 
   /** Starts a request with the name, rights and apply set of a Git source. */
@@ -124,8 +144,13 @@ record ChangeRequest(
 
   /** Returns a function that rejects a transaction that exceeds the requester's rights. */
   private AdmissionFunction authorized(AdmissionFunction admission) {
-    return (state, request) ->
-        AccessReview.of(state, principal.access(), admission.evaluate(state, request));
+    return (state, request) -> {
+      AdmittedRequest admitted = admission.evaluate(state, request);
+      return AccessReview.of(
+          state,
+          principal.access(),
+          ignoreBudget ? BudgetOverrides.addTo(state, request, admitted) : admitted);
+    };
   }
 
   /** Converts a policy violation to a problem that can be shown to the user. */

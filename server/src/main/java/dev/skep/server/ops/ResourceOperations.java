@@ -79,8 +79,9 @@ public final class ResourceOperations {
    * @param force whether to confirm a change that would otherwise be rejected as harmful
    */
   public CompletionStage<ChangeReport> updatePayload(
-      Kind kind, String ref, PayloadView.UpdateRequest body, boolean force) {
-    ChangeRequest change = authorizer.changeStacks().withForce(force);
+      Kind kind, String ref, PayloadView.UpdateRequest body, boolean force, boolean ignoreBudget) {
+    ChangeRequest change =
+        authorizer.changeStacks().withForce(force).withIgnoreBudget(ignoreBudget);
     return change
         .cluster()
         .store()

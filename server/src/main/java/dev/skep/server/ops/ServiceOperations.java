@@ -73,8 +73,9 @@ public final class ServiceOperations {
    * @param force whether to accept that the service is left without an eligible node
    */
   public CompletionStage<ChangeReport> update(
-      String ref, ServiceView.UpdateRequest body, boolean force) {
-    ChangeRequest change = authorizer.changeStacks().withForce(force);
+      String ref, ServiceView.UpdateRequest body, boolean force, boolean ignoreBudget) {
+    ChangeRequest change =
+        authorizer.changeStacks().withForce(force).withIgnoreBudget(ignoreBudget);
     return withImage(
         change,
         RequestLogins.of(body.logins()),
@@ -178,8 +179,9 @@ public final class ServiceOperations {
    * @param force whether to accept that the service is left without an eligible node, or that no
    *     node has its pushed image
    */
-  public CompletionStage<ChangeReport> rollback(String ref, boolean force) {
-    ChangeRequest change = authorizer.changeStacks().withForce(force);
+  public CompletionStage<ChangeReport> rollback(String ref, boolean force, boolean ignoreBudget) {
+    ChangeRequest change =
+        authorizer.changeStacks().withForce(force).withIgnoreBudget(ignoreBudget);
     return imageCheck
         .addTo(
             change.cluster().store(),

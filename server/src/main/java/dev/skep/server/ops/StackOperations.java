@@ -47,14 +47,25 @@ public final class StackOperations {
   }
 
   /** Applies the Compose files of a stack in one transaction. */
-  public CompletionStage<ChangeReport> apply(String stack, ApplyRequest files, boolean force) {
-    return ApplyOperation.execute(authorizer.changeStack(stack).withForce(force), images, files);
+  public CompletionStage<ChangeReport> apply(
+      String stack, ApplyRequest files, boolean force, boolean ignoreBudget) {
+    return ApplyOperation.execute(
+        authorizer.changeStack(stack).withForce(force).withIgnoreBudget(ignoreBudget),
+        images,
+        files);
   }
 
   /** Applies the manifests of an apply set in one transaction. */
-  public CompletionStage<ChangeReport> applySet(String set, ApplyRequest files, boolean force) {
+  public CompletionStage<ChangeReport> applySet(
+      String set, ApplyRequest files, boolean force, boolean ignoreBudget) {
     return ApplyOperation.execute(
-        authorizer.changeStacks().withTarget("", set).withForce(force), images, files);
+        authorizer
+            .changeStacks()
+            .withTarget("", set)
+            .withForce(force)
+            .withIgnoreBudget(ignoreBudget),
+        images,
+        files);
   }
 
   /**
@@ -62,9 +73,10 @@ public final class StackOperations {
    * node has one of its pushed images.
    */
   public CompletionStage<ChangeReport> rollback(
-      String stack, StackView.RollbackRequest body, boolean force) {
+      String stack, StackView.RollbackRequest body, boolean force, boolean ignoreBudget) {
     OptionalLong revision = body.to() == 0 ? OptionalLong.empty() : OptionalLong.of(body.to());
-    ChangeRequest change = authorizer.changeStack(stack).withForce(force);
+    ChangeRequest change =
+        authorizer.changeStack(stack).withForce(force).withIgnoreBudget(ignoreBudget);
     return imageCheck
         .addTo(
             change.cluster().store(),

@@ -34,7 +34,11 @@ final class ApplySetRoutes {
                 context
                     .ops()
                     .stacks()
-                    .applySet(context.name(), context.body(ApplyRequest.class), context.force())),
+                    .applySet(
+                        context.name(),
+                        context.body(ApplyRequest.class),
+                        context.force(),
+                        context.ignoreBudget())),
         new Command(
             POST,
             "/sets/{name}/removal",

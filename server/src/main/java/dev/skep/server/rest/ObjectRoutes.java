@@ -134,7 +134,8 @@ final class ObjectRoutes {
                     kind,
                     context.ref(),
                     context.body(PayloadView.UpdateRequest.class),
-                    context.force()));
+                    context.force(),
+                    context.ignoreBudget()));
   }
 
   private static Object payloads(ClusterState state, Kind kind) {

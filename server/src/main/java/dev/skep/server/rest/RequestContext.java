@@ -123,6 +123,11 @@ record RequestContext(
     return isSet("force");
   }
 
+  /** Returns whether the client lets the requested action ignore disruption budgets. */
+  boolean ignoreBudget() {
+    return isSet("ignoreBudget");
+  }
+
   /** Decodes the JSON request body into a record. */
   <T extends Record> T body(Class<T> type) {
     @Nullable String text = routing.body().asString();

@@ -59,7 +59,11 @@ final class ServiceRoutes {
         new Command(
             POST,
             "/services/{ref}/rollback",
-            context -> context.ops().services().rollback(context.ref(), context.force())),
+            context ->
+                context
+                    .ops()
+                    .services()
+                    .rollback(context.ref(), context.force(), context.ignoreBudget())),
         new Command(
             POST,
             "/services/{ref}/promote",
@@ -91,7 +95,10 @@ final class ServiceRoutes {
 
   private static CompletionStage<?> update(RequestContext context) {
     ServiceView.UpdateRequest body = context.body(ServiceView.UpdateRequest.class);
-    return context.ops().services().update(context.ref(), body, context.force());
+    return context
+        .ops()
+        .services()
+        .update(context.ref(), body, context.force(), context.ignoreBudget());
   }
 
   private static boolean isDryRun(RequestContext context) {

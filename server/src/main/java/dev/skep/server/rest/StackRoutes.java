@@ -46,7 +46,11 @@ final class StackRoutes {
                 context
                     .ops()
                     .stacks()
-                    .apply(context.name(), context.body(ApplyRequest.class), context.force())),
+                    .apply(
+                        context.name(),
+                        context.body(ApplyRequest.class),
+                        context.force(),
+                        context.ignoreBudget())),
         new Command(
             DELETE,
             "/stacks/{name}",
@@ -64,7 +68,8 @@ final class StackRoutes {
                     .rollback(
                         context.name(),
                         context.body(StackView.RollbackRequest.class),
-                        context.force())),
+                        context.force(),
+                        context.ignoreBudget())),
         new Read(
             "/stacks/{name}/services",
             (state, context) ->

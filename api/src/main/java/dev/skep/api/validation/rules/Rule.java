@@ -134,6 +134,12 @@ public enum Rule {
   ROLLOUT_CONTINUE(
       "failure_action 'continue' ignores the failures that x-skep.rollout detects; use 'rollback'"
           + " or 'pause'"),
+  DISRUPTION_LIMIT(
+      "'max_unavailable' must be at least 1; with 0, no update or drain could ever stop a task"),
+  DISRUPTION_ONE_TIME("'disruption' does not apply to tasks that run to completion; remove it"),
+  DISRUPTION_GROUP("invalid 'group': %s"),
+  DISRUPTION_MISMATCH(
+      "service %s of group '%s' has a lower 'max_unavailable'; set the same value for the whole group"),
   CANARY_MODE("'canary' applies only to replicated services; remove it to keep 'max_error_rate'"),
   CANARY_SINGLETON(
       "a canary would be a second task of a singleton; remove 'canary' or 'singleton'"),

@@ -94,6 +94,7 @@ public final class ServiceRules {
     RouteRules.check(spec, violations);
     AutoscaleRules.check(spec, violations);
     RolloutRules.check(spec, violations);
+    DisruptionRules.check(spec, violations);
     checkTaskCount();
   }
 

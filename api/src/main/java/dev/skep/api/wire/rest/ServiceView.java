@@ -95,12 +95,41 @@ public record ServiceView(
    * @param addresses the service's virtual IP addresses, one per network; empty until they are
    *     allocated
    * @param routes the service's HTTP routes and their status
+   * @param budget the service's disruption budget, or null if it has none
    */
   public record Detail(
-      ServiceView service, Tree swarm, List<VirtualAddress> addresses, List<RouteView> routes) {
+      ServiceView service,
+      Tree swarm,
+      List<VirtualAddress> addresses,
+      List<RouteView> routes,
+      @Nullable Budget budget) {
     public Detail {
       addresses = Immutable.list(addresses);
       routes = Immutable.list(routes);
+    }
+  }
+
+  /**
+   * The state of a disruption budget.
+   *
+   * @param group the name of the group; empty if the budget covers only this service
+   * @param explicit false if it is the default for replicas with their own volumes
+   * @param maxUnavailable how many members may be unavailable after a voluntary stop
+   * @param members the number of members
+   * @param available the number of members that are known to be available
+   * @param unavailable at most {@link ProgressView#MAX_SLOTS} of the others, each with its cause
+   * @param ignored whether the service's current update ignores the budget
+   */
+  public record Budget(
+      String group,
+      boolean explicit,
+      int maxUnavailable,
+      int members,
+      int available,
+      List<String> unavailable,
+      boolean ignored) {
+    public Budget {
+      unavailable = Immutable.list(unavailable);
     }
   }
 

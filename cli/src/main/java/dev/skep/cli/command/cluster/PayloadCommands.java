@@ -11,6 +11,7 @@ import dev.skep.api.wire.rest.PayloadView;
 import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ClientCommand;
 import dev.skep.cli.command.base.ForceOption;
+import dev.skep.cli.command.base.IgnoreBudgetOption;
 import dev.skep.cli.command.base.Invocation;
 import dev.skep.cli.command.base.KeyValues;
 import dev.skep.cli.command.base.Subcommand;
@@ -152,6 +153,7 @@ final class PayloadCommands {
     private boolean dryRun;
 
     @Mixin private ForceOption force = new ForceOption();
+    @Mixin private IgnoreBudgetOption ignoreBudget = new IgnoreBudgetOption();
     @Mixin private ConvergeOptions converge = new ConvergeOptions();
 
     @Parameters(index = "0", paramLabel = "NAME", description = "Name or ID")
@@ -170,7 +172,7 @@ final class PayloadCommands {
           RecordMapper.read(
               daemon()
                   .patch(
-                      force.addTo(listing.path(name)),
+                      ignoreBudget.addTo(force.addTo(listing.path(name))),
                       new PayloadView.UpdateRequest(content, dryRun)),
               ChangeReport.class);
       ProblemFormatter.printWarnings(report, invocation().err());

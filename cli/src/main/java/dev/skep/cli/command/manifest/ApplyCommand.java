@@ -13,6 +13,7 @@ import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ClientCommand;
 import dev.skep.cli.command.base.DurationConverter;
 import dev.skep.cli.command.base.ExitCode;
+import dev.skep.cli.command.base.IgnoreBudgetOption;
 import dev.skep.cli.command.base.ImageOptions;
 import dev.skep.cli.text.RouteFormatter;
 import java.time.Duration;
@@ -65,6 +66,8 @@ public final class ApplyCommand extends ClientCommand {
               + " --strict opens a port, an omitted file or profile removes something, or all"
               + " services or stacks are removed")
   private boolean force;
+
+  @Mixin private IgnoreBudgetOption ignoreBudget = new IgnoreBudgetOption();
 
   @Option(
       names = "--ttl",
@@ -132,7 +135,7 @@ public final class ApplyCommand extends ClientCommand {
             .build(daemon(), build);
     ChangeReport changes =
         RecordMapper.read(
-            upload.send(daemon(), dryRun, isApplySet ? prune : !noPrune, force),
+            upload.send(daemon(), dryRun, isApplySet ? prune : !noPrune, force, ignoreBudget),
             ChangeReport.class);
     print(ChangeFormatter.format(changes, dryRun));
     if (!ttl.isZero()) {
@@ -168,7 +171,7 @@ public final class ApplyCommand extends ClientCommand {
           new ManifestUpload(invocation(), manifest, parseOptions, images)
               .withTtl(ttl)
               .build(daemon(), build);
-      report = upload.send(daemon(), dryRun, pruned, force);
+      report = upload.send(daemon(), dryRun, pruned, force, ignoreBudget);
     } catch (CliException | DaemonException e) {
       if (!(e instanceof DaemonException failure
           && (failure.isTransient() || failure.hasCode(ErrorResponse.OUTCOME_UNKNOWN)))) {

@@ -11,6 +11,7 @@ import dev.skep.cli.client.DaemonException;
 import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ClientCommand;
 import dev.skep.cli.command.base.ErrorHandler;
+import dev.skep.cli.command.base.IgnoreBudgetOption;
 import dev.skep.cli.command.base.ImageOptions;
 import java.util.List;
 import java.util.Map;
@@ -101,7 +102,7 @@ public final class DiffCommand extends ClientCommand {
     boolean pruned = manifest.isApplySet(invocation()) ? prune : !noPrune;
     return new ManifestUpload(invocation(), manifest, parseOptions, images)
         .build(daemon(), build)
-        .send(daemon(), true, pruned, false);
+        .send(daemon(), true, pruned, false, new IgnoreBudgetOption());
   }
 
   private Tree planSource() {

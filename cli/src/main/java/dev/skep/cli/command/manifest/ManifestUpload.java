@@ -14,6 +14,7 @@ import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.client.DaemonException;
 import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ForceOption;
+import dev.skep.cli.command.base.IgnoreBudgetOption;
 import dev.skep.cli.command.base.ImageOptions;
 import dev.skep.cli.command.base.Invocation;
 import dev.skep.cli.command.image.ServiceBuilds;
@@ -153,8 +154,13 @@ public final class ManifestUpload {
    * @param force whether to confirm a change that the cluster would otherwise reject as harmful
    * @return the {@link ChangeReport} as JSON
    */
-  public Tree send(DaemonClient daemon, boolean dryRun, boolean prune, boolean force) {
-    String path = ForceOption.addTo(path(), force);
+  public Tree send(
+      DaemonClient daemon,
+      boolean dryRun,
+      boolean prune,
+      boolean force,
+      IgnoreBudgetOption ignoreBudget) {
+    String path = ignoreBudget.addTo(ForceOption.addTo(path(), force));
     Optional<UnreadManifests> unread =
         prune && manifest.isApplySet(invocation)
             ? Optional.of(manifest.unread(invocation, readResult)).filter(found -> !found.isEmpty())

@@ -13,6 +13,7 @@ import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ClientCommand;
 import dev.skep.cli.command.base.CommandGroup;
 import dev.skep.cli.command.base.ForceOption;
+import dev.skep.cli.command.base.IgnoreBudgetOption;
 import dev.skep.cli.command.base.RebalanceCommand;
 import dev.skep.cli.command.base.RemovalPrompt;
 import dev.skep.cli.command.base.Suggestions;
@@ -183,6 +184,7 @@ public final class ServiceCommands extends CommandGroup {
   @Command(name = "rollback", description = "Revert a service to its previous configuration")
   static final class Rollback extends ClientCommand {
     @Mixin private ForceOption force = new ForceOption();
+    @Mixin private IgnoreBudgetOption ignoreBudget = new IgnoreBudgetOption();
     @Mixin private ConvergeOptions convergeOptions = new ConvergeOptions();
 
     @Parameters(paramLabel = "SERVICE", description = "Service name or ID")
@@ -193,7 +195,8 @@ public final class ServiceCommands extends CommandGroup {
       DaemonClient daemon = daemon();
       ChangeReport report =
           RecordMapper.read(
-              daemon.post(force.addTo(DaemonClient.servicePath(service) + "/rollback")),
+              daemon.post(
+                  ignoreBudget.addTo(force.addTo(DaemonClient.servicePath(service) + "/rollback"))),
               ChangeReport.class);
       ProblemFormatter.printWarnings(report, invocation().err());
       println(service);

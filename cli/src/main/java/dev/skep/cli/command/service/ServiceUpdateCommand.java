@@ -8,11 +8,13 @@ import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.EnvironmentResolver;
 import dev.skep.cli.command.base.ForceOption;
+import dev.skep.cli.command.base.IgnoreBudgetOption;
 import dev.skep.manifests.flags.ServiceFlag.Scope;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -31,6 +33,8 @@ final class ServiceUpdateCommand extends ServiceChangeCommand {
       paramLabel = "true|false",
       description = "Roll back to the previous configuration")
   private boolean rollback;
+
+  @Mixin private IgnoreBudgetOption ignoreBudget = new IgnoreBudgetOption();
 
   @Parameters(paramLabel = "SERVICE", description = "Name, ID or unique ID prefix")
   private String service = "";
@@ -60,9 +64,9 @@ final class ServiceUpdateCommand extends ServiceChangeCommand {
     ChangeReport report =
         RecordMapper.read(
             rollback
-                ? daemon.post(ForceOption.addTo(path + "/rollback", force))
+                ? daemon.post(ignoreBudget.addTo(ForceOption.addTo(path + "/rollback", force)))
                 : daemon.patch(
-                    ForceOption.addTo(path, force),
+                    ignoreBudget.addTo(ForceOption.addTo(path, force)),
                     new ServiceView.UpdateRequest(flagValues, logins)),
             ChangeReport.class);
     return finish(daemon, service, report);

@@ -9,6 +9,7 @@ import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ClientCommand;
 import dev.skep.cli.command.base.ForceOption;
+import dev.skep.cli.command.base.IgnoreBudgetOption;
 import dev.skep.cli.command.base.ImageOptions;
 import dev.skep.cli.command.manifest.AppliedRoutes;
 import dev.skep.cli.command.manifest.ChangeFormatter;
@@ -74,6 +75,7 @@ final class StackDeployCommand extends ClientCommand {
 
   @Mixin private WaitOptions waitOptions = new WaitOptions();
   @Mixin private ForceOption force = new ForceOption();
+  @Mixin private IgnoreBudgetOption ignoreBudget = new IgnoreBudgetOption();
 
   @Parameters(paramLabel = "STACK", description = "Stack name")
   private String stack = "";
@@ -91,7 +93,8 @@ final class StackDeployCommand extends ClientCommand {
         new ManifestUpload(invocation(), manifest, ParseOptions.forStackDeploy(), images);
     DaemonClient daemon = daemon();
     ChangeReport changes =
-        RecordMapper.read(upload.send(daemon, false, prune, force.isSet()), ChangeReport.class);
+        RecordMapper.read(
+            upload.send(daemon, false, prune, force.isSet(), ignoreBudget), ChangeReport.class);
     changes.changes().forEach(change -> describe(change).ifPresent(this::println));
     if (!detach) {
       waitOptions.withQuiet(quiet).awaitStacks(this, List.of(stack), changes);

@@ -5,6 +5,7 @@ import dev.skep.api.wire.rest.StackView;
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.command.base.ClientCommand;
 import dev.skep.cli.command.base.ForceOption;
+import dev.skep.cli.command.base.IgnoreBudgetOption;
 import dev.skep.cli.command.manifest.ChangeFormatter;
 import dev.skep.cli.command.manifest.ProblemFormatter;
 import dev.skep.cli.command.manifest.WaitOptions;
@@ -41,13 +42,14 @@ final class StackRollbackCommand extends ClientCommand {
 
   @Mixin private WaitOptions waitOptions = new WaitOptions();
   @Mixin private ForceOption force = new ForceOption();
+  @Mixin private IgnoreBudgetOption ignoreBudget = new IgnoreBudgetOption();
 
   @Override
   public Integer call() {
     DaemonClient daemon = daemon();
     ChangeReport changes =
         daemon.post(
-            force.addTo(DaemonClient.stackPath(stack) + "/rollback"),
+            ignoreBudget.addTo(force.addTo(DaemonClient.stackPath(stack) + "/rollback")),
             new StackView.RollbackRequest(to, dryRun),
             ChangeReport.class);
     ProblemFormatter.printWarnings(changes, invocation().err());

@@ -2,6 +2,7 @@ package dev.skep.server.ops.view;
 
 import dev.skep.api.model.BudgetOverride;
 import dev.skep.api.model.ChangeOutcome;
+import dev.skep.api.model.DisruptionSpec;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceEndpoint;
 import dev.skep.api.model.ServiceRevision;
@@ -23,6 +24,7 @@ import dev.skep.controllers.health.ClusterHealth;
 import dev.skep.controllers.health.ServiceProgress;
 import dev.skep.controllers.health.ServiceWaitReason;
 import dev.skep.controllers.health.TaskCounts;
+import dev.skep.controllers.slots.DisruptionBudget;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -71,7 +73,10 @@ public final class ServiceViews {
             ServiceCodec::withDefaults,
             ServiceCodec::withDefaults),
         addresses(state, service),
-        routes);
+        routes,
+        DisruptionBudget.of(state, service.id())
+            .map(it -> budget(state, service, it))
+            .orElse(null));
   }
 
   /**
@@ -185,6 +190,23 @@ public final class ServiceViews {
             update.completedAt(),
             update.message(),
             ReasonView.of(update.reason()));
+  }
+
+  private static ServiceView.Budget budget(
+      ClusterState state, Service service, DisruptionBudget budget) {
+    @Nullable DisruptionSpec spec = revision(state, service).spec().disruption();
+    int members = budget.members().size();
+    return new ServiceView.Budget(
+        spec == null ? "" : spec.group(),
+        spec != null,
+        budget.maxUnavailable(),
+        members,
+        members - budget.unavailable().size(),
+        budget.unavailable().stream()
+            .limit(ProgressView.MAX_SLOTS)
+            .map(it -> it.describe(state))
+            .toList(),
+        BudgetOverride.covers(service));
   }
 
   private static ServiceView.Outcome outcome(ChangeOutcome outcome) {
