@@ -44,7 +44,10 @@ final class NodeSettings {
     if (desired.role() != null && desired.role() != node.role()) {
       checkRole(node, desired.role());
     }
-    change(node, desired.labels(), desired.availability(), desired.role());
+    // An exported manifest can contain the override of an earlier drain.
+    Map<String, String> labels = new LinkedHashMap<>(desired.labels());
+    labels.remove(BudgetOverride.LABEL);
+    change(node, labels, desired.availability(), desired.role());
   }
 
   /**

@@ -114,7 +114,7 @@ public record Service(
   private Service switchToRevision(
       ServiceRevision next, long rolloutRevision, @Nullable UpdateStatus status) {
     ServiceSpec spec = next.spec();
-    return withMeta(meta.withName(spec.name()).withLabels(spec.labels()))
+    return withMeta(BudgetOverride.revoke(meta.withName(spec.name()).withLabels(spec.labels())))
         .withRevision(next.id())
         .withPreviousRevision(revision)
         .withNumber(next.number())

@@ -38,7 +38,7 @@ final class UpdateBudget {
   UpdateBudget(ClusterState state, Service service, Instant now) {
     this.service = service;
     this.now = now;
-    this.claim = new BudgetClaim(state);
+    this.claim = new BudgetClaim(state, now);
     this.budget = claim.budgetOf(service.id());
     this.recheckAt = now.plus(DisruptionBudget.RECHECK_INTERVAL);
     for (BudgetMember member : budget.map(DisruptionBudget::members).orElse(List.of())) {
@@ -73,11 +73,15 @@ final class UpdateBudget {
   /** Returns whether the tasks may stop together, and counts their stop if so. */
   boolean tryStop(List<PlacedTask> placed) {
     List<Task> tasks = placed.stream().map(PlacedTask::task).toList();
-    if (budget.isEmpty() || BudgetOverride.covers(service) || !budget.get().isDisruptedBy(tasks)) {
+    if (budget.isEmpty() || BudgetOverride.covers(service)) {
       claim.stop(tasks);
       return true;
     }
-    Optional<Reason> reason = findFailedUpdate(budget.get()).or(() -> claim.tryStop(tasks));
+    Optional<Reason> reason =
+        budget
+            .filter(it -> it.isDisruptedBy(tasks))
+            .flatMap(this::findFailedUpdate)
+            .or(() -> claim.tryStop(tasks));
     blocked = blocked.or(() -> reason);
     return reason.isEmpty();
   }

@@ -7,6 +7,7 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Transaction.Precondition;
 import dev.skep.controllers.Plan;
+import java.time.Instant;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -28,13 +29,20 @@ import java.util.stream.Stream;
  */
 public final class BudgetClaim {
   private final ClusterState state;
+  private final Instant now;
   private final Map<Id, Optional<DisruptionBudget>> budgets = new HashMap<>();
   private final Set<Id> stopped = new HashSet<>();
   private final Set<SlotId> reserved = new LinkedHashSet<>();
   private final Set<Id> claimed = new TreeSet<>();
 
-  /** Creates a claim without stops. */
+  /** Creates a claim for which the {@link BudgetMember#SETTLE_TIME} of earlier stops has passed. */
   public BudgetClaim(ClusterState state) {
+    this(state, Instant.MAX);
+  }
+
+  /** Creates a claim without stops. */
+  public BudgetClaim(ClusterState state, Instant now) {
+    this.now = now;
     this.state = state;
   }
 
@@ -56,7 +64,11 @@ public final class BudgetClaim {
   public Optional<Reason> tryStop(Collection<Task> tasks) {
     Optional<Reason> blocked =
         budgetsOf(tasks)
-            .flatMap(it -> it.whyBlocked(tasks, stopped, reserved).stream())
+            .flatMap(it ->
+                it
+                    .whyBlocked(tasks, stopped, reserved)
+                    .or(() -> it.whyUnsettled(tasks, stopped, now))
+                    .stream())
             .findFirst();
     if (blocked.isEmpty()) {
       stop(tasks);

@@ -7,6 +7,9 @@ import dev.skep.api.model.Task;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.VolumeUse;
+import dev.skep.api.value.TaskState;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.Comparator;
 import java.util.Optional;
 import java.util.Set;
@@ -17,6 +20,9 @@ import java.util.Set;
  * @param slot the slot, which has no tasks if its replica has not been created yet
  */
 public record BudgetMember(Service service, Slot slot) {
+  /** Time for the other members to elect a leader and become ready again after a planned stop. */
+  public static final Duration SETTLE_TIME = Duration.ofSeconds(30);
+
   /** The availability of a member, from best to worst. */
   public enum Status {
     /** A task serves on a node that is ready, and nothing has begun to stop it. */
@@ -61,6 +67,35 @@ public record BudgetMember(Service service, Slot slot) {
     return placed.node().filter(node -> node.status().state() == Node.State.READY).isPresent()
         ? Status.AVAILABLE
         : Status.UNCONFIRMED;
+  }
+
+  /**
+   * Returns whether a task was ready earlier, and only its readiness check makes it unavailable.
+   */
+  boolean hasLostReadiness(Task task) {
+    return task.state() == TaskState.RUNNING
+        && task.status().awaitsReadiness()
+        && status() == Status.UNAVAILABLE
+        && slot.desiredTasks().stream().noneMatch(it -> it.isInterrupted() || it.isDisplaced());
+  }
+
+  /**
+   * Returns whether a planned stop of the member is in progress or recent.
+   *
+   * @param stopped the IDs of the tasks that are about to stop
+   */
+  boolean isSettling(Set<Id> stopped, Instant now) {
+    Instant since = now.minus(SETTLE_TIME);
+    return slot.tasks().stream()
+        .anyMatch(placed -> {
+          Task task = placed.task();
+          // A short task history can leave the replacement as the only sign of an update.
+          return task.shouldRun()
+              ? stopped.contains(task.id())
+                  || (task.partOfRollout() && task.status().at().isAfter(since))
+              : placed.mayBeRunning()
+                  || (task.state() == TaskState.SHUTDOWN && task.status().at().isAfter(since));
+        });
   }
 
   /** Returns the node that the member runs on, or that its slot or volume confines it to. */

@@ -18,6 +18,7 @@ import dev.skep.api.value.SlotKey;
 import dev.skep.controllers.placement.NodeEligibility;
 import dev.skep.controllers.slots.BudgetMember.Status;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -260,6 +261,33 @@ public final class DisruptionBudget {
                 .map(node -> node.meta().name())
                 .findFirst()
                 .orElse("")));
+  }
+
+  /**
+   * Returns why members that have lost their readiness may not stop yet. A planned stop often makes
+   * the others unready for a moment, which must not allow all of them to stop. The wait is bounded.
+   */
+  Optional<Reason> whyUnsettled(Collection<Task> tasks, Set<Id> stopped, Instant now) {
+    Set<SlotId> unready =
+        tasks.stream()
+            .filter(task ->
+                Stream.ofNullable(members.get(SlotId.of(task)))
+                    .anyMatch(it -> it.hasLostReadiness(task)))
+            .map(SlotId::of)
+            .collect(Collectors.toSet());
+    if (unready.isEmpty()) {
+      return Optional.empty();
+    }
+    List<String> settling =
+        members.values().stream()
+            .filter(it -> !unready.contains(it.id()) && it.isSettling(stopped, now))
+            .map(it -> it.name() + " (stopped recently)")
+            .toList();
+    return settling.size() < maxUnavailable
+        ? Optional.empty()
+        : Optional.of(
+            ReasonCode.BUDGET_EXHAUSTED.of(
+                name, maxUnavailable, list(settling.stream(), settling.size()), "", "", ""));
   }
 
   /** Returns the members that become less available if the tasks stop after the given ones. */

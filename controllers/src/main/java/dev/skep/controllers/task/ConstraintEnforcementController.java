@@ -309,7 +309,7 @@ public final class ConstraintEnforcementController
     List<Instant> busyUntil = view.busyUntil().stream().filter(now::isBefore).toList();
     int free = view.limit() - busyUntil.size();
     boolean limitReached = false;
-    EvictionWaits waits = new EvictionWaits(view.state(), view.service());
+    EvictionWaits waits = new EvictionWaits(view.state(), view.service(), now);
     for (MisplacedTask misplaced : view.misplaced()) {
       Eviction eviction = misplaced.eviction();
       boolean running = eviction.evicted().task().state() == TaskState.RUNNING;
@@ -345,7 +345,6 @@ public final class ConstraintEnforcementController
             List.copyOf(preconditions),
             mutations,
             requeueTimes.stream().min(Instant::compareTo),
-            List.of()),
-        now);
+            List.of()));
   }
 }

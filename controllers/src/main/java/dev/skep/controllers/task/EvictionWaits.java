@@ -32,14 +32,16 @@ import java.util.stream.Stream;
 final class EvictionWaits {
   private final ClusterState state;
   private final Service service;
+  private final Instant now;
   private final BudgetClaim claim;
   private final Map<Id, Optional<Reason>> reasons = new LinkedHashMap<>();
   private final boolean wasWaiting;
 
-  EvictionWaits(ClusterState state, Service service) {
+  EvictionWaits(ClusterState state, Service service, Instant now) {
+    this.now = now;
     this.state = state;
     this.service = service;
-    this.claim = new BudgetClaim(state);
+    this.claim = new BudgetClaim(state, now);
     waitingTasks(state, service).forEach(task -> reasons.put(task.id(), Optional.empty()));
     this.wasWaiting = !reasons.isEmpty();
   }
@@ -108,7 +110,7 @@ final class EvictionWaits {
   }
 
   /** Returns the plan with the claim for its stops, and with the changed wait reasons. */
-  Plan addTo(Plan plan, Instant now) {
+  Plan addTo(Plan plan) {
     Optional<Reason> first = reasons.values().stream().flatMap(Optional::stream).findFirst();
     Stream<Mutation> events =
         first.filter(_ -> !wasWaiting).stream()

@@ -41,7 +41,8 @@ class DisruptionBudgetTest {
   private static final SpecModifier OWN_VOLUMES = SpecModifier.volume("data-{{.Task.Slot}}");
   private static final SpecModifier BUDGET =
       spec -> spec.withDisruption(new DisruptionSpec(1, "etcd"));
-  private static final SpecModifier RELEASE = SpecModifier.image("db:2");
+  private static final SpecModifier RELEASE =
+      spec -> spec.withTask(spec.task().withContainer(spec.task().container().withImage("db:2")));
 
   private final ClusterFixture fixture = ClusterFixture.nodes("a", "b", "c");
   private final VolumeCluster cluster = new VolumeCluster(fixture);
@@ -54,7 +55,7 @@ class DisruptionBudgetTest {
   private void startGroup(SpecModifier modifier) {
     for (String node : NODES) {
       cluster.hasVolumes(node, "data" + node);
-      fixture.service("m" + node, 1, BUDGET, SpecModifier.volume("data" + node), modifier);
+      fixture.service("m" + node, 1, SpecModifier.volume("data" + node), modifier);
     }
     cluster.settleAfter(Duration.ofMinutes(1));
   }
@@ -170,7 +171,7 @@ class DisruptionBudgetTest {
 
   @Test
   void memberThatCanMoveLeavesADrainedNodeBeforeAPinnedOne() {
-    startGroup(spec -> spec);
+    startGroup(BUDGET);
     fixture.service("witness", 1, BUDGET).tasks("witness", "1 running@a");
     fixture
         .node("a", Node.Availability.DRAIN)
@@ -183,7 +184,7 @@ class DisruptionBudgetTest {
   @Test
   void evictionsForAConstraintStopOneMemberAtATime() {
     startReplicas(
-        BUDGET, SpecModifier.parallelism(0), SpecModifier.constraints("node.labels.old != true"));
+        SpecModifier.parallelism(0), SpecModifier.constraints("node.labels.old != true"), BUDGET);
     for (Node node : List.of(fixture.node("a"), fixture.node("b"))) {
       fixture.put(node.withMeta(node.meta().withLabels(Map.of("old", "true"))));
     }
@@ -194,7 +195,7 @@ class DisruptionBudgetTest {
 
   @Test
   void servicesOfAGroupAreUpdatedOneAtATime() {
-    startGroup(spec -> spec);
+    startGroup(BUDGET);
     releaseGroup();
 
     assertThat(run()).isEqualTo(2);
@@ -204,7 +205,7 @@ class DisruptionBudgetTest {
   @Test
   void budgetLimitsTheParallelismOfAGlobalService() {
     startReplicas(
-        BUDGET, SpecModifier.mode(new ServiceSpec.Mode.Global()), SpecModifier.parallelism(0));
+        SpecModifier.mode(new ServiceSpec.Mode.Global()), SpecModifier.parallelism(0), BUDGET);
     fixture.updateService("db", RELEASE);
 
     assertThat(run()).isEqualTo(2);
@@ -213,9 +214,9 @@ class DisruptionBudgetTest {
 
   @Test
   void groupDoesNotIncludeTheServicesOfAnotherStack() {
-    startGroup(spec -> spec);
+    startGroup(BUDGET);
     fixture.service(
-        "other", 1, BUDGET, SpecModifier.labels(Map.of(Stack.NAMESPACE_LABEL, "other")));
+        "other", 1, SpecModifier.labels(Map.of(Stack.NAMESPACE_LABEL, "other")), BUDGET);
 
     assertThat(DisruptionBudget.of(fixture.state(), Samples.id("ma")).orElseThrow().unavailable())
         .isEmpty();
@@ -223,7 +224,7 @@ class DisruptionBudgetTest {
 
   @Test
   void onlyOneOfTwoConcurrentPlansTakesTheLastUnit() {
-    startGroup(spec -> spec);
+    startGroup(BUDGET);
     fixture.updateService("ma", RELEASE).node("b", Node.Availability.DRAIN);
     Plan eviction = fixture.plan(new ConstraintEnforcementController(), Samples.id("mb"));
     fixture.reconcile(new RollingUpdateController(), Samples.id("ma"));
@@ -234,7 +235,7 @@ class DisruptionBudgetTest {
   @ParameterizedTest
   @EnumSource(names = {"PAUSE", "ROLLBACK"})
   void releaseThatCrashesAfterItsStartStopsAtTheFirstMember(FailureAction action) {
-    startGroup(spec -> SpecModifier.onFailure(action, 0).apply(spec).withDisruption(null));
+    startGroup(SpecModifier.onFailure(action, 0));
     GROUP.forEach(name -> fixture.updateService(name, RELEASE, BUDGET));
     cluster.settleAfter(Duration.ofSeconds(2));
     fixture.reportTask(released().getFirst(), TaskState.FAILED);
@@ -252,7 +253,7 @@ class DisruptionBudgetTest {
 
   @Test
   void noMemberStopsUntilTheNodesHaveConnectedToANewLeader() {
-    startGroup(spec -> spec);
+    startGroup(BUDGET);
     NODES.forEach(node -> fixture.node(node, Node.State.UNKNOWN));
 
     assertThat(
@@ -266,7 +267,7 @@ class DisruptionBudgetTest {
 
   @Test
   void updateThatWaitsIsNotRolledBackAndEventuallyStalls() {
-    startGroup(SpecModifier.onFailure(FailureAction.ROLLBACK, 0));
+    startGroup(spec -> BUDGET.apply(SpecModifier.onFailure(FailureAction.ROLLBACK, 0).apply(spec)));
     reportUnready(fixture.newestTask("mb", 1));
     fixture.updateService("ma", RELEASE);
 
@@ -296,26 +297,52 @@ class DisruptionBudgetTest {
   }
 
   @Test
-  void membersThatAreAllUnreadyAreReplacedWithoutWaitingForEachOther() {
+  void membersThatAreAllUnreadyAreReplacedInTurnAlthoughNoneBecomesReady() {
     startReplicas(OWN_VOLUMES);
     fixture.state().tasks().toList().forEach(this::reportUnready);
     fixture.updateService("db", RELEASE);
-    cluster.runControllers();
 
-    assertThat(released()).hasSize(3);
+    for (int expected = 1; expected <= 3; expected++) {
+      cluster.settle();
+      assertThat(released()).hasSize(expected);
+      released().forEach(this::reportUnready);
+      fixture.advanceTime(BudgetMember.SETTLE_TIME);
+    }
+  }
+
+  @Test
+  void membersThatAStopMakesUnreadyKeepRunning() {
+    startGroup(BUDGET);
+    fixture.node("a", Node.Availability.DRAIN);
+    cluster.settle();
+    List.of("mb", "mc").forEach(name -> reportUnready(fixture.newestTask(name, 1)));
+    fixture.node("b", Node.Availability.DRAIN).updateService("mc", RELEASE);
+    cluster.settleAfter(Duration.ofSeconds(20));
+
+    assertThat(fixture.tasks("mb")).containsExactly("1 running@b");
+    assertThat(fixture.tasks("mc")).containsExactly("1 running@c");
+  }
+
+  @Test
+  void labelInTheSpecIsNotAnOverride() {
+    startReplicas(OWN_VOLUMES);
+    fixture.updateService(
+        "db", SpecModifier.labels(Map.of(BudgetOverride.LABEL, Samples.id("db").toString())));
+
+    assertThat(BudgetOverride.covers(fixture.service("db"))).isFalse();
   }
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void unavailableMemberDoesNotWaitForTheUpdateOfItsDependency(boolean isNew) {
-    startGroup(spec -> spec);
+    startGroup(BUDGET);
     SpecModifier dependency =
         SpecModifier.dependsOn(
             new Dependency("ma", Dependency.Condition.SERVICE_HEALTHY, true, false));
     if (isNew) {
-      fixture.service("md", 1, BUDGET, dependency);
+      fixture.service("md", 1, dependency, BUDGET);
     } else {
-      reportUnready(fixture.updateService("mb", dependency).newestTask("mb", 1));
+      reportUnready(fixture.updateService("mb", dependency, BUDGET).newestTask("mb", 1));
     }
     releaseGroup();
 
