@@ -1230,7 +1230,7 @@ paths:
     patch:
       tags: [nodes]
       operationId: updateNode
-      summary: Update the role, availability, or labels of a node
+      summary: Update the role, availability, labels, or dedication of a node
       parameters:
         - $ref: "#/components/parameters/NodeRef"
         - $ref: "#/components/parameters/Force"
@@ -6685,6 +6685,9 @@ components:
           items:
             type: string
           description: The label keys to remove; the request is rejected if a key does not exist.
+        dedicated:
+          type: [string, "null"]
+          description: The name that a service must request to run on the node, an empty string to remove it, or null to leave it unchanged.
     ApplySetDeleteRequest:
       description: >-
         A request to delete objects that were created by an apply set. For nodes and the cluster, only the labels that

@@ -14,6 +14,7 @@ import dev.skep.admission.node.DashboardRules;
 import dev.skep.admission.payload.BackupPasswords;
 import dev.skep.admission.payload.StagedPayloads;
 import dev.skep.admission.service.PayloadRollout;
+import dev.skep.admission.service.PlacementAdmission;
 import dev.skep.admission.service.PortTransfers;
 import dev.skep.admission.service.StandbyCheck;
 import dev.skep.admission.stack.ExpiryRules;
@@ -107,6 +108,7 @@ public final class ApplySetAdmission {
     BackupRules.warnAboutOmissions(state, tx);
     DashboardRules.check(state, tx);
     PortTransfers.checkAndReorder(state, tx);
+    PlacementAdmission.check(state, tx);
     IpCapacityCheck.check(state, tx);
     StandbyCheck.check(state, tx);
     set.ifPresent(admission -> admission.write(EventReason.SET_APPLIED));
@@ -125,6 +127,7 @@ public final class ApplySetAdmission {
     TransactionBuilder tx = new TransactionBuilder(request, "delete");
     ApplySetAdmission admission = new ApplySetAdmission(state, tx, set, Set.of());
     admission.remove(toRemove);
+    PlacementAdmission.check(state, tx);
     if (toRemove.stream().anyMatch(object -> object.kind() == Kind.INGRESS)) {
       // The proxy returns to the default ports, which a service may publish by now.
       PortTransfers.checkAndReorder(state, tx);

@@ -33,6 +33,11 @@ record FieldOwnership(ApplySetMembers members) {
     return labels;
   }
 
+  /** Returns whether the apply set has set a field before, and no other set owns it. */
+  boolean ownsAlone(Resource object, String field) {
+    return members.fieldsOf(object).contains(field) && members.ownerOf(object, field).isEmpty();
+  }
+
   /** Returns the spec fields and the labels combined in one map. */
   static Map<String, String> fields(Map<String, String> labels, Map<String, String> spec) {
     Map<String, String> fields = new TreeMap<>(spec);

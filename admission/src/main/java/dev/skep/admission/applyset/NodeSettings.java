@@ -19,6 +19,8 @@ import org.jspecify.annotations.Nullable;
 
 /** Applies the node settings that manifests specify. */
 final class NodeSettings {
+  private static final String DEDICATED = "dedicated";
+
   private final ClusterState state;
   private final TransactionBuilder tx;
   private final ApplySetMembers members;
@@ -47,7 +49,7 @@ final class NodeSettings {
     // An exported manifest can contain the override of an earlier drain.
     Map<String, String> labels = new LinkedHashMap<>(desired.labels());
     labels.remove(BudgetOverride.LABEL);
-    change(node, labels, desired.availability(), desired.role());
+    change(node, labels, desired.availability(), desired.role(), desired.dedicated());
   }
 
   /**
@@ -66,18 +68,19 @@ final class NodeSettings {
   }
 
   /**
-   * Releases a node from the apply set. The labels that the set owns are removed; all other
-   * settings are kept.
+   * Releases a node from the apply set. The labels and the dedication that the set owns are
+   * removed; all other settings are kept.
    */
   void release(Node node) {
-    change(node, Map.of(), null, null);
+    change(node, Map.of(), null, null, "");
   }
 
   private void change(
       Node node,
       Map<String, String> labels,
       Node.@Nullable Availability availability,
-      Node.@Nullable Role role) {
+      Node.@Nullable Role role,
+      String dedicated) {
     Map<String, String> spec = new LinkedHashMap<>();
     if (availability != null) {
       spec.put("availability", lowerCaseName(availability));
@@ -85,9 +88,14 @@ final class NodeSettings {
     if (role != null) {
       spec.put("role", lowerCaseName(role));
     }
+    if (!dedicated.isEmpty()) {
+      spec.put(DEDICATED, dedicated);
+    }
+    boolean keepsDedication = dedicated.isEmpty() && !ownership.ownsAlone(node, DEDICATED);
     Node updated =
         node.withAvailability(availability == null ? node.availability() : availability)
             .withRole(role == null ? node.role() : role)
+            .withDedicated(keepsDedication ? node.dedicated() : dedicated)
             .withMeta(node.meta().withLabels(ownership.labels(node, labels)));
     ownership.claim(node, fields(node), FieldOwnership.fields(labels, spec));
     updated = BudgetOverride.revokeIfEnded(node, updated);
@@ -110,7 +118,9 @@ final class NodeSettings {
             "availability",
             lowerCaseName(node.availability()),
             "role",
-            lowerCaseName(node.role())));
+            lowerCaseName(node.role()),
+            DEDICATED,
+            node.dedicated()));
   }
 
   private static String lowerCaseName(Enum<?> value) {

@@ -8,6 +8,9 @@ import dev.skep.api.model.Payload;
 import dev.skep.api.model.Resource;
 import dev.skep.api.model.Route;
 import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.TaskSpec;
+import dev.skep.api.model.TaskSpec.Affinity;
+import dev.skep.api.model.TaskSpec.Preference;
 import dev.skep.api.validation.rules.ComposePaths;
 import dev.skep.api.value.HostIp;
 import dev.skep.api.wire.codec.ApiCodec;
@@ -65,6 +68,7 @@ final class ComposeFields {
     service.addRecord("", "", ApiCodec.toTree(plain.withRoutes(List.of())));
     container.secrets().stream().filter(FileReference::archive).forEach(service::addArchive);
     spec.routes().forEach(service::addRoute);
+    service.addPlacement(spec.task().placement());
     service.fields.remove("name");
     service.fields.remove("swarm_syntax");
     service.fields.keySet().removeIf(path -> path.startsWith("local_build."));
@@ -104,6 +108,15 @@ final class ComposeFields {
         .labels()
         .forEach((name, value) -> object.put("labels." + name, quoteIfEmpty(value)));
     return object.fields;
+  }
+
+  /** Shows each list as one field, because several of its items can name the same service. */
+  private void addPlacement(TaskSpec.Placement placement) {
+    String path = "x-skep.placement.";
+    fields.keySet().removeIf(key -> key.startsWith(path) && key.contains("["));
+    addList(path + "prefer", "", placement.prefer().stream().map(Preference::describe).toList());
+    addList(path + "with", "", placement.affinity().stream().map(Affinity::describe).toList());
+    addList(path + "apart", "", placement.antiAffinity().stream().map(Affinity::describe).toList());
   }
 
   /** Adds a project's files as the mount that the user wrote, instead of as a secret. */

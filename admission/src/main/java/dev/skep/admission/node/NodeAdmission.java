@@ -6,6 +6,7 @@ import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.decision.Request;
 import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.admission.diff.FieldDiff;
+import dev.skep.admission.service.PlacementAdmission;
 import dev.skep.admission.volume.DataLossWarnings;
 import dev.skep.api.Id;
 import dev.skep.api.model.BudgetOverride;
@@ -21,6 +22,7 @@ import dev.skep.api.state.Mutation;
 import dev.skep.api.validation.rules.NetworkRules;
 import dev.skep.api.value.Ipv4;
 import dev.skep.api.value.Kind;
+import dev.skep.api.value.NameRules;
 import dev.skep.api.value.SealedValue;
 import dev.skep.controllers.slots.SingletonFence;
 import java.util.ArrayList;
@@ -191,16 +193,19 @@ public final class NodeAdmission {
     return tx.build();
   }
 
-  /** Changes a node's role, availability or labels. */
+  /** Changes a node's role, availability, labels or dedication. */
   public static AdmittedRequest update(
       ClusterState state, Request request, String reference, NodeUpdate update) {
     Node node = ObjectLookup.node(state, reference);
     Map<String, String> labels = new TreeMap<>(node.meta().labels());
     labels.putAll(update.labelsToAdd());
     update.labelsToRemove().forEach(labels::remove);
+    Rejection.check(
+        update.dedicated().filter(name -> !name.isEmpty()).flatMap(NameRules::validateDedication));
     Node updated =
         node.withAvailability(update.availability().orElse(node.availability()))
             .withRole(update.role().orElse(node.role()))
+            .withDedicated(update.dedicated().orElse(node.dedicated()))
             .withMeta(node.meta().withLabels(labels));
     updated = BudgetOverride.revokeIfEnded(node, updated);
     TransactionBuilder tx = new TransactionBuilder(request, "node update");
@@ -211,6 +216,7 @@ public final class NodeAdmission {
     ManagerAdmission.checkRole(state, node, updated.role(), tx);
     PinnedTaskWarnings.checkUpdate(state, tx, node, updated);
     tx.update(node, updated, false, FieldDiff.changed(node, updated));
+    PlacementAdmission.check(state, tx);
     return tx.event(node, EventReason.NODE_UPDATED, String.join(", ", differences(node, updated)))
         .build();
   }
@@ -227,6 +233,12 @@ public final class NodeAdmission {
     if (before.availability() != after.availability()) {
       differences.add(
           "availability set to " + after.availability().name().toLowerCase(Locale.ROOT));
+    }
+    if (!before.dedicated().equals(after.dedicated())) {
+      differences.add(
+          after.dedicated().isEmpty()
+              ? "no longer dedicated"
+              : "dedicated to " + after.dedicated());
     }
     Map<String, String> old = before.meta().labels();
     Map<String, String> now = after.meta().labels();

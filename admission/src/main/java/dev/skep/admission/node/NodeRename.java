@@ -15,14 +15,16 @@ import dev.skep.api.model.EventReason;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Standby;
+import dev.skep.api.model.TaskSpec;
 import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.FeatureLevel;
-import dev.skep.api.validation.rules.ConstraintSyntax;
+import dev.skep.api.validation.rules.NodeExpression;
 import java.util.Comparator;
 import java.util.List;
 import java.util.function.BiFunction;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -146,14 +148,19 @@ public final class NodeRename {
   }
 
   private static Stream<String> changedConstraints(ServiceSpec spec, Node node, String name) {
-    return spec.task().placement().constraints().stream()
-        .filter(text ->
-            ConstraintSyntax.parse(text)
-                .filter(it -> it.key().equalsIgnoreCase("node.hostname"))
-                .filter(it ->
-                    it.value().equalsIgnoreCase(name)
-                        != it.value().equalsIgnoreCase(node.meta().name()))
-                .isPresent())
+    TaskSpec.Placement placement = spec.task().placement();
+    Predicate<NodeExpression> changes =
+        it ->
+            it.key().equalsIgnoreCase("node.hostname")
+                && it.values().stream().anyMatch(name::equalsIgnoreCase)
+                    != it.values().stream().anyMatch(node.meta().name()::equalsIgnoreCase);
+    return Stream.concat(
+            placement.constraints().stream()
+                .filter(text -> NodeExpression.parseConstraint(text).filter(changes).isPresent()),
+            Stream.concat(
+                    placement.require().stream(),
+                    placement.prefer().stream().map(TaskSpec.Preference::expression))
+                .filter(text -> NodeExpression.parse(text).filter(changes).isPresent()))
         .map(text ->
             "the rename changes whether the node meets the constraint '%s' of service %s; to keep the placement, first replace it with a constraint on a node label"
                 .formatted(text, spec.name()));

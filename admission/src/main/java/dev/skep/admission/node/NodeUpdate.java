@@ -12,15 +12,26 @@ import java.util.Optional;
  * @param availability the new availability, or empty to keep the current one
  * @param labelsToAdd the labels to add or overwrite
  * @param labelsToRemove the keys of the labels to remove; unknown keys are ignored
+ * @param dedicated the new dedication, an empty string to remove it, or empty to keep it
  */
 public record NodeUpdate(
     Optional<Node.Role> role,
     Optional<Node.Availability> availability,
     Map<String, String> labelsToAdd,
-    List<String> labelsToRemove) {
+    List<String> labelsToRemove,
+    Optional<String> dedicated) {
   public NodeUpdate {
     labelsToAdd = Map.copyOf(labelsToAdd);
     labelsToRemove = List.copyOf(labelsToRemove);
+  }
+
+  /** Creates an update of the settings that Swarm has, which keeps the dedication. */
+  public NodeUpdate(
+      Optional<Node.Role> role,
+      Optional<Node.Availability> availability,
+      Map<String, String> labelsToAdd,
+      List<String> labelsToRemove) {
+    this(role, availability, labelsToAdd, labelsToRemove, Optional.empty());
   }
 
   /** Returns an update that changes only the availability. */

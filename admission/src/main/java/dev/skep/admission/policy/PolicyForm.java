@@ -6,7 +6,8 @@ import dev.skep.api.engine.VolumeOptions;
 import dev.skep.api.model.EngineOptions.Tuning;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.Mode;
-import dev.skep.api.validation.rules.ConstraintSyntax;
+import dev.skep.api.model.TaskSpec.Placement;
+import dev.skep.api.validation.rules.NodeExpression;
 import dev.skep.api.value.ImageName;
 import dev.skep.api.value.PushedImage;
 import dev.skep.api.value.RegistryName;
@@ -66,8 +67,24 @@ final class PolicyForm {
   /** Returns the Compose definition of a service for a policy's schema, which is given as JSON. */
   static Tree of(ServiceSpec spec, String schema) {
     ServiceSpec expanded =
-        spec.withTask(spec.task().withContainer(PlaceholderContext.expandConstants(spec)));
+        spec.withTask(
+            spec.task()
+                .withContainer(PlaceholderContext.expandConstants(spec))
+                .withPlacement(withRequireAsConstraints(spec.task().placement())));
     return new PolicyForm(schema).normalize((Mapping) ComposeService.of(expanded), spec);
+  }
+
+  /** A policy about constraints must also apply to their equivalents in {@code require}. */
+  private static Placement withRequireAsConstraints(Placement placement) {
+    Stream<String> required =
+        placement.require().stream()
+            .flatMap(text -> NodeExpression.parse(text).stream())
+            .flatMap(it ->
+                it.positive() || it.values().isEmpty()
+                    ? Stream.of(it.normalize().text())
+                    : it.values().stream().map(value -> it.key() + " != " + value));
+    return placement.withConstraints(
+        Stream.concat(placement.constraints().stream(), required).toList());
   }
 
   private Tree normalize(Mapping service, ServiceSpec spec) {
@@ -243,16 +260,9 @@ final class PolicyForm {
     return spell(
         value,
         constraint ->
-            ConstraintSyntax.parse(constraint)
-                .map(parsed -> {
-                  // The names of labels are case-sensitive.
-                  int label = parsed.key().toLowerCase(Locale.ROOT).indexOf(".labels.");
-                  int end = label < 0 ? parsed.key().length() : label + ".labels.".length();
-                  return parsed.key().substring(0, end).toLowerCase(Locale.ROOT)
-                      + parsed.key().substring(end)
-                      + (parsed.equal() ? " == " : " != ")
-                      + parsed.value().toLowerCase(Locale.ROOT);
-                })
+            NodeExpression.parseConstraint(constraint)
+                .or(() -> NodeExpression.parse(constraint))
+                .map(parsed -> parsed.normalize().text())
                 .orElse(constraint));
   }
 

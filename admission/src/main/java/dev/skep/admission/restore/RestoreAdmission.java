@@ -100,7 +100,7 @@ public final class RestoreAdmission {
 
   /**
    * Returns the state of a restored cluster, in which a new node is the only manager. The previous
-   * node of its host is removed, and passes on its labels.
+   * node of its host is removed, and passes on its labels and dedication.
    *
    * @param reconnectTimeout how long the workers are awaited
    * @throws dev.skep.admission.decision.RejectedException if the manager's addresses are unusable
@@ -327,7 +327,10 @@ public final class RestoreAdmission {
     apply((current, step) -> {
       Node node = current.node(successor).orElseThrow();
       TransactionBuilder tx = new TransactionBuilder(step, OPERATION);
-      tx.update(node, node.withMeta(node.meta().withLabels(previous.meta().labels())));
+      tx.update(
+          node,
+          node.withMeta(node.meta().withLabels(previous.meta().labels()))
+              .withDedicated(previous.dedicated()));
       return tx.build();
     });
   }

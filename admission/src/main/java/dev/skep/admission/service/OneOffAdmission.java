@@ -149,6 +149,11 @@ public final class OneOffAdmission {
                 && !VolumeUse.isPinned(state, task))
         .map(Task::node)
         .ifPresent(node -> constraints.add("node.id == " + node));
+    // The task is not a replica, and may need the node of one.
+    List<TaskSpec.Affinity> apart =
+        spec.task().placement().antiAffinity().stream()
+            .filter(it -> !it.service().equals(spec.name()))
+            .toList();
     Map<String, String> labels = new HashMap<>(container.labels());
     labels.keySet().retainAll(Set.of(Stack.NAMESPACE_LABEL));
     labels.put(Service.ONE_OFF_LABEL, "True");
@@ -167,7 +172,7 @@ public final class OneOffAdmission {
                         List.of(container.effectiveStopGracePeriod(), Quota.MAX_STOP_GRACE_PERIOD)))
                 .build())
         .withRestart(NO_RESTART)
-        .withPlacement(spec.task().placement().withConstraints(constraints))
+        .withPlacement(spec.task().placement().withConstraints(constraints).withAntiAffinity(apart))
         .withNetworks(
             spec.task().networks().stream()
                 .map(it -> new NetworkAttachment(it.network(), List.of()))

@@ -61,6 +61,7 @@ public final class ServiceAdmission {
     ServiceWriter.create(tx, spec, List.of());
     warnIfStackExpires(state, tx, spec);
     PortTransfers.checkAndReorder(state, tx);
+    PlacementAdmission.check(state, tx);
     IpCapacityCheck.check(state, tx);
     StandbyCheck.check(state, tx);
     Resource created = tx.written(Kind.SERVICE, spec.name()).orElseThrow();
@@ -105,6 +106,7 @@ public final class ServiceAdmission {
       ForcedUpdates.restartDependents(state, tx, service);
     }
     PortTransfers.checkAndReorder(state, tx);
+    PlacementAdmission.check(state, tx);
     IpCapacityCheck.check(state, tx);
     StandbyCheck.check(state, tx);
     return tx.event(service, EventReason.SERVICE_UPDATED, FieldChange.describeAll(fields)).build();
@@ -196,6 +198,7 @@ public final class ServiceAdmission {
     }
     ServiceWriter.revise(
         state, tx, service, scaled, FieldDiff.changed(state, service, scaled, null));
+    PlacementAdmission.check(state, tx);
     IpCapacityCheck.check(state, tx);
     StandbyCheck.check(state, tx);
     String unit = spec.isJob() ? " completions" : " replicas";
@@ -215,6 +218,7 @@ public final class ServiceAdmission {
   public static AdmittedRequest remove(ClusterState state, Request request, String reference) {
     Service service = ObjectLookup.service(state, reference);
     TransactionBuilder tx = new TransactionBuilder(request, "service rm");
+    PlacementAdmission.checkRemoval(state, service);
     remove(tx, service);
     return tx.build();
   }
@@ -263,6 +267,7 @@ public final class ServiceAdmission {
         FieldDiff.changed(state, service, previous, null));
     tx.reportRemovals(Removals.ofUpdate(state, current, previous));
     PayloadRollout.warnAboutEarlierSecrets(state, tx);
+    PlacementAdmission.checkRollback(state, tx);
     if (!previous.hasSameTaskConfigExceptConstraints(current)) {
       ForcedUpdates.restartDependents(state, tx, service);
     }

@@ -10,6 +10,7 @@ import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.admission.diff.Removals;
 import dev.skep.admission.network.IpCapacityCheck;
 import dev.skep.admission.payload.BackupPasswords;
+import dev.skep.admission.service.PlacementAdmission;
 import dev.skep.admission.service.PortTransfers;
 import dev.skep.admission.service.ServiceAdmission;
 import dev.skep.admission.service.StandbyCheck;
@@ -69,6 +70,7 @@ public final class StackAdmission {
     }
     BackupPasswords.warnIfLost(state, tx);
     PortTransfers.checkAndReorder(state, tx);
+    PlacementAdmission.checkRollback(state, tx);
     IpCapacityCheck.check(state, tx);
     StandbyCheck.check(state, tx);
     AdmittedRequest admitted =

@@ -126,4 +126,23 @@ class PolicyFormTest {
     assertThat(PolicyForm.of(spec, "{}").at("deploy").at("placement").at("constraints").strings())
         .containsExactly("node.role == manager");
   }
+
+  @Test
+  void requireCountsAsConstraints() {
+    ServiceSpec spec =
+        SpecModifier.applyAll(
+            WEB,
+            SpecModifier.placement(
+                WEB.task()
+                    .placement()
+                    .withRequire(
+                        List.of(
+                            "Node.Role in (Manager)",
+                            "node.labels.A notin (b,c)",
+                            "! node.labels.d"))));
+
+    assertThat(PolicyForm.of(spec, "{}").at("deploy").at("placement").at("constraints").strings())
+        .containsExactly(
+            "node.role == manager", "node.labels.A != b", "node.labels.A != c", "!node.labels.d");
+  }
 }

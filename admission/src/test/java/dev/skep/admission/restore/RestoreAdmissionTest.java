@@ -47,7 +47,7 @@ class RestoreAdmissionTest {
   private final Instant now = fixture.state().time().plus(AGE);
 
   private static Node labeled(Node node) {
-    return node.withMeta(node.meta().withLabels(Map.of("disk", "ssd")));
+    return node.withMeta(node.meta().withLabels(Map.of("disk", "ssd"))).withDedicated("db");
   }
 
   private static Node worker(String name, Node.State state) {
@@ -104,6 +104,7 @@ class RestoreAdmissionTest {
 
     assertThat(node.id()).isEqualTo(NEW);
     assertThat(node.meta().labels()).containsEntry("disk", "ssd");
+    assertThat(node.dedicated()).isEqualTo("db");
   }
 
   @Test

@@ -13,15 +13,26 @@ import org.jspecify.annotations.Nullable;
  * @param labels the labels that the manifest owns; other labels are left unchanged
  * @param availability the desired availability, or null to leave it unchanged
  * @param role the desired role, or null to leave it unchanged
+ * @param dedicated the dedication that the manifest owns, or empty if it sets none
  */
 public record DesiredNode(
     String name,
     Map<String, String> labels,
     @Nullable Availability availability,
-    @Nullable Role role)
+    @Nullable Role role,
+    String dedicated)
     implements DesiredObject {
   public DesiredNode {
     labels = Map.copyOf(labels);
+  }
+
+  /** Creates a node whose manifest sets no dedication. */
+  public DesiredNode(
+      String name,
+      Map<String, String> labels,
+      @Nullable Availability availability,
+      @Nullable Role role) {
+    this(name, labels, availability, role, "");
   }
 
   @Override

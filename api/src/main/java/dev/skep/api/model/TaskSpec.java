@@ -225,6 +225,15 @@ public record TaskSpec(
           List.of(), List.of(), 0, List.of(), require, prefer, affinity, antiAffinity, dedicated);
     }
 
+    /** Returns whether any key of {@code x-skep.placement} is set. */
+    public boolean hasExtensions() {
+      return !(require.isEmpty()
+          && prefer.isEmpty()
+          && affinity.isEmpty()
+          && antiAffinity.isEmpty()
+          && dedicated.isEmpty());
+    }
+
     boolean hasSameConstraints(Placement other) {
       return constraints.equals(other.constraints)
           && require.equals(other.require)
@@ -252,6 +261,11 @@ public record TaskSpec(
     public Preference {
       expression = Immutable.string(expression);
     }
+
+    /** Returns the preference for display, as in {@code node.labels.fast (weight 80)}. */
+    public String describe() {
+      return expression + " (weight " + weight + ")";
+    }
   }
 
   /**
@@ -272,6 +286,13 @@ public record TaskSpec(
     /** Returns whether this is a rule that a node must satisfy, and not a preference. */
     public boolean isRule() {
       return weight == 0;
+    }
+
+    /** Returns the item for display, as in {@code shop_db per node.labels.zone (weight 30)}. */
+    public String describe() {
+      return service
+          + (per.isEmpty() ? "" : " per " + per)
+          + (isRule() ? "" : " (weight " + weight + ")");
     }
   }
 

@@ -36,6 +36,9 @@ public final class FeatureLevel {
   /** The level from which generic resources are assigned by name. */
   public static final int NAMED_RESOURCES = 2;
 
+  /** The level from which a node can be dedicated. */
+  public static final int DEDICATED_NODES = 2;
+
   private static final int SUPPORTED = 2;
 
   private FeatureLevel() {}

@@ -1,5 +1,6 @@
 package dev.skep.api.value;
 
+import java.util.Locale;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -28,6 +29,17 @@ public final class NameRules {
    */
   public static Optional<String> validateObjectName(String name) {
     return validate(name, OBJECT, MAX_OBJECT_NAME_LENGTH, "letters, digits, '-' and '_'");
+  }
+
+  /**
+   * Validates the name of a node's dedication. Returns an error message, or empty if it is valid.
+   */
+  public static Optional<String> validateDedication(String name) {
+    return validateObjectName(name).isEmpty() && name.equals(name.toLowerCase(Locale.ROOT))
+        ? Optional.empty()
+        : Optional.of(
+            "'dedicated' must be a name of at most %d lowercase letters, digits, '-' and '_' that starts and ends with a letter or digit"
+                .formatted(MAX_OBJECT_NAME_LENGTH));
   }
 
   /**

@@ -29,6 +29,7 @@ public final class NodePrettyPrinter {
     out.add("ID:\t\t\t" + node.id());
     out.addLabels("Labels:", node.labels());
     out.add("Hostname:              \t" + node.hostname());
+    out.addIf(!node.dedicated().isEmpty(), "Dedicated:             \t" + node.dedicated());
     out.add("Joined at:             \t" + TIME.format(node.createdAt()));
     out.add("Status:");
     out.add(" State:\t\t\t" + DockerFormat.capitalize(node.state()));

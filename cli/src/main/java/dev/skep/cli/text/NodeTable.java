@@ -33,6 +33,9 @@ public final class NodeTable {
    */
   public static TextTable of(List<NodeView> nodes, boolean wide) {
     List<Column<NodeView>> columns = new ArrayList<>(DEFAULT_COLUMNS);
+    if (nodes.stream().anyMatch(node -> !node.dedicated().isEmpty())) {
+      columns.add(new Column<>("DEDICATED", NodeView::dedicated));
+    }
     if (wide) {
       columns.addAll(WIDE_COLUMNS);
     }

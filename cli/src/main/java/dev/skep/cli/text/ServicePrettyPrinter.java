@@ -131,6 +131,11 @@ public final class ServicePrettyPrinter {
             + "]");
     int maxReplicas = placement.maxReplicasPerNode();
     out.addIf(maxReplicas > 0, " Max Replicas Per Node:   " + maxReplicas);
+    placement.require().forEach(it -> out.add(" Require:\t" + it));
+    placement.prefer().forEach(it -> out.add(" Prefer:\t" + it.describe()));
+    placement.affinity().forEach(it -> out.add(" With:\t\t" + it.describe()));
+    placement.antiAffinity().forEach(it -> out.add(" Apart:\t\t" + it.describe()));
+    out.addIf(!placement.dedicated().isEmpty(), " Dedicated:\t" + placement.dedicated());
   }
 
   private void policy(String title, String orderTitle, UpdatePolicy policy) {

@@ -4,6 +4,7 @@ import dev.skep.api.model.Node;
 import dev.skep.api.model.ProxyService;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.TaskSpec;
+import dev.skep.api.validation.rules.AddressRange;
 import dev.skep.api.validation.rules.NodeExpression;
 import java.util.ArrayList;
 import java.util.List;

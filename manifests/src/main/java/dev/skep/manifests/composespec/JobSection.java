@@ -121,11 +121,18 @@ public final class JobSection {
     Mapping moved = job;
     for (String key : DEPLOY_KEYS) {
       Mapping source = moved.mappingOrEmpty(from);
-      if (source.get(key).isPresent()) {
+      if (source.at(key) instanceof Mapping settings) {
+        // As for a service, the placement rules that Docker does not have stay under x-skep.
+        Mapping kept = settings.withoutMatching((name, _) -> !PlacementSection.KEYS.contains(name));
+        Mapping target = moved.mappingOrEmpty(to);
+        LinkedHashMap<String, Entry> entries = new LinkedHashMap<>(settings.entries());
+        entries.keySet().removeAll(PlacementSection.KEYS);
+        entries.putAll(target.mappingOrEmpty(key).entries());
         moved =
             moved
-                .with(to, moved.mappingOrEmpty(to).with(key, source.at(key)))
-                .with(from, source.without(key));
+                .with(to, target.with(key, new Mapping(settings.position(), entries)))
+                .with(
+                    from, kept.entries().isEmpty() ? source.without(key) : source.with(key, kept));
       }
     }
     return moved;

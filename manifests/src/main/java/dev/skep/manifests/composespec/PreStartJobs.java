@@ -84,7 +84,9 @@ public record PreStartJobs(Mapping file, Problems problems) {
     for (int i = 0; i < steps.size(); i++) {
       Position at = steps.get(i).position();
       String job = name + "-pre-start-" + (i + 1);
-      if (services.putIfAbsent(job, new Entry(at, job(service, steps.get(i), dependencies)))
+      if (services.putIfAbsent(
+              job,
+              new Entry(at, withPlacement(job(service, steps.get(i), dependencies), name, service)))
           != null) {
         problems.error(
             at,
@@ -97,6 +99,16 @@ public record PreStartJobs(Mapping file, Problems problems) {
                   .with("condition", Scalar.text(at, "service_completed_successfully")));
     }
     services.put(name, new Entry(entry.key(), service.with(DEPENDS_ON, dependencies)));
+  }
+
+  /** Adds the service's placement rules, except for those that separate its own replicas. */
+  private static Mapping withPlacement(Mapping job, String name, Mapping service) {
+    Mapping extension =
+        service.mappingOrEmpty("x-skep").withoutMatching((key, _) -> !key.equals("placement"));
+    return extension.entries().isEmpty()
+        ? job
+        : PlacementSection.withoutItems(
+            job.with("x-skep", extension), (_, item) -> PlacementSection.target(item).equals(name));
   }
 
   private static Mapping job(Mapping service, Mapping step, Mapping dependencies) {
@@ -160,7 +172,8 @@ public record PreStartJobs(Mapping file, Problems problems) {
       // A writable relative path becomes a pinned volume, or is rejected.
       return singleTask
           && (mount.text("source").startsWith(".")
-              || deploy.at("placement").at("constraints").isPresent());
+              || deploy.at("placement").at("constraints").isPresent()
+              || service.at("x-skep").at("placement").at("require").isPresent());
     }
     // The job and a single task are both placed on the node to which a local volume is pinned.
     boolean pinned = singleTask && !volume.at("x-skep").at("pin").text().equals("false");

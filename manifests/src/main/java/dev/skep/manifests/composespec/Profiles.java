@@ -74,9 +74,19 @@ public final class Profiles {
     Mapping enabled = services.withoutMatching((_, service) -> !isEnabled(service));
     Mapping resolved =
         enabled.mapValues((name, service) ->
-            withDependencies(name, ((Mapping) service).without("profiles"), enabled));
+            withDependencies(
+                name, withoutInactiveRules((Mapping) service).without("profiles"), enabled));
     checkForCycles(resolved);
     return resolved;
+  }
+
+  /** Only a {@code with} rule needs the other service, so it remains and is rejected later. */
+  private Mapping withoutInactiveRules(Mapping service) {
+    return PlacementSection.withoutItems(
+        service,
+        (key, item) ->
+            !isEnabled(services.at(PlacementSection.target(item)))
+                && (key.equals("apart") || item.at("weight").isPresent()));
   }
 
   private boolean isEnabled(Tree service) {

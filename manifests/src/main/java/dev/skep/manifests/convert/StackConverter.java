@@ -108,7 +108,14 @@ public final class StackConverter {
   private ServiceSpec service(Fields definition, Mapping request, RouteConverter routes) {
     ServiceSpec decoded = ServiceCodec.read(request, new ComposeProblems(problems));
     definition.mappings("ports").forEach(StackConverter::requireTarget);
-    TaskSpec task = decoded.task();
+    TaskSpec task =
+        decoded
+            .task()
+            .withPlacement(
+                new PlacementConverter(namespace, dialect)
+                    .convert(
+                        decoded.task().placement(),
+                        definition.within("x-skep").within("placement")));
     ContainerSpec container =
         task.container().toBuilder()
             .engine(

@@ -26,11 +26,17 @@ record ObjectDocuments(ReadScope scope) {
   private static final String TEMPLATE_DRIVER = "templateDriver";
 
   DesiredNode node(Document document) {
+    String dedicated = document.spec().text("dedicated");
+    if (!dedicated.isEmpty()) {
+      NameRules.validateDedication(dedicated)
+          .ifPresent(problem -> document.spec().reject("dedicated", problem));
+    }
     return new DesiredNode(
         document.name(),
         document.labels(),
         parseEnum(Node.Availability.class, document.spec().text("availability")),
-        parseEnum(Node.Role.class, document.spec().text("role")));
+        parseEnum(Node.Role.class, document.spec().text("role")),
+        dedicated);
   }
 
   /**

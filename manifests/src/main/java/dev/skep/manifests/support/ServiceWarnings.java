@@ -6,26 +6,15 @@ import dev.skep.api.model.ContainerSpec.LogDriver;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.TaskSpec.Placement;
 import dev.skep.api.validation.rules.ConstraintSyntax;
+import dev.skep.api.validation.rules.NodeExpression;
 import dev.skep.api.wire.json.Position;
 import dev.skep.manifests.tree.Problems;
-import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** Warns about service settings that a manager accepts but that are probably mistakes. */
 public final class ServiceWarnings {
-  private static final List<String> NODE_ATTRIBUTES =
-      List.of(
-          "node.id",
-          "node.hostname",
-          "node.ip",
-          "node.role",
-          "node.platform.os",
-          "node.platform.arch");
-  private static final List<String> LABEL_PREFIXES = List.of("node.labels.", "engine.labels.");
-  private static final List<String> ROLES = List.of("manager", "worker");
-
   private final SourceLocator locator;
   private final Problems problems;
 
@@ -57,7 +46,8 @@ public final class ServiceWarnings {
   }
 
   private void checkSpread(String path, String label) {
-    if (LABEL_PREFIXES.stream().noneMatch(label.toLowerCase(Locale.ROOT)::startsWith)) {
+    if (NodeExpression.LABEL_PREFIXES.stream()
+        .noneMatch(label.toLowerCase(Locale.ROOT)::startsWith)) {
       problems.warning(
           locator.positionOf(path),
           "'"
@@ -75,17 +65,18 @@ public final class ServiceWarnings {
   private static Optional<String> findWarning(ConstraintSyntax constraint) {
     String key = constraint.key().toLowerCase(Locale.ROOT);
     String value = constraint.value();
-    if (key.equals("node.role") && !ROLES.contains(value.toLowerCase(Locale.ROOT))) {
+    if (key.equals("node.role") && !NodeExpression.ROLES.contains(value.toLowerCase(Locale.ROOT))) {
       return Optional.of("node.role must be manager or worker, not '" + value + "'");
     }
-    if (!NODE_ATTRIBUTES.contains(key) && LABEL_PREFIXES.stream().noneMatch(key::startsWith)) {
+    if (!NodeExpression.ATTRIBUTES.contains(key)
+        && NodeExpression.LABEL_PREFIXES.stream().noneMatch(key::startsWith)) {
       return Optional.of(
           ("unknown node attribute '%s', so tasks would stay pending forever; valid attributes are"
                   + " %s, node.labels.NAME and engine.labels.NAME%s")
               .formatted(
                   key,
-                  String.join(", ", NODE_ATTRIBUTES),
-                  SpellingSuggester.suggestion(key, NODE_ATTRIBUTES)));
+                  String.join(", ", NodeExpression.ATTRIBUTES),
+                  SpellingSuggester.suggestion(key, NodeExpression.ATTRIBUTES)));
     }
     return Optional.empty();
   }

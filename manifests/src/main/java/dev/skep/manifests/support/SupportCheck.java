@@ -3,9 +3,11 @@ package dev.skep.manifests.support;
 import dev.skep.api.intent.DesiredStack;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.TaskSpec.RestartPolicy;
+import dev.skep.api.validation.rules.AffinityRules;
 import dev.skep.api.validation.rules.DisruptionRules;
 import dev.skep.api.validation.rules.PortClaims;
 import dev.skep.api.validation.rules.ServiceRules;
+import dev.skep.api.validation.rules.Violation;
 import dev.skep.api.wire.json.Mapping;
 import dev.skep.api.wire.json.Mapping.Entry;
 import dev.skep.api.wire.json.Position;
@@ -14,6 +16,7 @@ import dev.skep.manifests.docker.Namespace;
 import dev.skep.manifests.tree.Dialect;
 import dev.skep.manifests.tree.Problems;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
@@ -69,6 +72,7 @@ public final class SupportCheck {
     if (dialect.appliesAllKeys()) {
       StackRules.check(stack, file, problems);
     }
+    Map<String, List<Violation>> affinities = AffinityRules.check(stack.services());
     RouteCheck routes = new RouteCheck(stack, problems);
     Map<String, ServiceSpec> converted = new HashMap<>();
     stack.services().forEach(spec -> converted.put(spec.name(), spec));
@@ -82,6 +86,9 @@ public final class SupportCheck {
               IgnoredKeys.warnAboutAliases(name, service, problems);
             }
             SyntaxChecks.check(service, problems);
+            Optional.ofNullable(
+                    affinities.get(new Namespace(stack.name()).serviceName(name, dialect)))
+                .ifPresent(found -> SourceLocator.ofService(file, entry).report(found, problems));
             checkRules(stack.name(), converted, routes, name, entry);
           } else {
             service

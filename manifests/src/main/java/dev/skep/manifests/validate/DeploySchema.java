@@ -54,7 +54,7 @@ final class DeploySchema {
           .with(integer(), "max_attempts")
           .with(text(Format.DURATION), "window");
 
-  static final ValueSchema PLACEMENT =
+  static final ObjectSchema PLACEMENT =
       objectSchema()
           .with(listOf(text()), "constraints")
           .since(3, listOf(objectSchema().with(text(), "spread")), "preferences")
@@ -74,6 +74,20 @@ final class DeploySchema {
           .with(PLACEMENT, "placement");
 
   private DeploySchema() {}
+
+  /** Returns a schema that also has the keys of {@code x-skep.placement}. */
+  static ValueSchema withPlacementRules(ObjectSchema base) {
+    ObjectSchema weighted = objectSchema().with(integer(), "weight");
+    return base.with(listOf(text()), "require")
+        .with(
+            listOf(oneOf(text(), weighted.with(text(), "expression").requiring("expression"))),
+            "prefer")
+        .with(
+            listOf(oneOf(text(), weighted.with(text(), "service", "per").requiring("service"))),
+            "with",
+            "apart")
+        .with(text(), "dedicated");
+  }
 
   private static ValueSchema updatePolicy(int orderSince) {
     return objectSchema()

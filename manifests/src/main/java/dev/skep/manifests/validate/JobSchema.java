@@ -28,7 +28,7 @@ final class JobSchema {
       objectSchema()
           .with(text(Format.DURATION), "timeout")
           .with(integer(), "retries", "history")
-          .with(DeploySchema.PLACEMENT, "placement")
+          .with(DeploySchema.withPlacementRules(DeploySchema.PLACEMENT), "placement")
           .with(DeploySchema.RESOURCES, "resources");
 
   static final ValueSchema JOB =

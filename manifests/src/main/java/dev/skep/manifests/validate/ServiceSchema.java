@@ -279,6 +279,7 @@ final class ServiceSchema {
   /** The skep-specific settings of a service, under {@code x-skep}. */
   static final ValueSchema.ObjectSchema SKEP =
       objectSchema()
+          .with(DeploySchema.withPlacementRules(objectSchema()), "placement")
           .with(listOf(ROUTE), "routes")
           .with(READINESS, "readiness")
           .with(AUTOSCALE, "autoscale")

@@ -1,5 +1,6 @@
 package dev.skep.manifests.yaml;
 
+import dev.skep.api.validation.rules.NodeExpression;
 import dev.skep.api.wire.json.Position;
 import dev.skep.api.wire.json.Scalar;
 import dev.skep.api.wire.json.Scalar.Type;
@@ -11,7 +12,21 @@ import java.util.Base64;
 final class Tags {
   private static final String CORE = "tag:yaml.org,2002:";
 
+  private static final String QUOTE_HINT = "to negate a label, quote the expression with its '!'";
+
   private Tags() {}
+
+  /** Rejects {@code ! node.labels.spot}, which YAML reads as the label without the negation. */
+  static void checkNonSpecific(Position at, String text) {
+    if (isLabel(text)) {
+      throw new YamlParseException(at, "YAML ignores this '!'; " + QUOTE_HINT);
+    }
+  }
+
+  private static boolean isLabel(String text) {
+    return NodeExpression.parse(text).filter(it -> it.values().isEmpty()).isPresent()
+        && NodeExpression.LABEL_PREFIXES.stream().anyMatch(text::startsWith);
+  }
 
   /**
    * Resolves a tagged scalar.
@@ -55,7 +70,11 @@ final class Tags {
 
   private static YamlParseException unsupportedTag(Position at, String tag) {
     return new YamlParseException(
-        at, "tag " + tag.replace(CORE, "!!") + " is not supported in a stack file; remove it");
+        at,
+        "tag "
+            + tag.replace(CORE, "!!")
+            + " is not supported in a stack file; "
+            + (isLabel(tag.substring(1)) ? QUOTE_HINT : "remove it"));
   }
 
   private static Scalar floating(Position at, String text) {

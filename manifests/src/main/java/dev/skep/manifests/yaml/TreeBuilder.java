@@ -123,6 +123,9 @@ final class TreeBuilder {
   }
 
   private Scalar scalar(Position at, ScalarEvent event) {
+    if (overrides.isPresent() && event.getTag().equals(Optional.of("!"))) {
+      Tags.checkNonSpecific(at, event.getValue());
+    }
     Optional<String> tag = event.getTag().filter(name -> !name.equals("!"));
     boolean override = tag.isPresent() && overrides(at, tag.get());
     Scalar scalar;

@@ -39,6 +39,7 @@ final class HostPathWarnings {
 
   private static boolean canMove(ServiceSpec spec) {
     return spec.task().placement().constraints().isEmpty()
+        && spec.task().placement().require().isEmpty()
         && !(spec.mode() instanceof Mode.Global || spec.mode() instanceof Mode.GlobalJob)
         && VolumeUse.of(new Id(0, 0), spec, spec.mode(), 1).stream().noneMatch(VolumeUse::pins);
   }

@@ -90,7 +90,8 @@ final class NodeRoutes {
             Optional.ofNullable(patch.role()).map(EnumParser::parseRole),
             Optional.ofNullable(patch.availability()).map(EnumParser::parseAvailability),
             patch.labelsAdd(),
-            patch.labelsRemove());
+            patch.labelsRemove(),
+            Optional.ofNullable(patch.dedicated()));
     return context
         .ops()
         .nodes()

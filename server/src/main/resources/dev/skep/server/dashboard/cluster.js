@@ -56,6 +56,7 @@ const NodeCard = memo(({ cluster, node, showTerminated, usage }) => {
       <h3><a href=${`#/node/${node.id}`}>${node.hostname}</a></h3>
       ${node.state !== 'ready' && html`<span class="chip error">${node.state}</span>`}
       ${node.availability !== 'active' && html`<span class="chip">${node.availability}</span>`}
+      ${node.spec.dedicated && html`<span class="chip">dedicated: ${node.spec.dedicated}</span>`}
       ${node.role === 'manager' && html`<span class="role">${roleOf(node)}</span>`}
     </header>
     ${node.state !== 'down' && html`<${Meters} node=${node} usage=${usage} reserved=${totalReservations(cluster, activeTasks(cluster.tasksByNode, node.id))} />`}

@@ -65,8 +65,16 @@ const container = (each, spec) => [
   ['Service labels', codeLines(labelTexts(spec.Labels ?? {}))],
 ];
 
-const placement = ({ Constraints, Preferences = [], MaxReplicas, Platforms = [] }) => [
+const placementRule = ({ Expression, Service, Per, Weight }) =>
+  [Expression ?? Service, Per && `per ${Per}`, Weight && `(weight ${Weight})`].filter(Boolean).join(' ');
+
+const placement = ({ Constraints, Require, Prefer = [], With = [], Apart = [], Dedicated, Preferences = [], MaxReplicas, Platforms = [] }) => [
   ['Constraints', codeLines(Constraints)],
+  ['Requires', codeLines(Require)],
+  ['Prefers', codeLines(Prefer.map(placementRule))],
+  ['With', codeLines(With.map(placementRule))],
+  ['Apart from', codeLines(Apart.map(placementRule))],
+  ['Dedicated nodes', Dedicated],
   ['Spread over', codeLines(Preferences.map((each) => each.Spread.SpreadDescriptor))],
   ['Tasks per node', MaxReplicas && `at most ${MaxReplicas}`],
   ['Platforms', Platforms.map((each) => `${each.OS}/${each.Architecture}`).join(', ')],

@@ -99,7 +99,7 @@ const NODE_COLUMNS = [
   { title: 'Name', text: (node) => `${node.hostname} ${node.address}`, render: (node) => html`<${Link} kind="node" id=${node.id} name=${node.hostname} /><p class="detail">${node.address}</p>` },
   HEALTH,
   { title: 'Role', text: roleOf },
-  { title: 'Availability', optional: true, text: (node) => node.availability },
+  { title: 'Availability', optional: true, text: (node) => node.availability + (node.spec.dedicated ? `, dedicated: ${node.spec.dedicated}` : '') },
   { ...numberColumn('Tasks', (node) => node.tasks), optional: true },
   meterColumn('CPU', CpuMeter, (usage) => usage.cpu / usage.cores),
   meterColumn('Memory', MemoryMeter, (usage) => usage.memoryBytes / usage.memoryTotalBytes),

@@ -34,6 +34,7 @@ function NodeDetails({ feed, cluster, node, usage }) {
     <${Properties} entries=${[
       ['State', node.state],
       ['Availability', node.availability],
+      ['Dedicated to', node.spec.dedicated],
       ['Role', manager ? `${manager.leader ? 'leader' : `manager, ${manager.reachability}`}` : 'worker'],
       ['Address', node.address],
       ['Network', node.state === 'ready' && (node.conditions.map((condition) => condition.type).join(', ') || 'no problems')],

@@ -163,6 +163,9 @@ class DeployerLimitsTest {
           privileged | logging: {driver: fluentd} | ``
           privileged | logging: {options: {syslog-address: 'unix:///var/run/docker.sock'}} | ``
           host-network | network_mode: host | ``
+          dedicated-nodes | x-skep: {placement: {dedicated: gpu}} | ``
+          dedicated-nodes | x-skep: {placement: {dedicated: '*'}} | ``
+          dedicated-nodes | user: a | jobs: {j: {image: a, triggers: {manual: true}, x-skep: {placement: {dedicated: gpu}}}}
           host-network | networks: [n] | networks: {n: {external: true, name: host}}
           host-network | networks: [n] | networks: {n: {ipam: {config: [{subnet: 192.168.1.0/24}]}}}
           host-ports | ports: [{target: 80, published: 8080, mode: host}] | ``
@@ -587,5 +590,42 @@ class DeployerLimitsTest {
     assertThat(response.status()).as("%s", response).isEqualTo(200);
     assertThat(response.body())
         .contains("billing_web", "service reports_web keeps an earlier version of secret");
+  }
+
+  private static String swarmPlacement(String placement) {
+    return SWARM_SPEC
+        .formatted("\"User\":\"a\"")
+        .replace("\"Networks\"", "\"Placement\":" + placement + ",\"Networks\"");
+  }
+
+  @Test
+  void dedicatedNodesNeedTheGrantInEveryRequest() {
+    String grant = "dedicated-nodes";
+    String service = "/skep/v1/services/shop_new";
+    assertNeeds(grant, "POST /services/create", swarmPlacement("{\"Dedicated\":\"gpu\"}"));
+    assertDenied(SHOP_DEPLOYER, "POST " + service + "/run", "{}", grant);
+    assertDenied(SHOP_DEPLOYER, "PATCH " + service, "{\"flags\":{\"image\":[\"b:1\"]}}", grant);
+    cluster.require(SHOP_DEPLOYER, "DELETE /services/shop_new", "");
+
+    Access deployer = Access.deployer(List.of("ml"));
+    cluster.apply("ml", compose("x-skep: {placement: {dedicated: '*'}}", ""));
+    cluster.apply("ml", PLAIN);
+    assertDenied(deployer, "POST /skep/v1/services/ml_web/rollback", "", grant);
+    assertDenied(deployer, "POST /skep/v1/stacks/ml/rollback", "{\"to\":1}", grant);
+  }
+
+  @Test
+  void ruleCannotNameServiceOfStackWithLongerName() {
+    Response file =
+        cluster.send(
+            ALL_GRANTS, APPLY, files(compose("x-skep: {placement: {apart: [db_web]}}", ""), false));
+    Response api =
+        cluster.send(
+            ALL_GRANTS,
+            "POST /services/create",
+            swarmPlacement("{\"Apart\":[{\"Service\":\"shop_db_web\"}]}"));
+
+    assertThat(List.of(file, api))
+        .allMatch(it -> it.status() >= 400 && it.body().contains("not an enabled service"));
   }
 }

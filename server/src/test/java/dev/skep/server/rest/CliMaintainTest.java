@@ -405,4 +405,33 @@ class CliMaintainTest {
             Duration.ofDays(1),
             new SecureRandom()));
   }
+
+  @Test
+  void addedNodeStaysPausedUntilItHasItsLabelsAndDedication() throws IOException {
+    writeRelease();
+    Files.createDirectory(directory.resolve("node-4"));
+    Files.writeString(hosts.file("node-4", "address"), "10.0.0.4");
+    Files.writeString(hosts.file("node-1", "version"), "0.1.1");
+    hosts.reportInstalledVersion(node("node-1"));
+    cli.manager().settledRevision();
+    // The final network test times out, because it skips simulated nodes.
+    String add =
+        "node add --timeout 4s --advertise-addr eth0 --label disk=ssd --dedicated gpu node-4";
+    // The manager needs the common pool for that test, so the CLI must not block it.
+    CompletableFuture<String> run =
+        CompletableFuture.supplyAsync(() -> hosts.run(3, add), Thread::startVirtualThread);
+    Polling.until(() -> run.isDone() || Files.exists(hosts.file("node-4", "joining")));
+    Files.writeString(hosts.file("node-4", "id"), cli.manager().join("node-4").toString());
+    hosts.run(0, "node update --availability pause node-4");
+    Files.copy(hosts.file("node-1", "cluster"), hosts.file("node-4", "cluster"));
+    assertThat(run.join()).contains("the node is simulated");
+
+    assertThat(hosts.changes().getLast()).contains("swarm join", "--availability=pause");
+    assertThat(node("node-4").availability()).isEqualTo(Availability.ACTIVE);
+    assertThat(node("node-4").dedicated()).isEqualTo("gpu");
+    assertThat(node("node-4").meta().labels()).containsEntry("disk", "ssd");
+
+    hosts.run(0, "node update --availability pause node-4");
+    assertThat(hosts.run(3, add)).contains("node-4 accepts no tasks");
+  }
 }

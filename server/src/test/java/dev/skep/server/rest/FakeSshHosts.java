@@ -89,7 +89,7 @@ final class FakeSshHosts {
     now.updateAndGet(time -> time.plus(duration));
   }
 
-  private void reportInstalledVersion(Node node) {
+  void reportInstalledVersion(Node node) {
     Path file = file(node.meta().name(), "version");
     if (Files.exists(file)) {
       try {

@@ -1,10 +1,13 @@
 package dev.skep.api.validation.rules;
 
+import dev.skep.api.model.TaskSpec;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * A parsed expression of {@code require} or {@code prefer}. The forms follow Kubernetes' label
@@ -18,6 +21,22 @@ import java.util.regex.Pattern;
 public record NodeExpression(String key, boolean positive, List<String> values) {
   /** Maximum length of an expression, which bounds the cost of matching a node. */
   public static final int MAX_LENGTH = 1024;
+
+  /** The keys that are not labels. */
+  public static final List<String> ATTRIBUTES =
+      List.of(
+          "node.id",
+          "node.hostname",
+          "node.ip",
+          "node.role",
+          "node.platform.os",
+          "node.platform.arch");
+
+  /** The prefixes of the keys that are labels. */
+  public static final List<String> LABEL_PREFIXES = List.of("node.labels.", "engine.labels.");
+
+  /** The values of {@code node.role}. */
+  public static final List<String> ROLES = List.of("manager", "worker");
 
   private static final String KEY = "([a-zA-Z_][a-zA-Z0-9_./-]*+)";
   private static final Pattern EXISTENCE = Pattern.compile("(!?) *" + KEY);
@@ -54,6 +73,35 @@ public record NodeExpression(String key, boolean positive, List<String> values) 
   public static Optional<NodeExpression> parseConstraint(String text) {
     return ConstraintSyntax.parse(text)
         .map(it -> new NodeExpression(it.key(), it.equal(), List.of(it.value())));
+  }
+
+  /** Returns the valid constraints and {@code require} expressions of a placement. */
+  public static Stream<NodeExpression> requiredBy(TaskSpec.Placement placement) {
+    return Stream.concat(
+            placement.constraints().stream().map(NodeExpression::parseConstraint),
+            placement.require().stream().map(NodeExpression::parse))
+        .flatMap(Optional::stream);
+  }
+
+  /** Returns the expression in lowercase, except for a label's name, which is case-sensitive. */
+  public NodeExpression normalize() {
+    String lowerCase = key.toLowerCase(Locale.ROOT);
+    return new NodeExpression(
+        LABEL_PREFIXES.stream()
+            .filter(lowerCase::startsWith)
+            .map(prefix -> prefix + key.substring(prefix.length()))
+            .findFirst()
+            .orElse(lowerCase),
+        positive,
+        values.stream().map(value -> value.toLowerCase(Locale.ROOT)).distinct().toList());
+  }
+
+  /** Returns whether a normalized key names a label. */
+  static boolean isLabel(String key) {
+    return key.length() <= MAX_LENGTH
+        && key.matches(KEY)
+        && LABEL_PREFIXES.stream()
+            .anyMatch(prefix -> key.startsWith(prefix) && !key.equals(prefix));
   }
 
   /** Returns the expression in its shortest form. */

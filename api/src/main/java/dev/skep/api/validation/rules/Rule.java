@@ -208,6 +208,32 @@ public enum Rule {
       "Jobs may not have an update config",
       "'update_config' is not supported for jobs: changing a job runs it again"),
 
+  PLACEMENT_ITEMS("'%s' can have at most " + PlacementRules.MAX_ITEMS + " items"),
+  PLACEMENT_WEIGHT("'weight' must be an integer between 1 and %s"),
+  PLACEMENT_GLOBAL(
+      "'%s' does not apply to a global service or job, which runs on every eligible node; use 'require', or set a rule on the other service"),
+  PLACEMENT_CONTRADICTION(
+      "no node can satisfy '%s' together with the other conditions on %s in 'constraints' and 'require'; to accept several values, use 'KEY in (A, B)'"),
+  EXPRESSION(
+      "invalid expression '%s'; use KEY == VALUE, KEY != VALUE, KEY in (A, B), KEY notin (A, B), KEY or !KEY, with quotes only around the whole expression"),
+  EXPRESSION_LENGTH("an expression can have at most " + NodeExpression.MAX_LENGTH + " characters"),
+  EXPRESSION_KEY(
+      "unknown node attribute '%s'; use node.labels.NAME, engine.labels.NAME, or one of %s%s"),
+  EXPRESSION_WITHOUT_VALUE("every node has %s; compare it with a value"),
+  EXPRESSION_VALUE("%s must be %s, not '%s'"),
+  DEDICATION("%s"),
+  AFFINITY_PER(
+      "'per' must be node.labels.NAME or engine.labels.NAME; omit it to compare individual nodes"),
+  AFFINITY_SELF(
+      "'with' cannot name the service itself; to keep its replicas in one place, use 'require'"),
+  AFFINITY_UNKNOWN("'%s' names '%s', which is not an enabled service of this stack%s"),
+  AFFINITY_JOB(
+      "'with' cannot require the job '%s', because its tasks end; set the rule on the job, or add a 'weight'"),
+  AFFINITY_CONSTRAINTS("%s, but their conditions on %s exclude each other; make them overlap"),
+  AFFINITY_REPLICAS(
+      "%s, which has too few replicas for 'apart' or 'max_replicas_per_node' to be met; change the replicas, or add a 'weight' to a rule"),
+  APART_CONTRADICTION(
+      "'%s' cannot run apart from '%s', because %s; remove the rule, or add a 'weight'"),
   ISOLATED_JOB("'disconnect' and 'singleton' apply only to long-running services, not to jobs"),
   ISOLATION_TIME("'%s' must be between %ss and %ss"),
   SINGLETON_REPLICAS(

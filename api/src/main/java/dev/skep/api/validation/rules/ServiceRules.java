@@ -91,6 +91,7 @@ public final class ServiceRules {
         "task.networks",
         Rule.INGRESS_ATTACHMENT);
     PredefinedNetworkRules.check(spec, violations);
+    PlacementRules.check(spec, violations);
     RouteRules.check(spec, violations);
     AutoscaleRules.check(spec, violations);
     RolloutRules.check(spec, violations);

@@ -107,6 +107,7 @@ public final class ManifestSpecs {
     return new JsonObjectBuilder()
         .put("availability", Tree.of(node.availability().name().toLowerCase(Locale.ROOT)))
         .put("role", Tree.of(node.role().name().toLowerCase(Locale.ROOT)))
+        .putIfNotEmpty("dedicated", Tree.of(node.dedicated()))
         .build();
   }
 

@@ -55,6 +55,11 @@ public record NodeView(
     labels = WireDefaults.map(labels);
   }
 
+  /** Returns the node's dedication, or an empty string if it has none. */
+  public String dedicated() {
+    return spec.at("dedicated").text();
+  }
+
   /** Returns the message and the messages of all conditions as one line. */
   public String messageWithConditions() {
     return Stream.concat(Stream.of(message), conditions.stream().map(Condition::message))
@@ -111,15 +116,27 @@ public record NodeView(
    *     availability unchanged
    * @param labelsAdd the labels to add or update
    * @param labelsRemove the label keys to remove; the request is rejected if a key does not exist
+   * @param dedicated the new dedication, an empty string to remove it, or null to leave it
+   *     unchanged
    */
   public record Patch(
       @Nullable String role,
       @Nullable String availability,
       Map<String, String> labelsAdd,
-      List<String> labelsRemove) {
+      List<String> labelsRemove,
+      @Nullable String dedicated) {
     public Patch {
       labelsAdd = WireDefaults.map(labelsAdd);
       labelsRemove = Immutable.list(labelsRemove);
+    }
+
+    /** Creates an update that leaves the dedication unchanged. */
+    public Patch(
+        @Nullable String role,
+        @Nullable String availability,
+        Map<String, String> labelsAdd,
+        List<String> labelsRemove) {
+      this(role, availability, labelsAdd, labelsRemove, null);
     }
   }
 

@@ -1,5 +1,6 @@
 package dev.skep.cli.command.cluster;
 
+import dev.skep.api.state.FeatureLevel;
 import dev.skep.api.wire.docker.ListFilters;
 import dev.skep.api.wire.docker.NodeResponse;
 import dev.skep.api.wire.json.RecordMapper;
@@ -11,6 +12,7 @@ import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ClientCommand;
 import dev.skep.cli.command.base.CommandGroup;
+import dev.skep.cli.command.base.FeatureLevels;
 import dev.skep.cli.command.base.ForceOption;
 import dev.skep.cli.command.base.KeyValues;
 import dev.skep.cli.command.base.RebalanceCommand;
@@ -156,6 +158,13 @@ public final class NodeCommands extends CommandGroup {
     private List<String> labelsToRemove = new ArrayList<>();
 
     @Option(
+        names = "--dedicated",
+        paramLabel = "NAME",
+        description =
+            "Reserve the node for services with 'dedicated: NAME'; \"\" ends the reservation")
+    private @Nullable String dedicated;
+
+    @Option(
         names = "--dry-run",
         description = "Show what would change, and which tasks would move, without applying it")
     private boolean dryRun;
@@ -192,10 +201,14 @@ public final class NodeCommands extends CommandGroup {
     private int update() {
       if (role == null
           && availability == null
+          && dedicated == null
           && labelsToAdd.isEmpty()
           && labelsToRemove.isEmpty()) {
         throw CliException.usage(
-            "nothing to change: use --role, --availability, --label-add or --label-rm");
+            "nothing to change: use --role, --availability, --dedicated, --label-add or --label-rm");
+      }
+      if (dedicated != null) {
+        FeatureLevels.require(daemon(), FeatureLevel.DEDICATED_NODES, "--dedicated");
       }
       ChangeReport report =
           printWarnings(
@@ -204,7 +217,11 @@ public final class NodeCommands extends CommandGroup {
                   .patch(
                       force.addTo(path(node) + (dryRun ? "?dryRun=true" : "")),
                       new NodeView.Patch(
-                          role, availability, KeyValues.parse(labelsToAdd), labelsToRemove)));
+                          role,
+                          availability,
+                          KeyValues.parse(labelsToAdd),
+                          labelsToRemove,
+                          dedicated)));
       print(dryRun ? ChangeFormatter.format(report, true) : node + "\n");
       return ok();
     }

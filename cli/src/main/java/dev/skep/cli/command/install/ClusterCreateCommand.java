@@ -113,7 +113,7 @@ final class ClusterCreateCommand extends Subcommand implements Callable<Integer>
       }
       hosts.all().stream()
           .skip(1)
-          .forEach(host -> provisioner.join(host, role -> joinToken(first, role)));
+          .forEach(host -> provisioner.join(host, role -> joinToken(first, role), false));
       save(
           provisioner
               .addTo(context)

@@ -156,15 +156,18 @@ record HostProvisioner(
    * Joins a host.
    *
    * @param tokens returns the join token for a role
+   * @param paused whether the new node accepts no tasks until it is activated
    */
-  void join(RemoteHost host, Function<String, JoinToken> tokens) {
+  void join(RemoteHost host, Function<String, JoinToken> tokens, boolean paused) {
     if (!host.facts().isMember()) {
       JoinToken token = tokens.apply(role(host));
       enroll(
           host,
           "joining as a " + role(host),
           List.of("skep_with_secret", token.token(), "swarm", "join"),
-          List.of("--token-stdin", token.address()));
+          paused
+              ? List.of("--availability=pause", "--token-stdin", token.address())
+              : List.of("--token-stdin", token.address()));
     }
   }
 

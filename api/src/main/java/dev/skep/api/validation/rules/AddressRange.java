@@ -1,4 +1,4 @@
-package dev.skep.controllers.placement;
+package dev.skep.api.validation.rules;
 
 import java.math.BigInteger;
 import java.net.InetAddress;
@@ -10,13 +10,13 @@ import java.util.Optional;
  * @param base any address in the range
  * @param prefix the prefix length in bits
  */
-record AddressRange(InetAddress base, int prefix) {
+public record AddressRange(InetAddress base, int prefix) {
 
   /**
    * Parses an IP address or a CIDR range, or returns empty if the string is neither. No DNS lookup
    * is performed.
    */
-  static Optional<AddressRange> parse(String text) {
+  public static Optional<AddressRange> parse(String text) {
     int slash = text.indexOf('/');
     Optional<InetAddress> base = parseLiteral(slash < 0 ? text : text.substring(0, slash));
     if (base.isEmpty()) {
@@ -37,7 +37,7 @@ record AddressRange(InetAddress base, int prefix) {
    * Returns whether the given address is in this range. Returns false if the string is not an IP
    * address.
    */
-  boolean contains(String address) {
+  public boolean contains(String address) {
     return parseLiteral(address).filter(this::contains).isPresent();
   }
 
