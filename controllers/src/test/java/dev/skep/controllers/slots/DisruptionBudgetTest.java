@@ -34,7 +34,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Runs all controllers, and checks how many members they make unavailable at once. */
+/** Runs all controllers, and checks how many members they make unavailable together. */
 class DisruptionBudgetTest {
   private static final List<String> NODES = List.of("a", "b", "c");
   private static final List<String> GROUP = List.of("ma", "mb", "mc");

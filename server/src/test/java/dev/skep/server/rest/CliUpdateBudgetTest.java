@@ -3,11 +3,15 @@ package dev.skep.server.rest;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.skep.api.Id;
+import dev.skep.api.model.BudgetOverride;
 import dev.skep.api.model.Event;
+import dev.skep.api.model.Task;
 import dev.skep.api.state.ClusterState;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Objects;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -106,6 +110,29 @@ class CliUpdateBudgetTest {
     assertThat(cli.manager().store().state().events().map(Event::reason))
         .filteredOn("BudgetIgnored"::equals)
         .hasSize(3);
+  }
+
+  @Test
+  void overrideOfANodeManifestEndsWithItsDrain() throws IOException {
+    cli.write("compose.yml", WITH_ABSENT_MEMBER);
+    cli.runOk("apply", "-f", "compose.yml");
+    awaitRunning("one:1");
+    Task task =
+        cli.manager().store().state().tasks().filter(Task::isServing).findAny().orElseThrow();
+    Id node = Objects.requireNonNull(task.node());
+    String manifest = "apiVersion: skep.dev/v1\nkind: Node\nmetadata: {name: '" + node + "'}\n";
+
+    cli.write("node.yml", manifest + "spec: {availability: drain}");
+    cli.runOk("apply", "-f", "node.yml", "--set", "nodes", "--ignore-budget");
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .until(
+            () -> cli.manager().store().state().task(task.id()).filter(Task::shouldRun).isEmpty());
+
+    cli.write("node.yml", manifest + "spec: {availability: active}");
+    cli.runOk("apply", "-f", "node.yml", "--set", "nodes");
+    assertThat(cli.manager().store().state().node(node).orElseThrow().meta().labels())
+        .doesNotContainKey(BudgetOverride.LABEL);
   }
 
   @ParameterizedTest
