@@ -11,7 +11,6 @@ import dev.skep.api.model.Resource;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Transaction;
-import dev.skep.controllers.runtime.Speculation;
 import dev.skep.controllers.slots.DisruptionBudget;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,11 +23,13 @@ public final class BudgetOverrides {
   /**
    * Returns a request whose rollouts and drains ignore disruption budgets. This includes those that
    * are already in progress on the objects that it leaves unchanged.
+   *
+   * @param after the state that the request would produce
    */
   public static AdmittedRequest addTo(
-      ClusterState state, Request request, AdmittedRequest admitted) {
+      ClusterState state, ClusterState after, Request request, AdmittedRequest admitted) {
     Transaction original = admitted.transaction();
-    ClusterState after = Speculation.apply(state, original.mutations(), state.time()).state();
+
     List<Mutation> mutations = new ArrayList<>(original.mutations());
     TransactionBuilder tx = new TransactionBuilder(request, "ignore budget");
     original.preconditions().forEach(tx::require);

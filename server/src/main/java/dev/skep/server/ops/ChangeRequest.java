@@ -25,6 +25,7 @@ import dev.skep.api.value.Kind;
 import dev.skep.api.wire.json.Position;
 import dev.skep.api.wire.rest.ChangeReport;
 import dev.skep.api.wire.rest.ManifestProblem;
+import dev.skep.controllers.runtime.Speculation;
 import dev.skep.server.cluster.store.AdmissionFunction;
 import dev.skep.server.cluster.store.ClusterAccess;
 import dev.skep.server.cluster.store.SubmitResult;
@@ -146,10 +147,12 @@ record ChangeRequest(
   private AdmissionFunction authorized(AdmissionFunction admission) {
     return (state, request) -> {
       AdmittedRequest admitted = admission.evaluate(state, request);
-      return AccessReview.of(
-          state,
-          principal.access(),
-          ignoreBudget ? BudgetOverrides.addTo(state, request, admitted) : admitted);
+      if (ignoreBudget) {
+        ClusterState after =
+            Speculation.apply(state, admitted.transaction().mutations(), state.time()).state();
+        admitted = BudgetOverrides.addTo(state, after, request, admitted);
+      }
+      return AccessReview.of(state, principal.access(), admitted);
     };
   }
 
