@@ -386,4 +386,24 @@ class NodeAdmissionTest {
     assertThat(after.workerSecret()).isEqualTo(before.caKey());
     assertThat(after.managerSecret()).isEqualTo(before.managerSecret());
   }
+
+  @Test
+  void updateOfAllSwarmSettingsKeepsTheDedication() {
+    AdmissionFixture fixture = clusterWithWorker(Node.State.READY);
+    fixture.request(
+        update(
+            new NodeUpdate(
+                Optional.empty(), Optional.empty(), Map.of(), List.of(), Optional.of("gpu"))));
+    assertThat(fixture.lastEvent().message()).endsWith("dedicated to gpu");
+
+    fixture.request(
+        update(
+            new NodeUpdate(
+                Optional.of(Node.Role.WORKER),
+                Optional.of(Node.Availability.PAUSE),
+                Map.of("a", "1"),
+                List.of())));
+
+    assertThat(w1(fixture).dedicated()).isEqualTo("gpu");
+  }
 }

@@ -124,4 +124,20 @@ class CliPlacementRulesTest {
     assertThat(fail("apply -f stack.yml"))
         .contains("must run apart from shop_db", "skep volume move data-", "--force");
   }
+
+  @Test
+  void copyOfStackHasItsOwnRules() throws IOException {
+    apply(
+        """
+        name: shop
+        services:
+          db: {image: "db:1"}
+          web: {image: "web:1", x-skep: {placement: {with: [db]}}}
+          batch: {image: "batch:1", x-skep: {placement: {apart: [web]}}}
+        """);
+
+    run("stack deploy --detach=false -c stack.yml staging");
+
+    assertThat(run("service inspect --pretty staging_web")).contains("staging_db");
+  }
 }

@@ -29,7 +29,7 @@ spec: {content: "@KEY@"}
 apiVersion: skep.dev/v1
 kind: Node
 metadata: {name: node-2, labels: {rack: "07", spare: ""}}
-spec: {availability: pause, role: worker}
+spec: {availability: pause, role: worker, dedicated: gpu}
 ---
 apiVersion: skep.dev/v1
 kind: Network

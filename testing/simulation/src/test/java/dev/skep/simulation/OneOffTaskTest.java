@@ -15,6 +15,8 @@ import dev.skep.api.model.IsolationPolicy;
 import dev.skep.api.model.Quota;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.Task;
+import dev.skep.api.model.TaskSpec.Affinity;
+import dev.skep.api.model.TaskSpec.Placement;
 import dev.skep.api.model.TaskSpec.RestartPolicy;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.ClusterState;
@@ -217,5 +219,17 @@ class OneOffTaskTest {
 
     request((s, r) -> ServiceAdmission.update(s, r, NAME, SpecModifier.networks("host")::apply));
     assertThatThrownBy(() -> create(deployer)).hasMessageContaining("host-network");
+  }
+
+  @Test
+  void runsAlthoughTheReplicasMustBeApart() {
+    deploy(1);
+    // No node has the label, so the replica occupies the only location.
+    Placement apart =
+        Placement.unconstrained()
+            .withAntiAffinity(List.of(new Affinity(NAME, "node.labels.rack", 0)));
+    request((s, r) -> ServiceAdmission.update(s, r, NAME, SpecModifier.placement(apart)::apply));
+
+    assertThat(taskOf(create(Access.ADMIN)).node()).isNotNull();
   }
 }

@@ -108,6 +108,7 @@ class WritersTest {
           "Node.manager",
           "Node.standby",
           "Node.restartAnnouncedAt",
+          "Node.dedicated",
           "Service.revision",
           "Service.previousRevision",
           "Service.number",
