@@ -1233,6 +1233,7 @@ paths:
       summary: Update the role, availability, labels, or dedication of a node
       parameters:
         - $ref: "#/components/parameters/NodeRef"
+        - $ref: "#/components/parameters/IgnoreBudget"
         - $ref: "#/components/parameters/Force"
         - name: dryRun
           in: query
@@ -1252,6 +1253,7 @@ paths:
       summary: Remove a node from the cluster
       parameters:
         - $ref: "#/components/parameters/NodeRef"
+        - $ref: "#/components/parameters/IgnoreBudget"
         - name: force
           in: query
           description: Remove the node even if it is not down. Managers cannot be removed.
@@ -1275,6 +1277,7 @@ paths:
         the first, which can take minutes.
       parameters:
         - $ref: "#/components/parameters/NodeRef"
+        - $ref: "#/components/parameters/IgnoreBudget"
         - $ref: "#/components/parameters/Force"
         - name: dryRun
           in: query
@@ -1582,10 +1585,11 @@ paths:
       description: >-
         Starts a move, which the leader performs in the background. Inspect the volume until `move` is null, and then
         compare `nodeId` with the target. The other pinned volumes of the same tasks move along with it. Repeating the
-        request changes only the bandwidth limit. If the volume is not bound and the node already has it, the volume is
+        request changes only the bandwidth limit and `ignoreBudget`. If the volume is not bound and the node already has it, the volume is
         bound to that node without a copy.
       parameters:
         - $ref: "#/components/parameters/VolumeName"
+        - $ref: "#/components/parameters/IgnoreBudget"
         - $ref: "#/components/parameters/Force"
       requestBody:
         required: true
@@ -1625,6 +1629,7 @@ paths:
         starts one in the opposite direction after that.
       parameters:
         - $ref: "#/components/parameters/VolumeName"
+        - $ref: "#/components/parameters/IgnoreBudget"
       responses:
         "200":
           description: The switchover has started, or was in progress.
@@ -2172,6 +2177,7 @@ paths:
         Queues a run, which is the first element of `runs` in the response. Only for administrators.
       parameters:
         - $ref: "#/components/parameters/BackupRef"
+        - $ref: "#/components/parameters/IgnoreBudget"
       responses:
         "200":
           description: The run was queued.
@@ -5586,6 +5592,9 @@ components:
           description: The bandwidth limit while the tasks run, or 0 for none.
           type: integer
           format: int64
+        budgetWait:
+          oneOf: [{ $ref: "#/components/schemas/ReasonView" }, { type: "null" }]
+          description: Why a disruption budget does not allow the tasks to stop now, or null.
     VolumeViewMoveStatus:
       type: object
       description: The progress of a move.
@@ -5604,7 +5613,7 @@ components:
           type: integer
           format: int64
         waitingFor:
-          description: One of `backup`, `job`, `image`, `nodes`, `tasks`, and `inventory`, or empty.
+          description: One of `backup`, `job`, `budget`, `image`, `nodes`, `tasks`, and `inventory`, or empty.
           type: string
     VolumeViewCopy:
       type: object
@@ -6642,7 +6651,7 @@ components:
     NodeViewDetail:
       description: A node with the additional details returned by inspect.
       type: object
-      required: [node, trustRoot, issuer, removalBlockers]
+      required: [node, trustRoot, issuer, removalBlockers, budgetMembers]
       properties:
         node:
           $ref: "#/components/schemas/NodeView"
@@ -6657,6 +6666,24 @@ components:
           type: array
           items: { type: string }
           description: The reasons why removing the node after a drain would abandon data, and therefore requires `force`.
+        budgetMembers:
+          type: array
+          items: { $ref: "#/components/schemas/NodeViewMember" }
+          description: The node's desired tasks that have a disruption budget.
+        drainObstacle:
+          oneOf: [{ $ref: "#/components/schemas/ReasonView" }, { type: "null" }]
+          description: Why a disruption budget blocks a drain until an operator acts, or null.
+    NodeViewMember:
+      description: A task that has a disruption budget.
+      type: object
+      required: [taskId, mayStayStopped]
+      properties:
+        taskId:
+          type: string
+          description: The task's ID.
+        mayStayStopped:
+          type: boolean
+          description: Whether a drain leaves the task stopped, while its budget keeps other members running.
     NodeViewRenameRequest:
       description: A request to give a node another name.
       type: object

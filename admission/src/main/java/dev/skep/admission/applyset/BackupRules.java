@@ -9,7 +9,9 @@ import dev.skep.admission.volume.BackupAdmission;
 import dev.skep.api.Id;
 import dev.skep.api.intent.DesiredBackup;
 import dev.skep.api.model.BackupSpec;
+import dev.skep.api.model.BudgetOverride;
 import dev.skep.api.model.ChangeRisk;
+import dev.skep.api.model.Metadata;
 import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.VolumeRestore;
@@ -35,7 +37,7 @@ final class BackupRules {
         requireNoRestore(before, "change the repository of");
       }
       ScheduledBackup after =
-          before.withSpec(desired.spec()).withMeta(before.meta().withLabels(desired.labels()));
+          before.withSpec(desired.spec()).withMeta(withLabels(before, desired.labels()));
       if (!before.spec().repository().url().equals(desired.spec().repository().url())) {
         // Neither repository would have all snapshots of the run.
         after =
@@ -109,5 +111,11 @@ final class BackupRules {
           "Wait for the restore, or run 'skep volume restore --cancel %s'."
               .formatted(volume.get()));
     }
+  }
+
+  /** The override of a run is not a part of the manifest, so an apply keeps it. */
+  private static Metadata withLabels(ScheduledBackup backup, Map<String, String> labels) {
+    Metadata meta = backup.meta().withLabels(labels);
+    return backup.runIgnoringBudgets().map(run -> BudgetOverride.grant(meta, run)).orElse(meta);
   }
 }

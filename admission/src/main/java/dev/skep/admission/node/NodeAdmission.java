@@ -1,6 +1,7 @@
 package dev.skep.admission.node;
 
 import dev.skep.admission.decision.AdmittedRequest;
+import dev.skep.admission.decision.BudgetAdmission;
 import dev.skep.admission.decision.ObjectLookup;
 import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.decision.Request;
@@ -24,6 +25,9 @@ import dev.skep.api.value.Ipv4;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.NameRules;
 import dev.skep.api.value.SealedValue;
+import dev.skep.controllers.health.BudgetForecast;
+import dev.skep.controllers.slots.BudgetClaim;
+import dev.skep.controllers.slots.DisruptionBudget;
 import dev.skep.controllers.slots.SingletonFence;
 import java.util.ArrayList;
 import java.util.List;
@@ -196,6 +200,20 @@ public final class NodeAdmission {
   /** Changes a node's role, availability, labels or dedication. */
   public static AdmittedRequest update(
       ClusterState state, Request request, String reference, NodeUpdate update) {
+    return update(state, request, reference, update, false);
+  }
+
+  /**
+   * Updates a node. Rejects a drain that a disruption budget would block until an operator acts.
+   *
+   * @param ignoreBudget whether the node's drain, even one in progress, ignores disruption budgets
+   */
+  public static AdmittedRequest update(
+      ClusterState state,
+      Request request,
+      String reference,
+      NodeUpdate update,
+      boolean ignoreBudget) {
     Node node = ObjectLookup.node(state, reference);
     Map<String, String> labels = new TreeMap<>(node.meta().labels());
     labels.putAll(update.labelsToAdd());
@@ -209,6 +227,15 @@ public final class NodeAdmission {
             .withMeta(node.meta().withLabels(labels));
     updated = BudgetOverride.revokeIfEnded(node, updated);
     TransactionBuilder tx = new TransactionBuilder(request, "node update");
+    boolean drained = updated.availability() == Node.Availability.DRAIN;
+    if (ignoreBudget && !drained) {
+      throw Rejection.invalid("--ignore-budget applies only to a drain; add --availability drain");
+    } else if (ignoreBudget && !BudgetOverride.covers(updated)) {
+      updated = BudgetOverride.grant(updated);
+      BudgetAdmission.recordOverride(tx, node, "the drain");
+    } else if (drained && node.availability() != Node.Availability.DRAIN) {
+      requireDrainable(state, request, node, false);
+    }
     if (updated.equals(node)) {
       tx.reportUnchanged(node);
       return tx.build();
@@ -219,6 +246,20 @@ public final class NodeAdmission {
     PlacementAdmission.check(state, tx);
     return tx.event(node, EventReason.NODE_UPDATED, String.join(", ", differences(node, updated)))
         .build();
+  }
+
+  /**
+   * Rejects the drain of a node if a disruption budget would block it until an operator acts.
+   *
+   * @param movesVolumes whether the pinned volumes are moved first
+   */
+  public static void requireDrainable(
+      ClusterState state, Request request, Node node, boolean movesVolumes) {
+    String name = unambiguousName(state, node);
+    BudgetAdmission.requireNone(
+        new BudgetForecast(state, request.receivedAt()).findDrainObstacle(node, movesVolumes),
+        "drain node " + name,
+        "skep node drain --ignore-budget " + (movesVolumes ? "--move-volumes " : "") + name);
   }
 
   /**
@@ -265,6 +306,17 @@ public final class NodeAdmission {
    */
   public static AdmittedRequest remove(
       ClusterState state, Request request, String reference, boolean force) {
+    return remove(state, request, reference, force, false);
+  }
+
+  /**
+   * Removes a node like {@link #remove(ClusterState, Request, String, boolean)}.
+   *
+   * @param ignoreBudget whether to stop the tasks of a ready node regardless of their disruption
+   *     budgets
+   */
+  public static AdmittedRequest remove(
+      ClusterState state, Request request, String reference, boolean force, boolean ignoreBudget) {
     Node node = ObjectLookup.nodeToRemove(state, reference, force);
     if (node.role() == Node.Role.MANAGER) {
       throw Rejection.failedPrecondition(
@@ -280,6 +332,19 @@ public final class NodeAdmission {
               .formatted(unambiguousName(state, node)));
     }
     TransactionBuilder tx = new TransactionBuilder(request, "node rm");
+    BudgetClaim claim = new BudgetClaim(state, request.receivedAt());
+    List<Task> members = DisruptionBudget.tasksOn(state, node.id());
+    if (ignoreBudget) {
+      claim.stop(members);
+      BudgetAdmission.recordOverride(tx, node, "the removal");
+    } else if (node.status().state() == Node.State.READY) {
+      String name = unambiguousName(state, node);
+      BudgetAdmission.requireNone(
+          claim.tryStop(members),
+          "remove node " + name,
+          "skep node rm --force --ignore-budget " + name);
+    }
+    BudgetAdmission.claim(tx, claim);
     state
         .tasksOnNode(node.id())
         .filter(task -> !completesSlot(state, task))

@@ -16,10 +16,13 @@ import dev.skep.api.state.VolumeUse;
 import dev.skep.api.volume.Switchovers;
 import dev.skep.api.volume.VolumeMoves;
 import dev.skep.api.wire.compose.ComposeValues;
+import dev.skep.controllers.health.BudgetForecast;
 import dev.skep.controllers.health.Switchover;
+import dev.skep.controllers.slots.DisruptionBudget;
 import dev.skep.controllers.slots.PlacedTask;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Warns about the tasks that cannot leave a node that is drained. */
@@ -33,6 +36,14 @@ public final class PinnedTaskWarnings {
       ClusterState state, TransactionBuilder tx, Node before, Node after) {
     if (after.availability() == Node.Availability.DRAIN
         && before.availability() != Node.Availability.DRAIN) {
+      // Only a manifest gets this far. It declares a desired state, so its drain waits.
+      new BudgetForecast(state, tx.request().receivedAt())
+          .findDrainObstacle(after, false)
+          .map(reason ->
+              "the drain of node %s cannot finish: %s"
+                  .formatted(after.meta().name(), reason.message()))
+          .ifPresent(
+              message -> tx.warn(new AdmissionWarning(ChangeRisk.BUDGET_EXCEEDED, message, false)));
       warn(
           tx,
           state
@@ -61,10 +72,7 @@ public final class PinnedTaskWarnings {
    */
   public static Stream<AdmissionWarning> adviseMoves(
       ClusterState state, Transaction transaction, Set<String> stopped) {
-    return transaction.mutations().stream()
-        .flatMap(mutation ->
-            mutation instanceof Mutation.Put(Node node) ? Stream.of(node) : Stream.empty())
-        .filter(node -> node.availability() == Node.Availability.DRAIN && !node.isDown())
+    return drainedNodes(transaction)
         .filter(node ->
             state
                 .tasksOnNode(node.id())
@@ -90,6 +98,25 @@ public final class PinnedTaskWarnings {
                                 state.volumes().filter(it -> node.id().equals(it.node())).toList(),
                                 "to move them with their tasks")))))
         .map(message -> new AdmissionWarning(ChangeRisk.PINNED_TASKS, message, true));
+  }
+
+  /**
+   * Returns the names of the services whose budget lets a transaction's drains leave them stopped.
+   */
+  public static Set<String> stoppedWithinBudget(ClusterState state, Transaction transaction) {
+    BudgetForecast budgets = new BudgetForecast(state, state.time());
+    return drainedNodes(transaction)
+        .flatMap(node -> DisruptionBudget.tasksOn(state, node.id()).stream())
+        .filter(budgets::mayStayStopped)
+        .map(task -> state.spec(task.service()).orElseThrow().name())
+        .collect(Collectors.toSet());
+  }
+
+  private static Stream<Node> drainedNodes(Transaction transaction) {
+    return transaction.mutations().stream()
+        .flatMap(mutation ->
+            mutation instanceof Mutation.Put(Node node) ? Stream.of(node) : Stream.empty())
+        .filter(node -> node.availability() == Node.Availability.DRAIN && !node.isDown());
   }
 
   private static String unfinishedWarning(ClusterState state, Task task) {

@@ -1,11 +1,13 @@
 package dev.skep.admission.volume;
 
 import dev.skep.admission.decision.AdmittedRequest;
+import dev.skep.admission.decision.BudgetAdmission;
 import dev.skep.admission.decision.ObjectLookup;
 import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.decision.Request;
 import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.api.Id;
+import dev.skep.api.model.BudgetOverride;
 import dev.skep.api.model.EventReason;
 import dev.skep.api.model.JobHistory;
 import dev.skep.api.model.JobHistory.Run;
@@ -15,12 +17,15 @@ import dev.skep.api.model.Reason;
 import dev.skep.api.model.SavedSnapshot;
 import dev.skep.api.model.ScheduledBackup;
 import dev.skep.api.model.ScheduledBackup.Result;
+import dev.skep.api.model.Task;
 import dev.skep.api.model.Verification;
 import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeRestore;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.Kind;
 import dev.skep.api.volume.BackupTargets;
+import dev.skep.controllers.slots.BudgetClaim;
+import dev.skep.controllers.slots.VolumeDisruption;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -50,16 +55,36 @@ public final class BackupAdmission {
 
   /** Queues a run, even if the schedule is suspended. Rejects it if another one is unfinished. */
   public static AdmittedRequest run(ClusterState state, Request request, String reference) {
+    return run(state, request, reference, false);
+  }
+
+  /**
+   * Queues a run like {@link #run(ClusterState, Request, String)}.
+   *
+   * @param ignoreBudget whether the run ignores disruption budgets. If a run is unfinished, it gets
+   *     the override, and none is queued.
+   */
+  public static AdmittedRequest run(
+      ClusterState state, Request request, String reference, boolean ignoreBudget) {
     ScheduledBackup backup = find(state, reference);
     requireTargets(state, backup);
-    JobHistory queued = enqueue(backup, "run", backup.history());
     TransactionBuilder tx = builder(request);
-    tx.update(backup, backup.withHistory(queued));
-    return tx.event(
-            backup,
-            EventReason.BACKUP_REQUESTED,
-            "requested run " + queued.runs().getLast().number())
-        .build();
+    JobHistory history = backup.history();
+    if (!ignoreBudget || unfinished(history).isEmpty()) {
+      history = enqueue(backup, "run", history);
+      tx.event(
+          backup,
+          EventReason.BACKUP_REQUESTED,
+          "requested run " + history.runs().getLast().number());
+    }
+    ScheduledBackup after = backup.withHistory(history);
+    if (ignoreBudget) {
+      Run run = unfinished(history).orElseThrow();
+      after = after.withMeta(BudgetOverride.grant(backup.meta(), backup.idOf(run)));
+      BudgetAdmission.recordOverride(tx, backup, "run " + run.number());
+    }
+    tx.update(backup, after);
+    return tx.build();
   }
 
   /** Queues a verification. Rejects it if another one is unfinished, or there is no snapshot. */
@@ -157,7 +182,8 @@ public final class BackupAdmission {
   }
 
   /**
-   * Stops the tasks of volumes on one node. Changes nothing if one is busy or has left the node.
+   * Stops the tasks of volumes on one node. Changes nothing if one is busy or has left the node, or
+   * if a disruption budget blocks the stop.
    */
   public static AdmittedRequest hold(
       ClusterState state,
@@ -177,6 +203,14 @@ public final class BackupAdmission {
         && names.stream().noneMatch(backup.get()::hasResult)
         && volumes.stream()
             .allMatch(volume -> !volume.blocksTasks() && node.id().equals(volume.node()))) {
+      BudgetClaim claim = new BudgetClaim(state, request.receivedAt());
+      List<Task> tasks = VolumeDisruption.stoppedTasks(state, node.id(), names);
+      if (backup.get().runIgnoringBudgets().isPresent()) {
+        claim.stop(tasks);
+      } else if (claim.tryStop(tasks).isPresent()) {
+        return tx.build();
+      }
+      BudgetAdmission.claim(tx, claim);
       tx.requireUnchanged(backup.get());
       Volume.Hold hold = new Volume.Hold(run, request.receivedAt().plus(downtime));
       volumes.forEach(volume -> VolumeLookup.store(state, tx, volume.withHold(hold)));
@@ -193,6 +227,18 @@ public final class BackupAdmission {
         .filter(volume -> volume.isHeldBy(run))
         .forEach(volume -> tx.update(volume, volume.withHold(null)));
     return tx.build();
+  }
+
+  /** Records what a run waits for, or that it no longer waits if the message is empty. */
+  public static AdmittedRequest recordWait(
+      ClusterState state, Request request, Id run, String message) {
+    return update(
+        state,
+        request,
+        run,
+        backup ->
+            backup.withHistory(
+                backup.history().replace(backup.running().orElseThrow().withMessage(message))));
   }
 
   /** Records results, which also ends the holds on their volumes. */

@@ -1,11 +1,13 @@
 package dev.skep.admission.volume;
 
 import dev.skep.admission.decision.AdmittedRequest;
+import dev.skep.admission.decision.BudgetAdmission;
 import dev.skep.admission.decision.ObjectLookup;
 import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.decision.Request;
 import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.api.Id;
+import dev.skep.api.model.BudgetOverride;
 import dev.skep.api.model.EventReason;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Reason;
@@ -24,6 +26,9 @@ import dev.skep.api.volume.VolumeAction;
 import dev.skep.api.volume.VolumeMoves;
 import dev.skep.api.volume.VolumeOperation.FailingOver;
 import dev.skep.api.volume.VolumeRecovery;
+import dev.skep.controllers.health.BudgetForecast;
+import dev.skep.controllers.slots.BudgetClaim;
+import dev.skep.controllers.slots.VolumeDisruption;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -50,14 +55,27 @@ public final class MoveAdmission {
     return start(state, request, name, node, replace, 0);
   }
 
+  /** Starts a move that obeys disruption budgets. */
+  public static AdmittedRequest start(
+      ClusterState state,
+      Request request,
+      String name,
+      String node,
+      boolean replace,
+      long bytesPerSecond) {
+    return start(state, request, name, node, replace, bytesPerSecond, false);
+  }
+
   /**
    * Starts moving a volume and its {@linkplain VolumeMoves#companions companions} to a node.
    * Nothing changes if the volume is already on that node. If it is being moved there, only a new
-   * bandwidth limit applies. Nothing is copied if the node has an unbound volume, or the newer copy
-   * of an outdated one. In that case, the companions whose newer copies it has are bound too.
+   * bandwidth limit or override applies. Nothing is copied if the node has an unbound volume, or
+   * the newer copy of an outdated one. In that case, the companions whose newer copies it has are
+   * bound too.
    *
    * @param replace whether to delete volumes with the same names on that node
    * @param bytesPerSecond the bandwidth limit while the tasks run, or 0 for none
+   * @param ignoreBudget whether the move stops the tasks regardless of their disruption budgets
    * @throws dev.skep.admission.decision.RejectedException if the move cannot succeed
    */
   public static AdmittedRequest start(
@@ -66,7 +84,8 @@ public final class MoveAdmission {
       String name,
       String node,
       boolean replace,
-      long bytesPerSecond) {
+      long bytesPerSecond,
+      boolean ignoreBudget) {
     if (bytesPerSecond != 0 && bytesPerSecond < MIN_BYTES_PER_SECOND) {
       throw Rejection.invalid(
           "invalid bandwidth limit of %d bytes per second: it must be at least %d, or 0 for no limit"
@@ -87,13 +106,8 @@ public final class MoveAdmission {
       return tx.build();
     }
     if (target.id().equals(volume.move() == null ? volume.node() : volume.move().target())) {
-      if (bytesPerSecond > 0
-          && volume.move() != null
-          && !volume.move().stopsTasks()
-          && bytesPerSecond != volume.move().bytesPerSecond()) {
-        for (Volume member : VolumeMoves.of(state, volume.move().attempt())) {
-          tx.update(member, member.withMove(volume.move().withBytesPerSecond(bytesPerSecond)));
-        }
+      if (volume.move() != null) {
+        adjust(state, tx, volume.move(), bytesPerSecond, ignoreBudget);
       }
       return tx.build();
     }
@@ -117,13 +131,48 @@ public final class MoveAdmission {
     Volume.Move move =
         new Volume.Move(
             target.id(), request.transaction(), replace, bytesPerSecond, Phase.COPYING, "", null);
-    begin(state, tx, volume, source, target, move);
+    begin(state, tx, withOverride(tx, volume, move, ignoreBudget), source, target, move);
     for (Volume companion : VolumeMoves.companions(state, name, source)) {
       requireMovable(state, companion);
       requireAllCopiesKnown(state, companion.name());
-      begin(state, tx, companion, source, target, move);
+      begin(state, tx, withOverride(tx, companion, move, ignoreBudget), source, target, move);
+    }
+    if (!ignoreBudget && !BudgetOverride.covers(source)) {
+      List<String> names = tx.written(Volume.class).map(Volume::name).toList();
+      BudgetAdmission.requireNone(
+          new BudgetForecast(state, request.receivedAt())
+              .findObstacle(VolumeDisruption.stoppedTasks(state, source.id(), names)),
+          "move volume " + name,
+          "skep volume move --ignore-budget %s%s %s"
+              .formatted(replace ? "--replace " : "", name, target.meta().name()));
     }
     return tx.build();
+  }
+
+  /** Applies the options of a repeated request to a move that has not stopped its tasks. */
+  static void adjust(
+      ClusterState state,
+      TransactionBuilder tx,
+      Volume.Move move,
+      long bytesPerSecond,
+      boolean ignoreBudget) {
+    for (Volume volume : inPhase(state, move.attempt(), Phase.COPYING)) {
+      Volume adjusted =
+          withOverride(tx, volume, move, ignoreBudget)
+              .withMove(bytesPerSecond > 0 ? move.withBytesPerSecond(bytesPerSecond) : move);
+      if (!adjusted.equals(volume)) {
+        tx.update(volume, adjusted);
+      }
+    }
+  }
+
+  private static Volume withOverride(
+      TransactionBuilder tx, Volume volume, Volume.Move move, boolean ignoreBudget) {
+    if (!ignoreBudget || BudgetOverride.covers(volume.meta(), move.attempt())) {
+      return volume;
+    }
+    BudgetAdmission.recordOverride(tx, volume, "the move");
+    return volume.withMeta(BudgetOverride.grant(volume.meta(), move.attempt()));
   }
 
   /** A new generation would supersede a newer copy that an awaited node has not reported yet. */
@@ -331,15 +380,20 @@ public final class MoveAdmission {
 
   /**
    * Ends the copying phase, so that the controllers stop the tasks. Does nothing in any other
-   * phase, or while a backup or a job uses one of the volumes.
+   * phase, while a backup or a job uses one of the volumes, or while a disruption budget blocks the
+   * stop.
    */
   public static AdmittedRequest stop(ClusterState state, Request request, Id attempt) {
     TransactionBuilder tx = new TransactionBuilder(request, OPERATION);
     List<Volume> volumes = inPhase(state, attempt, Phase.COPYING);
-    if (volumes.stream()
-        .noneMatch(volume ->
-            VolumeAction.STOP_FOR_MOVE.isBlocked(state, volume.name())
-                || VolumeMoves.findRunningJob(state, volume).isPresent())) {
+    BudgetClaim claim = new BudgetClaim(state, request.receivedAt());
+    if (!volumes.isEmpty()
+        && volumes.stream()
+            .noneMatch(volume ->
+                VolumeAction.STOP_FOR_MOVE.isBlocked(state, volume.name())
+                    || VolumeMoves.findRunningJob(state, volume).isPresent())
+        && VolumeDisruption.tryStopForMove(state, claim, volumes).isEmpty()) {
+      BudgetAdmission.claim(tx, claim);
       for (Volume volume : volumes) {
         tx.update(volume, volume.withMove(moveOf(volume).withPhase(Phase.STOPPING)));
         tx.event(

@@ -19,13 +19,20 @@ import java.util.Optional;
 public final class SwitchoverAdmission {
   private SwitchoverAdmission() {}
 
+  /** Starts a switchover that obeys disruption budgets. */
+  public static AdmittedRequest start(ClusterState state, Request request, String name) {
+    return start(state, request, name, false);
+  }
+
   /**
    * Starts moving a volume and its companions to the node of their standby. Nothing changes if that
    * is already in progress.
    *
+   * @param ignoreBudget whether the switchover, even one in progress, ignores disruption budgets
    * @throws dev.skep.admission.decision.RejectedException if the switchover cannot succeed
    */
-  public static AdmittedRequest start(ClusterState state, Request request, String name) {
+  public static AdmittedRequest start(
+      ClusterState state, Request request, String name, boolean ignoreBudget) {
     Optional<Volume> stored = state.volumeByName(name);
     if (stored.isEmpty() && VolumeLookup.holders(state, name).isEmpty()) {
       throw VolumeLookup.notFound(name);
@@ -34,7 +41,9 @@ public final class SwitchoverAdmission {
         stored.filter(it -> Switchovers.appliesTo(state, it)).orElseThrow(() -> noStandby(name));
     requirePrimary(state, volume);
     if (Switchovers.isInProgress(volume)) {
-      return new TransactionBuilder(request, MoveAdmission.OPERATION).build();
+      TransactionBuilder tx = new TransactionBuilder(request, MoveAdmission.OPERATION);
+      MoveAdmission.adjust(state, tx, Objects.requireNonNull(volume.move()), 0, ignoreBudget);
+      return tx.build();
     }
     Switchover switchover = Switchover.of(state, volume).orElseThrow(() -> noStandby(name));
     if (switchover.obstacle() != null) {
@@ -46,7 +55,7 @@ public final class SwitchoverAdmission {
                   .formatted(name));
     }
     String target = Objects.requireNonNull(switchover.target()).id().toString();
-    return MoveAdmission.start(state, request, name, target, false);
+    return MoveAdmission.start(state, request, name, target, false, 0, ignoreBudget);
   }
 
   private static RejectedException noStandby(String name) {

@@ -7,6 +7,7 @@ import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.decision.Request;
 import dev.skep.admission.decision.TransactionBuilder;
 import dev.skep.api.engine.VolumeOptions;
+import dev.skep.api.model.ChangeRisk;
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.EventReason;
 import dev.skep.api.model.Node;
@@ -28,6 +29,8 @@ import dev.skep.api.volume.VolumeCopy;
 import dev.skep.api.volume.VolumeOperation;
 import dev.skep.api.volume.VolumeRecovery;
 import dev.skep.api.wire.rest.VolumeRestoreRequest;
+import dev.skep.controllers.slots.BudgetClaim;
+import dev.skep.controllers.slots.VolumeDisruption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -121,6 +124,7 @@ public final class VolumeRestoreAdmission {
             .withAbandonsNode(loss.isPresent()));
     TransactionBuilder tx = BackupAdmission.builder(request);
     loss.ifPresent(tx::warn);
+    findBudgetWarning(state, name).ifPresent(tx::warn);
     DataLossWarnings.ofRunningJobs(state, name, "is interrupted unless it finishes soon")
         .forEach(tx::warn);
     // Another backup must not start restoring the same volume concurrently.
@@ -139,6 +143,22 @@ public final class VolumeRestoreAdmission {
             "restoring volume %s on node %s from snapshot %s"
                 .formatted(name, node.meta().name(), selection.snapshot()))
         .build();
+  }
+
+  /** A restore never waits for a budget, because an application may need all members restored. */
+  private static Optional<AdmissionWarning> findBudgetWarning(ClusterState state, String name) {
+    return state
+        .volumeByName(name)
+        .map(Volume::node)
+        .flatMap(node ->
+            new BudgetClaim(state)
+                .tryStop(VolumeDisruption.stoppedTasks(state, node, List.of(name))))
+        .map(reason ->
+            new AdmissionWarning(
+                ChangeRisk.BUDGET_EXCEEDED,
+                "the restore stops its tasks although that exceeds the disruption budget of %s; to keep them running, run 'skep volume restore --cancel %s'"
+                    .formatted(reason.argument("budget"), name),
+                false));
   }
 
   /** Enters the next phase if the restore is unchanged and {@link RestorePhases#canAdvance}. */

@@ -8,6 +8,7 @@ import dev.skep.api.value.Strings;
  */
 public enum ChangeRisk {
   BACKUP_INCOMPLETE("A backup omits data."),
+  BUDGET_EXCEEDED("A disruption budget does not allow the tasks to stop."),
   DATA_LOSS("The change can lose writes, a volume, or the access to snapshots."),
   FAILOVER_UNAVAILABLE("A volume cannot fail over as configured."),
   FILES_CHANGED("The stack was last applied from other files."),

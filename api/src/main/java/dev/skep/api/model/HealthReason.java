@@ -97,6 +97,7 @@ public enum HealthReason {
   DISCONNECTED,
   FLAPPING("skep network check", "test the connections and clocks of the nodes"),
   DISK_PRESSURE,
+  DRAIN_BLOCKED,
   NETWORK_PROBLEM("skep network check", "test the connections and clocks of the nodes"),
   PROXY_FAILED,
   ENGINE_SETTING,

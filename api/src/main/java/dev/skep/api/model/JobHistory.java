@@ -94,7 +94,7 @@ public record JobHistory(
    * @param state the state or outcome
    * @param startedAt the time at which the first task was created, or null while queued
    * @param finishedAt the time at which the run finished, or null
-   * @param message the cause of a failure or of the latest retry, or empty
+   * @param message the cause of a failure, of the latest retry or of a backup's wait, or empty
    */
   public record Run(
       int number,

@@ -886,12 +886,19 @@ public enum ReasonCode {
       destructive(
           "skep service update --ignore-budget {service}",
           "Continue the update, even if the application loses its quorum")),
+  MOVE_AWAITS_BUDGET(
+      "The move or switchover keeps the volume's tasks running until the disruption budget allows them to stop.",
+      "volume, node",
+      "{causes}",
+      destructive(
+          "skep volume move --ignore-budget {volume} {node}",
+          "Stop the tasks, even if the application loses its quorum")),
   EVICTION_AWAITS_BUDGET(
       "The task has to leave its node, and keeps running until the disruption budget allows it to stop. `node` is set for a drain, and otherwise `service`.",
       "node, service",
       "the task has to leave its node, but {causes}",
       destructive(
-          "skep node drain --force --ignore-budget {node}",
+          "skep node drain --ignore-budget {node}",
           "Stop the task, even if the application loses its quorum"),
       destructive(
           "skep service update --force --ignore-budget {service}",

@@ -81,7 +81,23 @@ public record ScheduledBackup(
 
   /** Returns the operation ID of the run in progress, which is unique in the cluster. */
   public Optional<Id> runId() {
-    return running().map(run -> Id.derive(id(), "run " + run.number()));
+    return running().map(this::idOf);
+  }
+
+  /** Returns the operation ID of one of this backup's runs. */
+  public Id idOf(JobHistory.Run run) {
+    return Id.derive(id(), "run " + run.number());
+  }
+
+  /**
+   * Returns the operation ID of the unfinished run that ignores disruption budgets, if there is
+   * one.
+   */
+  public Optional<Id> runIgnoringBudgets() {
+    return history
+        .blockingRun(JobSpec.Concurrency.FORBID)
+        .map(this::idOf)
+        .filter(run -> BudgetOverride.covers(meta, run));
   }
 
   /** Returns the operation ID of the verification in progress, which is unique in the cluster. */

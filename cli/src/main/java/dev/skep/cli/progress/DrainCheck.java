@@ -34,6 +34,9 @@ public final class DrainCheck implements WaitCheck<NodeView> {
   /** The IDs of the tasks that were given time to finish. */
   private final Set<String> finishing = new HashSet<>();
 
+  /** The tasks with a disruption budget that have been seen on the node, by ID. */
+  private final Map<String, NodeView.Member> members = new HashMap<>();
+
   private final SwitchoverProgress switchovers = new SwitchoverProgress();
   private List<DrainProgress> progress = List.of();
   private @Nullable Instant lastChange;
@@ -60,9 +63,10 @@ public final class DrainCheck implements WaitCheck<NodeView> {
   public static DrainCheck beforeDrain(DaemonClient daemon, String node, Consumer<String> output) {
     DrainCheck check = new DrainCheck(daemon, node, output);
     check.recordTasks();
+    NodeView view = check.fetchNode().node();
     List<VolumeView> volumes = daemon.list("/volumes", VolumeView.class);
     if (volumes.stream().anyMatch(volume -> volume.standby() != null)) {
-      check.switchovers.record(volumes, check.node().id());
+      check.switchovers.record(volumes, view.id());
     }
     return check;
   }
@@ -78,7 +82,8 @@ public final class DrainCheck implements WaitCheck<NodeView> {
 
   @Override
   public WaitStatus<NodeView> poll(Instant now) {
-    NodeView view = node();
+    NodeView.Detail detail = fetchNode();
+    NodeView view = detail.node();
     if (!view.availability().equals("drain")) {
       return WaitStatus.failed(describe("is no longer set to drain"));
     }
@@ -95,7 +100,15 @@ public final class DrainCheck implements WaitCheck<NodeView> {
                   .formatted(node, String.join("\n  ", switchovers.failures())));
     }
     finishedSince = null;
-    if (isBlocked() && !now.isBefore(lastChange.plus(StabilityTracker.IDLE_TIMEOUT))) {
+    boolean idle = !now.isBefore(lastChange.plus(StabilityTracker.IDLE_TIMEOUT));
+    if (idle && detail.drainObstacle() != null) {
+      return new WaitStatus.Failed<>(
+          ("node %1$s cannot be drained: %2$s\nMake the members available, or end the drain with 'skep node update --availability active %1$s'."
+                  + " To stop the tasks anyway, repeat the command with --ignore-budget.")
+              .formatted(view.hostname(), detail.drainObstacle().message()),
+          true);
+    }
+    if (idle && isBlocked()) {
       return new WaitStatus.Failed<>(
           describe("cannot be drained until the replacements of its tasks are scheduled"), true);
     }
@@ -104,7 +117,11 @@ public final class DrainCheck implements WaitCheck<NodeView> {
 
   /** A replacement can wait briefly, for example for a lease, or start at its second attempt. */
   private WaitStatus<NodeView> checkReplacements(NodeView view, Instant now) {
-    if (!requiresReplacements || lines(DrainProgress.State.STRANDED).isEmpty()) {
+    List<String> tolerated = stoppedWithinBudget().stream().map(TaskView::name).toList();
+    if (!requiresReplacements
+        || progress.stream()
+            .filter(it -> it.state() == DrainProgress.State.STRANDED)
+            .allMatch(it -> tolerated.contains(it.task()))) {
       return WaitStatus.done(view);
     }
     if (finishedSince == null) {
@@ -136,6 +153,22 @@ public final class DrainCheck implements WaitCheck<NodeView> {
         .toList();
   }
 
+  /** Returns the tasks that the drain leaves stopped, and without which their application works. */
+  public List<TaskView> stoppedWithinBudget() {
+    return members.values().stream()
+        .filter(NodeView.Member::mayStayStopped)
+        .flatMap(it -> Stream.ofNullable(tasks.get(it.taskId())))
+        .toList();
+  }
+
+  /** Returns whether a task with a disruption budget had not finished its move at the last poll. */
+  public boolean hasRemainingMembers() {
+    return members.keySet().stream()
+        .flatMap(id -> Stream.ofNullable(tasks.get(id)))
+        .anyMatch(task ->
+            progress.stream().anyMatch(it -> it.task().equals(task.name()) && !it.isFinished()));
+  }
+
   /** Fetches the progress, and prints what has changed. */
   private void update(NodeView view) {
     // The volumes are read first, so that the tasks are at least as recent as a finished
@@ -163,10 +196,12 @@ public final class DrainCheck implements WaitCheck<NodeView> {
     progress = current;
   }
 
-  private NodeView node() {
-    return daemon
-        .get("/nodes/" + DaemonClient.encode(node) + "?fresh=true", NodeView.Detail.class)
-        .node();
+  /** Fetches the node, and records its members. */
+  private NodeView.Detail fetchNode() {
+    NodeView.Detail detail =
+        daemon.get("/nodes/" + DaemonClient.encode(node) + "?fresh=true", NodeView.Detail.class);
+    detail.budgetMembers().forEach(member -> members.putIfAbsent(member.taskId(), member));
+    return detail;
   }
 
   private void recordTasks() {

@@ -22,7 +22,9 @@ record DrainProgress(String task, State state, String detail) {
   enum State {
     /** The task is waiting for the moves of other replicas. */
     QUEUED,
-    /** The task is finishing or stopping, or its replacement is starting. */
+    /**
+     * The task is finishing, stopping or waiting for its budget, or its replacement is starting.
+     */
     MOVING,
     /** The task keeps running because its replacement cannot be scheduled. */
     BLOCKED,
@@ -69,7 +71,7 @@ record DrainProgress(String task, State state, String detail) {
         .anyMatch(task -> task.id().equals(original.id()) && task.state().equals("complete"))) {
       return new DrainProgress(original.name(), State.DONE, "completed");
     }
-    if (old.filter(DrainProgress::isFinishing).isPresent()) {
+    if (old.filter(task -> isFinishing(task) || awaitsBudget(task)).isPresent()) {
       return new DrainProgress(original.name(), State.MOVING, old.get().waitingOn());
     }
     if (old.filter(DrainProgress::isDesired).isPresent()) {
@@ -134,6 +136,12 @@ record DrainProgress(String task, State state, String detail) {
   /** Returns whether a task on a drained node performs one-time work that it can still finish. */
   static boolean isFinishing(TaskView task) {
     return task.waitReason() != null && task.waitReason().is(ReasonCode.EVICTION_DEFERRED);
+  }
+
+  private static boolean awaitsBudget(TaskView task) {
+    return isDesired(task)
+        && task.waitReason() != null
+        && task.waitReason().has(ReasonCode.BUDGET_EXHAUSTED);
   }
 
   private static boolean isDesired(TaskView task) {

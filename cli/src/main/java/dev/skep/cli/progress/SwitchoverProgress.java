@@ -50,6 +50,7 @@ final class SwitchoverProgress {
       String step =
           move.phase().equals("copying")
               ? "copying while its tasks run"
+                  + (move.budgetWait() == null ? "" : "; " + move.budgetWait().message())
               : "copying the last changes";
       return of(volume, State.MOVING, "switching over to " + move.node() + "; " + step);
     } else if (hasFailure(volume, ReasonCode.SWITCHOVER_FAILED)) {

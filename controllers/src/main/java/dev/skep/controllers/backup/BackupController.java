@@ -1,6 +1,7 @@
 package dev.skep.controllers.backup;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.BudgetOverride;
 import dev.skep.api.model.EventReason;
 import dev.skep.api.model.JobHistory;
 import dev.skep.api.model.JobHistory.Run;
@@ -110,6 +111,9 @@ public final class BackupController implements Controller<Id, BackupController.V
       failed.ifPresent(it ->
           mutations.add(event(before, it.eventReason(), Objects.requireNonNull(it.failure()))));
       backup = backup.replace(failed.orElse(restore));
+    }
+    if (backup.runIgnoringBudgets().isEmpty()) {
+      backup = backup.withMeta(BudgetOverride.revoke(backup.meta()));
     }
     if (!backup.equals(before)) {
       mutations.addFirst(new Mutation.Put(backup));
@@ -298,7 +302,9 @@ public final class BackupController implements Controller<Id, BackupController.V
     return done
         ? run.finish(error.isEmpty() ? State.SUCCEEDED : State.FAILED, now, error.orElse(""))
         : findTimeout(backup, Objects.requireNonNull(run.startedAt()), now)
-            .map(timeout -> run.finish(State.TIMED_OUT, now, timeout.message()))
+            .map(timeout ->
+                timeout.message() + (run.message().isEmpty() ? "" : "; " + run.message()))
+            .map(message -> run.finish(State.TIMED_OUT, now, message))
             .orElse(null);
   }
 

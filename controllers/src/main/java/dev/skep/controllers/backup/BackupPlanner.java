@@ -25,7 +25,10 @@ import dev.skep.controllers.backup.BackupObservation.CaptureStatus;
 import dev.skep.controllers.backup.BackupObservation.CommandStatus;
 import dev.skep.controllers.backup.BackupObservation.VolumeStatus;
 import dev.skep.controllers.backup.BackupStep.Source;
+import dev.skep.controllers.health.BudgetForecast;
 import dev.skep.controllers.placement.PlacementCheck;
+import dev.skep.controllers.slots.BudgetClaim;
+import dev.skep.controllers.slots.VolumeDisruption;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
@@ -184,10 +187,17 @@ public final class BackupPlanner {
     } else if (wanted.isEmpty()) {
       return new BackupStep.Save(written, node, Source.LIVE, Optional.empty(), "");
     }
+    List<Task> members = VolumeDisruption.frozenTasks(state, node.id(), wanted);
+    // The long copy is a separate step, so that the budget is asked shortly before the freeze.
+    boolean prepares = !members.isEmpty() && !wanted.stream().allMatch(this::isPrepared);
     return findCaptureError(wanted)
+        .or(() -> findBudgetBlock(members))
         .<BackupStep>map(
             error -> new BackupStep.Save(wanted, node, Source.LIVE, Optional.empty(), error))
-        .orElseGet(() -> new BackupStep.Capture(wanted, node, groups(node).maxPause(wanted)));
+        .orElseGet(() ->
+            prepares
+                ? new BackupStep.Prepare(wanted, node)
+                : new BackupStep.Capture(wanted, node, groups(node).maxPause(wanted)));
   }
 
   /** Returns whether the inspection has found a container that may write to a volume. */
@@ -279,12 +289,48 @@ public final class BackupPlanner {
     if (obstacle.isPresent()) {
       return new BackupStep.Fail(group, obstacle.get(), true);
     }
-    return groups(node)
-        .users(group)
-        .flatMap(user -> findCommandStep(node, user, group).stream())
-        .findFirst()
-        .or(() -> downtime.map(limit -> stop(node, group, limit)))
+    return findBudgetStep(node, group, downtime.isPresent())
+        .or(() ->
+            groups(node)
+                .users(group)
+                .flatMap(user -> findCommandStep(node, user, group).stream())
+                .findFirst())
+        .or(() ->
+            downtime.map(limit ->
+                stop(
+                    node,
+                    group,
+                    limit.plus(
+                        VolumeDisruption.maxHookTime(state, conflictingTasks(node, group))))))
         .orElseGet(() -> save(node, group, Optional.empty()));
+  }
+
+  /**
+   * Waits for a budget that can recover automatically. Otherwise, a stop fails, and a freeze counts
+   * as a failed capture, so that the files of the remaining members are still saved.
+   */
+  private Optional<BackupStep> findBudgetStep(Node node, List<String> group, boolean stops) {
+    List<Task> members =
+        stops
+            ? VolumeDisruption.stoppedTasks(state, node.id(), group)
+            : VolumeDisruption.frozenTasks(
+                state, node.id(), group.stream().filter(groups(node)::allowsCapture).toList());
+    Optional<String> block = findBudgetBlock(members);
+    if (block.isEmpty()) {
+      return Optional.empty();
+    } else if (new BudgetForecast(state, state.time()).findObstacle(members).isEmpty()) {
+      return Optional.of(new BackupStep.Wait(group, block.get()));
+    }
+    return stops ? Optional.of(new BackupStep.Fail(group, block.get(), false)) : Optional.empty();
+  }
+
+  private Optional<String> findBudgetBlock(List<Task> members) {
+    return new BudgetClaim(state)
+        .tryStop(members)
+        .filter(_ -> backup.runIgnoringBudgets().isEmpty())
+        .map(reason ->
+            "%s; to interrupt the tasks anyway, run 'skep backup run --ignore-budget %s'"
+                .formatted(reason.message(), backup.meta().name()));
   }
 
   /** A service that does not stop must leave time for the volumes after it. */

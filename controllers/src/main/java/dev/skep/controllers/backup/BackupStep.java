@@ -37,8 +37,15 @@ public sealed interface BackupStep {
   /**
    * Waits for a command, for another run, or for the controllers to stop tasks, release a hold or
    * end the run.
+   *
+   * @param message the explanation if a disruption budget causes the wait, and otherwise empty
    */
-  record Wait(List<String> targets) implements BackupStep {}
+  record Wait(List<String> targets, String message) implements BackupStep {
+    /** Creates a wait that needs no explanation. */
+    public Wait(List<String> targets) {
+      this(targets, "");
+    }
+  }
 
   /**
    * Starts a service's command in one container. Other steps follow while it runs.

@@ -147,7 +147,12 @@ final class BackupHealth {
         .running()
         .map(run ->
             HealthView.healthy(
-                HealthReason.RUNNING, "run " + run.number() + " is in progress", since))
+                HealthReason.RUNNING,
+                "run "
+                    + run.number()
+                    + " is in progress"
+                    + (run.message().isEmpty() ? "" : "; " + run.message()),
+                since))
         .or(() ->
             backup
                 .verification()

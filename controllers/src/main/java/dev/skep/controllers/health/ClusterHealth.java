@@ -119,7 +119,7 @@ public final class ClusterHealth {
    */
   public HealthView of(Node node, List<ManagerAlarm> alarms) {
     if (nodes == null) {
-      nodes = new NodeHealth(state);
+      nodes = new NodeHealth(state, now);
     }
     return complete(node, nodes.evaluate(node, alarms));
   }

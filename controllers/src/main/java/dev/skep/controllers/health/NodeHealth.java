@@ -11,6 +11,7 @@ import dev.skep.api.model.EventReason;
 import dev.skep.api.model.HealthReason;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.NodeNetworkStatus.Condition;
+import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.HistoryEntry;
@@ -31,6 +32,7 @@ import org.jspecify.annotations.Nullable;
 /** Computes the conditions of nodes. */
 final class NodeHealth {
   private final ClusterState state;
+  private final BudgetForecast budgets;
 
   /** The time of each node's latest event. A node does not store when its status changed. */
   private final Map<Id, Instant> lastEvents = new HashMap<>();
@@ -41,8 +43,9 @@ final class NodeHealth {
   /** When each node last became ready. */
   private final Map<Id, Instant> readyTimes = new HashMap<>();
 
-  NodeHealth(ClusterState state) {
+  NodeHealth(ClusterState state, Instant now) {
     this.state = state;
+    this.budgets = new BudgetForecast(state, now);
     state
         .history()
         .recent()
@@ -157,7 +160,7 @@ final class NodeHealth {
         .orElse("");
   }
 
-  /** Draining and pausing are deliberate, so neither degrades a node. */
+  /** Draining and pausing are deliberate, so only a drain that cannot finish degrades a node. */
   private HealthView availability(Node node, Instant since) {
     return switch (node.availability()) {
       case ACTIVE -> healthy(HealthReason.READY, "the node accepts tasks", since);
@@ -166,11 +169,20 @@ final class NodeHealth {
         long remaining = state.tasksOnNode(node.id()).filter(Task::occupiesNode).count();
         yield remaining == 0
             ? healthy(HealthReason.DRAINED, "the node runs no tasks", since)
-            : progressing(
-                HealthReason.DRAINING,
-                "waiting for " + Strings.pluralize(remaining, "task") + " to stop",
-                since);
+            : draining(node, remaining, since);
       }
     };
+  }
+
+  private HealthView draining(Node node, long remaining, Instant since) {
+    return budgets
+        .findDrainObstacle(node, false)
+        .map(ReasonCode.EVICTION_AWAITS_BUDGET.of(node.meta().name(), "")::causedBy)
+        .map(reason -> degraded(HealthReason.DRAIN_BLOCKED, reason, since))
+        .orElseGet(() ->
+            progressing(
+                HealthReason.DRAINING,
+                "waiting for " + Strings.pluralize(remaining, "task") + " to stop",
+                since));
   }
 }

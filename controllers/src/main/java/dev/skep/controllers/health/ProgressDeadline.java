@@ -94,6 +94,14 @@ public final class ProgressDeadline {
         : apply(health, progress, now);
   }
 
+  /** Applies the deadline to the condition of the slot that has the given tasks. */
+  HealthView applyToSlot(List<Task> tasks, HealthView health) {
+    return apply(
+        health,
+        tasks.stream().flatMap(this::ofTask).reduce(health.since(), ProgressDeadline::latest),
+        now);
+  }
+
   private static Optional<Instant> missed(HealthView health, Instant progress, Instant now) {
     return health.is(HealthView.PROGRESSING)
         ? health

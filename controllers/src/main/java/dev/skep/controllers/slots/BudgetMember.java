@@ -99,7 +99,7 @@ public record BudgetMember(Service service, Slot slot) {
   }
 
   /** Returns the node that the member runs on, or that its slot or volume confines it to. */
-  private Optional<Node> node(ClusterState state) {
+  public Optional<Node> node(ClusterState state) {
     Optional<Task> task = slot.newestDesired().map(PlacedTask::task);
     return Optional.ofNullable(slot.key().node())
         .or(() -> task.map(Task::node))

@@ -29,6 +29,7 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -88,6 +89,15 @@ public final class DisruptionBudget {
   /** Returns whether a service has a budget, without evaluating its members. */
   public static boolean covers(ClusterState state, Id service) {
     return state.service(service).filter(it -> limitOf(state, it).isPresent()).isPresent();
+  }
+
+  /** Returns the desired tasks on a node whose services have a budget, sorted by ID. */
+  public static List<Task> tasksOn(ClusterState state, Id node) {
+    return state
+        .tasksOnNode(node)
+        .filter(task -> task.shouldRun() && task.occupiesNode() && covers(state, task.service()))
+        .sorted(Comparator.comparing(Task::id))
+        .toList();
   }
 
   /** By default, replicas with their own volumes are limited to the parallelism of updates. */
@@ -243,6 +253,22 @@ public final class DisruptionBudget {
             .filter(id -> !disrupted.contains(id))
             .flatMap(id -> Stream.ofNullable(members.get(id)))
             .toList();
+    return whyExceeded(disrupted, others);
+  }
+
+  /** Like {@link #whyBlocked(Collection)}, but counts only the selected members as unavailable. */
+  public Optional<Reason> whyBlockedBy(Collection<Task> tasks, Predicate<BudgetMember> counts) {
+    List<SlotId> disrupted = disrupted(tasks, Set.of());
+    return disrupted.isEmpty()
+        ? Optional.empty()
+        : whyExceeded(
+            disrupted,
+            members.values().stream()
+                .filter(it -> !disrupted.contains(it.id()) && counts.test(it))
+                .toList());
+  }
+
+  private Optional<Reason> whyExceeded(List<SlotId> disrupted, List<BudgetMember> others) {
     if (others.size() + disrupted.size() <= maxUnavailable) {
       return Optional.empty();
     }

@@ -16,6 +16,7 @@ import dev.skep.api.volume.VolumeAction;
 import dev.skep.api.volume.VolumeMoves;
 import dev.skep.controllers.Observations;
 import dev.skep.controllers.placement.PlacementCheck;
+import dev.skep.controllers.slots.VolumeDisruption;
 import dev.skep.controllers.volume.MoveProgress.Observation;
 import dev.skep.controllers.volume.MoveProgress.Pass;
 import dev.skep.controllers.volume.MoveProgress.Space;
@@ -57,6 +58,9 @@ public final class MovePlanner {
 
   /** Time after a live pass at which a move fails if a job still uses one of its volumes. */
   static final Duration JOB_TIMEOUT = Duration.ofHours(1);
+
+  /** Time after a live pass at which a move fails if a disruption budget still blocks it. */
+  static final Duration BUDGET_TIMEOUT = Duration.ofHours(1);
 
   /** Time without progress after which a move fails. */
   static final Duration STALL_TIMEOUT = Duration.ofMinutes(10);
@@ -178,7 +182,15 @@ public final class MovePlanner {
   }
 
   private Optional<Reason> findStall() {
-    if (now.isBefore(progress.progressAt().plus(STALL_TIMEOUT))) {
+    // The tasks that have stopped count too, because their hooks have used the time.
+    Stream<Task> stopping =
+        state
+            .tasksOnNode(progress.source())
+            .filter(task ->
+                progress.volumes().stream().anyMatch(name -> VolumeUse.follows(state, task, name)));
+    Duration hooks =
+        move().stopsTasks() ? VolumeDisruption.maxHookTime(state, stopping) : Duration.ZERO;
+    if (now.isBefore(progress.progressAt().plus(STALL_TIMEOUT).plus(hooks))) {
       return Optional.empty();
     }
     String activity =
@@ -310,8 +322,14 @@ public final class MovePlanner {
       return Optional.of(new MoveStep.Wait(Awaited.INVENTORY));
     }
     return targetNode().description().pullsBeforeUpdates()
-        ? findMissingImage(nodes)
-        : Optional.empty();
+        ? findMissingImage(nodes).or(this::findBudgetWait)
+        : findBudgetWait();
+  }
+
+  private Optional<MoveStep> findBudgetWait() {
+    Instant deadline = progress.passes().getLast().finishedAt().plus(BUDGET_TIMEOUT);
+    return VolumeDisruption.whyMoveWaits(state, move())
+        .map(reason -> now.isBefore(deadline) ? new MoveStep.Wait(Awaited.BUDGET) : abort(reason));
   }
 
   /** An image that no task runs now cannot prolong the pause, and may not exist at all. */

@@ -136,7 +136,9 @@ public record MoveProgress(
       case MoveStep.MarkComplete _ -> next.withStage(Stage.MARKED).advancedAt(now);
       // These waits have their own timeouts.
       case MoveStep.Wait(MoveStep.Awaited awaited)
-          when awaited == MoveStep.Awaited.BACKUP || awaited == MoveStep.Awaited.JOB ->
+          when awaited == MoveStep.Awaited.BACKUP
+              || awaited == MoveStep.Awaited.JOB
+              || awaited == MoveStep.Awaited.BUDGET ->
           next.advancedAt(now);
       case MoveStep.Wait _ -> next.withFailingSince(null);
       case MoveStep.Measure _, MoveStep.LivePass _, MoveStep.Stop _ -> next.advancedAt(now);

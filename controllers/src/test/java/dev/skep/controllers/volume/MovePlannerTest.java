@@ -3,6 +3,8 @@ package dev.skep.controllers.volume;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.DisruptionSpec;
+import dev.skep.api.model.LifecycleHook;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.ServiceSpec.Mode;
 import dev.skep.api.model.Volume;
@@ -123,6 +125,37 @@ class MovePlannerTest {
       case MoveStep.Create(_, String copy) -> "Create " + copy.replace(ATTEMPT.toString(), "ID");
       default -> step.getClass().getSimpleName();
     };
+  }
+
+  @Test
+  void preStopHooksExtendTheStallTimeout() {
+    List<LifecycleHook> hooks = List.of(LifecycleHook.of(List.of("handover"), Duration.ofHours(1)));
+    fixture.service(
+        "agent",
+        1,
+        SpecModifier.volume("data"),
+        spec ->
+            spec.withTask(spec.task().withContainer(spec.task().container().withPreStop(hooks))));
+    cluster.settle();
+    enter(Phase.STOPPING);
+
+    now = now.plus(Duration.ofHours(1));
+    perform(next(), "Wait TASKS");
+    now = now.plus(MovePlanner.STALL_TIMEOUT);
+    perform(next(), "Abort VolumeMoveStalled");
+  }
+
+  @Test
+  void moveFailsIfItsBudgetDoesNotRecover() {
+    SpecModifier group = spec -> spec.withDisruption(new DisruptionSpec(1, "pair"));
+    fixture.updateService("db", group);
+    fixture.service("peer", 1, group);
+    pass(1, 1);
+
+    perform(next(), "Wait BUDGET");
+    now = now.plus(MovePlanner.BUDGET_TIMEOUT);
+    progress = progress.after(new MoveStep.Wait(MoveStep.Awaited.BUDGET), now);
+    perform(next(), "Abort MoveAwaitsBudget");
   }
 
   private void cancel() {

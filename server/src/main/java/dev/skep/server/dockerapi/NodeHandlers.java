@@ -79,6 +79,10 @@ final class NodeHandlers {
 
   private static CompletionStage<DockerResponse> remove(DockerRequest request) {
     boolean force = request.isSet("force");
-    return request.ops().nodes().remove(request.ref(), force).thenApply(_ -> DockerResponse.ok());
+    return request
+        .ops()
+        .nodes()
+        .remove(request.ref(), force, false)
+        .thenApply(_ -> DockerResponse.ok());
   }
 }

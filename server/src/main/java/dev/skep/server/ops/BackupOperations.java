@@ -37,8 +37,8 @@ public final class BackupOperations {
   }
 
   /** Queues a run, and returns the resulting state. */
-  public CompletionStage<ClusterState> run(String ref) {
-    return submit((state, request) -> BackupAdmission.run(state, request, ref));
+  public CompletionStage<ClusterState> run(String ref, boolean ignoreBudget) {
+    return submit((state, request) -> BackupAdmission.run(state, request, ref, ignoreBudget));
   }
 
   /** Queues a verification, and returns the resulting state. */

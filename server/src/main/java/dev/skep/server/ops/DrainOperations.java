@@ -63,13 +63,18 @@ public final class DrainOperations {
    *     because a measurement visits every file.
    * @param force whether to accept that a service without pinned volumes is left without a node,
    *     and, with {@code replace}, that a move deletes a volume that is not a previous copy
+   * @param ignoreBudget whether the drain ignores disruption budgets
    */
   public CompletionStage<DrainView> advance(
-      String ref, DrainView.Request options, boolean dryRun, boolean force) {
+      String ref, DrainView.Request options, boolean dryRun, boolean force, boolean ignoreBudget) {
     ChangeRequest change = authorizer.change().withForce(force);
     return VolumeOperations.blocking(() -> {
       ClusterState state = VolumeOperations.latest(change.cluster().store());
       Node node = ObjectLookup.node(state, ref);
+      // The previews below skip this check, so that a budget is not reported as another obstacle.
+      if (!ignoreBudget) {
+        NodeAdmission.requireDrainable(state, preview(state), node, true);
+      }
       DrainPlan plan = plan(state, node, options, force, dryRun);
       Rejection.requireForce(force, harms(state, node, plan));
       List<String> starting = findStarting(state, node, plan);
@@ -78,8 +83,9 @@ public final class DrainOperations {
       }
       AdmissionFunction step =
           plan.moves().isEmpty()
-              ? ImpactReview.withEligibilityCheck((latest, request) -> drain(latest, request, node))
-              : startAgreed(plan.moves().getFirst(), options);
+              ? ImpactReview.withEligibilityCheck(
+                  (latest, request) -> drain(latest, request, node, ignoreBudget))
+              : startAgreed(plan.moves().getFirst(), options, ignoreBudget);
       AdmittedRequest done = change.submitConfirmed(step).toCompletableFuture().join().admitted();
       return view(state, node, plan, starting, ImpactReview.warnings(done, true));
     });
@@ -151,7 +157,7 @@ public final class DrainOperations {
     List<String> obstacles = new ArrayList<>();
     for (DrainPlan.Move move : moves) {
       try {
-        volumes.checkEngines(state, start(move, options));
+        volumes.checkEngines(state, start(move, options, true));
       } catch (RejectedException e) {
         String hint = e.rejection().hint();
         obstacles.add(e.getMessage() + (hint.isEmpty() ? "" : ". " + hint));
@@ -191,41 +197,49 @@ public final class DrainOperations {
   }
 
   /** The target can have a copy that it has not reported yet, which the move must not delete. */
-  private static AdmissionFunction startAgreed(DrainPlan.Move move, DrainView.Request options) {
+  private static AdmissionFunction startAgreed(
+      DrainPlan.Move move, DrainView.Request options, boolean ignoreBudget) {
     boolean replace =
         options.replace()
             && move.volumes().stream().anyMatch(name -> isAgreed(options, name, move.target()));
     return start(
-        move, new DrainView.Request(replace, options.bytesPerSecond(), options.replaces()));
+        move,
+        new DrainView.Request(replace, options.bytesPerSecond(), options.replaces()),
+        ignoreBudget);
   }
 
-  private static AdmissionFunction start(DrainPlan.Move move, DrainView.Request options) {
+  private static AdmissionFunction start(
+      DrainPlan.Move move, DrainView.Request options, boolean ignoreBudget) {
     // Admission adds the other volumes of the group.
     return VolumeOperations.startMove(
         move.volumes().getFirst(),
         move.target().id().toString(),
         options.replace(),
-        options.bytesPerSecond());
+        options.bytesPerSecond(),
+        ignoreBudget);
   }
 
-  private static AdmittedRequest drain(ClusterState state, Request request, Node node) {
+  private static AdmittedRequest drain(
+      ClusterState state, Request request, Node node, boolean ignoreBudget) {
     DrainPlan remaining = DrainPlanner.plan(state, node, Replace.NONE, UNMEASURED);
     if (!remaining.moves().isEmpty() || !remaining.obstacles().isEmpty()) {
       throw Rejection.failedPrecondition(
           "another volume has just been bound to node " + node.meta().name(),
           "Repeat the command to move it too.");
     }
-    return setToDrain(state, request, node);
+    return setToDrain(state, request, node, ignoreBudget);
   }
 
-  private static AdmittedRequest setToDrain(ClusterState state, Request request, Node node) {
+  private static AdmittedRequest setToDrain(
+      ClusterState state, Request request, Node node, boolean ignoreBudget) {
     return DriftWarnings.addTo(
         state,
         NodeAdmission.update(
             state,
             request,
             node.id().toString(),
-            NodeUpdate.availability(Node.Availability.DRAIN)));
+            NodeUpdate.availability(Node.Availability.DRAIN),
+            ignoreBudget));
   }
 
   /** Returns a warning for each running service that the last step would leave without a node. */
@@ -233,7 +247,7 @@ public final class DrainOperations {
     Set<String> moved =
         plan.moves().stream().flatMap(it -> it.services().stream()).collect(Collectors.toSet());
     return EligibilityCheck.of(
-            state, setToDrain(state, preview(state), node).transaction(), state.time())
+            state, setToDrain(state, preview(state), node, true).transaction(), state.time())
         .stream()
         .filter(finding -> finding.running() && !moved.contains(finding.service()))
         .map(ImpactReview::toWarning)
@@ -251,7 +265,10 @@ public final class DrainOperations {
                 harms(state, node, plan).stream(),
                 plan.moves().stream()
                     .flatMap(it ->
-                        start(it, options).evaluate(state, preview(state)).warnings().stream()))
+                        start(it, options, true)
+                            .evaluate(state, preview(state))
+                            .warnings()
+                            .stream()))
             .map(AdmissionWarning::message);
     return AdmissionWarning.truncate(Stream.concat(paused, others).distinct().toList());
   }

@@ -72,8 +72,11 @@ final class ImpactReview {
   static AdmissionFunction withEligibilityCheck(AdmissionFunction admission) {
     return (state, request) -> {
       AdmittedRequest admitted = admission.evaluate(state, request);
+      Set<String> tolerated = PinnedTaskWarnings.stoppedWithinBudget(state, admitted.transaction());
       List<EligibilityCheck.Finding> findings =
-          EligibilityCheck.of(state, admitted.transaction(), request.receivedAt());
+          EligibilityCheck.of(state, admitted.transaction(), request.receivedAt()).stream()
+              .filter(finding -> !tolerated.contains(finding.service()))
+              .toList();
       Set<String> stopped =
           findings.stream()
               .filter(EligibilityCheck.Finding::running)

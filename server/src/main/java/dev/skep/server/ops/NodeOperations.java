@@ -29,9 +29,10 @@ public final class NodeOperations {
    *
    * @param dryRun whether to report the changes without applying them
    * @param force whether to accept that a running service is left without an eligible node
+   * @param ignoreBudget whether the drain ignores disruption budgets
    */
   public CompletionStage<ChangeReport> update(
-      String ref, NodeUpdate update, boolean dryRun, boolean force) {
+      String ref, NodeUpdate update, boolean dryRun, boolean force, boolean ignoreBudget) {
     return authorizer
         .change()
         .withForce(force)
@@ -39,7 +40,8 @@ public final class NodeOperations {
             dryRun,
             (state, request) -> {
               requireLabels(ObjectLookup.node(state, ref), update.labelsToRemove());
-              return DriftWarnings.addTo(state, NodeAdmission.update(state, request, ref, update));
+              return DriftWarnings.addTo(
+                  state, NodeAdmission.update(state, request, ref, update, ignoreBudget));
             },
             List.of());
   }
@@ -91,11 +93,11 @@ public final class NodeOperations {
   }
 
   /** Removes a node. Without {@code force}, the node must be down. */
-  public CompletionStage<ChangeReport> remove(String ref, boolean force) {
+  public CompletionStage<ChangeReport> remove(String ref, boolean force, boolean ignoreBudget) {
     return authorizer
         .change()
         .withForce(force)
-        .commit((state, request) -> NodeAdmission.remove(state, request, ref, force));
+        .commit((state, request) -> NodeAdmission.remove(state, request, ref, force, ignoreBudget));
   }
 
   /** Raises the cluster's feature level to that of its nodes, which prevents a downgrade. */

@@ -111,9 +111,14 @@ public final class VolumeOperations {
 
   /** Starts a move, which the leader performs in the background. */
   public CompletionStage<VolumeView.Outcome> move(
-      String name, String node, boolean replace, long bytesPerSecond, boolean force) {
+      String name,
+      String node,
+      boolean replace,
+      long bytesPerSecond,
+      boolean force,
+      boolean ignoreBudget) {
     ChangeRequest change = authorizer.change().withForce(force);
-    AdmissionFunction start = startMove(name, node, replace, bytesPerSecond);
+    AdmissionFunction start = startMove(name, node, replace, bytesPerSecond, ignoreBudget);
     return blocking(() -> {
       checkEngines(latest(change.cluster().store()), start);
       SubmitResult result = change.submitConfirmed(start).toCompletableFuture().join();
@@ -127,9 +132,10 @@ public final class VolumeOperations {
   }
 
   /** Starts a move to the node of a volume's standby, or returns the one that is in progress. */
-  public CompletionStage<VolumeView.Outcome> switchOver(String name) {
+  public CompletionStage<VolumeView.Outcome> switchOver(String name, boolean ignoreBudget) {
     ChangeRequest change = authorizer.change();
-    AdmissionFunction start = (state, request) -> SwitchoverAdmission.start(state, request, name);
+    AdmissionFunction start =
+        (state, request) -> SwitchoverAdmission.start(state, request, name, ignoreBudget);
     return blocking(() -> {
       checkEngines(latest(change.cluster().store()), start);
       SubmitResult result = change.submitConfirmed(start).toCompletableFuture().join();
@@ -142,10 +148,10 @@ public final class VolumeOperations {
 
   /** Returns the operation that starts a move if its services can run on the target. */
   static AdmissionFunction startMove(
-      String name, String node, boolean replace, long bytesPerSecond) {
+      String name, String node, boolean replace, long bytesPerSecond, boolean ignoreBudget) {
     return (state, request) -> {
       AdmittedRequest admitted =
-          MoveAdmission.start(state, request, name, node, replace, bytesPerSecond);
+          MoveAdmission.start(state, request, name, node, replace, bytesPerSecond, ignoreBudget);
       for (Mutation mutation : admitted.transaction().mutations()) {
         if (mutation instanceof Mutation.Put(Volume volume)) {
           VolumeImpact.requireEligible(state, volume.name(), ObjectLookup.node(state, node));

@@ -41,7 +41,11 @@ final class BackupRoutes {
   }
 
   private static CompletionStage<?> run(RequestContext context) {
-    return context.ops().backups().run(context.ref()).thenApply(state -> view(state, context));
+    return context
+        .ops()
+        .backups()
+        .run(context.ref(), context.ignoreBudget())
+        .thenApply(state -> view(state, context));
   }
 
   private static CompletionStage<?> verify(RequestContext context) {

@@ -60,7 +60,11 @@ final class NodeRoutes {
         new Command(
             DELETE,
             "/nodes/{ref}",
-            context -> context.ops().nodes().remove(nodeRef(context), context.force())));
+            context ->
+                context
+                    .ops()
+                    .nodes()
+                    .remove(nodeRef(context), context.force(), context.ignoreBudget())));
   }
 
   /** Resolves a node reference from a request to a node. */
@@ -79,7 +83,12 @@ final class NodeRoutes {
     return context
         .ops()
         .drains()
-        .advance(nodeRef(context), options, context.isSet("dryRun"), context.force());
+        .advance(
+            nodeRef(context),
+            options,
+            context.isSet("dryRun"),
+            context.force(),
+            context.ignoreBudget());
   }
 
   private static CompletionStage<?> update(RequestContext context) {
@@ -95,6 +104,11 @@ final class NodeRoutes {
     return context
         .ops()
         .nodes()
-        .update(nodeRef(context), update, context.isSet("dryRun"), context.force());
+        .update(
+            nodeRef(context),
+            update,
+            context.isSet("dryRun"),
+            context.force(),
+            context.ignoreBudget());
   }
 }

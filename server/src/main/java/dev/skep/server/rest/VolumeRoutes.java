@@ -43,7 +43,7 @@ final class VolumeRoutes {
         new Command(
             POST,
             "/volumes/{name}/switchover",
-            context -> volumes(context).switchOver(context.name())),
+            context -> volumes(context).switchOver(context.name(), context.ignoreBudget())),
         new Command(
             POST,
             "/volumes/{name}/release",
@@ -78,6 +78,7 @@ final class VolumeRoutes {
             context.ops().swarm().resolveSelf(body.node()),
             body.replace(),
             body.bytesPerSecond(),
-            context.force());
+            context.force(),
+            context.ignoreBudget());
   }
 }

@@ -19,28 +19,42 @@ const PREVIEW_DELAY_MS = 400;
 export const nodeRef = (node, cluster) =>
   [...cluster.nodes.values()].some((each) => each.hostname === node.hostname && each.id !== node.id) ? node.id : node.hostname;
 
+/** Returns whether a drain is unfinished, so that repeating it can override a disruption budget. */
+const isDraining = (node) => ['Draining', 'DrainBlocked', 'Stalled'].includes(node.health.reason) && node.availability === 'drain';
+
 export function NodeActions({ cluster, node }) {
   const ref = nodeRef(node, cluster);
   return html`<p class="buttons">
     <${DialogButton} label="Edit labels" title=${`Edit the labels of ${node.hostname}`}>
       ${(close) => html`<${LabelsForm} node=${node} cliRef=${ref} close=${close} />`}
     <//>
-    ${AVAILABILITIES.filter(([availability]) => availability !== node.availability).map(
+    ${AVAILABILITIES.filter(([availability]) => availability !== node.availability || isDraining(node)).map(
       ([availability, label, description]) => html`<${DialogButton} key=${availability} label=${label} title=${`${label} ${node.hostname}`}>
         ${(close) => html`
           <p>${description}</p>
-          <${Preview} node=${node} change=${{ availability }} />
-          <${ActionButtons} label=${label} cli=${command('node', 'update', '--availability', availability, ref)} close=${close}
-            action=${(query) => patch(path`/nodes/${node.id}` + query, { availability })} />
+          <${AvailabilityForm} node=${node} cliRef=${ref} availability=${availability} label=${label} close=${close} />
         `}
       <//>`,
     )}
   </p>`;
 }
 
+function AvailabilityForm({ node, cliRef, availability, label, close }) {
+  const [ignoreBudget, setIgnoreBudget] = useState(false);
+  const override = (query) => (ignoreBudget ? `${query}${query ? '&' : '?'}ignoreBudget=true` : query);
+  const cli = command('node', 'update', '--availability', availability, ...(ignoreBudget ? ['--ignore-budget'] : []), cliRef);
+  return html`
+    <${Preview} key=${cli} node=${node} change=${{ availability }} query=${override('?dryRun=true')} />
+    ${availability === 'drain' && html`<p><label>
+      <input type="checkbox" checked=${ignoreBudget} onChange=${(event) => setIgnoreBudget(event.target.checked)} /> Ignore disruption budgets, even if an application loses its quorum
+    </label></p>`}
+    <${ActionButtons} label=${label} cli=${cli} close=${close} action=${(query) => patch(path`/nodes/${node.id}` + override(query), { availability })} />
+  `;
+}
+
 /** Shows the warnings and the task changes that a dry run of `change` predicts. */
-function Preview({ node, change }) {
-  const { value } = useRequest(() => patch(path`/nodes/${node.id}?dryRun=true`, change), node.id);
+function Preview({ node, change, query = '?dryRun=true' }) {
+  const { value } = useRequest(() => patch(path`/nodes/${node.id}` + query, change), node.id);
   return value && html`<${Warnings} warnings=${value.warnings} /><${TaskChanges} tasks=${value.tasks} />`;
 }
 

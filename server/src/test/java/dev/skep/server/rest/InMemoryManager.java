@@ -155,6 +155,7 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
   private volatile RouteTrafficView routeTraffic = RouteTrafficView.NONE;
   private final VolumeMoveTask moves = new VolumeMoveTask(this::volumes, transfer, standbyCopies);
   private final Set<String> brokenImages = new CopyOnWriteArraySet<>(Set.of(BROKEN_IMAGE));
+  private volatile boolean holdsStarts;
   private final AuditLog auditLog = new InMemoryAuditLog();
   private final NodeTunnels tunnels;
   private volatile Optional<EngineAddress> localEngine = Optional.empty();
@@ -480,6 +481,12 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
     brokenImages.add(image);
   }
 
+  /** Keeps new tasks from starting, or starts those that have waited. */
+  void holdStarts(boolean hold) {
+    holdsStarts = hold;
+    thread.execute(() -> simulateAgents(store.state().tasks()));
+  }
+
   /** Makes new containers of an image start again. */
   void repairImage(String image) {
     brokenImages.remove(image);
@@ -649,7 +656,9 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
       return Optional.of(report(task, TaskState.COMPLETE, "finished", ""));
     } else if (task.desired().isAfter(TaskState.RUNNING)) {
       return Optional.of(report(task, TaskState.SHUTDOWN, "shutdown", ""));
-    } else if (task.desired() != TaskState.RUNNING || task.state() == TaskState.RUNNING) {
+    } else if (holdsStarts
+        || task.desired() != TaskState.RUNNING
+        || task.state() == TaskState.RUNNING) {
       return Optional.empty();
     }
     boolean broken =

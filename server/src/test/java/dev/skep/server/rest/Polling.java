@@ -7,7 +7,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
 /** Waits for the results of controllers that run in the background. */
-final class Polling {
+public final class Polling {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   /** Delay between checks, which leaves CPU time for the controllers. */
@@ -16,7 +16,7 @@ final class Polling {
   private Polling() {}
 
   /** Polls until the condition is true, and fails the test on timeout. */
-  static void until(BooleanSupplier condition) {
+  public static void until(BooleanSupplier condition) {
     long deadline = System.nanoTime() + TIMEOUT.toNanos();
     while (!condition.getAsBoolean()) {
       assertThat(System.nanoTime() - deadline)

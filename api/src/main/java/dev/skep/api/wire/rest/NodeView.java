@@ -100,13 +100,30 @@ public record NodeView(
    *     empty if the cluster no longer has it
    * @param removalBlockers the reasons why removing the node after a drain would abandon data, and
    *     therefore requires force
+   * @param budgetMembers the node's desired tasks that have a disruption budget
+   * @param drainObstacle why a disruption budget blocks a drain until an operator acts, or null
    */
   public record Detail(
-      NodeView node, String trustRoot, String issuer, List<String> removalBlockers) {
+      NodeView node,
+      String trustRoot,
+      String issuer,
+      List<String> removalBlockers,
+      List<Member> budgetMembers,
+      @Nullable ReasonView drainObstacle) {
     public Detail {
       removalBlockers = Immutable.list(removalBlockers);
+      budgetMembers = Immutable.list(budgetMembers);
     }
   }
+
+  /**
+   * A task that has a disruption budget.
+   *
+   * @param taskId the task's ID
+   * @param mayStayStopped whether a drain leaves the task stopped, while its budget keeps other
+   *     members running
+   */
+  public record Member(String taskId, boolean mayStayStopped) {}
 
   /**
    * A partial update of a node.

@@ -82,9 +82,15 @@ public record VolumeView(
    *     then {@code finishing}. A failover is {@code fencing}, and then {@code promoting}.
    * @param volumes the names of all volumes that move together, sorted
    * @param bytesPerSecond the bandwidth limit while the tasks run, or 0 for none
+   * @param budgetWait why a disruption budget does not allow the tasks to stop now, or null
    */
   public record Move(
-      String nodeId, String node, String phase, List<String> volumes, long bytesPerSecond) {
+      String nodeId,
+      String node,
+      String phase,
+      List<String> volumes,
+      long bytesPerSecond,
+      @Nullable ReasonView budgetWait) {
     public Move {
       volumes = Immutable.list(volumes);
     }
@@ -97,8 +103,8 @@ public record VolumeView(
    *     during a wait
    * @param doneBytes the total size of the files that the pass has copied
    * @param totalBytes the total size of the files that the pass is known to need
-   * @param waitingFor {@code backup}, {@code job}, {@code image}, {@code nodes}, {@code tasks},
-   *     {@code inventory}, or empty
+   * @param waitingFor {@code backup}, {@code job}, {@code budget}, {@code image}, {@code nodes},
+   *     {@code tasks}, {@code inventory}, or empty
    */
   public record MoveStatus(int pass, long doneBytes, long totalBytes, String waitingFor) {
     /** The status if the volume is not being moved, or if the leader is unreachable. */

@@ -5,6 +5,7 @@ import dev.skep.api.wire.rest.BackupView;
 import dev.skep.api.wire.rest.JobView.RunView;
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.command.base.ClientCommand;
+import dev.skep.cli.command.base.IgnoreBudgetOption;
 import dev.skep.cli.command.base.TimeoutOption;
 import dev.skep.cli.command.base.Waiter;
 import dev.skep.cli.command.list.ListCommand;
@@ -131,13 +132,16 @@ final class ScheduledBackupCommands {
             "Restore the latest snapshots into a scratch volume instead of saving new ones")
     private boolean verifies;
 
+    @Mixin private IgnoreBudgetOption ignoreBudget = new IgnoreBudgetOption();
+
     @Mixin private TimeoutOption timeout = new TimeoutOption(TimeoutOption.NONE);
 
     private final Set<String> printed = new HashSet<>();
 
     @Override
     public Integer call() {
-      String path = Listing.BACKUPS.path(name) + (verifies ? "/verify" : "/run");
+      String path =
+          Listing.BACKUPS.path(name) + (verifies ? "/verify" : ignoreBudget.addTo("/run"));
       BackupView backup = RecordMapper.read(daemon().post(path), BackupView.class);
       int number = runs(backup).getFirst().number();
       String noun = verifies ? "verification" : "run";
@@ -185,6 +189,9 @@ final class ScheduledBackupCommands {
         lines.filter(printed::add).forEach(this::println);
       }
       if (run.finishedAt() == null) {
+        if (!run.message().isEmpty() && printed.add(run.message())) {
+          println(DockerFormat.capitalize(run.message()));
+        }
         return WaitStatus.pending(label + " is " + run.state());
       }
       warn(backup);

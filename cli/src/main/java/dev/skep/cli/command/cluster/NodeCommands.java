@@ -14,6 +14,7 @@ import dev.skep.cli.command.base.ClientCommand;
 import dev.skep.cli.command.base.CommandGroup;
 import dev.skep.cli.command.base.FeatureLevels;
 import dev.skep.cli.command.base.ForceOption;
+import dev.skep.cli.command.base.IgnoreBudgetOption;
 import dev.skep.cli.command.base.KeyValues;
 import dev.skep.cli.command.base.RebalanceCommand;
 import dev.skep.cli.command.install.NodeAddCommand;
@@ -169,6 +170,8 @@ public final class NodeCommands extends CommandGroup {
         description = "Show what would change, and which tasks would move, without applying it")
     private boolean dryRun;
 
+    @Mixin private IgnoreBudgetOption ignoreBudget = new IgnoreBudgetOption();
+
     @Mixin private ForceOption force = new ForceOption();
 
     @Option(
@@ -215,7 +218,7 @@ public final class NodeCommands extends CommandGroup {
               this,
               daemon()
                   .patch(
-                      force.addTo(path(node) + (dryRun ? "?dryRun=true" : "")),
+                      ignoreBudget.addTo(force.addTo(path(node) + (dryRun ? "?dryRun=true" : ""))),
                       new NodeView.Patch(
                           role,
                           availability,

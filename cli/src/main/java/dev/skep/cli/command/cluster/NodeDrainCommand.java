@@ -7,6 +7,7 @@ import dev.skep.api.wire.rest.VolumeView;
 import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ClientCommand;
 import dev.skep.cli.command.base.ForceOption;
+import dev.skep.cli.command.base.IgnoreBudgetOption;
 import dev.skep.cli.command.base.TimeoutOption;
 import dev.skep.cli.command.base.Waiter;
 import dev.skep.cli.command.list.Listing;
@@ -52,6 +53,8 @@ final class NodeDrainCommand extends ClientCommand {
 
   @Mixin private ForceOption force = new ForceOption();
 
+  @Mixin private IgnoreBudgetOption ignoreBudget = new IgnoreBudgetOption();
+
   @Mixin private WaitOptions waitOptions = new WaitOptions(TimeoutOption.NONE);
 
   @Parameters(paramLabel = "NODE", description = "Hostname, ID or unique ID prefix")
@@ -83,18 +86,22 @@ final class NodeDrainCommand extends ClientCommand {
     return NodeCommands.printWarnings(
         this,
         daemon()
-            .patch(force.addTo(NodeCommands.path(node) + (dryRun ? "?dryRun=true" : "")), patch));
+            .patch(
+                ignoreBudget.addTo(
+                    force.addTo(NodeCommands.path(node) + (dryRun ? "?dryRun=true" : ""))),
+                patch));
   }
 
   private void drainWithVolumes(DrainView.Request request) {
-    String preview = force.addTo(NodeCommands.path(node) + "/drain?dryRun=true");
+    String preview =
+        ignoreBudget.addTo(force.addTo(NodeCommands.path(node) + "/drain?dryRun=true"));
     DrainView plan = daemon().withLongTimeout().post(preview, request, DrainView.class);
     printPlan(plan);
     if (dryRun) {
       return;
     }
     // The ID also identifies the node if the command fails over to another manager.
-    String path = force.addTo(NodeCommands.path(plan.nodeId()) + "/drain");
+    String path = ignoreBudget.addTo(force.addTo(NodeCommands.path(plan.nodeId()) + "/drain"));
     String resume =
         "Node %s is not drained yet. To continue, run '%s'."
             .formatted(plan.node(), commandLine(request));
@@ -162,6 +169,7 @@ final class NodeDrainCommand extends ClientCommand {
         + (replace ? "--replace " : "")
         + (request.bytesPerSecond() == 0 ? "" : "--bwlimit " + request.bytesPerSecond() + " ")
         + (force.isSet() ? "--force " : "")
+        + (ignoreBudget.isSet() ? "--ignore-budget " : "")
         + node;
   }
 

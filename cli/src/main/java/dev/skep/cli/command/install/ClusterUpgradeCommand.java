@@ -60,7 +60,7 @@ final class ClusterUpgradeCommand extends ClientCommand {
   @Override
   public Integer call() {
     if (!drain && drainOptions.affectsDrain()) {
-      throw CliException.usage("--allow-downtime and --ignore require --drain");
+      throw CliException.usage("--allow-downtime, --ignore and --ignore-budget require --drain");
     }
     ReleaseFiles files = release.read(invocation());
     // Only administrators can read the key, so this also checks the role.

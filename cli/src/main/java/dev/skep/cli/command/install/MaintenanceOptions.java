@@ -2,6 +2,7 @@ package dev.skep.cli.command.install;
 
 import dev.skep.api.wire.rest.NodeView;
 import dev.skep.cli.command.base.ClientCommand;
+import dev.skep.cli.command.base.IgnoreBudgetOption;
 import dev.skep.cli.command.base.Waiter;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
@@ -10,6 +11,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** The options that {@code cluster maintain} and {@code cluster upgrade} share. */
@@ -25,12 +27,14 @@ final class MaintenanceOptions {
       description = "Service, volume, backup or node that need not be healthy or idle (repeatable)")
   private List<String> ignored = new ArrayList<>();
 
+  @Mixin private IgnoreBudgetOption ignoreBudget = new IgnoreBudgetOption();
+
   @Option(names = "--take-over", description = "Continue a run that another computer has started")
   private boolean takeOver;
 
   /** Returns whether the user has set an option that has an effect only on a drain. */
   boolean affectsDrain() {
-    return allowDowntime || !ignored.isEmpty();
+    return allowDowntime || ignoreBudget.isSet() || !ignored.isEmpty();
   }
 
   /** Returns the steps of a maintenance whose operator is this process. */
@@ -40,6 +44,7 @@ final class MaintenanceOptions {
         command,
         new ProvisioningSteps(command.invocation(), waiter),
         new MaintenanceRules(allowDowntime, allowQuorumLoss, Set.copyOf(ignored)),
+        ignoreBudget,
         action,
         computer() + ProcessHandle.current().pid());
   }

@@ -5,8 +5,10 @@ import dev.skep.api.wire.rest.BackupView;
 import dev.skep.api.wire.rest.ChangeReport;
 import dev.skep.api.wire.rest.DaemonInfo;
 import dev.skep.api.wire.rest.NodeView;
+import dev.skep.api.wire.rest.ReasonView;
 import dev.skep.api.wire.rest.RebalanceView;
 import dev.skep.api.wire.rest.ServiceView;
+import dev.skep.api.wire.rest.TaskView;
 import dev.skep.api.wire.rest.UnlockKeyView;
 import dev.skep.api.wire.rest.VolumeView;
 import dev.skep.cli.client.DaemonClient;
@@ -16,6 +18,7 @@ import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ClientCommand;
 import dev.skep.cli.command.base.ExitCode;
 import dev.skep.cli.command.base.ForceOption;
+import dev.skep.cli.command.base.IgnoreBudgetOption;
 import dev.skep.cli.command.install.MaintenanceLabel.Stage;
 import dev.skep.cli.progress.DrainCheck;
 import dev.skep.cli.progress.WaitCheck;
@@ -44,6 +47,7 @@ record NodeMaintenance(
     ClientCommand command,
     ProvisioningSteps steps,
     MaintenanceRules rules,
+    IgnoreBudgetOption ignoreBudget,
     MaintenanceAction action,
     String operator) {
   /** Stays below the rate at which firewalls such as ufw block SSH, which is six logins in 30 s. */
@@ -67,10 +71,14 @@ record NodeMaintenance(
     }
     List<ChangeReport> previews = new ArrayList<>();
     for (NodeView node : plan) {
-      previews.add(previewDrain(node));
-      rules
-          .drainProblem(node, previews.getLast())
-          .ifPresent(it -> problems.add(node.hostname(), it));
+      problems.attempt(
+          node.hostname(),
+          () -> {
+            previews.add(previewDrain(node));
+            rules
+                .drainProblem(node, previews.getLast())
+                .ifPresent(it -> problems.add(node.hostname(), it));
+          });
     }
     List<ServiceView> services = services();
     rules.degraded(services).forEach(problem -> problems.add("cluster", problem));
@@ -110,7 +118,18 @@ record NodeMaintenance(
   }
 
   private ChangeReport previewDrain(NodeView node) {
-    return steps.fetch(() -> patch(node, "?dryRun=true&force=true", "drain", Map.of()));
+    // The daemon's own rejection would advise a command that leaves the node drained.
+    @Nullable ReasonView obstacle =
+        steps
+            .fetch(() -> daemon().get(path(node) + "?fresh=true", NodeView.Detail.class))
+            .drainObstacle();
+    if (obstacle != null && !ignoreBudget.isSet()) {
+      throw CliException.failed(
+          obstacle.message()
+              + "; make the members available on separate nodes, or add --ignore-budget");
+    }
+    return steps.fetch(
+        () -> patch(node, ignoreBudget.addTo("?dryRun=true&force=true"), "drain", Map.of()));
   }
 
   /** Makes this command the operator of a node that an earlier one has not finished. */
@@ -219,11 +238,20 @@ record NodeMaintenance(
       report(node, "draining");
       steps.retry(() -> {
         requireExclusive(node);
-        patch(node, ForceOption.addTo("", rules.allowDowntime()), "drain", Map.of());
+        patch(
+            node,
+            ignoreBudget.addTo(ForceOption.addTo("", rules.allowDowntime())),
+            "drain",
+            Map.of());
       });
       steps.await(tolerateBlockedTasks(check));
       check.warnings().forEach(line -> command.invocation().printNotice("warning: " + line));
-      requireNone(rules.stoppedService(before, steps.fetch(this::services)));
+      List<String> tolerated =
+          check.stoppedWithinBudget().stream().map(TaskView::serviceId).toList();
+      requireNone(
+          rules.stoppedService(
+              before.stream().filter(it -> !tolerated.contains(it.id())).toList(),
+              steps.fetch(this::services)));
     } catch (CliException | DaemonException e) {
       // Without a quorum, the label stays, and the next run continues with this node.
       boolean outage = e instanceof CliException it && it.code() == ExitCode.UNREACHABLE;
@@ -234,7 +262,10 @@ record NodeMaintenance(
     }
   }
 
-  /** A task whose replacement has no node keeps running until its host stops it. */
+  /**
+   * A task whose replacement has no node keeps running until its host stops it, unless it has a
+   * disruption budget.
+   */
   private WaitCheck<Boolean> tolerateBlockedTasks(DrainCheck check) {
     return new WaitCheck<>() {
       @Override
@@ -242,6 +273,9 @@ record NodeMaintenance(
         return switch (check.poll(now)) {
           case WaitStatus.Done<NodeView> _ -> WaitStatus.done(true);
           case WaitStatus.Pending<NodeView> pending -> new WaitStatus.Pending<>(pending.reason());
+          case WaitStatus.Failed<NodeView> failed
+              when check.hasRemainingMembers() && !ignoreBudget.isSet() ->
+              WaitStatus.failed(failed.reason());
           case WaitStatus.Failed<NodeView>(String reason, boolean blocked) ->
               blocked && rules.allowDowntime()
                   ? WaitStatus.done(true)

@@ -11,6 +11,7 @@ import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ClientCommand;
 import dev.skep.cli.command.base.ExitCode;
 import dev.skep.cli.command.base.ForceOption;
+import dev.skep.cli.command.base.IgnoreBudgetOption;
 import dev.skep.cli.command.manifest.ProblemFormatter;
 import dev.skep.cli.command.manifest.WaitOptions;
 import dev.skep.cli.progress.DrainCheck;
@@ -53,6 +54,8 @@ public final class NodeRemoveCommand extends ClientCommand {
       description =
           "SSH address for --uninstall, as [USER@]HOST[:PORT] (default: from the context)")
   private @Nullable String ssh;
+
+  @Mixin private IgnoreBudgetOption ignoreBudget = new IgnoreBudgetOption();
 
   @Mixin private WaitOptions waitOptions = new WaitOptions();
 
@@ -243,12 +246,13 @@ public final class NodeRemoveCommand extends ClientCommand {
   private Tree patch(NodeView node, String role, String query) {
     return daemon()
         .patch(
-            ForceOption.addTo(path(node.id()) + query, force),
+            ignoreBudget.addTo(ForceOption.addTo(path(node.id()) + query, force)),
             new NodeView.Patch(role, "drain", Map.of(), List.of()));
   }
 
   private void delete(String reference, boolean evenIfUp) {
-    printWarnings(daemon().delete(ForceOption.addTo(path(reference), evenIfUp)));
+    printWarnings(
+        daemon().delete(ignoreBudget.addTo(ForceOption.addTo(path(reference), evenIfUp))));
   }
 
   private void printWarnings(Tree response) {

@@ -1,10 +1,12 @@
 package dev.skep.cli.command.volume;
 
+import dev.skep.api.wire.rest.ReasonView;
 import dev.skep.api.wire.rest.VolumeView;
 import dev.skep.cli.command.base.ClientCommand;
 import dev.skep.cli.command.base.Waiter;
 import dev.skep.cli.command.list.Listing;
 import dev.skep.cli.progress.WaitStatus;
+import dev.skep.cli.text.DockerFormat;
 import dev.skep.cli.text.TransferProgress;
 import java.util.List;
 import java.util.Locale;
@@ -23,6 +25,8 @@ public final class MoveFollower {
 
   /** The volume to poll. All volumes of a move change their phase together. */
   private final String name;
+
+  private @Nullable ReasonView printedWait;
 
   /**
    * Creates a follower.
@@ -122,7 +126,8 @@ public final class MoveFollower {
     if (move != null && move.nodeId().equals(targetId)) {
       report(move, progress);
       return WaitStatus.pending(
-          "the move of volume %s is in phase '%s'".formatted(name, move.phase()));
+          "the move of volume %s is in phase '%s'".formatted(name, move.phase())
+              + (move.budgetWait() == null ? "" : "; " + describeBudget(move.budgetWait())));
     }
     if (volume.nodeId().equals(targetId)) {
       return WaitStatus.done(volume);
@@ -131,6 +136,10 @@ public final class MoveFollower {
     return WaitStatus.failed(
         "%s\nThe move did not change volume %s on node %s. To list its copies, run: skep volume inspect --pretty %s"
             .formatted(error, name, source, name));
+  }
+
+  private static String describeBudget(ReasonView wait) {
+    return wait.message() + "; to stop the tasks anyway, repeat the command with --ignore-budget";
   }
 
   private void report(VolumeView.Move move, TransferProgress progress) {
@@ -142,6 +151,15 @@ public final class MoveFollower {
         command
             .clusterClient()
             .get(Listing.VOLUMES.path(name) + "/move", VolumeView.MoveStatus.class);
+    if (status.waitingFor().equals("budget")) {
+      // The progress line is cut off at the width of the terminal.
+      if (move.budgetWait() != null && !move.budgetWait().equals(printedWait)) {
+        printedWait = move.budgetWait();
+        progress.clear();
+        command.println(DockerFormat.capitalize(describeBudget(printedWait)));
+      }
+      return;
+    }
     String label =
         move.phase().equals("finishing")
             ? "Copying the last changes"

@@ -4,6 +4,7 @@ import dev.skep.api.wire.rest.VolumeView;
 import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ClientCommand;
 import dev.skep.cli.command.base.ForceOption;
+import dev.skep.cli.command.base.IgnoreBudgetOption;
 import dev.skep.cli.command.base.TimeoutOption;
 import dev.skep.cli.command.base.Waiter;
 import dev.skep.cli.command.list.Listing;
@@ -38,6 +39,8 @@ final class VolumeMoveCommand extends ClientCommand {
   @Option(names = "--cancel", description = "Cancel the move in progress")
   private boolean cancel;
 
+  @Mixin private IgnoreBudgetOption ignoreBudget = new IgnoreBudgetOption();
+
   @Mixin private TimeoutOption timeout = new TimeoutOption(TimeoutOption.NONE);
 
   @Parameters(index = "0", paramLabel = "VOLUME", description = "Volume name")
@@ -64,7 +67,7 @@ final class VolumeMoveCommand extends ClientCommand {
     VolumeView.Outcome outcome =
         daemon()
             .post(
-                ForceOption.addTo(path, force),
+                ignoreBudget.addTo(ForceOption.addTo(path, force)),
                 new VolumeView.MoveRequest(node, replace, bandwidth.bytesPerSecond()),
                 VolumeView.Outcome.class);
     outcome.warnings().forEach(warning -> invocation().printNotice("warning: " + warning));

@@ -3,6 +3,7 @@ package dev.skep.cli.command.volume;
 import dev.skep.api.wire.json.RecordMapper;
 import dev.skep.api.wire.rest.VolumeView;
 import dev.skep.cli.command.base.ClientCommand;
+import dev.skep.cli.command.base.IgnoreBudgetOption;
 import dev.skep.cli.command.base.TimeoutOption;
 import dev.skep.cli.command.base.Waiter;
 import dev.skep.cli.command.list.Listing;
@@ -21,6 +22,8 @@ final class VolumeSwitchoverCommand extends ClientCommand {
       description = "Exit as soon as the switchover has started")
   private boolean detach;
 
+  @Mixin private IgnoreBudgetOption ignoreBudget = new IgnoreBudgetOption();
+
   @Mixin private TimeoutOption timeout = new TimeoutOption(TimeoutOption.NONE);
 
   @Parameters(paramLabel = "VOLUME", description = "Volume name")
@@ -30,7 +33,8 @@ final class VolumeSwitchoverCommand extends ClientCommand {
   public Integer call() {
     VolumeView.Outcome outcome =
         RecordMapper.read(
-            daemon().post(Listing.VOLUMES.path(name) + "/switchover"), VolumeView.Outcome.class);
+            daemon().post(ignoreBudget.addTo(Listing.VOLUMES.path(name) + "/switchover")),
+            VolumeView.Outcome.class);
     outcome.warnings().forEach(warning -> invocation().printNotice("warning: " + warning));
     VolumeView volume = outcome.volume();
     VolumeView.Move move = volume.move();

@@ -115,6 +115,11 @@ final class BackupActivity implements LeaderTask.Activity {
               commands.statuses(), inspected, captures.statuses(), reservations.ofOthers(run));
       inspected = Map.of();
       BackupStep step = BackupPlanner.next(state, backup.get(), observed);
+      String message = step instanceof BackupStep.Wait wait ? wait.message() : "";
+      if (backup.get().running().filter(it -> !it.message().equals(message)).isPresent()) {
+        commit((latest, request) -> BackupAdmission.recordWait(latest, request, run, message));
+        return NextStep.NOW;
+      }
       if (!reservations.reserve(run, step.reserves())) {
         return NextStep.NOW;
       }
@@ -171,16 +176,20 @@ final class BackupActivity implements LeaderTask.Activity {
               backup,
               command.node().id(),
               _ -> commands.start(command, manager.clock().instant()).join(COMMAND_WAIT));
-      case BackupStep.Stop stop ->
-          onNode(
-              backup,
-              stop.node().id(),
-              _ ->
-                  commit((state, request) ->
-                      !stillApplies(state, observed, stop)
-                          ? new TransactionBuilder(request, ScheduledBackup.EVENT_SOURCE).build()
-                          : BackupAdmission.hold(
-                              state, request, run, stop.node(), stop.targets(), stop.downtime())));
+      case BackupStep.Stop stop -> {
+        boolean wasOpen = opened.contains(stop.node().id());
+        onNode(
+            backup,
+            stop.node().id(),
+            _ ->
+                commit((state, request) ->
+                    !stillApplies(state, observed, stop)
+                        ? new TransactionBuilder(request, ScheduledBackup.EVENT_SOURCE).build()
+                        : BackupAdmission.hold(
+                            state, request, run, stop.node(), stop.targets(), stop.downtime())));
+        // Only admission knows the cluster's time, so it alone waits for members to settle.
+        context.await(state -> !wasOpen || !stillApplies(state, observed, stop), RETRY_DELAY);
+      }
       case BackupStep.Prepare prepare ->
           onNode(backup, prepare.node().id(), _ -> captures.prepare(planned, prepare));
       case BackupStep.Capture capture ->

@@ -252,8 +252,11 @@ final class MoveActivity implements LeaderTask.Activity {
         case MoveStep.LivePass _ -> {
           return progress.afterLivePass(copy(progress, VolumeTransfer.Pass.LIVE, on));
         }
-        case MoveStep.Stop _ ->
-            commit((state, request) -> MoveAdmission.stop(state, request, attempt));
+        case MoveStep.Stop _ -> {
+          commit((state, request) -> MoveAdmission.stop(state, request, attempt));
+          // Only admission knows the cluster's time, so it alone waits for members to settle.
+          context.await(state -> !next(state, progress).equals(step), DELAY);
+        }
         case MoveStep.FinalPass _ -> copy(progress, VolumeTransfer.Pass.FINAL, on);
         case MoveStep.RecordVerified _ ->
             commit((state, request) ->

@@ -11,7 +11,10 @@ import dev.skep.api.store.ManagerAlarm;
 import dev.skep.api.wire.compose.ManifestSpecs;
 import dev.skep.api.wire.rest.HostView;
 import dev.skep.api.wire.rest.NodeView;
+import dev.skep.api.wire.rest.ReasonView;
+import dev.skep.controllers.health.BudgetForecast;
 import dev.skep.controllers.health.ClusterHealth;
+import dev.skep.controllers.slots.DisruptionBudget;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
@@ -45,17 +48,26 @@ public final class NodeViews {
                 .filter(AdmissionWarning::requiresForce)
                 .map(AdmissionWarning::message)
                 .toList());
+    BudgetForecast budgets = new BudgetForecast(state, health.now());
+    List<NodeView.Member> members =
+        DisruptionBudget.tasksOn(state, node.id()).stream()
+            .map(task -> new NodeView.Member(task.id().toString(), budgets.mayStayStopped(task)))
+            .toList();
+    @Nullable ReasonView obstacle =
+        budgets.findDrainObstacle(node, false).map(ReasonView::of).orElse(null);
     Node.Tls tls = node.description().tls();
     if (tls == null || trust.isEmpty()) {
       String root = trust.map(Cluster.Trust::caCertificate).orElse("");
-      return new NodeView.Detail(view, root, root, blockers);
+      return new NodeView.Detail(view, root, root, blockers, members, obstacle);
     }
     ClusterRoots roots = new ClusterRoots(trust.get());
     return new NodeView.Detail(
         view,
         roots.certificateOf(tls.trustRoot()).orElse(""),
         roots.certificateOf(tls.issuer()).orElse(""),
-        blockers);
+        blockers,
+        members,
+        obstacle);
   }
 
   /**

@@ -27,6 +27,7 @@ import dev.skep.api.volume.VolumeRecovery;
 import dev.skep.api.wire.rest.ReasonView;
 import dev.skep.api.wire.rest.StandbyView;
 import dev.skep.api.wire.rest.VolumeView;
+import dev.skep.controllers.slots.VolumeDisruption;
 import dev.skep.server.ops.view.StandbyViews;
 import java.time.Duration;
 import java.time.Instant;
@@ -242,7 +243,8 @@ public final class VolumeViews {
             .map(failover -> failover.fenced() ? "promoting" : "fencing")
             .orElse(!move.stopsTasks() ? "copying" : mounted ? "stopping" : "finishing"),
         names,
-        move.bytesPerSecond());
+        move.bytesPerSecond(),
+        VolumeDisruption.whyMoveWaits(state, move).map(ReasonView::of).orElse(null));
   }
 
   private VolumeView.Copy copy(String name, Optional<Volume> volume, Id node) {

@@ -235,7 +235,7 @@ public final class ManagerRole implements AutoCloseable {
                 startup::isReady,
                 dispatcher,
                 enrollment,
-                new LeaveCheck(tasks::imagesLostWithout),
+                new LeaveCheck(access.store()::state, tasks::imagesLostWithout),
                 tunnels,
                 new PushWebhook(access),
                 environment.api(),
