@@ -4230,13 +4230,6 @@ components:
             type: integer
             format: int64
           description: The quantities of user-defined resources, by name.
-        namedResources:
-          type: object
-          additionalProperties:
-            type: array
-            items:
-              type: string
-          description: The names of the generic resources that have names, by kind.
         engineVersion:
           type: string
           description: The container engine's version, or empty if there is no engine.
@@ -4256,6 +4249,13 @@ components:
         skepVersion:
           type: string
           description: The agent's version.
+        namedResources:
+          type: object
+          additionalProperties:
+            type: array
+            items:
+              type: string
+          description: The names of the generic resources that have names, by kind.
     SwarmInitRequest:
       description: A request to create a cluster. Empty strings and zeros select the daemon's defaults.
       type: object
@@ -5338,12 +5338,15 @@ components:
           description: Whether the file sets the budget. Otherwise, it is the default for replicas with their own volumes.
         maxUnavailable:
           type: integer
+          format: int32
           description: How many members may be unavailable after a voluntary stop.
         members:
           type: integer
+          format: int32
           description: The number of members.
         available:
           type: integer
+          format: int32
           description: The number of members that are known to be available.
         unavailable:
           type: array
