@@ -141,7 +141,13 @@ public final class BudgetForecast {
     }
     return drained
         || (task.isEmpty() && node.filter(it -> !it.acceptsTasks()).isPresent())
-        || isDegraded(member);
+        || (isDegraded(member) && task.filter(this::isSettling).isEmpty());
+  }
+
+  /** The stop of one member often makes the others unready until they have elected a leader. */
+  private boolean isSettling(Task task) {
+    return task.status().awaitsReadiness()
+        && now.isBefore(task.status().at().plus(BudgetMember.SETTLE_TIME));
   }
 
   private boolean isDegraded(BudgetMember member) {
