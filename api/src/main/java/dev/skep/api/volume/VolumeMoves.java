@@ -6,7 +6,9 @@ import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.Stack;
 import dev.skep.api.model.Task;
+import dev.skep.api.model.TaskSpec;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
@@ -18,10 +20,12 @@ import java.util.Comparator;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** Determines which volumes move together, and what a move needs before it can stop their tasks. */
 public final class VolumeMoves {
@@ -54,8 +58,8 @@ public final class VolumeMoves {
 
   /**
    * Returns the other volumes that must move along with a volume, sorted by name. A task needs all
-   * of its pinned volumes on one node, and so does each task that shares one of them. Volumes whose
-   * data is not on the source are omitted.
+   * of its pinned volumes on one node, and so does each task that shares one of them or is tied to
+   * it by a {@code with} rule. Volumes whose data is not on the source are omitted.
    */
   public static List<Volume> companions(ClusterState state, String name, Node source) {
     return usedWith(
@@ -85,7 +89,9 @@ public final class VolumeMoves {
       String member = unvisited.remove();
       state
           .servicesMounting(member)
-          .flatMap(service -> followedWith(state, service, member))
+          .flatMap(service ->
+              Stream.concat(
+                  followedWith(state, service, member), tiedByRule(state, service, member)))
           .filter(other -> !other.equals(name))
           .flatMap(other -> state.volumeByName(other).filter(isCandidate).stream())
           .forEach(volume -> {
@@ -177,6 +183,51 @@ public final class VolumeMoves {
                 .toList())
         .filter(names -> names.contains(name))
         .flatMap(List::stream);
+  }
+
+  /**
+   * Returns the volumes of other services that a per-node {@code with} rule keeps on a volume's
+   * node. A rule ties services only if both or neither have a standby, so that it never adds a copy
+   * or prevents an automatic failover.
+   */
+  private static Stream<String> tiedByRule(ClusterState state, Service service, String name) {
+    ServiceSpec spec = state.spec(service.id()).orElseThrow();
+    @Nullable Id node = state.volumeByName(name).map(Volume::node).orElse(null);
+    return node == null
+        ? Stream.empty()
+        : Stream.concat(
+                spec.task().placement().affinity().stream()
+                    .flatMap(it -> state.serviceByName(it.service()).stream())
+                    .filter(target -> isTied(state, service, target, node)),
+                state
+                    .servicesWithAffinityTo(spec.name())
+                    .filter(follower -> isTied(state, follower, service, node)))
+            .filter(
+                _ -> volumesBySlot(state, service, node).stream().anyMatch(it -> it.contains(name)))
+            .flatMap(other -> volumesBySlot(state, other, node).stream())
+            .flatMap(List::stream);
+  }
+
+  /** If the target has several replicas on the node, each of them can leave alone. */
+  private static boolean isTied(ClusterState state, Service follower, Service target, Id node) {
+    ServiceSpec from = state.spec(follower.id()).orElseThrow();
+    ServiceSpec to = state.spec(target.id()).orElseThrow();
+    return !target.isRemoving()
+        && from.task().placement().affinity().contains(new TaskSpec.Affinity(to.name(), "", 0))
+        && Objects.equals(Stack.nameIn(from.labels()), Stack.nameIn(to.labels()))
+        && (from.standby() == null) == (to.standby() == null)
+        && volumesBySlot(state, target, node).size() == 1;
+  }
+
+  /** Returns the names of the volumes that each slot of a service follows to a node. */
+  private static List<List<String>> volumesBySlot(ClusterState state, Service service, Id node) {
+    return state
+        .volumes()
+        .filter(it -> node.equals(it.node()))
+        .map(it -> followedWith(state, service, it.name()).toList())
+        .filter(names -> !names.isEmpty())
+        .distinct()
+        .toList();
   }
 
   /** Returns the images that a node must get, because it is the target of moves. */

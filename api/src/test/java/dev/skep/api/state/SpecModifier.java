@@ -295,6 +295,30 @@ public interface SpecModifier {
             IsolationPolicy.keep()));
   }
 
+  /** Sets one preference for nodes. */
+  static SpecModifier prefer(String expression, int weight) {
+    return rules(it -> it.withPrefer(List.of(new TaskSpec.Preference(expression, weight))));
+  }
+
+  /** Requires the node of another service. */
+  static SpecModifier with(String service) {
+    return with(service, "", 0);
+  }
+
+  /** Sets one {@code with} entry. */
+  static SpecModifier with(String service, String per, int weight) {
+    return rules(it -> it.withAffinity(List.of(new TaskSpec.Affinity(service, per, weight))));
+  }
+
+  /** Excludes the nodes of a service. */
+  static SpecModifier apart(String service) {
+    return rules(it -> it.withAntiAffinity(List.of(new TaskSpec.Affinity(service, "", 0))));
+  }
+
+  private static SpecModifier rules(UnaryOperator<Placement> change) {
+    return task(it -> it.withPlacement(change.apply(it.placement())));
+  }
+
   private static SpecModifier task(UnaryOperator<TaskSpec> change) {
     return spec -> spec.withTask(change.apply(spec.task()));
   }

@@ -11,7 +11,7 @@ import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.wire.rest.HealthView;
-import dev.skep.controllers.placement.Constraint;
+import dev.skep.controllers.placement.NodeEligibility;
 import dev.skep.controllers.slots.RestartRule;
 import java.time.Duration;
 import java.time.Instant;
@@ -212,11 +212,10 @@ public final class RegressionCheck {
 
   /** Returns whether an unavailable node satisfies the constraints of a service. */
   private boolean awaitsNode(Service service) {
-    List<Constraint> constraints = Constraint.of(spec(service));
     return state
         .nodes()
         .filter(RegressionCheck::isUnavailable)
-        .anyMatch(node -> constraints.stream().allMatch(it -> it.matches(node)));
+        .anyMatch(NodeEligibility.of(spec(service))::matches);
   }
 
   /** Returns the displaced services among a service and those that share a network with it. */

@@ -14,7 +14,6 @@ import dev.skep.api.volume.Standbys;
 import dev.skep.api.volume.VolumeAction;
 import dev.skep.api.volume.VolumeMoves;
 import dev.skep.api.wire.rest.HealthView;
-import dev.skep.controllers.placement.Constraint;
 import dev.skep.controllers.placement.FailoverTargets;
 import dev.skep.controllers.placement.NodeEligibility;
 import java.time.Duration;
@@ -46,12 +45,8 @@ public record StandbyHealth(
 
   /** Returns whether at least two nodes that are not down satisfy a service's constraints. */
   public static boolean hasSecondNode(ClusterState state, ServiceSpec spec) {
-    List<Constraint> constraints = NodeEligibility.of(spec).constraints();
-    return state
-            .nodes()
-            .filter(node -> !node.isDown() && constraints.stream().allMatch(it -> it.matches(node)))
-            .count()
-        > 1;
+    NodeEligibility eligibility = NodeEligibility.of(spec);
+    return state.nodes().filter(node -> !node.isDown() && eligibility.matches(node)).count() > 1;
   }
 
   /** Returns whether volumes may fail over, for callers that cannot depend on the scheduler. */

@@ -13,6 +13,7 @@ import dev.skep.api.volume.Standbys;
 import dev.skep.api.volume.Switchovers;
 import dev.skep.api.volume.VolumeMoves;
 import dev.skep.api.volume.VolumeOperation;
+import dev.skep.controllers.placement.MoveTargets;
 import dev.skep.controllers.placement.PlacementCheck;
 import dev.skep.controllers.placement.VolumeCopies;
 import java.util.Comparator;
@@ -95,6 +96,7 @@ public record Switchover(List<Volume> volumes, @Nullable Node target, @Nullable 
             group.volumes().stream()
                 .flatMap(volume -> findObstacle(state, source, volume, target).stream())
                 .findFirst())
+        .or(() -> MoveTargets.of(state, group.names()).findConflict(target))
         .or(() ->
             group.services().stream()
                 .filter(service ->

@@ -5,6 +5,7 @@ import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
+import dev.skep.api.model.Task;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.VolumeUse;
@@ -48,7 +49,9 @@ public final class FailoverTargets {
                 specOf(state, service).standby() != null
                     || Failovers.hasFollower(state, service, group))
             .toList();
-    List<ServiceSpec> arriving = new ArrayList<>(arriving(state, group, standby));
+    List<Task> others = arriving(state, group, standby);
+    List<ServiceSpec> arriving = new ArrayList<>();
+    others.forEach(task -> state.spec(task.service()).ifPresent(arriving::add));
     for (Service service : services) {
       Optional<Reason> cause =
           new PlacementCheck(state, service.id()).whyUnsuitable(standby, arriving);
@@ -60,11 +63,19 @@ public final class FailoverTargets {
         arriving.add(specOf(state, service));
       }
     }
-    return VolumeMoves.findMissingVolume(state, group, standby);
+    MoveTargets rules = MoveTargets.of(state, group.stream().map(Volume::name).toList());
+    if (rules.hasRelatedServices()) {
+      // A task that has to make way cannot go to the primary, even if that has not failed yet.
+      rules.model().exclude(group.getFirst().node());
+      others.forEach(task -> rules.model().move(task.service(), task.slotKey(), standby));
+    }
+    return rules
+        .findConflict(standby)
+        .or(() -> VolumeMoves.findMissingVolume(state, group, standby));
   }
 
-  /** Returns the spec of each task that other volumes are about to bring to a node. */
-  private static List<ServiceSpec> arriving(ClusterState state, List<Volume> group, Node node) {
+  /** Returns the tasks that other volumes are about to bring to a node. */
+  private static List<Task> arriving(ClusterState state, List<Volume> group, Node node) {
     return state
         .volumes()
         .filter(other -> !group.contains(other) && arrivesBefore(other, group.getFirst(), node))
@@ -78,7 +89,6 @@ public final class FailoverTargets {
                         && !node.id().equals(task.node()))
                 .filter(task -> VolumeUse.follows(state, task, volume.name())))
         .distinct()
-        .flatMap(task -> state.spec(task.service()).stream())
         .toList();
   }
 

@@ -132,6 +132,26 @@ public final class PlacementModel {
     return move(SlotRequest.next(state, service, slot), candidate(target));
   }
 
+  /**
+   * Assumes from now on that a slot's next task starts on a node, and its present task still runs.
+   */
+  public void startMove(Id service, SlotKey slot, Node target) {
+    SlotRequest request = SlotRequest.next(state, service, slot);
+    assign(request, candidate(target), requirementsOf(request));
+  }
+
+  /** Assumes from now on that a node accepts no tasks. An unknown node is ignored. */
+  public void exclude(@Nullable Id node) {
+    findCandidate(node)
+        .ifPresent(it ->
+            candidates.set(
+                it.index(),
+                new CandidateNode(
+                    it.node().withAvailability(Node.Availability.DRAIN),
+                    it.index(),
+                    it.reservations())));
+  }
+
   Runnable move(SlotRequest request, CandidateNode target) {
     Runnable restoreSources = vacate(request);
     Runnable restoreTarget = target.checkpoint();

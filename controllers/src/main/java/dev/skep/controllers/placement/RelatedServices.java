@@ -32,7 +32,7 @@ public final class RelatedServices {
   }
 
   /** Returns whether a spec names a service, or another service names it. This check is cheap. */
-  static boolean exist(ClusterState state, ServiceSpec spec) {
+  public static boolean exist(ClusterState state, ServiceSpec spec) {
     return !entries(spec, true).isEmpty()
         || !entries(spec, false).isEmpty()
         || state.isAffinityTarget(spec.name());
@@ -64,7 +64,7 @@ public final class RelatedServices {
   }
 
   /** Returns the services to which a rule ties the tasks of a spec. */
-  static List<Id> of(ClusterState state, Id service, ServiceSpec spec) {
+  public static List<Id> of(ClusterState state, Id service, ServiceSpec spec) {
     return exist(state, spec)
         ? links(state, service, spec).stream()
             .filter(link -> link.entry.isRule())
@@ -72,6 +72,16 @@ public final class RelatedServices {
             .distinct()
             .toList()
         : List.of();
+  }
+
+  /**
+   * Returns the services to which a rule or a preference ties a service, which can include itself.
+   */
+  public static List<Id> includingPreferences(ClusterState state, Id service) {
+    return links(state, service, state.spec(service).orElseThrow()).stream()
+        .flatMap(link -> Stream.ofNullable(link.other))
+        .distinct()
+        .toList();
   }
 
   static List<Link> links(ClusterState state, Id service, ServiceSpec spec) {

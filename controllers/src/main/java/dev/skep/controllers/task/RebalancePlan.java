@@ -20,8 +20,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The moves that spread the tasks of one service more evenly. A dry run shows the whole plan. The
- * controller starts the first moves and then plans again.
+ * The moves that spread the tasks of one service more evenly, or return them to preferred nodes. A
+ * dry run shows the whole plan. The controller starts the first moves and then plans again.
  *
  * @param moves the moves, in the order in which they start
  * @param skipped the reasons why the service, or some of its tasks or nodes, are left out

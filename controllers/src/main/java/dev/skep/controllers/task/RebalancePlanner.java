@@ -2,18 +2,21 @@ package dev.skep.controllers.task;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.ClusterState;
-import dev.skep.api.state.index.NodeReservations;
+import dev.skep.api.value.SlotKey;
 import dev.skep.controllers.placement.MoveTargets;
+import dev.skep.controllers.placement.PlacementModel;
+import dev.skep.controllers.placement.PlacementModel.Verdict;
+import dev.skep.controllers.placement.RelatedServices;
 import dev.skep.controllers.slots.PlacedTask;
 import dev.skep.controllers.slots.Slot;
 import dev.skep.controllers.task.RebalancePlan.Move;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -28,17 +31,25 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The nodes form the same tree as in the scheduler: one level for each spread preference, and a
  * last level for the nodes themselves. The imbalance of a level is the sum of the squares of its
- * groups' task counts. A move is chosen only if it lowers the imbalance of one level and leaves all
- * higher levels unchanged. The list of imbalances therefore decreases in lexicographic order with
- * every move, so no distribution is reached twice and a rebalance ends.
+ * groups' task counts. The sum of the weights of the service's preferences counts as a level above
+ * the nodes. A move is chosen only if it improves one level and leaves all higher levels unchanged,
+ * so no distribution is reached twice and a rebalance ends.
  */
 final class RebalancePlanner {
   /** Maximum number of skipped tasks and nodes that a plan lists. */
   private static final int MAX_SKIPPED = 20;
 
+  /** A slot that no replicated service has, so that all tasks count in its ranking. */
+  private static final SlotKey UNUSED_SLOT = SlotKey.numbered(0);
+
   private final String serviceName;
-  private final ServiceSpec spec;
-  private final MoveTargets rules;
+
+  private final Id service;
+  private final PlacementModel model;
+
+  /** Whether {@code with} or {@code apart} can make the ranking differ between slots. */
+  private final boolean ranksBySlot;
+
   private final Map<Id, NodeLoad> nodes = new LinkedHashMap<>();
   private final List<String> skipped = new ArrayList<>();
 
@@ -50,16 +61,15 @@ final class RebalancePlanner {
   /** A node with the tasks that it has after the moves that were chosen so far. */
   private static final class NodeLoad {
     private final Node node;
-    private final int index;
     private final List<NodeGroup> groups;
     private final Deque<Task> movable = new ArrayDeque<>();
-    private NodeReservations reservations;
 
-    NodeLoad(Node node, int index, List<NodeGroup> groups, NodeReservations reservations) {
+    /** The sum of the weights for the node's tasks before the first move. */
+    private int score;
+
+    NodeLoad(Node node, List<NodeGroup> groups) {
       this.node = node;
-      this.index = index;
       this.groups = groups;
-      this.reservations = reservations;
     }
 
     void addTasks(int count) {
@@ -69,18 +79,20 @@ final class RebalancePlanner {
 
   RebalancePlanner(ClusterState state, Service service) {
     this.serviceName = service.meta().name();
-    this.spec = state.spec(service.id()).orElseThrow();
-    this.rules = new MoveTargets(state, spec);
+    ServiceSpec spec = state.spec(service.id()).orElseThrow();
+    this.service = service.id();
+    this.model = new PlacementModel(state);
+    this.ranksBySlot = !RelatedServices.includingPreferences(state, service.id()).isEmpty();
     Map<List<String>, NodeGroup> groupsByLabels = new HashMap<>();
     for (Node node : state.nodesById()) {
       List<String> values = new ArrayList<>();
       List<NodeGroup> groups = new ArrayList<>();
-      for (String value : rules.spreadValues(node)) {
+      for (String value : MoveTargets.spreadValues(spec, node)) {
         values.add(value);
         groups.add(groupsByLabels.computeIfAbsent(List.copyOf(values), _ -> new NodeGroup()));
       }
       groups.add(new NodeGroup());
-      nodes.put(node.id(), new NodeLoad(node, nodes.size(), groups, state.reservations(node.id())));
+      nodes.put(node.id(), new NodeLoad(node, groups));
     }
     for (Slot slot : Slot.all(state, service.id())) {
       slot.newestDesired().ifPresent(placed -> count(slot, placed));
@@ -94,13 +106,16 @@ final class RebalancePlanner {
     if (load != null) {
       load.addTasks(1);
       if (task.node() == null) {
-        load.reservations = load.reservations.plus(spec);
+        model.startMove(service, slot.key(), load.node);
       }
     }
     Optional<String> obstacle = whyImmovable(slot, placed);
     if (obstacle.isPresent()) {
       skip("task " + task.shortName(serviceName) + " " + obstacle.get());
     } else if (load != null) {
+      if (load.movable.isEmpty()) {
+        load.score = model.score(service, slot.key(), load.node);
+      }
       load.movable.add(task);
     }
   }
@@ -125,7 +140,7 @@ final class RebalancePlanner {
   }
 
   private void skip(String reason) {
-    if (skipped.size() < MAX_SKIPPED) {
+    if (skipped.size() < MAX_SKIPPED && !skipped.contains(reason)) {
       skipped.add(reason);
     }
   }
@@ -135,7 +150,6 @@ final class RebalancePlanner {
     while (moves.size() < limit) {
       Optional<Move> next = nextMove();
       if (next.isEmpty()) {
-        nodes.values().forEach(this::explainIfUnsuitable);
         break;
       }
       moves.add(next.get());
@@ -143,57 +157,65 @@ final class RebalancePlanner {
     return new RebalancePlan(moves, skipped);
   }
 
-  /** Reports a node that would receive a task if it passed the scheduler's filters. */
-  private void explainIfUnsuitable(NodeLoad target) {
-    if (skipped.size() < MAX_SKIPPED) {
-      rules
-          .whyUnsuitable(describe(target))
-          .filter(_ -> nodes.values().stream().anyMatch(source -> improves(source, target)))
-          .ifPresent(reason -> skip("node " + target.node.meta().name() + " " + reason));
-    }
-  }
-
-  /**
-   * Chooses the target that the scheduler ranks best, and the fullest source that gains from it.
-   */
+  /** Chooses the worst source that gains from a move, and the best target that gives it a gain. */
   private Optional<Move> nextMove() {
-    Comparator<NodeLoad> emptiestFirst = RebalancePlanner::compareTaskCounts;
     List<NodeLoad> sources =
         nodes.values().stream()
             .filter(load -> !load.movable.isEmpty())
-            .sorted(emptiestFirst.reversed())
+            .sorted(RebalancePlanner::worstFirst)
             .toList();
-    List<NodeLoad> targets =
-        rules.rank(nodes.values().stream().map(RebalancePlanner::describe).toList()).stream()
-            .map(node -> Objects.requireNonNull(nodes.get(node.id())))
-            .sorted(emptiestFirst)
-            .toList();
-    for (NodeLoad target : targets) {
-      for (NodeLoad source : sources) {
-        if (improves(source, target)) {
-          return Optional.of(move(source, target));
+    List<Verdict> shared = ranksBySlot ? List.of() : model.rank(service, UNUSED_SLOT);
+    for (NodeLoad source : sources) {
+      Task task = source.movable.getLast();
+      int score = model.score(service, task.slotKey(), source.node);
+      for (Verdict verdict : ranksBySlot ? model.rank(service, task.slotKey()) : shared) {
+        NodeLoad target = Objects.requireNonNull(nodes.get(verdict.node().id()));
+        if (improves(source, target, verdict.score() - score)) {
+          Optional<String> obstacle = findObstacle(task, verdict);
+          if (obstacle.isEmpty()) {
+            return Optional.of(move(source, target));
+          }
+          skip(obstacle.get());
         }
+      }
+      if (ranksBySlot) {
+        // This bounds the number of rankings. The next plan considers the source again.
+        source.movable.clear();
       }
     }
     return Optional.empty();
   }
 
-  /** The source keeps its reservations, because the old task holds them until it has stopped. */
+  private Optional<String> findObstacle(Task task, Verdict verdict) {
+    Node node = verdict.node();
+    String prefix = "node " + node.meta().name() + " ";
+    if (verdict.rejection().isPresent()) {
+      return verdict.rejection().map(reason -> prefix + reason);
+    } else if (node.hasDiskPressure()) {
+      return Optional.of(prefix + ReasonCode.NODE_DISK_PRESSURE.of(""));
+    } else if (verdict.failures() > 0) {
+      return Optional.of(prefix + "has recent failures of the service");
+    }
+    return model.strandsFollower(service, task.slotKey(), node)
+        ? Optional.of(
+            "task " + task.shortName(serviceName) + " stays for the 'with' rule of another service")
+        : Optional.empty();
+  }
+
   private Move move(NodeLoad source, NodeLoad target) {
+    Task task = source.movable.removeLast();
     source.addTasks(-1);
     target.addTasks(1);
-    target.reservations = target.reservations.plus(spec);
-    return new Move(source.movable.removeLast(), source.node, target.node);
+    model.startMove(service, task.slotKey(), target.node);
+    return new Move(task, source.node, target.node);
   }
 
-  private static MoveTargets.Load describe(NodeLoad load) {
-    return new MoveTargets.Load(
-        load.node, load.index, load.reservations, load.groups.getLast().tasks);
-  }
-
-  private static int compareTaskCounts(NodeLoad first, NodeLoad second) {
+  private static int worstFirst(NodeLoad first, NodeLoad second) {
     for (int level = 0; level < first.groups.size(); level++) {
-      int order = Integer.compare(first.groups.get(level).tasks, second.groups.get(level).tasks);
+      int order =
+          level == first.groups.size() - 1 && first.score != second.score
+              ? Integer.compare(first.score, second.score)
+              : Integer.compare(second.groups.get(level).tasks, first.groups.get(level).tasks);
       if (order != 0) {
         return order;
       }
@@ -202,14 +224,18 @@ final class RebalancePlanner {
   }
 
   /**
-   * Returns whether moving one task lowers the imbalance. If two groups differ by exactly one task,
+   * Returns whether moving one task is an improvement. If two groups differ by exactly one task,
    * the move only swaps their counts, so the next level decides.
+   *
+   * @param gain the amount by which the move raises the task's sum of weights
    */
-  private static boolean improves(NodeLoad source, NodeLoad target) {
+  private static boolean improves(NodeLoad source, NodeLoad target, int gain) {
     for (int level = 0; level < source.groups.size(); level++) {
       NodeGroup from = source.groups.get(level);
       NodeGroup to = target.groups.get(level);
-      if (!from.equals(to) && from.tasks - to.tasks != 1) {
+      if (level == source.groups.size() - 1 && gain != 0) {
+        return gain > 0;
+      } else if (!from.equals(to) && from.tasks - to.tasks != 1) {
         return from.tasks - to.tasks > 1;
       }
     }

@@ -15,6 +15,8 @@ import dev.skep.api.state.Transaction.Precondition;
 import dev.skep.api.value.TaskState;
 import dev.skep.controllers.Plan;
 import dev.skep.controllers.slots.DisruptionBudget;
+import dev.skep.controllers.placement.RelatedServices;
+import dev.skep.controllers.placement.RuleViolations;
 import dev.skep.controllers.slots.PlacedTask;
 import dev.skep.controllers.slots.RestartRule;
 import dev.skep.controllers.slots.Slot;
@@ -196,6 +198,10 @@ final class RebalanceSteps {
       // Scaling down changes the distribution, and triggers another reconciliation.
       return;
     }
+    if (awaitsRelatedService()) {
+      requeueTimes.add(now.plus(RuleViolations.RECHECK_INTERVAL));
+      return;
+    }
     UpdatePolicy policy = spec.update();
     int max = Eviction.MAX_CONCURRENT_PER_SERVICE;
     int limit = policy.parallelism() == 0 ? max : Math.min(policy.parallelism(), max);
@@ -220,6 +226,20 @@ final class RebalanceSteps {
     } else if (moving == 0) {
       fail("the distribution of the tasks keeps changing");
     }
+  }
+
+  /**
+   * Related services take turns in ID order. Otherwise two tasks that prefer to be together could
+   * swap nodes, and two that must be apart could choose the same one.
+   */
+  private boolean awaitsRelatedService() {
+    return RelatedServices.includingPreferences(state, service.id()).stream()
+        .filter(id -> !id.equals(service.id()))
+        .flatMap(id -> state.service(id).stream())
+        .filter(it -> !it.isRemoving() && it.rebalance() != null && it.rebalance().isInProgress())
+        .anyMatch(it ->
+            it.id().compareTo(service.id()) < 0
+                || Slot.all(state, it.id()).stream().anyMatch(Slot::isMoving));
   }
 
   /** Returns the future times at which the new tasks will have run for the given period. */

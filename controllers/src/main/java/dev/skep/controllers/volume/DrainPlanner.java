@@ -8,23 +8,23 @@ import dev.skep.api.model.Task;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.VolumeUse;
-import dev.skep.api.state.index.NodeReservations;
 import dev.skep.api.value.Quantities;
 import dev.skep.api.volume.HistoryPosition;
 import dev.skep.api.volume.Switchovers;
 import dev.skep.api.volume.VolumeMoves;
+import dev.skep.controllers.placement.Constraint;
 import dev.skep.controllers.placement.MoveTargets;
 import dev.skep.controllers.placement.NodeEligibility;
+import dev.skep.controllers.placement.PlacementModel;
 import dev.skep.controllers.volume.DrainPlan.Measurements;
 import dev.skep.controllers.volume.DrainPlan.Space;
 import dev.skep.controllers.volume.VolumeGroup.User;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.BiPredicate;
 import java.util.stream.Collectors;
@@ -47,7 +47,7 @@ public final class DrainPlanner {
   private final Replace replace;
   private final BiPredicate<String, Node> agreed;
   private final Map<Id, Target> targets = new LinkedHashMap<>();
-  private final Map<Id, MoveTargets> rules = new HashMap<>();
+  private final PlacementModel model;
   private final List<DrainPlan.Move> moves = new ArrayList<>();
   private final List<String> obstacles = new ArrayList<>();
 
@@ -59,33 +59,13 @@ public final class DrainPlanner {
     ANY
   }
 
-  /** A node with the load that it has after the moves that were chosen so far. */
+  /** A node with the data that the moves chosen so far copy to it. */
   private static final class Target {
     private final Node node;
-    private final int index;
-    private final Map<Id, Integer> tasksByService = new HashMap<>();
-    private NodeReservations reservations;
     private long plannedBytes;
 
-    Target(ClusterState state, Node node, int index) {
+    Target(Node node) {
       this.node = node;
-      this.index = index;
-      this.reservations = state.reservations(node.id());
-      state
-          .tasksOnNode(node.id())
-          .filter(task -> task.shouldRun() && task.occupiesNode())
-          .forEach(task -> tasksByService.merge(task.service(), 1, Integer::sum));
-    }
-
-    int tasksOf(User user) {
-      return tasksByService.getOrDefault(user.service(), 0);
-    }
-
-    /** An idle user competes for no capacity until it runs. */
-    MoveTargets.Load loadFor(User user, NodeReservations reserved) {
-      return user.active()
-          ? new MoveTargets.Load(node, index, reserved, tasksOf(user))
-          : new MoveTargets.Load(node, index, NodeReservations.none(), 0);
     }
   }
 
@@ -95,9 +75,10 @@ public final class DrainPlanner {
     this.source = source;
     this.replace = replace;
     this.agreed = agreed;
+    this.model = new PlacementModel(state);
     state.nodesById().stream()
         .filter(node -> !node.id().equals(source.id()))
-        .forEach(node -> targets.put(node.id(), new Target(state, node, targets.size())));
+        .forEach(node -> targets.put(node.id(), new Target(node)));
   }
 
   /**
@@ -122,6 +103,7 @@ public final class DrainPlanner {
       BiPredicate<String, Node> agreed,
       Measurements measurements) {
     DrainPlanner planner = new DrainPlanner(state, source, replace, agreed);
+    planner.model.exclude(source.id());
     List<VolumeGroup> groups = VolumeGroup.on(state, source);
     groups.stream()
         .filter(group -> !group.users().isEmpty() || group.isMoving())
@@ -137,8 +119,25 @@ public final class DrainPlanner {
     return new DrainPlan(planner.moves, unpinned, planner.obstacles);
   }
 
+  /**
+   * Returns the nodes to which a volume and its companions can move from a node that stays
+   * available, best first. The move may have to replace a previous copy. Disk space is not checked.
+   */
+  public static List<Node> findTargets(ClusterState state, Node source, String volume) {
+    DrainPlanner planner = new DrainPlanner(state, source, Replace.PREVIOUS_COPIES, (_, _) -> true);
+    return VolumeGroup.on(state, source).stream()
+        .filter(group -> group.names().contains(volume) && planner.whyImmovable(group).isEmpty())
+        .flatMap(group ->
+            planner.rank(group).stream()
+                .map(it -> it.node)
+                .filter(node -> group.targetsIn(planner.model).volumesLeftBehind(node).isEmpty()))
+        .toList();
+  }
+
+  /** A group without a target chooses last, because it may have to run {@code with} another one. */
   private long countTargets(VolumeGroup group) {
-    return targets.values().stream().filter(it -> whyUnsuitable(group, it).isEmpty()).count();
+    long count = targets.values().stream().filter(it -> whyUnsuitable(group, it).isEmpty()).count();
+    return count == 0 ? Long.MAX_VALUE : count;
   }
 
   private void assign(VolumeGroup group, Measurements measurements) {
@@ -174,12 +173,7 @@ public final class DrainPlanner {
   }
 
   private void add(VolumeGroup group, Target target, long bytes) {
-    for (User user : group.users()) {
-      if (user.active()) {
-        target.reservations = target.reservations.plus(user.spec());
-        target.tasksByService.merge(user.service(), 1, Integer::sum);
-      }
-    }
+    group.targetsIn(model).move(target.node);
     target.plannedBytes += bytes;
     moves.add(
         new DrainPlan.Move(group.names(), group.services(), target.node, bytes, group.isMoving()));
@@ -216,14 +210,22 @@ public final class DrainPlanner {
         .map(spec ->
             ("the constraints of %s (%s) match no other node; label another node to match them, or"
                     + " change them")
-                .formatted(spec.name(), String.join(", ", spec.task().placement().constraints())))
+                .formatted(
+                    spec.name(),
+                    expressions(spec).stream()
+                        .map(Constraint::text)
+                        .collect(Collectors.joining(", "))))
         .or(() -> VolumeMoves.findHostData(state, group.volumes()).map(it -> it.message()));
   }
 
   private boolean isConfined(ServiceSpec spec) {
-    NodeEligibility eligibility = NodeEligibility.of(spec);
-    return targets.values().stream()
-        .noneMatch(it -> eligibility.constraints().stream().allMatch(c -> c.matches(it.node)));
+    NodeEligibility eligibility = new NodeEligibility(expressions(spec));
+    return targets.values().stream().noneMatch(it -> eligibility.matches(it.node));
+  }
+
+  /** A dedication is reported for each node instead, because no label changes it. */
+  private static List<Constraint> expressions(ServiceSpec spec) {
+    return Constraint.of(spec).stream().filter(it -> !it.isDedication()).toList();
   }
 
   private Optional<String> findUnpinnedUser(Node node, Volume volume) {
@@ -238,18 +240,21 @@ public final class DrainPlanner {
 
   /** Returns why a node cannot receive a group, as a phrase that follows the node's name. */
   private Optional<String> whyUnsuitable(VolumeGroup group, Target target) {
-    NodeReservations reserved = target.reservations;
-    for (User user : group.users()) {
-      Optional<String> problem =
-          rulesOf(user)
-              .whyUnsuitable(target.loadFor(user, reserved))
-              .map(reason -> reason.message())
-              .or(() -> findVolumeElsewhere(user, target.node));
-      if (problem.isPresent()) {
-        return problem.map(
-            it -> group.users().size() == 1 ? it : it + " (for " + user.spec().name() + ")");
-      }
-      reserved = user.active() ? reserved.plus(user.spec()) : reserved;
+    MoveTargets rules = group.targetsIn(model);
+    Optional<String> problem =
+        rules
+            .findFailedFilter(target.node)
+            .or(() -> rules.findConflictOrStrandedFollower(target.node))
+            .map(it -> forService(group, it.argument("service"), it.causes().getFirst().message()))
+            .or(() ->
+                group.users().stream()
+                    .flatMap(user ->
+                        findVolumeElsewhere(user, target.node)
+                            .map(it -> forService(group, user.spec().name(), it))
+                            .stream())
+                    .findFirst());
+    if (problem.isPresent()) {
+      return problem;
     }
     return group.volumes().stream()
         .flatMap(volume -> whyOccupied(volume, target.node).stream())
@@ -260,6 +265,10 @@ public final class DrainPlanner {
                 .map(it ->
                     "lacks the read-only volume %s (create it there with the same files)"
                         .formatted(it.argument("volume"))));
+  }
+
+  private static String forService(VolumeGroup group, String service, String problem) {
+    return group.services().equals(List.of(service)) ? problem : problem + " (for " + service + ")";
   }
 
   /** A volume that has already left the node determines where the others must go. */
@@ -301,52 +310,18 @@ public final class DrainPlanner {
                 .formatted(name));
   }
 
-  /**
-   * Returns the suitable nodes, starting with the standby's, then by the users' spread preferences,
-   * and then as the scheduler does.
-   */
+  /** Returns the suitable nodes, starting with the standby's, and then in the scheduler's order. */
   private List<Target> rank(VolumeGroup group) {
-    List<Target> suitable =
-        targets.values().stream().filter(it -> whyUnsuitable(group, it).isEmpty()).toList();
-    if (suitable.isEmpty()) {
-      return suitable;
-    }
-    User first = group.users().getFirst();
-    List<Node> order =
-        rulesOf(first)
-            .rank(suitable.stream().map(it -> it.loadFor(first, it.reservations)).toList());
+    List<Node> suitable =
+        targets.values().stream()
+            .filter(it -> whyUnsuitable(group, it).isEmpty())
+            .map(it -> it.node)
+            .toList();
     List<Id> standbys = group.standbyNodes();
-    Map<Id, Integer> positions = new HashMap<>();
-    order.forEach(node -> positions.put(node.id(), positions.size()));
-    return suitable.stream()
-        .sorted(
-            group.users().stream()
-                .map(this::bySpread)
-                .reduce(
-                    Comparator.comparing(it -> !standbys.contains(it.node.id())),
-                    Comparator::thenComparing)
-                .thenComparing(it -> positions.getOrDefault(it.node.id(), 0)))
+    return group.targetsIn(model).rank(suitable).stream()
+        .sorted(Comparator.comparing(node -> !standbys.contains(node.id())))
+        .map(node -> Objects.requireNonNull(targets.get(node.id())))
         .toList();
-  }
-
-  /** Orders nodes by the number of a service's tasks in their group at each level of the spread. */
-  private Comparator<Target> bySpread(User user) {
-    Map<List<String>, Integer> tasks = new HashMap<>();
-    for (Target target : targets.values()) {
-      levels(user, target).forEach(level -> tasks.merge(level, target.tasksOf(user), Integer::sum));
-    }
-    return Comparator.comparing(
-        target -> levels(user, target).mapToInt(it -> tasks.getOrDefault(it, 0)).toArray(),
-        Arrays::compare);
-  }
-
-  private Stream<List<String>> levels(User user, Target target) {
-    List<String> values = rulesOf(user).spreadValues(target.node);
-    return Stream.iterate(1, n -> n <= values.size(), n -> n + 1).map(n -> values.subList(0, n));
-  }
-
-  private MoveTargets rulesOf(User user) {
-    return rules.computeIfAbsent(user.service(), _ -> new MoveTargets(state, user.spec()));
   }
 
   private static Optional<String> whyFull(Target target, List<Space> spaces) {

@@ -15,6 +15,7 @@ import dev.skep.api.volume.Switchovers;
 import dev.skep.api.volume.VolumeAction;
 import dev.skep.api.volume.VolumeMoves;
 import dev.skep.controllers.Observations;
+import dev.skep.controllers.placement.MoveTargets;
 import dev.skep.controllers.placement.PlacementCheck;
 import dev.skep.controllers.slots.VolumeDisruption;
 import dev.skep.controllers.volume.MoveProgress.Observation;
@@ -365,19 +366,21 @@ public final class MovePlanner {
             .filter(companion -> !progress.volumes().contains(companion.name()))
             .findFirst()
             .map(companion -> ReasonCode.VOLUME_ADDED_DURING_MOVE.of(companion.name()));
-    return added.or(() ->
-        users()
-            .filter(Task::shouldRun)
-            .sorted(Comparator.comparing(Task::id))
-            .flatMap(task ->
-                new PlacementCheck(state, task.service())
-                        .whyUnsuitable(targetNode())
-                        .map(cause ->
-                            ReasonCode.VOLUME_TARGET_UNSUITABLE
-                                .of(serviceName(task), hostname(target))
-                                .causedBy(cause))
-                        .stream())
-            .findFirst());
+    return added
+        .or(() ->
+            users()
+                .filter(Task::shouldRun)
+                .sorted(Comparator.comparing(Task::id))
+                .flatMap(task ->
+                    new PlacementCheck(state, task.service())
+                            .whyUnsuitable(targetNode())
+                            .map(cause ->
+                                ReasonCode.VOLUME_TARGET_UNSUITABLE
+                                    .of(serviceName(task), hostname(target))
+                                    .causedBy(cause))
+                            .stream())
+                .findFirst())
+        .or(() -> MoveTargets.of(state, progress.volumes()).findConflict(targetNode()));
   }
 
   /** The inspection after the pass shows that it has read the originals, and without a writer. */

@@ -4,19 +4,18 @@ import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
-import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Standby;
 import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.state.ClusterState;
-import dev.skep.api.state.index.NodeReservations;
 import dev.skep.api.volume.DivergedCopies;
 import dev.skep.api.volume.IncompleteCopies;
 import dev.skep.api.volume.Standbys;
 import dev.skep.controllers.placement.MoveTargets;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -36,22 +35,21 @@ public final class StandbyPlacement {
   private final ClusterState state;
   private final Id primary;
   private final List<Volume> volumes;
-  private final List<User> users;
-
-  private record User(Service service, ServiceSpec spec, MoveTargets rules) {}
+  private final List<ServiceSpec> specs;
+  private final MoveTargets loaded;
+  private final MoveTargets idle;
+  private final Map<Id, Boolean> conflicts = new HashMap<>();
 
   /** Creates the rules for a group. */
   public StandbyPlacement(ClusterState state, Standbys.Group group) {
     this.state = state;
     this.primary = group.primary();
     this.volumes = group.volumes();
-    this.users =
-        group.services().stream()
-            .map(service -> {
-              ServiceSpec spec = state.spec(service.id()).orElseThrow();
-              return new User(service, spec, new MoveTargets(state, spec));
-            })
-            .toList();
+    this.specs = group.services().stream().flatMap(it -> state.spec(it.id()).stream()).toList();
+    // A job competes for no capacity until it runs.
+    this.loaded = MoveTargets.of(state, group.names()).withActive(spec -> !spec.isJob());
+    this.idle = loaded.withActive(_ -> false);
+    loaded.model().exclude(primary);
   }
 
   /**
@@ -59,8 +57,10 @@ public final class StandbyPlacement {
    *
    * <ol>
    *   <li>The node accepts tasks. A drained or paused node is better than none.
+   *   <li>It has no {@linkplain #hasConflict conflict}. A copy there still protects the data.
    *   <li>It differs from the primary in the labels of the spread preferences.
    *   <li>It has the latest round, or the previous copy from a switchover.
+   *   <li>It has the highest sum of weights.
    *   <li>It has the fewest standby copies, and then the fewest tasks.
    * </ol>
    */
@@ -71,12 +71,15 @@ public final class StandbyPlacement {
             .filter(volume -> !volumes.contains(volume))
             .flatMap(volume -> Stream.ofNullable(Standbys.of(volume).target()))
             .collect(Collectors.groupingBy(Standby.Copy::node, Collectors.counting()));
+    Map<Id, Integer> scores = new HashMap<>();
     return others()
         .filter(node -> whyUnsuitable(node).isEmpty())
         .sorted(
             Comparator.comparing((Node node) -> node.availability() != Node.Availability.ACTIVE)
+                .thenComparing(this::hasConflict)
                 .thenComparingInt(this::sharedLabels)
                 .thenComparing(node -> !hasData(node.id()))
+                .thenComparing(node -> -scores.computeIfAbsent(node.id(), _ -> loaded.score(node)))
                 .thenComparing(node -> standbys.getOrDefault(node.id(), 0L))
                 .thenComparingInt(node -> state.reservations(node.id()).activeTasks())
                 .thenComparing(node -> node.meta().name()))
@@ -105,6 +108,14 @@ public final class StandbyPlacement {
     return node.hasDiskPressure() || findFilter(asAvailable(node), true).isPresent();
   }
 
+  /** Returns whether a {@code with} or {@code apart} rule could not be met after a failover. */
+  boolean hasConflict(Node node) {
+    // No task could follow to a node that is briefly unavailable, which must not cause a new copy.
+    return node.acceptsTasks()
+        && conflicts.computeIfAbsent(
+            node.id(), _ -> loaded.findConflictOrStrandedFollower(node).isPresent());
+  }
+
   /**
    * Returns why there is no node for the copies.
    *
@@ -128,9 +139,10 @@ public final class StandbyPlacement {
    */
   int sharedLabels(Node node) {
     int shared = 0;
-    for (User user : users) {
-      List<String> theirs = user.rules().spreadValues(node);
-      List<String> ours = state.node(primary).map(user.rules()::spreadValues).orElse(theirs);
+    for (ServiceSpec spec : specs) {
+      List<String> theirs = MoveTargets.spreadValues(spec, node);
+      List<String> ours =
+          state.node(primary).map(it -> MoveTargets.spreadValues(spec, it)).orElse(theirs);
       int level = 0;
       while (level < theirs.size()
           && (theirs.get(level).isEmpty() || theirs.get(level).equals(ours.get(level)))) {
@@ -214,31 +226,8 @@ public final class StandbyPlacement {
         || hasRetainedRound(volume, node);
   }
 
-  /** A job competes for no capacity until it runs. */
   private Optional<Reason> findFilter(Node node, boolean withLoad) {
-    NodeReservations reserved = state.reservations(node.id());
-    for (User user : users) {
-      boolean loaded = withLoad && !user.spec().isJob();
-      MoveTargets.Load load =
-          loaded
-              ? new MoveTargets.Load(node, 0, reserved, tasksOf(user, node))
-              : new MoveTargets.Load(node, 0, NodeReservations.none(), 0);
-      Optional<Reason> problem = user.rules().whyUnsuitable(load);
-      if (problem.isPresent()) {
-        return problem;
-      }
-      reserved = loaded ? reserved.plus(user.spec()) : reserved;
-    }
-    return Optional.empty();
-  }
-
-  private int tasksOf(User user, Node node) {
-    return (int)
-        state
-            .tasksOfService(user.service().id())
-            .filter(
-                task -> node.id().equals(task.node()) && task.shouldRun() && task.occupiesNode())
-            .count();
+    return (withLoad ? loaded : idle).findFailedFilter(node).map(it -> it.causes().getFirst());
   }
 
   private static Node asAvailable(Node node) {

@@ -354,7 +354,9 @@ public final class StandbyPlanner {
         && !progress.hasKeptFailing(other.id(), now)
         && (current.availability() == Node.Availability.DRAIN
             || placement.lacksCapacity(current)
-            || placement.sharedLabels(other) < placement.sharedLabels(current));
+            || (placement.hasConflict(current) == placement.hasConflict(other)
+                ? placement.sharedLabels(other) < placement.sharedLabels(current)
+                : placement.hasConflict(current)));
   }
 
   private Standby withTarget(Volume volume, Node node) {

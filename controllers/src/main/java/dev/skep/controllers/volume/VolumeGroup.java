@@ -9,8 +9,11 @@ import dev.skep.api.model.Task;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.VolumeUse;
+import dev.skep.api.value.SlotKey;
 import dev.skep.api.volume.Switchovers;
 import dev.skep.api.volume.VolumeMoves;
+import dev.skep.controllers.placement.MoveTargets;
+import dev.skep.controllers.placement.PlacementModel;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -33,7 +36,7 @@ record VolumeGroup(List<Volume> volumes, List<User> users) {
    * @param active whether the slot needs a running task now, unlike a scheduled job between two
    *     runs or a service that is scaled to 0
    */
-  record User(Id service, ServiceSpec spec, List<String> volumes, boolean active) {}
+  record User(Id service, SlotKey slot, ServiceSpec spec, List<String> volumes, boolean active) {}
 
   /** Returns the groups of all volumes that are bound to a node, sorted by their first name. */
   static List<VolumeGroup> on(ClusterState state, Node node) {
@@ -77,15 +80,20 @@ record VolumeGroup(List<Volume> volumes, List<User> users) {
             .tasksOfService(id)
             .filter(task -> task.shouldRun() && !task.hasCompleted())
             .filter(task -> !spec.isJob() || !task.state().isTerminal())
-            .map(task -> new User(id, spec, followed(state, spec, task), true))
+            .map(task -> new User(id, task.slotKey(), spec, followed(state, spec, task), true))
             .toList();
     Stream<User> idle =
         bound.stream()
             .map(Volume::name)
             .filter(name -> active.stream().noneMatch(user -> user.volumes.contains(name)))
             .flatMapToInt(name -> VolumeUse.slotOf(id, spec, name).stream())
-            .mapToObj(slot -> VolumeUse.of(id, spec, spec.mode(), slot))
-            .map(uses -> new User(id, spec, followed(uses.stream()), false));
+            .mapToObj(slot ->
+                new User(
+                    id,
+                    SlotKey.numbered(slot),
+                    spec,
+                    followed(VolumeUse.of(id, spec, spec.mode(), slot).stream()),
+                    false));
     return Stream.concat(active.stream(), idle);
   }
 
@@ -98,6 +106,15 @@ record VolumeGroup(List<Volume> volumes, List<User> users) {
 
   private static List<String> followed(Stream<VolumeUse> uses) {
     return uses.filter(VolumeUse::followsBinding).map(VolumeUse::name).distinct().sorted().toList();
+  }
+
+  MoveTargets targetsIn(PlacementModel model) {
+    return new MoveTargets(
+        model,
+        users.stream()
+            .map(it -> new MoveTargets.User(it.service, it.slot, it.active))
+            .distinct()
+            .toList());
   }
 
   List<String> names() {

@@ -10,12 +10,10 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
 import dev.skep.api.state.SpecModifier;
-import dev.skep.api.state.index.NodeReservations;
 import dev.skep.api.value.TaskState;
 import dev.skep.api.wire.rest.HealthView;
 import dev.skep.controllers.ClusterFixture;
 import dev.skep.controllers.health.ClusterHealth;
-import dev.skep.controllers.placement.MoveTargets;
 import dev.skep.controllers.placement.PlacementCheck;
 import dev.skep.controllers.placement.ReplacementNodes;
 import java.time.Instant;
@@ -105,16 +103,11 @@ class DiskPressureSchedulingTest {
 
   @Test
   void rebalanceMovesNoTaskToTheNode() {
-    ClusterFixture cluster = cluster("a").service("web", 1).tasks("web", "1 running@a");
-    ClusterState state = cluster.state();
-    MoveTargets targets =
-        new MoveTargets(state, state.spec(cluster.newestTask("web", 1).service()).orElseThrow());
-    MoveTargets.Load full =
-        new MoveTargets.Load(cluster.node("full"), 0, NodeReservations.none(), 0);
+    ClusterFixture cluster =
+        cluster("a").service("web", 2).tasks("web", "1 running@a", "2 running@a");
 
-    assertThat(targets.rank(List.of(full))).isEmpty();
-    assertThat(targets.whyUnsuitable(full).orElseThrow().message())
-        .isEqualTo("is under disk pressure");
+    assertThat(RebalancePlan.of(cluster.state(), cluster.service("web"), 1))
+        .isEqualTo(new RebalancePlan(List.of(), List.of("node full is under disk pressure")));
   }
 
   @Test

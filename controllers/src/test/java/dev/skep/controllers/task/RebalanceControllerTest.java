@@ -1,5 +1,8 @@
 package dev.skep.controllers.task;
 
+import static dev.skep.api.state.SpecModifier.apart;
+import static dev.skep.api.state.SpecModifier.prefer;
+import static dev.skep.api.state.SpecModifier.with;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.Id;
@@ -334,5 +337,50 @@ class RebalanceControllerTest {
     report(moved, TaskState.FAILED);
 
     assertThat(status().state()).isEqualTo(RebalanceStatus.State.FAILED);
+  }
+
+  @Test
+  void tasksReturnToPreferredNodesAndStayThere() {
+    runOnFirstNode(3, prefer("node.hostname != n1", 50));
+    request();
+    new VolumeCluster(fixture).settle();
+
+    assertThat(serving()).containsExactly(0L, 2L, 1L);
+    assertThat(status().moved()).isEqualTo(3);
+    assertThat(preview().moves()).isEmpty();
+  }
+
+  @Test
+  void moveRespectsTheRulesOfOtherServices() {
+    runOnFirstNode(3);
+    fixture.service("batch", 1, apart("web")).tasks("batch", "1 running@n2");
+
+    assertThat(preview().moves()).extracting(it -> it.target().meta().name()).containsExactly("n3");
+    assertThat(preview().skipped()).containsExactly("node n2 has a task of batch ('apart' rule)");
+  }
+
+  @Test
+  void lastTaskStaysWithItsFollower() {
+    runOnFirstNode(2, prefer("node.hostname == n2", 50));
+    fixture.service("sidecar", 1, with("web")).tasks("sidecar", "1 running@n1");
+
+    assertThat(preview().moves()).hasSize(1);
+    assertThat(preview().skipped())
+        .containsExactly("task web.1 stays for the 'with' rule of another service");
+  }
+
+  @Test
+  void servicesThatPreferEachOtherDoNotSwapNodes() {
+    runOnFirstNode(1);
+    Id cache = Samples.id("cache");
+    fixture.service("cache", 1, with("web", "", 50)).tasks("cache", "1 running@n2");
+    fixture.apply(
+        new Mutation.ReportRebalance(cache, RebalanceStatus.REQUESTED),
+        new Mutation.ReportRebalance(WEB, RebalanceStatus.REQUESTED));
+    new VolumeCluster(fixture).settleAfter(Duration.ofMinutes(1));
+
+    assertThat(serving()).containsExactlyInAnyOrder(2L, 0L, 0L);
+    assertThat(status().state()).isEqualTo(RebalanceStatus.State.COMPLETED);
+    assertThat(fixture.state().tasks()).hasSize(3);
   }
 }

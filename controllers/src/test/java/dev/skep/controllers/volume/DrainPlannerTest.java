@@ -1,12 +1,15 @@
 package dev.skep.controllers.volume;
 
+import static dev.skep.api.state.SpecModifier.apart;
 import static dev.skep.api.state.SpecModifier.constraints;
 import static dev.skep.api.state.SpecModifier.hostPort;
 import static dev.skep.api.state.SpecModifier.mode;
 import static dev.skep.api.state.SpecModifier.placement;
+import static dev.skep.api.state.SpecModifier.prefer;
 import static dev.skep.api.state.SpecModifier.replicas;
 import static dev.skep.api.state.SpecModifier.reservation;
 import static dev.skep.api.state.SpecModifier.volume;
+import static dev.skep.api.state.SpecModifier.with;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.model.ContainerSpec.Mount;
@@ -260,5 +263,72 @@ class DrainPlannerTest {
         SpecModifier.mode(new Mode.ReplicatedJob(1, 1)));
 
     assertThat(moves()).hasSize(1);
+  }
+
+  @Test
+  void volumesOfServicesThatMustRunTogetherMoveTogether() {
+    cluster.hasVolumes("a", "data", "files");
+    fixture
+        .service("db", 1, volume("data"))
+        .service("app", 1, volume("files"), constraints("node.hostname != b"), with("db"));
+
+    assertThat(moves()).containsExactly("[data, files] [app, db] c");
+  }
+
+  @Test
+  void targetAlsoSuitsAFollowerWithoutVolumes() {
+    cluster.hasVolumes("a", "data");
+    fixture
+        .service("db", 1, volume("data"))
+        .service("app", 1, constraints("node.hostname != b"), with("db"));
+    assertThat(moves()).containsExactly("[data] [db] c");
+
+    fixture.node("c", Node.Availability.PAUSE);
+    assertThat(obstacle()).contains("b does not match node.hostname != b (for app)");
+  }
+
+  @Test
+  void volumeCanMoveIfTheServiceThatItNeedsCanFollow() {
+    cluster.hasVolumes("a", "data");
+    fixture
+        .service("cache", 1, constraints("node.hostname != b"))
+        .service("db", 1, volume("data"), with("cache"));
+
+    assertThat(moves()).containsExactly("[data] [db] c");
+  }
+
+  @Test
+  void laterMoveAvoidsTheTargetOfAnEarlierOneThatItMustBeApartFrom() {
+    cluster.hasVolumes("a", "data", "queue");
+    fixture
+        .service("db", 1, volume("data"), prefer("node.hostname == c", 50))
+        .service("mq", 1, volume("queue"), prefer("node.hostname == c", 50));
+    assertThat(moves()).containsExactly("[data] [db] c", "[queue] [mq] c");
+
+    fixture.updateService("mq", apart("db"));
+    assertThat(moves()).containsExactly("[data] [db] c", "[queue] [mq] b");
+  }
+
+  @Test
+  void followerInTheSameZoneMovesAfterItsTarget() {
+    zone("a", "east");
+    zone("b", "west");
+    zone("c", "north");
+    cluster.hasVolumes("a", "data", "assets");
+    fixture
+        .service("db", 1, volume("data"))
+        .service("app", 1, volume("assets"), with("db", "node.labels.zone", 0));
+
+    assertThat(moves()).containsExactly("[data] [db] b", "[assets] [app] b");
+  }
+
+  @Test
+  void dedicatedNodesAreNoTargets() {
+    cluster.hasVolumes("a", "data");
+    fixture.service("db", 1, volume("data")).put(fixture.node("b").withDedicated("gpu"));
+    assertThat(moves()).containsExactly("[data] [db] c");
+
+    fixture.put(fixture.node("c").withDedicated("gpu"));
+    assertThat(obstacle()).contains("b is dedicated to gpu; c is dedicated to gpu");
   }
 }

@@ -38,6 +38,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /** Lists, moves, releases and removes the named local volumes of all nodes. */
 public final class VolumeOperations {
@@ -118,7 +119,7 @@ public final class VolumeOperations {
       boolean force,
       boolean ignoreBudget) {
     ChangeRequest change = authorizer.change().withForce(force);
-    AdmissionFunction start = startMove(name, node, replace, bytesPerSecond, ignoreBudget);
+    AdmissionFunction start = checkingRules(startMove(name, node, replace, bytesPerSecond, ignoreBudget), node);
     return blocking(() -> {
       checkEngines(latest(change.cluster().store()), start);
       SubmitResult result = change.submitConfirmed(start).toCompletableFuture().join();
@@ -158,6 +159,25 @@ public final class VolumeOperations {
         }
       }
       return admitted;
+    };
+  }
+
+  /** A drain does not use this check, because its moves can depend on each other. */
+  private static AdmissionFunction checkingRules(AdmissionFunction start, String node) {
+    return (state, request) -> {
+      AdmittedRequest admitted = start.evaluate(state, request);
+      List<String> moved =
+          admitted.transaction().mutations().stream()
+              .flatMap(it ->
+                  it instanceof Mutation.Put(Volume volume) && volume.move() != null
+                      ? Stream.of(volume.name())
+                      : Stream.empty())
+              .toList();
+      return admitted.withWarnings(
+          Stream.concat(
+                  admitted.warnings().stream(),
+                  VolumeImpact.checkRules(state, moved, ObjectLookup.node(state, node)).stream())
+              .toList());
     };
   }
 

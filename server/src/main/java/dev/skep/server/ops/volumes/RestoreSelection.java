@@ -10,6 +10,7 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.api.volume.BackupTargets;
 import dev.skep.api.volume.Standbys;
+import dev.skep.controllers.placement.MoveTargets;
 import dev.skep.controllers.placement.PlacementCheck;
 import java.util.Comparator;
 import java.util.List;
@@ -25,10 +26,12 @@ public final class RestoreSelection {
    */
   public static Node node(ClusterState state, String volume, String requested) {
     List<Node> home = BackupTargets.locate(state, volume);
+    MoveTargets rules = MoveTargets.of(state, List.of(volume));
     if (!requested.isEmpty()) {
       Node node = ObjectLookup.node(state, requested);
       if (!home.contains(node)) {
         VolumeImpact.requireEligible(state, volume, node);
+        rules.findConflict(node).ifPresent(VolumeImpact::reject);
       }
       return node;
     } else if (home.size() == 1 && !home.getFirst().isDown()) {
@@ -41,7 +44,7 @@ public final class RestoreSelection {
             .flatMap(name -> BackupTargets.locate(state, name).stream());
     return Stream.concat(
             related,
-            state.nodesById().stream()
+            rules.rank(state.nodesById()).stream()
                 .sorted(
                     Comparator.comparing(
                             (Node node) -> Standbys.hasOnlyCopy(state, volume, node.id()))
@@ -51,7 +54,8 @@ public final class RestoreSelection {
             followers.stream()
                 .allMatch(task ->
                     new PlacementCheck(state, task.service()).whyUnsuitable(node).isEmpty()))
-        .findFirst()
+        .filter(node -> rules.findConflict(node).isEmpty())
+        .min(Comparator.comparing(node -> rules.findConflictOrStrandedFollower(node).isPresent()))
         .orElseThrow(() ->
             Rejection.failedPrecondition(
                 "no available node can run the services of volume " + volume,

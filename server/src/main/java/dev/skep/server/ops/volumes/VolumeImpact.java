@@ -1,16 +1,22 @@
 package dev.skep.server.ops.volumes;
 
+import dev.skep.admission.decision.AdmissionWarning;
 import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.volume.VolumeLookup;
+import dev.skep.api.model.ChangeRisk;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.Reason;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.api.volume.BackupTargets;
 import dev.skep.controllers.placement.Constraint;
+import dev.skep.controllers.placement.MoveTargets;
+import dev.skep.controllers.placement.NodeEligibility;
 import dev.skep.controllers.placement.PlacementCheck;
 import java.util.List;
+import java.util.stream.Collectors;
 
 /** Predicts how a change to a volume affects the tasks that follow its binding. */
 public final class VolumeImpact {
@@ -42,6 +48,32 @@ public final class VolumeImpact {
     }
   }
 
+  /**
+   * Checks a move against the {@code with} and {@code apart} rules.
+   *
+   * @param names all volumes of the move
+   * @return a warning for each volume that has to follow in a separate move
+   * @throws dev.skep.admission.decision.RejectedException if a rule could not be met afterward
+   */
+  public static List<AdmissionWarning> checkRules(
+      ClusterState state, List<String> names, Node target) {
+    MoveTargets.findRuleAgainstMove(state, names, target).ifPresent(VolumeImpact::reject);
+    return MoveTargets.of(state, names).volumesLeftBehind(target).stream()
+        .map(name ->
+            new AdmissionWarning(
+                ChangeRisk.PINNED_TASKS,
+                "volume %1$s keeps a task from following its 'with' rule, so that task could not restart; afterward, run 'skep volume move %1$s %2$s'"
+                    .formatted(name, target.meta().name()),
+                false))
+        .toList();
+  }
+
+  static void reject(Reason conflict) {
+    throw Rejection.failedPrecondition(
+        "a 'with' or 'apart' rule could not be met: " + conflict.message(),
+        "Choose another node, move the other service first, or change the rule.");
+  }
+
   /** A stopped service or an idle job needs no capacity yet, but keeps its constraints. */
   private static void requireRestartable(
       ClusterState state, Service service, String name, Node target) {
@@ -50,7 +82,7 @@ public final class VolumeImpact {
         .filter(spec -> !spec.isOneTimeJob() && VolumeUse.pinsVolumes(spec))
         .filter(spec -> VolumeUse.isMountedBy(service.id(), spec, name))
         .filter(_ -> state.tasksOfService(service.id()).noneMatch(Task::shouldRun))
-        .filter(spec -> !Constraint.of(spec).stream().allMatch(it -> it.matches(target)))
+        .filter(spec -> !NodeEligibility.of(spec).matches(target))
         .ifPresent(spec -> {
           throw Rejection.failedPrecondition(
               "service %s uses volume %s, but could not start again on node %s, which does not match its constraints (%s)"
@@ -58,7 +90,10 @@ public final class VolumeImpact {
                       spec.name(),
                       name,
                       target.meta().name(),
-                      String.join(", ", spec.task().placement().constraints())),
+                      Constraint.of(spec).stream()
+                          .filter(it -> !it.matches(target))
+                          .map(Constraint::text)
+                          .collect(Collectors.joining(", "))),
               "Choose another node, or change the service first.");
         });
   }
