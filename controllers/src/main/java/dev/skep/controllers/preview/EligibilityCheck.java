@@ -5,11 +5,14 @@ import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.Ingress;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.ProxyService;
+import dev.skep.api.model.Reason;
+import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.Mode;
 import dev.skep.api.model.Task;
+import dev.skep.api.model.TaskSpec;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Transaction;
@@ -23,13 +26,19 @@ import dev.skep.controllers.ingress.ProxyController;
 import dev.skep.controllers.placement.NodeEligibility;
 import dev.skep.controllers.placement.NodeFit;
 import dev.skep.controllers.placement.Placement;
+import dev.skep.controllers.placement.PlacementModel;
+import dev.skep.controllers.placement.RelatedServices;
+import dev.skep.controllers.placement.RuleViolations;
 import dev.skep.controllers.runtime.Speculation;
 import dev.skep.controllers.slots.PlacedTask;
 import java.time.Instant;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.Deque;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -108,14 +117,89 @@ public final class EligibilityCheck {
   private List<Finding> run() {
     // Applying a large transaction is expensive, and the filters need the result only for nodes.
     ClusterState nodes = changedNodes.isEmpty() ? before : applyTransaction();
-    List<Id> suspects =
+    List<Id> affected =
         affectedServices(nodes)
             .filter(service -> !removedServices.contains(service) && needsTasks(spec(service)))
-            .filter(service -> !hasObviousNode(nodes, service))
             .toList();
-    return suspects.isEmpty()
-        ? List.of()
-        : schedule(changedNodes.isEmpty() ? applyTransaction() : nodes, suspects);
+    if (affected.stream()
+        .allMatch(service ->
+            !RelatedServices.exist(before, spec(service)) && hasObviousNode(nodes, service))) {
+      return List.of();
+    }
+    ClusterState after = changedNodes.isEmpty() ? applyTransaction() : nodes;
+    RuleViolations violations = new RuleViolations(new PlacementModel(after));
+    List<Id> suspects =
+        affected.stream()
+            .filter(service ->
+                !hasObviousNode(nodes, service) || dependsOnOtherTasks(after, violations, service))
+            .toList();
+    return suspects.isEmpty() ? List.of() : schedule(after, suspects);
+  }
+
+  /**
+   * Returns whether a {@code with} or {@code apart} rule applies, and no task can stay under it.
+   */
+  private boolean dependsOnOtherTasks(ClusterState after, RuleViolations violations, Id service) {
+    ServiceSpec spec = spec(service);
+    return after.service(service).isPresent()
+        && !RelatedServices.of(after, service, spec).isEmpty()
+        && before
+            .tasksOfService(service)
+            .noneMatch(task ->
+                isActive(task) && canKeep(after, spec, task) && violations.suitsCurrentSpec(task));
+  }
+
+  /** Returns the suspects, and the services that can move to meet the rules of the changed ones. */
+  private Set<Id> withRelatedServices(ClusterState after, List<Id> suspects) {
+    Set<Id> all = new LinkedHashSet<>(suspects);
+    Deque<Id> remaining =
+        new ArrayDeque<>(suspects.stream().filter(changedSpecs::containsKey).toList());
+    while (!remaining.isEmpty()) {
+      Id service = remaining.remove();
+      for (Id other : RelatedServices.of(after, service, spec(service))) {
+        if (needsTasks(spec(other))
+            && !spec(other).isJob()
+            && !removedServices.contains(other)
+            && (changedSpecs.containsKey(other) || canDisplace(service))
+            && all.add(other)) {
+          remaining.add(other);
+        }
+      }
+    }
+    return all;
+  }
+
+  /**
+   * Returns whether a service must run with one whose volume is on a changed node, directly or not.
+   * That volume can move first. If it does not, its own service is reported.
+   */
+  private boolean followsPinnedTask(ServiceSpec spec, Set<Id> visited) {
+    return spec.task().placement().affinity().stream()
+        .filter(TaskSpec.Affinity::isRule)
+        .flatMap(rule -> before.idByName(Kind.SERVICE, rule.service()).stream())
+        .filter(visited::add)
+        .anyMatch(target ->
+            before
+                    .tasksOfService(target)
+                    .anyMatch(task ->
+                        isActive(task)
+                            && changedNodes.contains(task.node())
+                            && VolumeUse.isPinned(before, task))
+                || followsPinnedTask(spec(target), visited));
+  }
+
+  /** Other tasks make way only for a task that is already on a node, or is confined to one. */
+  private boolean canDisplace(Id service) {
+    return hasVolumes(spec(service)) || before.tasksOfService(service).anyMatch(this::isActive);
+  }
+
+  /** A related service is reported only if it runs, and a rule leaves it without a node. */
+  private boolean isReported(Id service, boolean suspect, Reason reason) {
+    if (reason.has(ReasonCode.AFFINITY_MISMATCH)
+        && followsPinnedTask(spec(service), new HashSet<>())) {
+      return false;
+    }
+    return suspect || (isRunning(service) && reason.has(ReasonCode.ANTI_AFFINITY_CONFLICT));
   }
 
   private ClusterState applyTransaction() {
@@ -228,6 +312,7 @@ public final class EligibilityCheck {
 
   /** Replaces the tasks of the suspects with pending tasks, and runs the scheduler. */
   private List<Finding> schedule(ClusterState after, List<Id> suspects) {
+    Set<Id> probed = withRelatedServices(after, suspects);
     List<Mutation> mutations = new ArrayList<>();
     // A node that is connecting or was flapping accepts tasks again without any intervention.
     after
@@ -238,28 +323,30 @@ public final class EligibilityCheck {
                 node.id(), new Node.Status(Node.State.READY, "", node.status().address())))
         .forEach(mutations::add);
     Stream.of(
-            suspects.stream(),
+            probed.stream(),
             after.services().filter(Service::isRemoving).map(Service::id),
             changedSpecs.keySet().stream().filter(this::mayReleaseCapacity))
         .flatMap(services -> services)
         .distinct()
         .flatMap(after::tasksOfService)
         .forEach(task -> mutations.add(new Mutation.Delete(Kind.TASK, task.id())));
-    suspects.stream()
+    probed.stream()
         .flatMap(service -> after.service(service).stream())
         .forEach(service -> addPendingTasks(service, mutations));
 
     Placement placement =
         Placement.of(Speculation.apply(after, mutations, now).state(), now, Integer.MAX_VALUE);
-    Map<Id, String> reasons = new HashMap<>();
+    Map<Id, Reason> reasons = new HashMap<>();
     placement
         .unschedulable()
-        .forEach(group ->
-            reasons.putIfAbsent(group.tasks().getFirst().service(), group.reason().message()));
+        .forEach(group -> reasons.putIfAbsent(group.tasks().getFirst().service(), group.reason()));
     placement.assignments().forEach(assignment -> reasons.remove(assignment.task().service()));
-    return suspects.stream()
-        .filter(reasons::containsKey)
-        .map(id -> new Finding(spec(id).name(), isRunning(id), reasons.getOrDefault(id, "")))
+    return reasons.entrySet().stream()
+        .filter(it ->
+            probed.contains(it.getKey())
+                && isReported(it.getKey(), suspects.contains(it.getKey()), it.getValue()))
+        .map(it ->
+            new Finding(spec(it.getKey()).name(), isRunning(it.getKey()), it.getValue().message()))
         .sorted(Comparator.comparing(Finding::service))
         .toList();
   }

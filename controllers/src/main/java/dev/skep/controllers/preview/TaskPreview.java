@@ -1,25 +1,35 @@
 package dev.skep.controllers.preview;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.Node;
 import dev.skep.api.model.RolloutSpec;
+import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Transaction;
 import dev.skep.api.value.TaskState;
 import dev.skep.api.wire.compose.ComposeValues;
+import dev.skep.controllers.placement.PlacementCheck;
+import dev.skep.controllers.placement.PlacementModel;
+import dev.skep.controllers.placement.RelatedServices;
+import dev.skep.controllers.placement.RuleViolations;
 import dev.skep.controllers.runtime.Speculation;
 import dev.skep.controllers.slots.PlacedTask;
+import dev.skep.controllers.slots.RolloutAttempts;
 import dev.skep.controllers.slots.Slot;
 import dev.skep.controllers.slots.SlotId;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -93,9 +103,11 @@ public record TaskPreview(List<TaskChange> changes, boolean complete) {
     baseline.repeat(changed);
     complete &= baseline.settle(hasTime);
 
-    Map<SlotId, Outcome> unrelated = outcomes(state, baseline);
+    // A blocked task does not change, so its service need not be involved in the speculation.
+    Set<Id> judged = complete ? affectedServices(changed, transaction) : Set.of();
+    Map<SlotId, Outcome> unrelated = outcomes(state, baseline, judged);
     return new TaskPreview(
-        outcomes(state, changed).entrySet().stream()
+        outcomes(state, changed, judged).entrySet().stream()
             .filter(entry -> !entry.getValue().matches(unrelated.get(entry.getKey())))
             .map(entry -> entry.getValue().change())
             .sorted(ORDER)
@@ -103,7 +115,55 @@ public record TaskPreview(List<TaskChange> changes, boolean complete) {
         complete);
   }
 
-  private static Map<SlotId, Outcome> outcomes(ClusterState before, Speculation speculation) {
+  private static Set<Id> affectedServices(Speculation changed, Transaction transaction) {
+    ClusterState after = changed.state();
+    Set<Id> services = new HashSet<>(changed.services());
+    for (Mutation mutation : transaction.mutations()) {
+      if (mutation instanceof Mutation.Put(Node node)) {
+        after.tasksOnNode(node.id()).map(Task::service).forEach(services::add);
+      }
+    }
+    for (Id service : List.copyOf(services)) {
+      after
+          .spec(service)
+          .ifPresent(spec -> services.addAll(RelatedServices.of(after, service, spec)));
+    }
+    return services;
+  }
+
+  /** Adds the running tasks that an update or a rule would replace if a node could take them. */
+  private static void addBlocked(
+      ClusterState after,
+      Service service,
+      RuleViolations violations,
+      Map<SlotId, Outcome> outcomes) {
+    ServiceSpec spec = after.spec(service.id()).orElseThrow();
+    Set<Id> current = RolloutAttempts.equivalentRevisions(after, service.id(), spec);
+    PlacementCheck check = new PlacementCheck(after, service.id());
+    for (Slot slot : Slot.all(after, service.id())) {
+      slot.newestDesired()
+          .map(PlacedTask::task)
+          .filter(task -> task.state() == TaskState.RUNNING)
+          .flatMap(task ->
+              current.contains(task.revision())
+                  ? violations.whyStuck(task)
+                  : check.whyUnschedulable(task))
+          .map(reason ->
+              new TaskChange(
+                  Action.PENDING,
+                  spec.name(),
+                  slot.label(),
+                  "",
+                  "",
+                  "keeps running: " + reason.message()))
+          .ifPresent(change ->
+              outcomes.putIfAbsent(
+                  new SlotId(service.id(), slot.key()), new Outcome(change, Optional.empty())));
+    }
+  }
+
+  private static Map<SlotId, Outcome> outcomes(
+      ClusterState before, Speculation speculation, Set<Id> judged) {
     Map<SlotId, Outcome> outcomes = new HashMap<>();
     ClusterState after = speculation.state();
     for (Id service : speculation.services()) {
@@ -112,6 +172,10 @@ public record TaskPreview(List<TaskChange> changes, boolean complete) {
             .ifPresent(outcome -> outcomes.put(new SlotId(service, slot.key()), outcome));
       }
     }
+    RuleViolations violations = new RuleViolations(new PlacementModel(after));
+    judged.stream()
+        .flatMap(id -> after.service(id).stream())
+        .forEach(service -> addBlocked(after, service, violations, outcomes));
     for (Task task : speculation.canaries()) {
       ServiceSpec spec = after.serviceRevision(task.revision()).orElseThrow().spec();
       String description = spec.canary().map(TaskPreview::describe).orElse("");

@@ -1,5 +1,6 @@
 package dev.skep.controllers.preview;
 
+import static dev.skep.api.state.SpecModifier.apart;
 import static dev.skep.api.state.SpecModifier.constraints;
 import static dev.skep.api.state.SpecModifier.delay;
 import static dev.skep.api.state.SpecModifier.dependsOn;
@@ -8,6 +9,7 @@ import static dev.skep.api.state.SpecModifier.ingressPort;
 import static dev.skep.api.state.SpecModifier.mode;
 import static dev.skep.api.state.SpecModifier.ports;
 import static dev.skep.api.state.SpecModifier.replicas;
+import static dev.skep.api.state.SpecModifier.volume;
 import static dev.skep.controllers.preview.Requests.create;
 import static dev.skep.controllers.preview.Requests.drain;
 import static dev.skep.controllers.preview.Requests.label;
@@ -20,6 +22,7 @@ import dev.skep.api.model.ServiceSpec.Dependency;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Transaction;
 import dev.skep.controllers.ClusterFixture;
+import dev.skep.controllers.task.VolumeCluster;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -73,7 +76,10 @@ class TaskPreviewTest {
     assertThat(
             TaskPreview.of(
                 cluster.state(), request, cluster.now(), () -> steps.incrementAndGet() < 1_000))
-        .isEqualTo(new TaskPreview(List.of(), true));
+        .matches(TaskPreview::complete)
+        .satisfies(it ->
+            assertThat(it.changes().getFirst().reason())
+                .startsWith("keeps running: no suitable node"));
   }
 
   @Test
@@ -130,5 +136,34 @@ class TaskPreviewTest {
 
     assertThat(TaskPreview.of(cluster.state(), request, cluster.now(), () -> false).complete())
         .isFalse();
+  }
+
+  @Test
+  void apartRuleMovesTheOtherServiceIfItsOwnTaskIsPinned() {
+    VolumeCluster volumes = new VolumeCluster(cluster);
+    volumes.hasVolumes("a", "data");
+    cluster.service("db", 1, volume("data")).service("web", 1).tasks("web", "1 running@a");
+    volumes.settle();
+    List<Mutation> request = update(cluster, "db", apart("web"));
+
+    assertThat(preview(request)).containsExactly("MOVE web.1 a>b");
+    assertThat(EligibilityCheck.of(cluster.state(), transaction(request), cluster.now())).isEmpty();
+  }
+
+  @Test
+  void replicaForWhichARuleLeavesNoNodeIsPending() {
+    cluster.service("web", 3).tasks("web", "1 running@a", "2 running@a", "3 running@b");
+
+    assertThat(preview(update(cluster, "web", apart("web"))))
+        .isNotEmpty()
+        .isSubsetOf("PENDING web.1 >", "PENDING web.2 >");
+  }
+
+  @Test
+  void taskThatCannotLeaveANewlyDedicatedNodeIsPending() {
+    cluster.service("web", 1, constraints("node.hostname==a")).tasks("web", "1 running@a");
+
+    assertThat(preview(List.of(new Mutation.Put(cluster.node("a").withDedicated("gpu")))))
+        .containsExactly("PENDING web.1 >");
   }
 }
