@@ -8,6 +8,9 @@
  *   <li>{@link dev.skep.controllers.preview.TaskPreview} lists the tasks that would start, stop or
  *       move. It plays through whole rollouts, so it is used only for dry runs.
  * </ul>
+ *
+ * <p>{@link dev.skep.controllers.preview.ConcentrationCheck} predicts whether a move would let a
+ * service survive the failure of a node or zone.
  */
 @NullMarked
 package dev.skep.controllers.preview;

@@ -139,7 +139,7 @@ final class ChecklistWarnings {
                     .formatted(describe("volume", volumes), volumes.size() == 1 ? "it" : "them")));
   }
 
-  private static boolean expires(ClusterState state, Service service) {
+  static boolean expires(ClusterState state, Service service) {
     return state.stackByName(ClusterHealth.stackName(service)).map(Stack::expiry).isPresent();
   }
 

@@ -30,6 +30,9 @@ import dev.skep.api.wire.rest.StatusView.Warning;
 import dev.skep.controllers.health.ClusterHealth;
 import dev.skep.controllers.health.NotificationHealth;
 import dev.skep.controllers.health.StandbyHealth;
+import dev.skep.controllers.placement.PlacementModel;
+import dev.skep.controllers.placement.RuleViolations;
+import dev.skep.controllers.preview.ConcentrationCheck;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
@@ -50,6 +53,9 @@ final class StatusWarnings {
   /** Maximum number of services with slow stops to report, so that they hide no other warning. */
   private static final int MAX_SLOW_STOPS = 10;
 
+  /** Maximum number of services for each warning about placement, for the same reason. */
+  private static final int MAX_MISPLACED_SERVICES = 10;
+
   private StatusWarnings() {}
 
   static List<Warning> of(ClusterHealth health, NodeChecks checks) {
@@ -64,6 +70,8 @@ final class StatusWarnings {
             skippedRounds(health),
             unsuitableStandbyNodes(health.state()),
             unfencedWriters(state),
+            violatedRules(state),
+            concentratedReplicas(state),
             sharedCredentials(state),
             slowStops(state, health.now()),
             checks.warnings().stream(),
@@ -77,6 +85,29 @@ final class StatusWarnings {
         .flatMap(warnings -> warnings)
         .limit(StatusView.MAX_PROBLEMS)
         .toList();
+  }
+
+  /** Reports one task of each service that keeps running against a placement rule. */
+  private static Stream<Warning> violatedRules(ClusterState state) {
+    RuleViolations violations = new RuleViolations(new PlacementModel(state));
+    return state
+        .activeServices()
+        .sorted(Comparator.comparing(service -> service.meta().name()))
+        .flatMap(service ->
+            state
+                .tasksOfService(service.id())
+                .flatMap(task -> violations.whyStuck(task).stream())
+                .findFirst()
+                .stream())
+        .limit(MAX_MISPLACED_SERVICES)
+        .map(reason -> Warning.of(WarningReason.PLACEMENT_RULE_VIOLATED, reason.message()));
+  }
+
+  private static Stream<Warning> concentratedReplicas(ClusterState state) {
+    return ConcentrationCheck.of(
+            state, state.activeServices().filter(it -> !ChecklistWarnings.expires(state, it)))
+        .limit(MAX_MISPLACED_SERVICES)
+        .map(message -> Warning.of(WarningReason.REPLICAS_CONCENTRATED, message));
   }
 
   /** Warns before the cluster's limits reject the changes of deployers. */
