@@ -786,6 +786,21 @@ paths:
             application/json:
               schema: { $ref: "#/components/schemas/ServiceViewScaleResponse" }
         default: { $ref: "#/components/responses/Error" }
+  /services/{ref}/placement:
+    get:
+      tags: [services]
+      operationId: getServicePlacement
+      summary: Explain the placement of a service's first waiting or misplaced slot, or else of its first slot
+      parameters:
+        - $ref: "#/components/parameters/ServiceRef"
+        - $ref: "#/components/parameters/Fresh"
+      responses:
+        "200":
+          description: The rank or rejection of each node.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/PlacementView" }
+        default: { $ref: "#/components/responses/Error" }
   /services/{ref}/rebalance:
     get:
       tags: [services]
@@ -905,6 +920,25 @@ paths:
           content:
             application/json:
               schema: { $ref: "#/components/schemas/TaskView" }
+        default: { $ref: "#/components/responses/Error" }
+  /tasks/{ref}/placement:
+    get:
+      tags: [services]
+      operationId: getTaskPlacement
+      summary: Explain the placement of a task's slot
+      parameters:
+        - name: ref
+          in: path
+          required: true
+          description: The ID, unique ID prefix, or name of the task. A name selects the newest task of a slot.
+          schema: { type: string }
+        - $ref: "#/components/parameters/Fresh"
+      responses:
+        "200":
+          description: The rank or rejection of each node.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/PlacementView" }
         default: { $ref: "#/components/responses/Error" }
   /tasks/{ref}/failure:
     get:
@@ -7521,6 +7555,55 @@ components:
         identity:
           type: string
           description: The text of an age identity file to import, or empty to generate a key.
+    PlacementView:
+      description: The scheduler's judgment of the nodes for the next task of one slot. The slot's present task does not count.
+      type: object
+      required: [task, volume, nodes, omittedNodes]
+      properties:
+        task:
+          type: string
+          description: The name of the slot, such as `web.2`, or of the service if it is global.
+        volume:
+          type: string
+          description: The name of a volume that confines the slot to its current node, or empty.
+        nodes:
+          type: array
+          items: { $ref: "#/components/schemas/PlacementViewCandidate" }
+          description: Up to 15 suitable nodes from best to worst, and then up to 15 rejected ones. The current node is always listed.
+        omittedNodes:
+          type: integer
+          format: int32
+          description: The number of nodes that are not listed.
+    PlacementViewCandidate:
+      description: The judgment of one node.
+      type: object
+      required: [node, current, rank, score, tasks, notes, rejection]
+      properties:
+        node:
+          type: string
+          description: The hostname.
+        current:
+          type: boolean
+          description: Whether the node has the slot's task or volume.
+        rank:
+          type: integer
+          format: int32
+          description: The position among the suitable nodes from 1, or 0 if the node is rejected. All suitable nodes of a global service have rank 1.
+        score:
+          type: integer
+          format: int32
+          description: The sum of the weights of the service's preferences.
+        tasks:
+          type: integer
+          format: int32
+          description: The number of the service's other tasks on the node.
+        notes:
+          type: array
+          items: { type: string }
+          description: The other facts that affect the rank. Their wording can change.
+        rejection:
+          oneOf: [{ $ref: "#/components/schemas/ReasonView" }, { type: "null" }]
+          description: Why the node cannot run the task, or null if it can.
     PolicyView:
       description: A policy and its current violations.
       type: object

@@ -4,6 +4,7 @@ import dev.skep.api.model.Cluster;
 import dev.skep.api.wire.json.RecordMapper;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.api.wire.rest.DiskUsageView;
+import dev.skep.api.wire.rest.ErrorResponse;
 import dev.skep.api.wire.rest.PastFailureView;
 import dev.skep.api.wire.rest.ServiceView;
 import dev.skep.api.wire.rest.TaskView;
@@ -24,6 +25,7 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -110,6 +112,9 @@ final class DescribeCommand extends ClientCommand {
         // Other kinds have no related objects.
       }
     }
+    if (List.of("service", "task").contains(singular)) {
+      placement(path).ifPresent(it -> parts.put("placement", it));
+    }
     if (List.of("service", "stack", "task").contains(singular)) {
       List<DescribeFormatter.Failure> failures = failures(Tree.of(parts));
       parts.put("failures", RecordMapper.toTree(failures));
@@ -192,6 +197,18 @@ final class DescribeCommand extends ClientCommand {
               && volume.copies().stream().anyMatch(copy -> copy.services().contains(serviceName));
         })
         .toList();
+  }
+
+  /** Returns empty if the manager runs a release without this endpoint. */
+  private Optional<Tree> placement(String path) {
+    try {
+      return Optional.of(get(path + "/placement"));
+    } catch (DaemonException e) {
+      if (e.hasCode(ErrorResponse.NO_SUCH_ROUTE)) {
+        return Optional.empty();
+      }
+      throw e;
+    }
   }
 
   private Tree diskUsage(String nodePath) {

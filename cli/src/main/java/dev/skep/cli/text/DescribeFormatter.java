@@ -15,6 +15,7 @@ import dev.skep.api.wire.rest.JobView;
 import dev.skep.api.wire.rest.NetworkView;
 import dev.skep.api.wire.rest.NodeView;
 import dev.skep.api.wire.rest.PastFailureView;
+import dev.skep.api.wire.rest.PlacementView;
 import dev.skep.api.wire.rest.PolicyView;
 import dev.skep.api.wire.rest.QuotaView;
 import dev.skep.api.wire.rest.ServiceView;
@@ -130,6 +131,9 @@ public final class DescribeFormatter {
     }
     services(RecordMapper.readAll(description.at("services"), ServiceView.class));
     tasks(RecordMapper.readAll(description.at("tasks"), TaskView.class));
+    if (description.at("placement").isPresent()) {
+      placement(RecordMapper.read(description.at("placement"), PlacementView.class));
+    }
     for (Failure failure : RecordMapper.readAll(original.at("failures"), Failure.class)) {
       String title = failure.task().awaitsHealthCheck() ? "Pending health check" : "Last failure";
       out.add("\n" + title + " (" + HumanDuration.since(failure.task().since(), now) + "):");
@@ -148,6 +152,27 @@ public final class DescribeFormatter {
     }
     events(RecordMapper.readAll(description.at("events"), WatchEntry.class));
     return out.text();
+  }
+
+  private void placement(PlacementView placement) {
+    if (placement.nodes().size() == 1 && placement.nodes().getFirst().rejection() == null) {
+      return;
+    }
+    out.add("\nNodes for the next task of " + placement.task() + ":");
+    out.addIf(
+        !placement.volume().isEmpty(),
+        " Volume " + placement.volume() + " keeps the task on its current node.");
+    TextTable table = TextTable.of("NODE", "RANK", "SCORE", "OTHER REPLICAS", "DETAILS");
+    for (PlacementView.Candidate node : placement.nodes()) {
+      table.addRow(
+          node.node() + (node.current() ? " (current)" : ""),
+          node.rejection() == null ? String.valueOf(node.rank()) : "-",
+          String.valueOf(node.score()),
+          String.valueOf(node.tasks()),
+          node.rejection() == null ? String.join("; ", node.notes()) : node.rejection().message());
+    }
+    out.add(table.toString().stripTrailing());
+    out.addIf(placement.omittedNodes() > 0, "and " + placement.omittedNodes() + " more");
   }
 
   private void disks(DiskUsageView usage) {

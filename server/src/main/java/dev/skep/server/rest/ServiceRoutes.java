@@ -12,6 +12,7 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.api.wire.rest.RebalanceView;
 import dev.skep.api.wire.rest.ServiceView;
 import dev.skep.server.ops.ClusterReader;
+import dev.skep.server.ops.view.PlacementViews;
 import dev.skep.server.ops.view.RebalanceViews;
 import dev.skep.server.ops.view.RouteViews;
 import dev.skep.server.ops.view.ServiceViews;
@@ -55,6 +56,9 @@ final class ServiceRoutes {
             "/services/{ref}/tasks",
             (state, context) ->
                 TaskViews.all(state, state.tasksOfService(service(state, context).id()))),
+        new Read(
+            "/services/{ref}/placement",
+            (state, context) -> PlacementViews.of(state, service(state, context))),
         new Command(POST, "/services/{ref}/scale", ServiceRoutes::scale),
         new Command(
             POST,
@@ -85,6 +89,9 @@ final class ServiceRoutes {
         new Read(
             "/tasks/{ref}",
             (state, context) -> new TaskViews(state).of(task(state, context.ref()))),
+        new Read(
+            "/tasks/{ref}/placement",
+            (state, context) -> PlacementViews.of(state, task(state, context.ref()))),
         new Command(GET, "/tasks/{ref}/failure", ServiceRoutes::failure));
   }
 

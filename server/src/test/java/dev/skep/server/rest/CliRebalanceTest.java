@@ -67,4 +67,32 @@ class CliRebalanceTest {
     cli.runOk("swarm", "update", "--auto-rebalance=false");
     assertThat(state().settings().autoRebalance()).isFalse();
   }
+
+  @Test
+  void statusAdvisesARebalanceUntilTheReplicasAreSpread() {
+    assertThat(cli.skep("status").out())
+        .contains(
+            "all 4 replicas of service web are on node node-1; run 'skep service rebalance web'");
+
+    cli.runOk("service", "rebalance", "web");
+    assertThat(cli.skep("status").out()).doesNotContain("replicas of service web");
+  }
+
+  @Test
+  void describeExplainsTheRankOrRejectionOfEachNode() {
+    assertThat(cli.runOk("describe", "service", "web"))
+        .containsIgnoringWhitespaces(
+            """
+            Nodes for the next task of web.1:
+            NODE               RANK   SCORE   OTHER REPLICAS   DETAILS
+            node-2             1      0       0                0 tasks in total
+            node-1 (current)   2      0       3                4 tasks in total
+            """);
+
+    cli.runOk("node", "update", "--availability=pause", "node-2");
+    assertThat(cli.runOk("describe", "task", "web.3"))
+        .contains("next task of web.3")
+        .containsPattern("node-2 +- .* is paused");
+    assertThat(cli.runOk("describe", "service", "web", "-o", "json")).contains("NodePaused");
+  }
 }
