@@ -79,7 +79,8 @@ public final class StandbyPlacement {
                 .thenComparing(this::hasConflict)
                 .thenComparingInt(this::sharedLabels)
                 .thenComparing(node -> !hasData(node.id()))
-                .thenComparing(node -> -scores.computeIfAbsent(node.id(), _ -> loaded.score(node)))
+                .thenComparingInt(
+                    node -> -scores.computeIfAbsent(node.id(), _ -> loaded.score(node)))
                 .thenComparing(node -> standbys.getOrDefault(node.id(), 0L))
                 .thenComparingInt(node -> state.reservations(node.id()).activeTasks())
                 .thenComparing(node -> node.meta().name()))

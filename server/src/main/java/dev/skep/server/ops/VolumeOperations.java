@@ -119,7 +119,8 @@ public final class VolumeOperations {
       boolean force,
       boolean ignoreBudget) {
     ChangeRequest change = authorizer.change().withForce(force);
-    AdmissionFunction start = checkingRules(startMove(name, node, replace, bytesPerSecond, ignoreBudget), node);
+    AdmissionFunction start =
+        checkingRules(startMove(name, node, replace, bytesPerSecond, ignoreBudget), node);
     return blocking(() -> {
       checkEngines(latest(change.cluster().store()), start);
       SubmitResult result = change.submitConfirmed(start).toCompletableFuture().join();

@@ -261,4 +261,29 @@ class CliDrainVolumesTest {
 
     assertThat(running()).containsExactly("db@node-2");
   }
+
+  @Test
+  void servicesThatMustRunTogetherMoveOnlyIfAllOfThemCan() throws Exception {
+    manager.volumes(SELF).put("s_one", ROWS);
+    manager.volumes(SELF).put("s_two", ROWS);
+    Polling.until(() -> source().description().hasLocalVolume("s_two"));
+    cli.write(
+        "s.yml",
+        """
+        services:
+          db: {image: db:1, volumes: ["one:/data"]}
+          app: {image: app:1, volumes: ["two:/data"], x-skep: {placement: {with: [db]}}}
+          web: {image: web:1, x-skep: {placement: {with: [app], require: ["!node.labels.spot"]}}}
+        volumes: {one: {}, two: {}}
+        """);
+    run(0, "node update --label-add spot=yes node-2");
+    run(0, "stack deploy -c s.yml s");
+    awaitRunning("db@node-1", "mq@node-1", "s_app@node-1", "s_db@node-1", "s_web@node-1");
+    assertThat(run(1, "volume move s_one node-2").err())
+        .contains("service s_web cannot run on node node-2");
+
+    run(0, "node update --label-rm spot node-2");
+    run(0, DRAIN);
+    awaitRunning("db@node-2", "mq@node-2", "s_app@node-2", "s_db@node-2", "s_web@node-2");
+  }
 }

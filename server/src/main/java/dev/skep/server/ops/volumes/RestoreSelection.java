@@ -31,7 +31,7 @@ public final class RestoreSelection {
       Node node = ObjectLookup.node(state, requested);
       if (!home.contains(node)) {
         VolumeImpact.requireEligible(state, volume, node);
-        rules.findConflict(node).ifPresent(VolumeImpact::reject);
+        VolumeImpact.requireNoConflict(rules.findConflict(node));
       }
       return node;
     } else if (home.size() == 1 && !home.getFirst().isDown()) {

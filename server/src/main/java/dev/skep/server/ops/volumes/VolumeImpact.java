@@ -16,6 +16,7 @@ import dev.skep.controllers.placement.MoveTargets;
 import dev.skep.controllers.placement.NodeEligibility;
 import dev.skep.controllers.placement.PlacementCheck;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Collectors;
 
 /** Predicts how a change to a volume affects the tasks that follow its binding. */
@@ -57,7 +58,7 @@ public final class VolumeImpact {
    */
   public static List<AdmissionWarning> checkRules(
       ClusterState state, List<String> names, Node target) {
-    MoveTargets.findRuleAgainstMove(state, names, target).ifPresent(VolumeImpact::reject);
+    requireNoConflict(MoveTargets.findRuleAgainstMove(state, names, target));
     return MoveTargets.of(state, names).volumesLeftBehind(target).stream()
         .map(name ->
             new AdmissionWarning(
@@ -68,10 +69,12 @@ public final class VolumeImpact {
         .toList();
   }
 
-  static void reject(Reason conflict) {
-    throw Rejection.failedPrecondition(
-        "a 'with' or 'apart' rule could not be met: " + conflict.message(),
-        "Choose another node, move the other service first, or change the rule.");
+  static void requireNoConflict(Optional<Reason> conflict) {
+    if (conflict.isPresent()) {
+      throw Rejection.failedPrecondition(
+          "a 'with' or 'apart' rule could not be met: " + conflict.get().message(),
+          "Choose another node, move the other service first, or change the rule.");
+    }
   }
 
   /** A stopped service or an idle job needs no capacity yet, but keeps its constraints. */
