@@ -5,7 +5,9 @@ import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.state.Capacity;
 import dev.skep.api.state.index.NodeReservations;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
+import java.util.PriorityQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -178,6 +180,39 @@ final class CandidateNode implements Comparable<CandidateNode> {
       }
     }
     return feasible;
+  }
+
+  /**
+   * Like {@link #feasible}, but can omit nodes that rank too low to receive one of the given number
+   * of tasks. Ranking a node costs less than filtering it.
+   */
+  static List<CandidateNode> bestFeasible(
+      List<CandidateNode> nodes, TaskRequirements requirements, int tasks) {
+    if (tasks >= nodes.size()
+        || requirements.terms().assignmentAffectsOtherNodes()
+        || !requirements.spec().task().placement().spread().isEmpty()) {
+      return feasible(nodes, requirements);
+    }
+    List<CandidateNode> result = new ArrayList<>();
+    PriorityQueue<CandidateNode> best = new PriorityQueue<>(Comparator.reverseOrder());
+    @Nullable CandidateNode worst = null;
+    for (CandidateNode node : nodes) {
+      node.beginGroup(requirements);
+      if ((worst != null && node.compareTo(worst) > 0)
+          || node.firstFailedFilter(requirements) != null) {
+        continue;
+      }
+      // The scheduler can pass over such a node despite its rank.
+      boolean lastResort =
+          node.node.hasDiskPressure() || !node.expected.isEmpty() || node.countedFailures() > 0;
+      (lastResort ? result : best).add(node);
+      if (best.size() > tasks) {
+        best.remove();
+      }
+      worst = best.size() == tasks ? best.peek() : null;
+    }
+    result.addAll(best);
+    return result;
   }
 
   /** Records the assignment of one more task of the service to this node. */

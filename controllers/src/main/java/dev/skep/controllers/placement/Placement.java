@@ -12,6 +12,7 @@ import dev.skep.api.model.Volume;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.VolumeUse;
 import dev.skep.api.value.SlotKey;
+import dev.skep.controllers.placement.TaskLayout.Member;
 import dev.skep.controllers.placement.VolumeRequirement.AnyNode;
 import dev.skep.controllers.placement.VolumeRequirement.Blocked;
 import dev.skep.controllers.placement.VolumeRequirement.OnNode;
@@ -205,7 +206,8 @@ public record Placement(
     private void placeRevision(List<Task> all, ServiceSpec spec) {
       SlotRequest first = SlotRequest.of(state, all.getFirst(), spec);
       List<Task> tasks = new ArrayList<>(all);
-      if (model.requirementsOf(first).consumesCapacity()) {
+      if (model.requirementsOf(first).consumesCapacity()
+          && model.layout().members(first.service()).stream().anyMatch(Member::isLeaving)) {
         tasks.removeIf(task -> awaitsPredecessor(task, spec));
       }
       List<RelatedServices.Link> links = model.links(first);
@@ -286,14 +288,12 @@ public record Placement(
                       Constraint.label(second.node(), label)));
     }
 
-    /** Returns the planned node of a task if it is still suitable, and otherwise all that are. */
-    private List<CandidateNode> feasibleNodes(Task task, TaskRequirements requirements) {
+    /** Returns the planned node of a task if it is still suitable, and otherwise all nodes. */
+    private List<CandidateNode> candidatesFor(Task task, TaskRequirements requirements) {
       @Nullable CandidateNode node = planned.get(task.id());
-      return CandidateNode.feasible(
-          node != null && node.firstFailedFilter(requirements) == null
-              ? List.of(node)
-              : model.candidates(),
-          requirements);
+      return node != null && node.firstFailedFilter(requirements) == null
+          ? List.of(node)
+          : model.candidates();
     }
 
     private void placeGroup(List<Task> group, ServiceSpec spec) {
@@ -313,7 +313,9 @@ public record Placement(
       if (tasks.isEmpty()) {
         return;
       }
-      List<CandidateNode> nodes = feasibleNodes(tasks.getFirst(), requirements);
+      List<CandidateNode> nodes =
+          CandidateNode.bestFeasible(
+              candidatesFor(tasks.getFirst(), requirements), requirements, tasks.size());
       List<CandidateNode> lastResort = new ArrayList<>();
       nodes.removeIf(node -> node.node().hasDiskPressure() && lastResort.add(node));
       tasks = spread(tasks, nodes, requirements);
@@ -452,7 +454,8 @@ public record Placement(
     private void placeAndBind(Task task, AnyNode any, TaskRequirements requirements) {
       List<CandidateNode> feasible = new ArrayList<>();
       List<Reason> occupied = new ArrayList<>();
-      for (CandidateNode node : feasibleNodes(task, requirements)) {
+      for (CandidateNode node :
+          CandidateNode.feasible(candidatesFor(task, requirements), requirements)) {
         VolumeCopies.findIncompleteCopy(node.node(), any.volumes())
             .ifPresentOrElse(occupied::add, () -> feasible.add(node));
       }
