@@ -324,7 +324,8 @@ final class CandidateNode implements Comparable<CandidateNode> {
       return NodeFilter.PLUGINS;
     }
     for (int i = 0; i < requirements.constraints().size(); i++) {
-      if (!requirements.constraints().get(i).matches(node)) {
+      Constraint constraint = requirements.constraints().get(i);
+      if (!constraint.matches(node)) {
         return NodeFilter.CONSTRAINTS;
       }
     }
