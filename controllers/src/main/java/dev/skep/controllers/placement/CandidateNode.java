@@ -35,7 +35,7 @@ final class CandidateNode implements Comparable<CandidateNode> {
 
   private int activeTasks;
 
-  /** The service's tasks that count for spreading. Those that are being replaced do not. */
+  /** The service's tasks that count for spreading. A task that is being replaced does not. */
   private int tasksOfService;
 
   /** The service's tasks that count toward its per-node limit. As in Swarm, all desired ones do. */

@@ -164,7 +164,7 @@ final class PlacementTerms {
     List<Member> counted = new ArrayList<>();
     List<Integer> upcoming = new ArrayList<>(isOwn ? List.of() : model.expectedNodes(link.name()));
     for (Member member : members) {
-      // A canary needs no domain of its own, just like the replacement in a start-first update.
+      // A canary needs no separate domain, just like the replacement in a start-first update.
       if (member.isInSlotOf(request)
           || (isOwn && (member.request().canary() || (isRule && request.canary())))
           || (member.isLeaving() && (purpose == Purpose.STAY || !isRule))

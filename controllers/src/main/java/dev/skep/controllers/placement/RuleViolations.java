@@ -77,8 +77,8 @@ public final class RuleViolations {
   }
 
   /**
-   * Returns whether the eviction of a task that {@link #shouldLeave} can begin. Of two tasks that
-   * must be apart and can both move, only the newer one does.
+   * Returns whether the eviction of a task that {@link #shouldLeave} can begin. If two tasks must
+   * be apart and can both move, only the newer one does.
    */
   public boolean canLeave(Task task) {
     if (awaitsScheduler(request(task)) || findTarget(task).isEmpty()) {

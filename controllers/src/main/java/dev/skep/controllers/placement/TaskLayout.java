@@ -34,7 +34,7 @@ final class TaskLayout {
 
   /** How a task relates to a node. */
   enum Presence {
-    /** The task is assigned to the node and is meant to stay there. */
+    /** The task is assigned to the node and should stay there. */
     STAYING,
     /**
      * The task may still run, but is stopping, is on a drained node or has an assigned successor.
@@ -48,7 +48,7 @@ final class TaskLayout {
    * A task at a node.
    *
    * @param occupies whether the task holds resources and ports on the node
-   * @param desired whether the task is meant to run
+   * @param desired whether the task should run
    * @param ranked whether the task counts for spreading, which it does not while it is replaced
    */
   record Member(

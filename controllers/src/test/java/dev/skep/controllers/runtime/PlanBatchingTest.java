@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.skep.api.Id;
 import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.Stack;
 import dev.skep.api.model.Task;
@@ -13,6 +14,7 @@ import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
 import dev.skep.api.state.Transaction.Precondition;
 import dev.skep.api.value.Kind;
+import dev.skep.api.value.TaskState;
 import dev.skep.controllers.ClusterFixture;
 import dev.skep.controllers.Plan;
 import dev.skep.controllers.runtime.ScriptedStore.Response;
@@ -92,6 +94,24 @@ class PlanBatchingTest {
           new WorkItem<>(new SchedulerController(), SchedulerController.Scope.CLUSTER);
       assertThat(batch.add(work, List.of(), List.of(pair.getFirst()))).isTrue();
       assertThat(batch.add(work, List.of(), List.of(pair.getLast()))).isFalse();
+    }
+  }
+
+  @Test
+  void doesNotBatchEvictionWithPlanThatCouldTakeNodeOfItsReplacement() {
+    Id id = Samples.id("task");
+    Mutation evict =
+        new Mutation.SetWaitReason(Kind.TASK, id, ReasonCode.PLACEMENT_RULE_VIOLATED.of());
+    WorkItem<?, ?> work = new WorkItem<>(FakeController.emittingOneEventPerKey("a"), "a");
+    for (Mutation other :
+        List.of(
+            new Mutation.AssignTask(id, id, ""),
+            new Mutation.Put(Task.pending(id, id, id, 1, TaskState.READY)))) {
+      for (List<Mutation> pair : List.of(List.of(evict, other), List.of(other, evict))) {
+        PlanBatch batch = new PlanBatch(10, 1 << 20);
+        assertThat(batch.add(work, List.of(), List.of(pair.getFirst()))).isTrue();
+        assertThat(batch.add(work, List.of(), List.of(pair.getLast()))).isFalse();
+      }
     }
   }
 

@@ -48,7 +48,7 @@ public final class SchedulingBenchmark {
     }
   }
 
-  /** The same tasks in 1,000 services with rules should take at most twice as long to plan. */
+  /** Measures 1,000 services with rules, which should take at most twice the baseline to plan. */
   private static void compareRules(long baseline) {
     long own =
         measure(
