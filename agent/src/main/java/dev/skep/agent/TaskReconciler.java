@@ -4,6 +4,7 @@ import dev.skep.agent.fencing.LeaseManager;
 import dev.skep.agent.fencing.LeaseStatus;
 import dev.skep.agent.runtime.ContainerHandle;
 import dev.skep.agent.runtime.RuntimeFailure;
+import dev.skep.agent.task.LifecycleStatus;
 import dev.skep.agent.task.ObservedContainer;
 import dev.skep.agent.task.PullDecision;
 import dev.skep.agent.task.TaskAction;
@@ -66,6 +67,7 @@ final class TaskReconciler {
   private final Consumer<TaskReconciler> onFinished;
   private final CoalescingTask reconcileAction;
   private final StartupProbe startupProbe;
+  private final TaskLifecycle lifecycle;
   private final RemovalDelay removalDelay;
   private final Function<AssignedTask, String> pinnedHoldReason;
 
@@ -113,6 +115,9 @@ final class TaskReconciler {
     this.onFinished = onFinished;
     this.reconcileAction = scheduler.coalescing(this::reconcile);
     this.startupProbe = new StartupProbe(record, healthChecks, scheduler, this::onContainerChanged);
+    this.lifecycle =
+        new TaskLifecycle(
+            taskExecutor.runtime(), healthChecks, scheduler, this::onContainerChanged);
     this.removalDelay = new RemovalDelay(anyStopping, scheduler, this::wake);
   }
 
@@ -352,6 +357,12 @@ final class TaskReconciler {
   private TaskContext buildContext() {
     AssignedTask task = record.assigned();
     record.updateLeaseStatus(updateLease(task));
+    if (task != null && TaskLifecycle.appliesTo(task.spec().container())) {
+      record.lifecycle(lifecycle.update(task.spec().container(), record.toContext("", "")));
+    } else {
+      lifecycle.cancel();
+      record.lifecycle(LifecycleStatus.NONE);
+    }
     return task == null
         ? record.toContext("", "")
         : record.toContext(taskExecutor.describeMissing(task), holdReason(task));
@@ -363,7 +374,8 @@ final class TaskReconciler {
   }
 
   private LeaseStatus updateLease(@Nullable AssignedTask task) {
-    if (task != null && record.shouldRun()) {
+    // The isolation policy also applies during pre_stop hooks, so that they never delay a fence.
+    if (task != null && (record.shouldRun() || record.awaitsPreStop())) {
       leases.track(task, record.containerId().isEmpty());
       return leases.status(task, record.containerId());
     }

@@ -47,7 +47,7 @@ final class TaskReconcilers implements ProxyTasks {
   private final AgentScheduler scheduler;
   private final HealthCheckRunner healthChecks;
   private final Runnable onChanged;
-  private final Runnable onCompleted;
+  private final Runnable saveNow;
   private final Map<Id, TaskReconciler> reconcilers = new ConcurrentHashMap<>();
   private final CoalescingTask scanAction;
   private volatile AssignmentSource assignmentSource = AssignmentSource.UNKNOWN;
@@ -76,7 +76,7 @@ final class TaskReconcilers implements ProxyTasks {
    * Creates an empty set of reconcilers.
    *
    * @param onChanged called when an assignment or a task status changes
-   * @param onCompleted called when a task has completed
+   * @param saveNow called for a status that the next agent process cannot derive from the container
    */
   TaskReconcilers(
       TaskExecutor taskExecutor,
@@ -85,7 +85,7 @@ final class TaskReconcilers implements ProxyTasks {
       StatusOutbox outbox,
       AgentScheduler scheduler,
       Runnable onChanged,
-      Runnable onCompleted) {
+      Runnable saveNow) {
     this.taskExecutor = taskExecutor;
     this.payloads = payloads;
     this.leases = leases;
@@ -93,7 +93,7 @@ final class TaskReconcilers implements ProxyTasks {
     this.scheduler = scheduler;
     this.healthChecks = new HealthCheckRunner(taskExecutor.runtime()::runHealthCheck, scheduler);
     this.onChanged = onChanged;
-    this.onCompleted = onCompleted;
+    this.saveNow = saveNow;
     this.scanAction = scheduler.coalescing(this::scanContainers);
   }
 
@@ -228,8 +228,13 @@ final class TaskReconcilers implements ProxyTasks {
   }
 
   private void report(Id task, Task.Status status) {
-    if (status.state() == TaskState.COMPLETE) {
-      onCompleted.run();
+    boolean hasLifecycle =
+        record(task)
+            .map(TaskRecord::assigned)
+            .filter(assigned -> TaskLifecycle.appliesTo(assigned.spec().container()))
+            .isPresent();
+    if (status.state() == TaskState.COMPLETE || hasLifecycle) {
+      saveNow.run();
     }
     outbox.put(task, status);
     onChanged.run();

@@ -3,6 +3,7 @@ package dev.skep.agent;
 import dev.skep.agent.fencing.LeaseStatus;
 import dev.skep.agent.runtime.ContainerHandle;
 import dev.skep.agent.runtime.ContainerSummary;
+import dev.skep.agent.task.LifecycleStatus;
 import dev.skep.agent.task.ObservedContainer;
 import dev.skep.agent.task.TaskAction;
 import dev.skep.agent.task.TaskContext;
@@ -95,6 +96,7 @@ final class TaskRecord {
   private boolean seenStarted;
 
   private String healthCheckMessage = "";
+  private LifecycleStatus lifecycle = LifecycleStatus.NONE;
   private LeaseStatus leaseStatus = LeaseStatus.unrestricted();
 
   /** Creates a record for a task that has no assignment yet. */
@@ -162,6 +164,15 @@ final class TaskRecord {
     return !needsContainer()
         && (!inspected || hasProcess())
         && (lastAssigned == null || lastAssigned.writesToVolumeOf(other));
+  }
+
+  /** Returns whether the task must stop, but its {@code pre_stop} hooks delay the stop signal. */
+  synchronized boolean awaitsPreStop() {
+    return assigned != null
+        && !assigned.spec().container().preStop().isEmpty()
+        && !needsContainer()
+        && hasProcess()
+        && signaledAt == null;
   }
 
   /** Returns the host's ID of the main process, or empty unless the task is running. */
@@ -321,6 +332,10 @@ final class TaskRecord {
     healthCheckMessage = message;
   }
 
+  synchronized void lifecycle(LifecycleStatus status) {
+    lifecycle = status;
+  }
+
   /** Marks the task as new. It cannot have a container yet, so no inspection is needed. */
   synchronized void markNew() {
     inspected = true;
@@ -475,7 +490,8 @@ final class TaskRecord {
         rebooted ? REBOOT : interruption,
         assigned != null && assigned.oneTime(),
         pausedSince,
-        Math.max(lastStatus.oomKills(), hasProcess() ? reportedOomKills : oomKills));
+        Math.max(lastStatus.oomKills(), hasProcess() ? reportedOomKills : oomKills),
+        lifecycle);
   }
 
   /**

@@ -15,7 +15,9 @@ import dev.skep.agent.task.ObservedContainer.Health;
 import dev.skep.agent.task.ObservedContainer.Running;
 import dev.skep.api.Bytes;
 import dev.skep.api.Id;
+import dev.skep.api.model.LifecycleHook;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.ReadinessCheck;
 import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.model.VolumeStamp;
@@ -371,6 +373,16 @@ final class FaultyRuntime implements ContainerRuntime {
   }
 
   @Override
+  public int runHook(String container, LifecycleHook hook) throws RuntimeFailure {
+    return available().runHook(container, hook);
+  }
+
+  @Override
+  public int runReadinessCheck(String container, ReadinessCheck check) throws RuntimeFailure {
+    return available().runReadinessCheck(container, check);
+  }
+
+  @Override
   public void signal(ContainerHandle handle) throws RuntimeFailure {
     if (!behavior(handle).ignoresStopSignal()) {
       available().signal(handle);
@@ -458,5 +470,9 @@ final class FaultyRuntime implements ContainerRuntime {
   /** Deletes a volume as a user would. */
   void deleteVolume(String name) {
     delegate.deleteVolume(name);
+  }
+
+  void scriptCommands(SimulatedRuntime.CommandScript script) {
+    delegate.scriptCommands(script);
   }
 }

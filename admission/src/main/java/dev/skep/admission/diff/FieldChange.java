@@ -107,6 +107,7 @@ public record FieldChange(String path, String before, String after, String setBy
         value -> value.isEmpty() ? value : ComposeValues.digest(digest.apply(value));
     int option = path.lastIndexOf(VOLUME_OPTIONS);
     if (path.startsWith(ENVIRONMENT)
+        || path.contains("]." + ENVIRONMENT)
         || option >= 0
             && MountCredentials.isCredentialName(
                 path.substring(option + VOLUME_OPTIONS.length()))) {

@@ -4,7 +4,6 @@ import static java.net.HttpURLConnection.HTTP_CONFLICT;
 import static java.net.HttpURLConnection.HTTP_NOT_FOUND;
 import static java.net.HttpURLConnection.HTTP_NOT_MODIFIED;
 
-import com.github.dockerjava.api.model.Frame;
 import com.github.dockerjava.api.model.HostConfig;
 import com.github.dockerjava.api.model.LogConfig;
 import com.github.dockerjava.api.model.Mount;
@@ -28,10 +27,6 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.FutureTask;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
@@ -241,69 +236,19 @@ record DockerContainerRunner(
   private Exit exec(
       String container, List<String> command, Map<String, String> environment, long deadline)
       throws RuntimeFailure {
-    String exec =
-        engine
-            .create(docker ->
-                docker
-                    .execCreateCmd(container)
-                    .withAttachStdout(true)
-                    .withAttachStderr(true)
-                    .withCmd(command.toArray(String[]::new))
-                    .withEnv(
-                        environment.entrySet().stream()
-                            .map(it -> it.getKey() + "=" + it.getValue())
-                            .toList()))
-            .getId();
     Tail stdout = new Tail();
     Tail stderr = new Tail();
-    FutureTask<Integer> result =
-        new FutureTask<>(() -> {
-          engine.stream(
-              docker -> docker.execStartCmd(exec),
-              DockerEngine.NO_IDLE_TIMEOUT,
-              () -> {},
-              (Frame frame) ->
-                  (frame.getStreamType() == StreamType.STDERR ? stderr : stdout)
-                      .add(frame.getPayload()));
-          return exitCode(exec);
-        });
-    Thread.startVirtualThread(result);
-    try {
-      return new Exit(
-          result.get(deadline - System.nanoTime(), TimeUnit.NANOSECONDS),
-          stdout.text(),
-          stderr.text());
-    } catch (TimeoutException e) {
-      return new Exit(Exit.TIMED_OUT, stdout.text(), stderr.text());
-    } catch (ExecutionException e) {
-      if (e.getCause() instanceof RuntimeFailure failure) {
-        throw failure;
-      }
-      throw new IllegalStateException(e);
-    } catch (InterruptedException e) {
-      throw interrupted(e);
-    } finally {
-      result.cancel(true);
-    }
+    int code =
+        ContainerExec.create(engine, container, command, environment, options -> options)
+            .run(
+                Duration.ofNanos(deadline - System.nanoTime()),
+                frame ->
+                    (frame.getStreamType() == StreamType.STDERR ? stderr : stdout)
+                        .add(frame.getPayload()));
+    return new Exit(code, stdout.text(), stderr.text());
   }
 
-  /** The output can end before the command, which may have redirected it. */
-  private int exitCode(String exec) throws RuntimeFailure, InterruptedException {
-    while (true) {
-      var status =
-          engine
-              .find(docker -> docker.inspectExecCmd(exec))
-              .orElseThrow(() ->
-                  new RuntimeFailure.Unavailable(
-                      "the container was stopped, or the engine restarted"));
-      if (!Boolean.TRUE.equals(status.isRunning()) && status.getExitCodeLong() != null) {
-        return status.getExitCodeLong().intValue();
-      }
-      Thread.sleep(POLL_INTERVAL);
-    }
-  }
-
-  private static RuntimeFailure interrupted(InterruptedException cause) {
+  static RuntimeFailure interrupted(InterruptedException cause) {
     Thread.currentThread().interrupt();
     return new RuntimeFailure.Unavailable("interrupted", cause);
   }

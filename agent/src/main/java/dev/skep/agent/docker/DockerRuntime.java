@@ -34,8 +34,10 @@ import dev.skep.api.Id;
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.DiskPressure.Content;
 import dev.skep.api.model.EngineOptions.PullPolicy;
+import dev.skep.api.model.LifecycleHook;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.ReadinessCheck;
 import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.value.ImageName;
@@ -79,6 +81,7 @@ public final class DockerRuntime implements ContainerRuntime {
 
   private final Settings settings;
   private final DockerEngine engine;
+  private final LifecycleCommands commands;
   private final TaskFiles files;
   private final OverlayNetworks networks;
   private final PreviousIdentityCleaner previousIdentities;
@@ -153,6 +156,7 @@ public final class DockerRuntime implements ContainerRuntime {
     this.logs = logs;
     this.settings = settings;
     this.engine = new DockerEngine(settings.engine(), DockerEngine.Timeouts.defaults());
+    this.commands = new LifecycleCommands(engine);
     this.networks = new OverlayNetworks(engine, settings.node(), bridges, settings.procRoot());
     this.previousIdentities = new PreviousIdentityCleaner(engine, settings.node());
     this.files = new TaskFiles(settings.directory().resolve(TASK_FILES));
@@ -564,6 +568,16 @@ public final class DockerRuntime implements ContainerRuntime {
   public int runHealthCheck(String container, List<String> command)
       throws RuntimeFailure, InterruptedException {
     return HealthChecks.run(engine, container, command);
+  }
+
+  @Override
+  public int runHook(String container, LifecycleHook hook) throws RuntimeFailure {
+    return commands.runHook(container, hook);
+  }
+
+  @Override
+  public int runReadinessCheck(String container, ReadinessCheck check) throws RuntimeFailure {
+    return commands.runReadinessCheck(container, check);
   }
 
   @Override

@@ -3,9 +3,11 @@ package dev.skep.agent.runtime;
 import dev.skep.agent.task.ObservedContainer;
 import dev.skep.api.Bytes;
 import dev.skep.api.Id;
+import dev.skep.api.model.LifecycleHook;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.NodeNetworkStatus.Attachment;
 import dev.skep.api.model.NodeNetworkStatus.Condition;
+import dev.skep.api.model.ReadinessCheck;
 import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.model.VolumeStamp;
 import dev.skep.api.wire.agent.AssignedTask;
@@ -233,6 +235,24 @@ public interface ContainerRuntime extends AutoCloseable {
    */
   int runHealthCheck(String container, List<String> command)
       throws RuntimeFailure, InterruptedException;
+
+  /**
+   * Runs a hook in a container, and returns its exit code or {@link
+   * ContainerRunner.Exit#TIMED_OUT}. A command that times out is killed. If an interrupted call has
+   * left the command running, this method waits for that process instead of starting another.
+   *
+   * @throws RuntimeFailure.Rejected if the container is paused or not running
+   */
+  int runHook(String container, LifecycleHook hook) throws RuntimeFailure;
+
+  /**
+   * Runs a readiness check once, and returns its exit code or {@link
+   * ContainerRunner.Exit#TIMED_OUT}. A command that times out is killed. Until it has exited,
+   * further checks time out without starting a process.
+   *
+   * @throws RuntimeFailure.Rejected if the container is paused or not running
+   */
+  int runReadinessCheck(String container, ReadinessCheck check) throws RuntimeFailure;
 
   /** Returns what the cluster's proxy needs, or empty if this runtime does not run real proxies. */
   default Optional<ProxyHost> proxyHost() {

@@ -12,7 +12,9 @@ import dev.skep.api.Id;
 import dev.skep.api.engine.PlaceholderContext;
 import dev.skep.api.engine.VolumeOptions;
 import dev.skep.api.model.ContainerSpec.Mount;
+import dev.skep.api.model.LifecycleHook;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.ReadinessCheck;
 import dev.skep.api.model.Task.HostPort;
 import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.model.VolumeStamp;
@@ -51,6 +53,15 @@ public final class SimulatedRuntime implements ContainerRuntime {
   private final Map<String, Boolean> volumes = new ConcurrentHashMap<>();
 
   private final Map<String, VolumeStamp> stamps = new ConcurrentHashMap<>();
+
+  private volatile CommandScript script = (_, _) -> 0;
+
+  /** Simulates the commands of hooks and readiness checks. */
+  @FunctionalInterface
+  public interface CommandScript {
+    /** Returns the exit code of a command in a task's container. May block. */
+    int run(AssignedTask task, List<String> command) throws RuntimeFailure;
+  }
 
   private record Container(AssignedTask task, Present state) {}
 
@@ -194,6 +205,16 @@ public final class SimulatedRuntime implements ContainerRuntime {
   }
 
   @Override
+  public int runHook(String container, LifecycleHook hook) throws RuntimeFailure {
+    return run(container, hook.command());
+  }
+
+  @Override
+  public int runReadinessCheck(String container, ReadinessCheck check) throws RuntimeFailure {
+    return run(container, check.command());
+  }
+
+  @Override
   public void signal(ContainerHandle handle) {
     stop(handle.task(), SIGTERM_EXIT);
   }
@@ -223,6 +244,20 @@ public final class SimulatedRuntime implements ContainerRuntime {
   public void close() {
     watchers.clear();
     volumeListeners.clear();
+  }
+
+  /** Sets the results of hooks and readiness checks, which succeed by default. */
+  public void scriptCommands(CommandScript commands) {
+    script = commands;
+  }
+
+  private int run(String id, List<String> command) throws RuntimeFailure {
+    for (Container container : containers.values()) {
+      if (container.state() instanceof Running running && running.container().equals(id)) {
+        return script.run(container.task(), command);
+      }
+    }
+    throw new RuntimeFailure.Rejected("container " + id + " is not running");
   }
 
   private void stop(Id task, int exitCode) {

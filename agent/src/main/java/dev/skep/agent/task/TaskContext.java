@@ -36,6 +36,7 @@ import org.jspecify.annotations.Nullable;
  * @param oneTime whether the task performs one-time work, for which an interruption is a failure
  * @param pausedSince when the container was first seen paused, or null if it is not paused
  * @param oomKills the number of kills for lack of memory to report
+ * @param lifecycle the results of the hooks and the readiness check
  */
 public record TaskContext(
     TaskGoal goal,
@@ -56,7 +57,20 @@ public record TaskContext(
     String interruption,
     boolean oneTime,
     @Nullable Instant pausedSince,
-    int oomKills) {
+    int oomKills,
+    LifecycleStatus lifecycle) {
+
+  /**
+   * Returns whether the managers have requested a stop that has not begun, and that no fence makes
+   * urgent.
+   */
+  public boolean allowsPreStop() {
+    return goal == TaskGoal.STOP
+        && signaledAt == null
+        && fenceReason.isEmpty()
+        && failure == null
+        && !lastStatus.state().isTerminal();
+  }
 
   /**
    * An error that prevents a task from continuing.

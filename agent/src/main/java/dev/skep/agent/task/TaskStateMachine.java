@@ -1,5 +1,6 @@
 package dev.skep.agent.task;
 
+import dev.skep.agent.task.LifecycleStatus.Phase;
 import dev.skep.agent.task.ObservedContainer.Absent;
 import dev.skep.agent.task.ObservedContainer.Created;
 import dev.skep.agent.task.ObservedContainer.Exited;
@@ -86,22 +87,58 @@ public final class TaskStateMachine {
     if (!context.fenceReason().isEmpty() && context.killImmediately()) {
       return new TaskAction.Kill();
     }
+    LifecycleStatus lifecycle = context.lifecycle();
+    Status last = context.lastStatus();
+    if (context.allowsPreStop() && lifecycle.preStop().phase() == Phase.UNFINISHED) {
+      return lifecycle.preStop().hasStarted()
+          ? report(context, time, last.state(), lifecycle.preStop().message(), "", last.cause())
+          : IDLE;
+    }
     boolean shouldRun =
         (context.goal() == TaskGoal.RUN || context.goal() == TaskGoal.PREPARE)
             && context.fenceReason().isEmpty();
     boolean live = !context.lastStatus().state().isTerminal() && context.failure() == null;
-    if (!shouldRun || !live || running.health() == Health.UNHEALTHY) {
+    if (!shouldRun
+        || !live
+        || running.health() == Health.UNHEALTHY
+        || lifecycle.postStart().phase() == Phase.FAILED) {
       return stop(context, time);
+    }
+    if (lifecycle.postStart().phase() == Phase.UNFINISHED) {
+      // The task is already running if someone has restarted its container.
+      return reportUnready(
+          context,
+          time,
+          lifecycle.postStart().message(),
+          last.state() == TaskState.RUNNING ? StatusCause.NOT_READY : StatusCause.START_DELAYED);
     }
     boolean started =
         running.health() != Health.STARTING || context.lastStatus().state() == TaskState.RUNNING;
     if (started) {
-      return reportRunning(context, time);
+      return switch (lifecycle.readiness()) {
+        case READY -> reportRunning(context, time);
+        case NOT_READY ->
+            reportUnready(context, time, lifecycle.readinessMessage(), StatusCause.NOT_READY);
+        case TIMED_OUT ->
+            reportUnready(
+                context, time, lifecycle.readinessMessage(), StatusCause.READINESS_TIMED_OUT);
+        case UNKNOWN -> context.pausedSince() == null ? IDLE : reportRunning(context, time);
+      };
     }
     String message = context.healthCheckMessage();
     return message.isEmpty()
         ? report(context, time, TaskState.STARTING, "starting", "")
         : report(context, time, TaskState.STARTING, message, "", StatusCause.HEALTH_CHECK_PENDING);
+  }
+
+  /**
+   * A task is starting until it is ready for the first time, and its state never moves backward.
+   */
+  private static TaskAction reportUnready(
+      TaskContext context, Instant time, String message, StatusCause cause) {
+    boolean wasReady = context.lastStatus().state() == TaskState.RUNNING;
+    return report(
+        context, time, wasReady ? TaskState.RUNNING : TaskState.STARTING, message, "", cause);
   }
 
   private static TaskAction reportRunning(TaskContext context, Instant time) {
@@ -132,7 +169,18 @@ public final class TaskStateMachine {
   }
 
   private static TaskAction shutdown(TaskContext context, Instant time) {
-    return report(context, time, TaskState.SHUTDOWN, "shutdown", errorBeforeShutdown(context));
+    LifecycleStatus.Hooks preStop = context.lifecycle().preStop();
+    String message =
+        preStop.phase() == Phase.UNFINISHED
+            ? "exited while " + preStop.message()
+            : preStop.message();
+    return report(
+        context,
+        time,
+        TaskState.SHUTDOWN,
+        preStop.hasStarted() ? message : "shutdown",
+        errorBeforeShutdown(context),
+        preStop.phase() == Phase.FAILED ? StatusCause.PRE_STOP_FAILED : null);
   }
 
   /**
@@ -159,7 +207,8 @@ public final class TaskStateMachine {
   private static boolean stoppedAsRequested(TaskContext context, Exited container) {
     boolean killedByKernel =
         container.exitCode() == ObservedContainer.SIGKILL_EXIT_CODE && !container.cause().isEmpty();
-    return context.signaledAt() != null && context.fenceReason().isEmpty() && !killedByKernel;
+    boolean requested = context.signaledAt() != null || context.lifecycle().preStop().hasStarted();
+    return requested && context.fenceReason().isEmpty() && !killedByKernel;
   }
 
   /** Returns the next cleanup action for a terminated task whose process has exited. */
@@ -313,6 +362,9 @@ public final class TaskStateMachine {
   private static String errorOf(TaskContext context, Exited container) {
     if (!context.fenceReason().isEmpty()) {
       return "task: " + context.fenceReason();
+    }
+    if (context.lifecycle().postStart().phase() == Phase.FAILED) {
+      return "task: " + context.lifecycle().postStart().message();
     }
     if (container.health() == Health.UNHEALTHY) {
       return "task: unhealthy container";

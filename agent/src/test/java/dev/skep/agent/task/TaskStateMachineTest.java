@@ -633,7 +633,8 @@ class TaskStateMachineTest {
           "",
           false,
           null,
-          0);
+          0,
+          LifecycleStatus.NONE);
     }
   }
 }

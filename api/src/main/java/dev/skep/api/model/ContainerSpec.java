@@ -138,14 +138,16 @@ public record ContainerSpec(
   }
 
   /**
-   * Returns the time that the spec allows for its {@code post_start} hooks and its health check's
-   * start period.
+   * Returns the time that the spec allows for its {@code post_start} hooks and each check's start
+   * period.
    */
   public Duration startAllowance() {
-    Duration hooks = LifecycleHook.totalTimeout(postStart);
+    Duration time =
+        LifecycleHook.totalTimeout(postStart)
+            .plus(readiness == null ? Duration.ZERO : readiness.startPeriod());
     return healthCheck == null || healthCheck.startPeriod() == null
-        ? hooks
-        : hooks.plus(healthCheck.startPeriod());
+        ? time
+        : time.plus(healthCheck.startPeriod());
   }
 
   /** Returns the {@code post_start} and {@code pre_stop} hooks. */

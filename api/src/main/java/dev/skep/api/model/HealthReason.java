@@ -79,6 +79,7 @@ public enum HealthReason {
   VOLUME_UNAVAILABLE,
   NODE_UNAVAILABLE,
   TASK_PAUSED,
+  NOT_READY("skep service logs --tail 50 {name}", "see why the application is not ready"),
   DISK_FULL,
   ADDRESS_UNAVAILABLE,
   PORT_UNAVAILABLE,

@@ -721,6 +721,10 @@ public enum ReasonCode {
           + "the node's report.",
       "status",
       "{status}"),
+  PRE_STOP_FAILED(
+      "The task was stopped although a `pre_stop` hook had failed. `status` is the node's report.",
+      "status",
+      "{status}"),
   TASK_NOT_READY(
       "The container is running, but does not pass its readiness check. `status` is the node's report.",
       "status",

@@ -348,7 +348,17 @@ public record Task(
 
     /** Returns whether the task's container runs but does not pass its readiness check. */
     public boolean awaitsReadiness() {
-      return cause == StatusCause.NOT_READY || cause == StatusCause.READINESS_TIMED_OUT;
+      return cause == StatusCause.NOT_READY || readinessTimedOut();
+    }
+
+    /** Returns whether the task has lost its readiness, or has not become ready in time. */
+    public boolean failsReadiness() {
+      return readinessTimedOut() || (awaitsReadiness() && state == TaskState.RUNNING);
+    }
+
+    /** Returns whether the task has been unready for the start period of its readiness check. */
+    public boolean readinessTimedOut() {
+      return cause == StatusCause.READINESS_TIMED_OUT;
     }
 
     /**

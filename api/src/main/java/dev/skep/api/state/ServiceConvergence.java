@@ -59,6 +59,7 @@ final class ServiceConvergence {
     return !spec.isJob()
         && task.shouldRun()
         && task.state() == TaskState.RUNNING
+        && !task.status().awaitsReadiness()
         && since != null
         && !since.plus(spec.update().monitor()).isAfter(now);
   }

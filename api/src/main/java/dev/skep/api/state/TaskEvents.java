@@ -10,9 +10,9 @@ import dev.skep.api.value.TaskState;
 import java.util.Optional;
 
 /**
- * Records a warning when a task terminates unexpectedly, runs out of memory, or starts with {@link
- * UnmountedVolumes}. The state machine records it together with the status report, because no
- * controller acts on every failure, or acts without delay.
+ * Records a warning when a task terminates unexpectedly, runs out of memory, loses its readiness,
+ * fails a hook, or starts with {@link UnmountedVolumes}. The state machine records it together with
+ * the status report, because no controller acts on every failure, or acts without delay.
  */
 final class TaskEvents {
   private static final String SOURCE = "status";
@@ -34,6 +34,7 @@ final class TaskEvents {
                   limit == 0 ? "the task has no memory limit" : "limit: " + (limit >> 20) + " MiB");
       emit(draft, after, EventReason.TASK_OUT_OF_MEMORY, "ran out of memory", cause);
     }
+    afterLifecycleReport(draft, before, after);
     // One replica is enough to report the image.
     if (after.state() == TaskState.RUNNING
         && before.state() != TaskState.RUNNING
@@ -62,6 +63,18 @@ final class TaskEvents {
           EventReason.TASK_EXITED,
           "exited",
           "exit code 0, but the task must keep running");
+    }
+  }
+
+  /** Every task starts unready, so only a loss of readiness or a timeout is a problem. */
+  private static void afterLifecycleReport(StateDraft draft, Task before, Task after) {
+    Task.Status status = after.status();
+    if (status.cause() == Task.StatusCause.PRE_STOP_FAILED) {
+      emit(draft, after, EventReason.PRE_STOP_FAILED, "stopped", status.message());
+    } else if (!before.status().failsReadiness() && status.failsReadiness()) {
+      emit(draft, after, EventReason.TASK_NOT_READY, "is not serving", status.message());
+    } else if (before.status().failsReadiness() && after.isServing()) {
+      emit(draft, after, EventReason.TASK_READY, "is serving", "the readiness check passes");
     }
   }
 

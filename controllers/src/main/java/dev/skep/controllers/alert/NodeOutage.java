@@ -51,6 +51,7 @@ final class NodeOutage {
   private static final Set<HealthReason> CLIENT_REASONS =
       Set.of(
           HealthReason.CRASH_LOOP,
+          HealthReason.NOT_READY,
           HealthReason.REQUESTS_FAILING,
           HealthReason.DEPENDENCY_FAILED,
           HealthReason.STALLED,

@@ -29,6 +29,7 @@ record ProblemGroup(Cause cause, List<Problem> problems, boolean planned) {
       Set.of(
           HealthReason.REQUESTS_FAILING,
           HealthReason.CRASH_LOOP,
+          HealthReason.NOT_READY,
           HealthReason.ROLLED_BACK,
           HealthReason.UPDATE_PAUSED);
 

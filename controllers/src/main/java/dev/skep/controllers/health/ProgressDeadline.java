@@ -228,15 +228,11 @@ public final class ProgressDeadline {
   private static Duration expectedDelay(Task task, ServiceSpec spec) {
     ContainerSpec container = spec.task().container();
     if (!task.shouldRun()) {
-      return task.occupiesNode() ? container.effectiveStopGracePeriod() : Duration.ZERO;
+      return task.occupiesNode() ? container.maxStopDuration() : Duration.ZERO;
     }
     return switch (task.state()) {
       case PREPARING -> START_STEP;
-      case STARTING ->
-          START_STEP.plus(
-              Optional.ofNullable(container.healthCheck())
-                  .map(ContainerSpec.HealthCheck::startPeriod)
-                  .orElse(Duration.ZERO));
+      case STARTING -> START_STEP.plus(container.startAllowance());
       // The state does not record when a prepared task was allowed to start.
       case READY ->
           spec.restart()

@@ -6,6 +6,7 @@ import static dev.skep.api.model.RolloutOutcome.PROGRESSING;
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.HealthReason;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.ReadinessCheck;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
@@ -82,8 +83,8 @@ public final class RegressionCheck {
   /**
    * Returns how long a service must be monitored to notice that a rollout broke it, which is at
    * most {@link ClusterHealth#MAX_SETTLE_TIME}. This is the monitor period of its update policy. If
-   * it shares a network with a changed service, the time that its health check needs to fail is
-   * added.
+   * it shares a network with a changed service, the time that its health or readiness check needs
+   * to fail is added.
    *
    * @param changed the previous specs of the services that the rollout changes or removes
    */
@@ -100,6 +101,11 @@ public final class RegressionCheck {
               .orElse(DEFAULT_CHECK_INTERVAL);
       int retries = check.retries() > 0 ? check.retries() : DEFAULT_CHECK_RETRIES;
       period = period.plus(Collections.min(List.of(interval, max)).multipliedBy(retries));
+    }
+    @Nullable ReadinessCheck readiness = spec.task().container().readiness();
+    if (readiness != null && changed.stream().anyMatch(other -> shareNetwork(spec, other))) {
+      Duration detection = readiness.interval().multipliedBy(readiness.retries());
+      period = Collections.max(List.of(period, spec.update().monitor().plus(detection)));
     }
     return Collections.min(List.of(period, max));
   }
@@ -175,6 +181,9 @@ public final class RegressionCheck {
       return overdue || stranded.stream().allMatch(it -> health.ofTasks(it).is(HealthView.DEGRADED))
           ? Verdict.UNRELATED
           : Verdict.UNDECIDED;
+    } else if (condition.is(HealthReason.NOT_READY)) {
+      // A task that needs a restarted service becomes ready again by itself.
+      return overdue ? Verdict.BROKEN : Verdict.UNDECIDED;
     } else if (condition.is(HealthView.DEGRADED) && !condition.is(HealthReason.CRASH_LOOP)) {
       return condition.isAny(REGRESSIONS) ? Verdict.BROKEN : Verdict.UNRELATED;
     } else if (overdue) {

@@ -324,11 +324,13 @@ final class ServiceHealth {
             node.availability() == Node.Availability.PAUSE && eligibility.canKeepTask(node));
   }
 
-  /** Returns a message suffix if a task is slow to pass its health check. */
+  /** Returns a message suffix if a task is slow to pass its health or readiness check. */
   private String describeHealthCheck() {
     return state
         .tasksOfService(service.id())
-        .filter(task -> task.shouldRun() && task.status().awaitsHealthCheck())
+        .filter(task ->
+            task.shouldRun()
+                && (task.status().awaitsHealthCheck() || task.status().awaitsReadiness()))
         .filter(task ->
             Optional.ofNullable(task.node()).flatMap(state::node).filter(Node::isDown).isEmpty())
         .min(Comparator.comparing((Task task) -> task.meta().createdAt()).thenComparing(Task::id))

@@ -16,6 +16,7 @@ import dev.skep.api.value.TaskState;
 import dev.skep.api.wire.rest.ProgressView;
 import dev.skep.api.wire.rest.ReasonView;
 import dev.skep.api.wire.rest.TaskView;
+import dev.skep.controllers.slots.PlacedTask;
 import dev.skep.controllers.slots.RolloutAttempts;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -176,7 +177,7 @@ public final class ServiceProgress {
         progressState.equals(ProgressView.DONE) ? null : ReasonView.ofNullable(reason()),
         done,
         total,
-        slots.stream().allMatch(SlotProgress::isIdle),
+        slots.stream().allMatch(SlotProgress::isIdle) && !runsPreStop(),
         state.tasksOfService(service.id()).anyMatch(ServiceProgress::isStopping),
         monitor().toMillis(),
         update != null && update.state() == UpdateStatus.State.ROLLBACK_STARTED
@@ -194,6 +195,12 @@ public final class ServiceProgress {
                     TaskMessages.signature(task.status()),
                     taskViews.apply(task)))
             .toList());
+  }
+
+  private boolean runsPreStop() {
+    return state
+        .tasksOfService(service.id())
+        .anyMatch(task -> PlacedTask.preStopTimeout(task, state).isPositive());
   }
 
   private String warning() {
@@ -374,7 +381,8 @@ public final class ServiceProgress {
       return new ProgressView.Slot(number, "", "");
     }
     SlotProgress slot = slots.get(index);
-    TaskState taskState = slot.newest().state();
+    TaskState taskState =
+        slot.newest().status().awaitsReadiness() ? TaskState.STARTING : slot.newest().state();
     String node = slot.nodeName();
     String location = global ? "" : node;
     return new ProgressView.Slot(

@@ -87,7 +87,8 @@ record SlotHealth(ClusterState state, Instant now, ServiceSpec spec, RolloutAtte
   }
 
   /**
-   * Returns the condition of a task that waits for a node, a volume, or an address, or is paused.
+   * Returns the condition of a task that waits for a node, a volume, or an address, or is unready
+   * or paused.
    */
   Optional<HealthView> blocked(Task task, List<Task> history, Optional<Reason> waitReason) {
     Optional<Node> node = Optional.ofNullable(task.node()).flatMap(state::node);
@@ -119,6 +120,9 @@ record SlotHealth(ClusterState state, Instant now, ServiceSpec spec, RolloutAtte
       return Optional.of(
           degraded(HealthReason.DISK_FULL, message, since)
               .withRemedy("skep describe node " + nodeName, "see which disk is full"));
+    } else if (task.status().failsReadiness()) {
+      String message = "the task on node %s is %s".formatted(nodeName, task.status().message());
+      return Optional.of(degraded(HealthReason.NOT_READY, message, task.status().at()));
     } else if (task.state() == TaskState.RUNNING && !task.isServing()) {
       String unpause = "docker unpause " + task.name(spec.name());
       String message = "the container is paused; run '%s' on node %s".formatted(unpause, nodeName);

@@ -33,9 +33,10 @@ record SlotProgress(ClusterState state, List<Task> tasks, Task latest) {
         && nodeOf(task).filter(node -> !node.isDown() && !node.isAwaited()).isPresent();
   }
 
-  /** Returns whether the last attempt has failed and has no replacement. */
+  /** Returns whether the last attempt has failed and has no replacement, or stays unready. */
   boolean hasFailed() {
-    return hasEnded() && newest().state() != TaskState.COMPLETE;
+    return (hasEnded() && newest().state() != TaskState.COMPLETE)
+        || (newest().shouldRun() && newest().status().readinessTimedOut() && !isConverged());
   }
 
   private boolean hasEnded() {

@@ -100,6 +100,8 @@ public final class ClusterNetworks {
         || after.holdsAddresses()
             && (!Objects.equals(before.node(), after.node())
                 || NetworkCollector.isRunning(before) != NetworkCollector.isRunning(after)
+                || NetworkCollector.hasLostReadiness(before)
+                    != NetworkCollector.hasLostReadiness(after)
                 || before.shouldRun() != after.shouldRun()
                 || !NetworkCollector.containerId(before)
                     .equals(NetworkCollector.containerId(after)));

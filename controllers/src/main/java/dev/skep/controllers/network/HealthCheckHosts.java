@@ -42,16 +42,21 @@ final class HealthCheckHosts {
   private HealthCheckHosts() {}
 
   /**
-   * Returns the service name and aliases that the health check uses as a host, in lowercase and
-   * sorted. The result is empty if the spec has no health check command.
+   * Returns the service name and aliases that the health or readiness check uses as a host, in
+   * lowercase and sorted. The result is empty if the spec has no such command.
    */
   static List<String> ownNames(ServiceSpec spec) {
     ContainerSpec container = spec.task().container();
     ContainerSpec.HealthCheck check = container.healthCheck();
-    if (check == null || check.test().isEmpty()) {
+    List<String> test = new ArrayList<>(check == null ? List.of() : check.test());
+    if (container.readiness() != null) {
+      test.add(";");
+      test.addAll(container.readiness().test());
+    }
+    if (test.isEmpty()) {
       return List.of();
     }
-    Set<String> hosts = hosts(expand(String.join(" ", check.test()), container.env()));
+    Set<String> hosts = hosts(expand(String.join(" ", test), container.env()));
     List<String> names = new ArrayList<>(List.of(spec.name()));
     spec.task().networks().forEach(attachment -> names.addAll(attachment.aliases()));
     return names.stream()

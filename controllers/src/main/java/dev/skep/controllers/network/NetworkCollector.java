@@ -13,6 +13,7 @@ import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.value.Kind;
+import dev.skep.api.value.TaskState;
 import dev.skep.api.wire.agent.NodeNetworks.Backend;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -190,13 +191,34 @@ final class NetworkCollector {
       return Backend.State.UNAVAILABLE;
     }
     if (!isRunning(task)) {
-      return task.shouldRun() ? Backend.State.STARTING : Backend.State.UNAVAILABLE;
+      if (!task.shouldRun()) {
+        return hasLostReadiness(task) || runsPreStop(task)
+            ? Backend.State.DRAINING
+            : Backend.State.UNAVAILABLE;
+      } else if (hasLostReadiness(task)) {
+        return Backend.State.UNREADY;
+      }
+      // The slot's hostname stays with the previous task while its hooks run.
+      return state.tasksInSlot(task.service(), task.slotKey()).anyMatch(this::runsPreStop)
+          ? Backend.State.UNAVAILABLE
+          : Backend.State.STARTING;
     }
     if (task.canary()) {
       // The canary of an update that has failed or was replaced gets no more requests.
       return task.shouldRun() && updated ? Backend.State.CANARY : Backend.State.DRAINING;
     }
     return task.shouldRun() ? Backend.State.SERVING : Backend.State.DRAINING;
+  }
+
+  private boolean runsPreStop(Task task) {
+    return !task.shouldRun()
+        && task.holdsAddresses()
+        && !downNodes.contains(task.node())
+        && !spec(task.revision()).task().container().preStop().isEmpty();
+  }
+
+  static boolean hasLostReadiness(Task task) {
+    return task.state() == TaskState.RUNNING && task.status().awaitsReadiness();
   }
 
   private ServiceSpec spec(Id revision) {

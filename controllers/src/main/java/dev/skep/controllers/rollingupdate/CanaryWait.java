@@ -36,6 +36,7 @@ record CanaryWait(Reason reason, Optional<Instant> until) {
             .flatMap(slot -> slot.newestDesired().stream())
             .filter(
                 placed -> !placed.needsReplacement() && placed.task().state() == TaskState.RUNNING)
+            .filter(placed -> !placed.task().status().awaitsReadiness())
             .flatMap(placed -> Stream.ofNullable(placed.task().status().runningSince()))
             .toList();
     if (starts.size() < canary.replicas()) {

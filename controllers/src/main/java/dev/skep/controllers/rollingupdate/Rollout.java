@@ -147,13 +147,15 @@ record Rollout(
 
   /**
    * Returns the slots that are still being updated: their first new task is not running yet, or has
-   * been running for less than the update delay.
+   * been running for less than the update delay. A new task also holds its slot while it is
+   * unready, until that counts as a failure.
    */
   List<Slot> inProgress(Instant now) {
     return slots.stream()
         .filter(slot ->
-            firstUpdatedTask(slot)
-                .map(task -> !isSettled(task, now))
+            unreadyTask(slot)
+                .map(task -> !task.status().readinessTimedOut())
+                .or(() -> firstUpdatedTask(slot).map(task -> !isSettled(task, now)))
                 .orElseGet(() -> isStartingCurrentSpec(slot)))
         .toList();
   }
@@ -170,6 +172,36 @@ record Rollout(
             .filter(task -> task.partOfRollout() && !task.wasAttempted())
             .filter(task -> attempts().includes(task) || slot.isRestarting())
             .isPresent();
+  }
+
+  /**
+   * Returns the slot's new task if it is unready. The tasks that a rollback keeps do not count,
+   * because they may need that rollback to become ready.
+   */
+  private Optional<Task> unreadyTask(Slot slot) {
+    return slot.newestDesired()
+        .map(PlacedTask::task)
+        .filter(task -> task.status().awaitsReadiness() && attempts().includes(task))
+        // A task that is starting for another reason, such as a scale-up, is not part of the
+        // update.
+        .filter(task -> task.partOfRollout() || task.status().failsReadiness())
+        .filter(task ->
+            !task.meta().createdAt().isBefore(status.startedAt()) || isStartingCurrentSpec(slot));
+  }
+
+  /** Returns the wait reason for new tasks that have lost their readiness, but have not failed. */
+  Optional<Reason> unreadySlotsReason() {
+    List<Slot> unready =
+        slots.stream()
+            .filter(slot ->
+                unreadyTask(slot)
+                    .filter(task ->
+                        task.status().failsReadiness() && !task.status().readinessTimedOut())
+                    .isPresent())
+            .toList();
+    return unready.isEmpty()
+        ? Optional.empty()
+        : Optional.of(ReasonCode.UPDATED_TASKS_NOT_READY.of(Slot.describe(unready)));
   }
 
   /** Returns the tasks with the current spec that are waiting for a node. */
@@ -240,17 +272,23 @@ record Rollout(
    */
   private static Optional<Instant> settledAt(Task task, Duration after) {
     return Optional.ofNullable(task.status().runningSince())
-        .or(() -> Optional.of(task.status().at()).filter(_ -> task.wasAttempted()))
+        .or(() ->
+            Optional.of(task.status().at())
+                .filter(_ -> task.wasAttempted() || task.status().readinessTimedOut()))
         .map(at -> at.plus(after));
   }
 
   /**
-   * Returns the tasks that failed within the monitoring period and have not been counted yet,
-   * oldest first.
+   * Returns the tasks that failed within the monitoring period or stayed unready, and have not been
+   * counted yet, oldest first.
    */
   List<Task> newFailures() {
     return service.slots().stream()
-        .flatMap(slot -> firstUpdatedTask(slot).filter(task -> failedEarly(slot, task)).stream())
+        .flatMap(slot ->
+            firstUpdatedTask(slot)
+                .filter(task -> failedEarly(slot, task))
+                .or(() -> unreadyTask(slot).filter(task -> task.status().readinessTimedOut()))
+                .stream())
         .filter(task -> !status.failed().contains(task.id()))
         .sorted(Comparator.comparing((Task task) -> task.status().at()).thenComparing(Task::id))
         .toList();

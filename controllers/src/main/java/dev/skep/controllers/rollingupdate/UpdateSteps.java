@@ -129,7 +129,8 @@ final class UpdateSteps {
         rollout.hasSurplus() ? Optional.empty() : updateNextBatch(rollout);
     if (rollout.outdated().isEmpty() && changes.isEmpty()) {
       status = completeIfMonitored(rollout, status);
-      waitReason = extension(status).or(rollout::stalledSlotsReason);
+      waitReason =
+          extension(status).or(rollout::stalledSlotsReason).or(rollout::unreadySlotsReason);
     } else {
       status = status.withCheckRequestedAt(null);
     }
@@ -407,6 +408,7 @@ final class UpdateSteps {
             ? slot.desiredTasks().reversed().stream()
                 .filter(placed ->
                     placed.task().state() == TaskState.RUNNING && !placed.needsReplacement())
+                .sorted(Comparator.comparing(placed -> placed.task().status().awaitsReadiness()))
                 .limit(1)
                 .toList()
             : List.of();
@@ -427,7 +429,10 @@ final class UpdateSteps {
 
   private UpdateStatus completeIfMonitored(Rollout rollout, UpdateStatus status) {
     Optional<Instant> end = rollout.monitorDeadline();
-    if (end.isEmpty() || rollout.hasOverlappingTasks() || rollout.awaitsRestart()) {
+    if (end.isEmpty()
+        || rollout.hasOverlappingTasks()
+        || rollout.awaitsRestart()
+        || rollout.unreadySlotsReason().isPresent()) {
       return status.withCheckRequestedAt(null);
     }
     if (now.isBefore(end.get())) {
@@ -483,15 +488,17 @@ final class UpdateSteps {
    * before a client reads it.
    */
   private static Reason taskFailure(Rollout rollout, Id task) {
-    String error =
-        rollout.service().slots().stream()
-            .flatMap(slot -> slot.tasks().stream())
-            .map(PlacedTask::task)
-            .filter(found -> found.id().equals(task))
-            .map(found -> found.status().error())
-            .findFirst()
-            .orElse("");
-    return ReasonCode.TASK_FAILED.of(task, error);
+    return rollout.service().slots().stream()
+        .flatMap(slot -> slot.tasks().stream())
+        .map(PlacedTask::task)
+        .filter(found -> found.id().equals(task))
+        .map(Task::status)
+        .map(found ->
+            found.readinessTimedOut()
+                ? ReasonCode.READINESS_TIMED_OUT.of(task, found.message())
+                : ReasonCode.TASK_FAILED.of(task, found.error()))
+        .findFirst()
+        .orElseGet(() -> ReasonCode.TASK_FAILED.of(task, ""));
   }
 
   private void report(UpdateStatus status) {

@@ -132,7 +132,9 @@ public final class Canaries {
     return currentSlots(view).stream()
         .flatMap(slot -> slot.retainedTasks().stream())
         .map(PlacedTask::task)
-        .filter(task -> isCurrent(view, task) && hasFailed(task))
+        .filter(task ->
+            isCurrent(view, task)
+                && (hasFailed(task) || (task.shouldRun() && task.status().readinessTimedOut())))
         .findFirst();
   }
 

@@ -160,12 +160,17 @@ record DependencyCondition(
     return equivalentRevisions.contains(placed.task().revision());
   }
 
-  /** Returns whether the task's process has started, regardless of its health. */
+  /**
+   * Returns whether the task's process has started and its hooks have run, regardless of its
+   * health.
+   */
   static boolean hasStarted(Task task) {
     @Nullable ContainerStatus container = task.status().container();
     boolean hasProcess = container != null && container.pid() != 0;
     return task.status().runningSince() != null
-        || (task.state() == TaskState.STARTING && hasProcess);
+        || (task.state() == TaskState.STARTING
+            && hasProcess
+            && task.status().cause() != Task.StatusCause.START_DELAYED);
   }
 
   /**

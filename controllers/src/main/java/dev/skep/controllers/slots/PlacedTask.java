@@ -1,6 +1,7 @@
 package dev.skep.controllers.slots;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.LifecycleHook;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec.UpdatePolicy.Order;
@@ -10,6 +11,7 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.OneTimeWork;
 import dev.skep.api.value.TaskState;
 import dev.skep.api.volume.Switchovers;
+import java.time.Duration;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -70,6 +72,16 @@ public record PlacedTask(
             && DisruptionBudget.covers(state, task.service());
     return new PlacedTask(
         task, node, outlastsDrain && !finishesFirst, awaitsSwitchover, volume, finishesFirst);
+  }
+
+  /** Returns how long hooks can delay the stop signal of a task that is stopping, or else zero. */
+  public static Duration preStopTimeout(Task task, ClusterState state) {
+    return task.shouldRun() || !task.occupiesNode() || of(task, state).isOnLostNode()
+        ? Duration.ZERO
+        : state
+            .serviceRevision(task.revision())
+            .map(it -> LifecycleHook.totalTimeout(it.spec().task().container().preStop()))
+            .orElse(Duration.ZERO);
   }
 
   private static boolean startsFirst(Id service, ClusterState state) {

@@ -150,10 +150,11 @@ public record Slot(SlotKey key, String label, List<PlacedTask> tasks) {
     return desiredTasks.isEmpty() ? Optional.empty() : Optional.of(desiredTasks.getLast());
   }
 
-  /** Returns whether the newest desired task is running. */
+  /** Returns whether the newest desired task is running and ready. */
   public boolean isRunning() {
     return newestDesired()
         .filter(candidate -> candidate.task().state() == TaskState.RUNNING)
+        .filter(candidate -> !candidate.task().status().awaitsReadiness())
         .isPresent();
   }
 

@@ -27,8 +27,8 @@ public record SlotId(Id service, SlotKey key) {
 
   /**
    * Returns the slot that needs reconciliation after a change: a task was created or deleted,
-   * started running, terminated, or got a new desired state or revision. Intermediate startup
-   * states are ignored.
+   * started running, changed its readiness, terminated, or got a new desired state or revision.
+   * Intermediate startup states are ignored.
    */
   public static Optional<SlotId> affectedBy(Change change) {
     return switch (change) {
@@ -65,10 +65,17 @@ public record SlotId(Id service, SlotKey key) {
         && state.tasksInSlot(after.service(), after.slotKey()).limit(2).count() == 1;
   }
 
+  /** Returns whether a task has lost or regained its readiness, or its check has timed out. */
+  public static boolean changesReadiness(Task before, Task after) {
+    return before.status().failsReadiness() != after.status().failsReadiness()
+        || before.status().readinessTimedOut() != after.status().readinessTimedOut();
+  }
+
   private static boolean isSignificant(Task before, Task after) {
     boolean progressed =
         before.state() != after.state() && !TaskState.RUNNING.isAfter(after.state());
     return progressed
+        || changesReadiness(before, after)
         || before.desired() != after.desired()
         || !before.revision().equals(after.revision());
   }

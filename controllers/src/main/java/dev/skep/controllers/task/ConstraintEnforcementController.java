@@ -1,6 +1,8 @@
 package dev.skep.controllers.task;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.ContainerSpec;
+import dev.skep.api.model.LifecycleHook;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
@@ -126,6 +128,8 @@ public final class ConstraintEnforcementController
       case Change.Updated(Task before, Task after)
           when before.shouldRun() != after.shouldRun()
               || !before.revision().equals(after.revision()) ->
+          Set.of(after.service());
+      case Change.Updated(Task before, Task after) when SlotId.changesReadiness(before, after) ->
           Set.of(after.service());
       // The next eviction can begin once a replacement is running or is found to be unschedulable.
       case Change.Updated(Task before, Task after)
@@ -285,8 +289,20 @@ public final class ConstraintEnforcementController
     return Optional.ofNullable(task.status().runningSince())
         .map(since -> since.plus(delay))
         .or(() ->
-            Optional.of(task.meta().createdAt().plus(Eviction.REPLACEMENT_TIMEOUT))
+            Optional.of(
+                    task.meta()
+                        .createdAt()
+                        .plus(Eviction.REPLACEMENT_TIMEOUT)
+                        .plus(lifecycleTime(state, task)))
                 .filter(_ -> state.waitReason(task.id()).isEmpty()));
+  }
+
+  /** Returns the time that hooks and the readiness check can add to the replacement of a task. */
+  private static Duration lifecycleTime(ClusterState state, Task task) {
+    ContainerSpec container =
+        state.serviceRevision(task.revision()).orElseThrow().spec().task().container();
+    return LifecycleHook.totalTimeout(container.hooks())
+        .plus(container.readiness() == null ? Duration.ZERO : container.readiness().startPeriod());
   }
 
   /** Returns whether the last task that ran in the slot before the given task was evicted. */

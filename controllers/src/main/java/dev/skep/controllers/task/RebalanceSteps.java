@@ -148,6 +148,9 @@ final class RebalanceSteps {
     if (task.state().isTerminal()) {
       return Optional.of(prefix + describeTermination(task));
     }
+    if (task.status().readinessTimedOut()) {
+      return Optional.of(prefix + "the new task is " + task.status().message());
+    }
     if (next.needsReplacement() || violations.contains(next)) {
       return Optional.of(prefix + "the node is down, drained or no longer suitable");
     }

@@ -392,8 +392,9 @@ public final class RestartController implements Controller<SlotId, SlotView> {
     Instant delayEnd = delayEnd(view, waiting);
     boolean slotIsFree =
         predecessors(view, waiting).stream().noneMatch(candidate -> blocks(view, candidate));
+    Duration timeout = OLD_TASK_TIMEOUT.plus(view.preStopTimeout());
     Instant earliest =
-        slotIsFree ? delayEnd : latest(delayEnd, task.meta().createdAt().plus(OLD_TASK_TIMEOUT));
+        slotIsFree ? delayEnd : latest(delayEnd, task.meta().createdAt().plus(timeout));
     if (now.isBefore(earliest)) {
       // A delay applies only if the previous task has the same task template.
       Optional<Reason> reason =
@@ -402,7 +403,7 @@ public final class RestartController implements Controller<SlotId, SlotView> {
               : Optional.empty();
       return withWaitReason(view, task, reason, Plan.requeueAt(earliest));
     }
-    String message = startMessage(slotIsFree, delayEnd.isAfter(task.meta().createdAt()));
+    String message = startMessage(slotIsFree, timeout, delayEnd.isAfter(task.meta().createdAt()));
     Plan startPlan =
         Plan.of(
             List.of(
@@ -411,11 +412,9 @@ public final class RestartController implements Controller<SlotId, SlotView> {
     return withWaitReason(view, task, startPlan);
   }
 
-  private static String startMessage(boolean slotIsFree, boolean wasDelayed) {
+  private static String startMessage(boolean slotIsFree, Duration timeout, boolean wasDelayed) {
     if (!slotIsFree) {
-      return "starting because the previous task did not stop within "
-          + OLD_TASK_TIMEOUT.toSeconds()
-          + " s";
+      return "starting because the previous task did not stop within " + timeout.toSeconds() + " s";
     }
     return wasDelayed
         ? "starting because the restart delay has elapsed"

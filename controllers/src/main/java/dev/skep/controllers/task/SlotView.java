@@ -44,6 +44,7 @@ import java.util.function.BiFunction;
  *     it replaces
  * @param waitReason the stored wait reason of the newest desired task; empty if there is none
  * @param volumeWait why the newest desired task waits for the node of its volume, if it does
+ * @param preStopTimeout the longest time for which hooks delay a stop that is in progress
  * @param taskIds derives the IDs of new tasks
  * @param oneTime whether the service performs {@linkplain OneTimeWork one-time work}
  * @param deferredEviction the eviction that waits for the newest desired task to finish, if any
@@ -59,6 +60,7 @@ public record SlotView(
     boolean startsFirst,
     Optional<Reason> waitReason,
     Optional<Reason> volumeWait,
+    Duration preStopTimeout,
     TaskIds taskIds,
     boolean oneTime,
     Optional<DeferredEviction> deferredEviction,
@@ -146,6 +148,9 @@ public record SlotView(
                     state,
                     placed.volume().orElseThrow().volume().name(),
                     placed.node().orElseThrow())),
+        slot.tasks().stream()
+            .map(it -> PlacedTask.preStopTimeout(it.task(), state))
+            .reduce(Duration.ZERO, Duration::plus),
         TaskIds.of(state),
         OneTimeWork.isPerformedBy(state, service.id()),
         newestDesired.flatMap(placed -> DeferredEviction.of(state, placed)),

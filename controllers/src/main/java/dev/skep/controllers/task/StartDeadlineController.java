@@ -1,6 +1,5 @@
 package dev.skep.controllers.task;
 
-import dev.skep.api.model.ContainerSpec.HealthCheck;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.ServiceSpec;
@@ -27,7 +26,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Evicts tasks that do not start within their deadline, so that they can be retried on another
@@ -61,7 +59,7 @@ public final class StartDeadlineController
    * @param accepted the time for the node to begin preparing the task
    * @param preparing the time to pull the image and create the container
    * @param starting the time for the task to start and, if it has a health check, become healthy;
-   *     the start period of the health check is added to it
+   *     the start periods and hook timeouts of its spec are added to it
    */
   public record Timeouts(
       Duration assigned, Duration accepted, Duration preparing, Duration starting) {
@@ -82,14 +80,9 @@ public final class StartDeadlineController
         case ASSIGNED -> Optional.of(assigned);
         case ACCEPTED -> Optional.of(accepted);
         case PREPARING -> Optional.of(preparing);
-        case STARTING -> Optional.of(starting.plus(startPeriod(spec)));
+        case STARTING -> Optional.of(starting.plus(spec.task().container().startAllowance()));
         default -> Optional.empty();
       };
-    }
-
-    private static Duration startPeriod(ServiceSpec spec) {
-      @Nullable HealthCheck check = spec.task().container().healthCheck();
-      return check == null || check.startPeriod() == null ? Duration.ZERO : check.startPeriod();
     }
   }
 
@@ -204,7 +197,7 @@ public final class StartDeadlineController
 
   /**
    * Returns whether a task can be evicted for missing its deadline. Its node must be ready, because
-   * otherwise its progress is unknown.
+   * otherwise its progress is unknown. A readiness check never stops a task.
    */
   private static boolean canTimeOut(View view, PlacedTask placed) {
     boolean nodeReady =
@@ -216,6 +209,7 @@ public final class StartDeadlineController
                 .filter(NodeEligibility.of(view.slot().spec())::canKeepTask)
                 .isPresent();
     return nodeReady
+        && !placed.task().status().awaitsReadiness()
         && nodeEligible
         && !placed.needsReplacement()
         && !view.slot().slot().isMoving()

@@ -43,6 +43,8 @@ final class NameIndex {
     SERVICE,
     /** A starting task whose hostname is the name of its own service. */
     STARTING_TASK_OF_SERVICE,
+    /** A stopping task with such a hostname, which its {@code pre_stop} hook may need. */
+    DRAINING_TASK_OF_SERVICE,
     SERVICE_WITHOUT_ADDRESS,
     /** A healthy task or a standalone container. */
     SERVING,
@@ -84,7 +86,7 @@ final class NameIndex {
               && addresses(name).orElse(List.of()).stream()
                   .allMatch(address -> address.equals(service.address()));
       for (Backend task : service.tasks()) {
-        if (task.checkedNames().contains(name) || (unserved && task.state() == State.STARTING)) {
+        if (task.checkedNames().contains(name) || (unserved && task.isJoining())) {
           ownAddresses.put(new OwnName(task.id(), name), task.address());
         }
       }
@@ -97,8 +99,7 @@ final class NameIndex {
 
   private void addService(Service service) {
     List<Ipv4> serving = select(service, task -> task.state() == State.SERVING);
-    List<Ipv4> all =
-        select(service, task -> task.state() == State.SERVING || task.state() == State.STARTING);
+    List<Ipv4> all = select(service, task -> task.state() == State.SERVING || task.isJoining());
     Ipv4 virtualIp = service.address();
     if (virtualIp != null) {
       names.put(virtualIp, service.name());
@@ -112,11 +113,16 @@ final class NameIndex {
           if (addresses.isEmpty()) {
             addServiceName(
                 name,
-                Precedence.STARTING_TASK_OF_SERVICE,
+                Precedence.DRAINING_TASK_OF_SERVICE,
                 select(
                     service,
                     task ->
-                        task.state() == State.STARTING && task.hostname().equalsIgnoreCase(name)));
+                        task.state() == State.DRAINING && task.hostname().equalsIgnoreCase(name)));
+            addServiceName(
+                name,
+                Precedence.STARTING_TASK_OF_SERVICE,
+                select(
+                    service, task -> task.isJoining() && task.hostname().equalsIgnoreCase(name)));
           }
         });
   }
@@ -133,7 +139,7 @@ final class NameIndex {
     Precedence precedence =
         switch (task.state()) {
           case SERVING -> Precedence.SERVING;
-          case STARTING, CANARY -> Precedence.STARTING;
+          case STARTING, UNREADY, CANARY -> Precedence.STARTING;
           case DRAINING -> Precedence.DRAINING;
           case UNAVAILABLE -> Precedence.UNAVAILABLE;
         };

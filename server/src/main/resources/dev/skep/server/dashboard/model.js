@@ -117,7 +117,7 @@ export function statusClass(task) {
   if (hasFailed(task)) return 'error';
   if (isTerminated(task)) return 'terminated';
   if (isStopping(task)) return 'stopping';
-  return task.state === 'running' ? 'ok' : 'pending';
+  return task.state === 'running' && task.waitReason?.code !== 'TaskNotReady' ? 'ok' : 'pending';
 }
 
 const byName = (a, b) => compareText(a.name, b.name) || a.createdAt.localeCompare(b.createdAt);

@@ -314,7 +314,14 @@ public record NodeNetworks(
 
     /** Returns whether the load balancers keep the connections to this task. */
     public boolean hasConnections() {
-      return state == Backend.State.SERVING || state == Backend.State.DRAINING;
+      return state == Backend.State.SERVING
+          || state == Backend.State.DRAINING
+          || state == Backend.State.UNREADY;
+    }
+
+    /** Returns whether the task is meant to serve but does not. Its peers can still find it. */
+    public boolean isJoining() {
+      return state == Backend.State.STARTING || state == Backend.State.UNREADY;
     }
 
     /** The load-balancing state of a backend. */
@@ -328,7 +335,9 @@ public record NodeNetworks(
       /** The task is not healthy yet. Its own names resolve, but it is not load-balanced. */
       STARTING,
       /** The task has stopped or is on an unresponsive node. It receives no traffic. */
-      UNAVAILABLE
+      UNAVAILABLE,
+      /** The task has lost its readiness. It is treated as starting, but keeps its connections. */
+      UNREADY
     }
   }
 }

@@ -75,6 +75,11 @@ public record TaskView(
     return waitReason != null && waitReason.is(ReasonCode.HEALTH_CHECK_PENDING);
   }
 
+  /** Returns whether the task's container runs but does not pass its readiness check. */
+  public boolean awaitsReadiness() {
+    return waitReason != null && waitReason.is(ReasonCode.TASK_NOT_READY);
+  }
+
   /** Returns whether the desired state is {@code shutdown} or {@code remove}. */
   public boolean shouldStop() {
     return desired.equals("shutdown") || desired.equals("remove");

@@ -64,7 +64,7 @@ final class RunningTaskResolver {
       throw CliException.failed(
           "no such service or task: " + id + (hint.isEmpty() ? "; see 'skep service ls'" : hint));
     }
-    if (!task.state().equals(RUNNING)) {
+    if (!hasProcess(task)) {
       throw noRunningTask(id, task.service(), List.of(task));
     }
     return task;
@@ -86,7 +86,7 @@ final class RunningTaskResolver {
   /** Returns the running tasks, sorted by slot. Tasks whose desired state is running come first. */
   static List<TaskView> running(List<TaskView> tasks) {
     return tasks.stream()
-        .filter(task -> task.state().equals(RUNNING))
+        .filter(RunningTaskResolver::hasProcess)
         .sorted(
             Comparator.comparing((TaskView task) -> !task.desired().equals(RUNNING))
                 // A running task with a wait reason may be on a node that is down.
@@ -94,6 +94,11 @@ final class RunningTaskResolver {
                 .thenComparingInt(TaskView::slot)
                 .thenComparing(TaskView::node))
         .toList();
+  }
+
+  /** An unready task may need a command, such as one that initializes its cluster. */
+  private static boolean hasProcess(TaskView task) {
+    return task.state().equals(RUNNING) || task.awaitsReadiness();
   }
 
   private static CliException noRunningTask(

@@ -82,7 +82,7 @@ final class AssignmentView {
               task.slot(),
               node,
               desiredState(task),
-              OwnedVolumes.labeled(state, revision.spec()),
+              withoutLateHooks(state, task, OwnedVolumes.labeled(state, revision.spec())),
               hostPorts,
               addresses(state, task, revision.spec()),
               loginReferences(state, task.service(), revision.spec().task()),
@@ -94,6 +94,22 @@ final class AssignmentView {
               state.node(node).map(it -> it.description().hostname()).orElse(""),
               task.namedResources());
         });
+  }
+
+  /**
+   * Removes the {@code pre_stop} hooks of a task that must stop at once, because it was orphaned or
+   * its volume has failed over.
+   */
+  private static TaskSpec withoutLateHooks(ClusterState state, Task task, TaskSpec spec) {
+    boolean late =
+        !spec.container().preStop().isEmpty()
+            && (task.state().isTerminal()
+                || VolumeUse.of(state, task).stream()
+                    .filter(VolumeUse::followsBinding)
+                    .flatMap(use -> state.volumeByName(use.name()).stream())
+                    .anyMatch(
+                        volume -> volume.node() != null && !volume.node().equals(task.node())));
+    return late ? spec.withContainer(spec.container().withPreStop(List.of())) : spec;
   }
 
   /** Names a deployer's stacks by its first pattern, which bounds the size of an assignment. */

@@ -33,6 +33,7 @@ import dev.skep.controllers.health.StandbyHealth;
 import dev.skep.controllers.placement.PlacementModel;
 import dev.skep.controllers.placement.RuleViolations;
 import dev.skep.controllers.preview.ConcentrationCheck;
+import dev.skep.controllers.slots.PlacedTask;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
@@ -137,7 +138,12 @@ final class StatusWarnings {
     return state
         .tasks()
         .filter(task -> QuotaUsage.isStopping(state, task))
-        .filter(task -> task.meta().updatedAt().plus(SLOW_STOP).isBefore(now))
+        .filter(task ->
+            task.meta()
+                .updatedAt()
+                .plus(SLOW_STOP)
+                .plus(PlacedTask.preStopTimeout(task, state))
+                .isBefore(now))
         .sorted(
             Comparator.comparing((Task task) -> task.meta().updatedAt()).thenComparing(Task::id))
         .collect(Collectors.groupingBy(Task::service, LinkedHashMap::new, Collectors.toList()))

@@ -93,6 +93,9 @@ public final class TaskViews {
       return Optional.of(
           ReasonCode.GLOBAL_TASK_NODE_DOWN.of(ObjectViews.name(state, Kind.NODE, node)));
     }
+    if (task.status().cause() == Task.StatusCause.PRE_STOP_FAILED) {
+      return Optional.of(ReasonCode.PRE_STOP_FAILED.of(task.status().message()));
+    }
     return state.waitReason(task.id()).or(task.status()::waitReason);
   }
 
