@@ -6,6 +6,7 @@ import static dev.skep.api.state.SpecModifier.networks;
 import static dev.skep.api.state.SpecModifier.ports;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.skep.api.model.LifecycleHook;
 import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.Node;
@@ -298,5 +299,30 @@ class ClusterNetworksTest {
     assertThat(
             ClusterNetworks.isAffectedBy(new Change.Updated(before, fixture.newestTask("web", 1))))
         .isTrue();
+  }
+
+  @Test
+  void unreadyTaskKeepsItsConnectionsAndStoppingTaskKeepsItsName() {
+    List<LifecycleHook> hooks =
+        List.of(LifecycleHook.of(List.of("stop"), LifecycleHook.DEFAULT_TIMEOUT));
+    fixture.service(
+        "web",
+        1,
+        alias("front"),
+        spec ->
+            spec.withTask(spec.task().withContainer(spec.task().container().withPreStop(hooks))));
+    Task task = fixture.tasks("web", "1 running@a").newestTask("web", 1);
+    fixture.apply(
+        new Mutation.ReportTask(
+            task.id(), task.node(), task.status().withCause(Task.StatusCause.NOT_READY)));
+    assertThat(configLinesFor("a")).anyMatch(line -> line.endsWith(" unready"));
+
+    fixture
+        .apply(new Mutation.SetDesiredState(task.id(), TaskState.SHUTDOWN))
+        .tasks("web", "1 ready@a");
+    assertThat(String.join("\n", configLinesFor("a"))).contains(" draining", " unavailable");
+
+    fixture.reportTask(task, TaskState.SHUTDOWN);
+    assertThat(configLinesFor("a")).anyMatch(line -> line.endsWith(" starting"));
   }
 }

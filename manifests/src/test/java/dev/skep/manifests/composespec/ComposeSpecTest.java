@@ -8,10 +8,14 @@ import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.EngineOptions;
 import dev.skep.api.model.EngineOptions.Device;
 import dev.skep.api.model.EngineOptions.DeviceRequest;
+import dev.skep.api.model.LifecycleHook;
+import dev.skep.api.model.ReadinessCheck;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.Dependency;
 import dev.skep.api.model.ServiceSpec.Dependency.Condition;
 import dev.skep.api.model.TaskSpec;
+import dev.skep.api.wire.docker.InvalidFieldListener;
+import dev.skep.api.wire.docker.ServiceCodec;
 import dev.skep.manifests.ManifestReader;
 import dev.skep.manifests.NormalizeResult;
 import dev.skep.manifests.ReadOptions;
@@ -22,6 +26,7 @@ import dev.skep.manifests.input.Inputs;
 import dev.skep.manifests.input.Source;
 import dev.skep.manifests.support.FeatureCheck;
 import dev.skep.manifests.tree.Dialect;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -512,6 +517,11 @@ class ComposeSpecTest {
         "mem_limit: 1g\\n    deploy: {resources: {limits: {memory: 2g}}} | 4:16"
             + " 'mem_limit' conflicts with 'memory' under 'deploy'",
         "network_mode: service:b | 4:5 'network_mode' of 'a' is not supported",
+        "pre_stop: [{command: []}] | 4:26 the 'command' of a hook must not be empty",
+        "pre_stop: [{command: x, x-skep: {timeout: 0s}}] | 4:47 'timeout' must be between 100ms and 24h",
+        "post_start: [{command: x, working_dir: a}] | 4:44 the 'working_dir' of a hook must be an absolute",
+        "x-skep: {readiness: {test: [curl]}} | 4:32 a readiness check needs a 'test'",
+        "x-skep: {singleton: true}\\n    pre_stop: [{command: x}] | 4:25 'singleton_lease' (15s) must be longer than 'stop_grace_period' plus",
         "volumes_from: [b] | 4:5 'volumes_from' of 'a' is not supported",
         "oom_score_adj: 5000 | 4:20 'oom_score_adj' must be between -1000 and 1000",
         "cpu_period: soon | 4:17 'cpu_period' must be a number of microseconds or a duration",
@@ -677,5 +687,53 @@ class ComposeSpecTest {
     String text = "include: [{path: db.yml, env_file: db.env}]";
     assertThat(TestManifests.errors(read(Dialect.COMPOSE_SPEC, Set.of(), files, text)))
         .containsExactly("1:36 env file /w/db.env: the file is larger than 1000000 bytes");
+  }
+
+  @Test
+  void readsHooksAndReadinessAndKeepsThemInUpdatesFromDockerClients() {
+    ServiceSpec spec =
+        service(
+            """
+            post_start: [{command: "a 'b c'"}]
+            pre_stop:
+              - {command: [d], user: u, privileged: true, working_dir: /w, environment: [A=1, SET, UNSET], x-skep: {timeout: 1m}}
+            x-skep: {readiness: {test: check it, retries: "${RETRIES:-1}"}}
+            """);
+    ContainerSpec container = spec.task().container();
+
+    assertThat(container.hooks())
+        .containsExactly(
+            LifecycleHook.of(List.of("a", "b c"), LifecycleHook.DEFAULT_TIMEOUT),
+            new LifecycleHook(
+                List.of("d"),
+                "u",
+                true,
+                "/w",
+                Map.of("A", "1", "SET", "value"),
+                Duration.ofMinutes(1)));
+    assertThat(container.readiness())
+        .isEqualTo(ReadinessCheck.of(List.of("CMD-SHELL", "check it")).withRetries(1));
+    for (ServiceSpec sent : List.of(spec, service(""))) {
+      assertThat(
+              ServiceCodec.read(ServiceCodec.write(sent), spec, InvalidFieldListener.THROW)
+                  .task()
+                  .container())
+          .isEqualTo(container);
+    }
+  }
+
+  @Test
+  void overrideFileAppendsNewHooksAndCanDisableReadiness() {
+    ContainerSpec container =
+        stack(
+                "services: {a: {image: x, pre_stop: [{command: a}, {command: a}], x-skep: {readiness: {test: t}}}}",
+                "services: {a: {pre_stop: [{command: a}, {command: b}], x-skep: {readiness: {disable: true}}}}")
+            .services()
+            .getFirst()
+            .task()
+            .container();
+
+    assertThat(container.preStop()).flatMap(LifecycleHook::command).containsExactly("a", "a", "b");
+    assertThat(container.readiness()).isNull();
   }
 }

@@ -4,6 +4,7 @@ import static dev.skep.api.wire.agent.NodeNetworks.Backend.State.DRAINING;
 import static dev.skep.api.wire.agent.NodeNetworks.Backend.State.SERVING;
 import static dev.skep.api.wire.agent.NodeNetworks.Backend.State.STARTING;
 import static dev.skep.api.wire.agent.NodeNetworks.Backend.State.UNAVAILABLE;
+import static dev.skep.api.wire.agent.NodeNetworks.Backend.State.UNREADY;
 import static dev.skep.net.dns.DnsFixtures.container;
 import static dev.skep.net.dns.DnsFixtures.internal;
 import static dev.skep.net.dns.DnsFixtures.network;
@@ -124,6 +125,13 @@ class DnsRecordsTest {
                           task("etcd.3.a", "three", "10.1.0.15", UNAVAILABLE)),
                       service(
                           "seed", List.of(), null, task("seed.1.a", "seed", "10.1.0.21", STARTING)),
+                      service(
+                          "lost", List.of(), null, task("lost.1.a", "lost", "10.1.0.23", UNREADY)),
+                      service(
+                          "going",
+                          List.of(),
+                          null,
+                          task("going.1.a", "going", "10.1.0.24", DRAINING)),
                       service("cold", List.of(), null, task("cold.1.a", "10.1.0.22", STARTING)))
                   .withContainers(
                       List.of(
@@ -223,6 +231,9 @@ class DnsRecordsTest {
           tasks prefix omits starting tasks           | 10.1.0.11  | A   | tasks.etcd          | 10.1.0.11
           all-tasks prefix includes starting tasks    | 10.1.0.11  | A   | all-tasks.etcd.data | 10.1.0.11 10.1.0.12 10.1.0.14
           hostname resolves if it is the service name | 10.1.0.11  | A   | seed                | 10.1.0.21
+          unready member keeps that hostname          | 10.1.0.11  | A   | lost                | 10.1.0.23
+          unready member is among all tasks           | 10.1.0.11  | A   | all-tasks.lost      | 10.1.0.23
+          stopping member keeps that hostname         | 10.1.0.11  | A   | going               | 10.1.0.24
           container cannot take a service's name      | 10.1.0.11  | A   | cold                | NO_DATA
           standalone container's alias resolves       | 10.1.0.11  | A   | alias               | 10.1.0.241
           standalone container's short ID resolves    | 10.1.0.11  | A   | aaaaaaaaaaaa        | 10.1.0.241

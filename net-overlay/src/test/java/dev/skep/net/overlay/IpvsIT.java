@@ -9,6 +9,7 @@ import com.sun.nio.sctp.SctpServerChannel;
 import dev.skep.api.value.Ipv4;
 import dev.skep.api.value.Protocol;
 import dev.skep.api.wire.agent.NodeNetworks;
+import dev.skep.api.wire.agent.NodeNetworks.Backend;
 import dev.skep.api.wire.agent.NodeNetworks.IngressPort;
 import dev.skep.net.DataPlane.Drift;
 import dev.skep.net.ServiceConnectionCount;
@@ -212,5 +213,25 @@ class IpvsIT {
       }
     }
     return responses.toString();
+  }
+
+  @Test
+  void unreadyTaskKeepsItsConnectionsAndGetsNoNewOnes() throws Exception {
+    reconcile(host.dataPlane, networks(a));
+    try (EchoConnection old =
+        EchoConnection.open(client.namespace(), VIRTUAL.toString(), Lan.PORT)) {
+      List<Backend> backends =
+          List.of(Overlays.task(a.address(), Backend.State.UNREADY), Overlays.serving(b.address()));
+      reconcile(
+          host.dataPlane,
+          Overlays.networks(
+              Overlays.overlay(
+                  VNI, BALANCER, List.of(), List.of(Overlays.service(VIRTUAL, PORTS, backends)))));
+
+      assertThat(responses(4)).isEqualTo("bbbb");
+      assertThat(old.echo("still there?")).isEqualTo("still there?");
+    }
+    reconcile(host.dataPlane, networks(a, b));
+    assertThat(responses(4)).contains("a", "b");
   }
 }

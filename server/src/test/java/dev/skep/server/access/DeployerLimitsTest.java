@@ -134,6 +134,8 @@ class DeployerLimitsTest {
           privileged | privileged: true | ``
           privileged | volumes: ['vol:/v'] | volumes: {vol: {labels: {dev.skep.volume-copy: a}}}
           privileged | pre_start: [{command: sh, privileged: true}] | ``
+          privileged | post_start: [{command: sh, privileged: true}] | ``
+          privileged | pre_stop: [{command: sh, privileged: true}] | ``
           privileged | cap_add: [SYS_ADMIN] | ``
           privileged | cap_add: [CHOWN, cap_sys_module] | ``
           privileged | cap_add: [ALL] | ``

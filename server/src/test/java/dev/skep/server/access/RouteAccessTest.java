@@ -64,12 +64,14 @@ class RouteAccessTest {
           entrypoint: [run, canary-entrypoint]
           command: [--password, $SECRET]
           healthcheck: {test: check canary-health}
+          post_start: [{command: canary-start}]
+          pre_stop: [{command: stop, environment: {KEY: canary-stop}}]
           logging: {options: {tag: canary-log}}
           deploy: {update_config: {monitor: 1ms}}
           secrets: [key]
           configs: [settings]
           volumes: ["data:/data"]
-          x-skep: {backup: {command: dump canary-backup}}
+          x-skep: {backup: {command: dump canary-backup}, readiness: {test: canary-ready}}
       jobs:
         report: {image: report:1, triggers: {manual: true}}
       volumes: {data: {}}

@@ -254,4 +254,16 @@ class CliPoliciesTest {
         + replicas
         + "}\n";
   }
+
+  @Test
+  void rulesForUserAndPrivilegesApplyToHooks() throws IOException {
+    cli.write(
+        "p.yml", policy("properties: {privileged: {const: false}, user: {not: {const: root}}}"));
+    cli.runOk("apply", "-f", "p.yml");
+
+    assertThat(apply(COMPLIANT_STACK + "    pre_stop: [{command: a, privileged: true}]").err())
+        .contains("privileged must be false");
+    assertThat(apply(COMPLIANT_STACK + "    post_start: [{command: a, user: '0'}]").err())
+        .contains("follow the policy (user");
+  }
 }

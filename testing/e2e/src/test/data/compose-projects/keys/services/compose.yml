@@ -18,6 +18,14 @@ services:
       optional: {condition: service_started, required: false}
     volumes: ["prepared:/prepared"]
     environment: {INHERITED: "yes"}
+    post_start:
+      - &hook
+        command: [sh, -c, '[ "$$INHERITED $$STEP $$(id -u) $$PWD" = "yes hook 1000 /tmp" ]']
+        environment: {STEP: hook}
+        user: "1000"
+        working_dir: /tmp
+        privileged: true
+    pre_stop: [*hook]
     pre_start:
       - command: sh -c 'echo "$$INHERITED $$STEP $$(id -u) $$PWD" > /prepared/first; chmod 777 /prepared'
         environment: {STEP: first}
