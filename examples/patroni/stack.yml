@@ -7,8 +7,6 @@ x-member: &member
   deploy:
     replicas: 3
     placement: {max_replicas_per_node: 1}
-    # An update continues only when the replaced member is healthy again.
-    update_config: {parallelism: 1, order: stop-first}
 
 services:
   db:
@@ -23,16 +21,25 @@ services:
     networks: [clients, etcd]
     volumes: ["db:/data"]
     shm_size: 256m
+    # Only a primary has replicas. Patroni rejects the switchover until it has made one of them synchronous.
+    pre_stop:
+      - command:
+          - sh
+          - -c
+          - |
+            while psql -h /tmp -U postgres -Atc 'select state from pg_stat_replication' | grep -qx streaming; do
+              patronictl switchover --force --master "$$(hostname)"
+              sleep 1
+            done
+        x-skep: {timeout: 1m}
     stop_grace_period: 2m
-    healthcheck:
-      # A member is healthy if it is the primary or streams from the primary.
-      test: >-
-        psql -h /tmp -U postgres -Atc "select not pg_is_in_recovery()
-        or exists (select from pg_stat_wal_receiver where status = 'streaming')" | grep -qx t
-      interval: 10s
-      # Patroni repairs a member itself, and a restart would interrupt a long recovery or copy.
-      start_period: 24h
-      retries: 8640
+    x-skep:
+      disruption: {max_unavailable: 1}
+      # A member is ready if it is the primary, or streams from the primary and lags by less than 16 MB.
+      readiness:
+        test: >-
+          psql -h /tmp -U postgres -Atc "select not pg_is_in_recovery() or exists (select from pg_stat_wal_receiver
+          where status = 'streaming' and latest_end_lsn - pg_last_wal_replay_lsn() < 16e6)" | grep -qx t
 
   etcd:
     <<: *member
@@ -52,12 +59,10 @@ services:
       ETCD_PRE_VOTE: "true"
     networks: [etcd]
     volumes: ["etcd:/data"]
-    healthcheck:
-      # The check needs a quorum, which a restart cannot restore.
-      test: [CMD, etcdctl, endpoint, health]
-      interval: 10s
-      start_period: 24h
-      retries: 8640
+    x-skep:
+      disruption: {max_unavailable: 1}
+      readiness:
+        test: [CMD, etcdctl, endpoint, health]
 
 networks:
   clients:

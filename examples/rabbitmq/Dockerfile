@@ -1,0 +1,6 @@
+FROM debian:12-slim
+RUN apt-get update \
+ && DEBIAN_FRONTEND=noninteractive apt-get install --yes --no-install-recommends rabbitmq-server \
+ && rm -rf /var/lib/apt/lists/* \
+ && install --directory --owner=rabbitmq --group=rabbitmq /data
+USER rabbitmq
