@@ -4,6 +4,7 @@ import dev.skep.testbed.image.Image;
 import dev.skep.testbed.image.Layer;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 
@@ -151,6 +152,18 @@ public record ExampleImages(
           List.of("bin/patroni"),
           Map.of("PATRONI_IMAGE", Image.of("skep/patroni:1", "patroni")));
 
+  /** The image for {@code examples/etcd}. */
+  public static final ExampleImages ETCD =
+      clustered("etcd", "etcd-server", "etcd-client", "python3");
+
+  /** The image for {@code examples/rabbitmq}. */
+  public static final ExampleImages RABBITMQ =
+      clustered("rabbitmq", "rabbitmq-server", "bash", "python3-pika");
+
+  /** The image for {@code examples/redis-sentinel}. */
+  public static final ExampleImages REDIS =
+      clustered("redis", "redis-server", "bash", "python3-redis");
+
   /** An image with the SQLite shell. */
   public static final ExampleImages SQLITE =
       new ExampleImages(
@@ -163,6 +176,17 @@ public record ExampleImages(
     packages = List.copyOf(packages);
     files = List.copyOf(files);
     images = Map.copyOf(images);
+  }
+
+  /** Returns an image with a clustered application and the {@code skep-client} script. */
+  private static ExampleImages clustered(String application, String... packages) {
+    return new ExampleImages(
+        "clustered",
+        List.of(packages),
+        List.of("bin/skep-client"),
+        Map.of(
+            application.toUpperCase(Locale.ROOT) + "_IMAGE",
+            Image.of("skep/" + application + ":1", "skep-pause")));
   }
 
   /**

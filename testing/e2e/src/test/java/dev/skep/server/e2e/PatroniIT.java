@@ -168,8 +168,11 @@ class PatroniIT {
   private void drain(Host primary) {
     Host other = cluster.otherThan(primary);
     Instant start = Instant.now();
-    skep(other, "node", "update", "--availability=drain", "--force", primary.name()).orThrow();
-    cluster.await("the drain", () -> containers(primary, "patroni_db").isEmpty());
+    String member = containers(primary, "patroni_db").getFirst();
+    skep(other, "node", "drain", primary.name()).orThrow();
+    assertThat(containers(primary, "patroni_db")).isEmpty();
+    assertThat(primary.docker("logs", member).stderr()).contains("received switchover request");
+    assertThat(skep(other, "node", "drain", other.name()).stderr()).contains("--ignore-budget");
     awaitRows(other);
     skep(other, "node", "update", "--availability=active", primary.name()).orThrow();
     assertThat(verify("the drain", start)).isNotEqualTo(primary);
