@@ -133,6 +133,10 @@
  * <tr><td>Config</td><td>version garbage-collected</td><td>Put</td><td>gc</td></tr>
  * <tr><td>Blob</td><td>garbage-collected</td><td>Delete</td><td>gc</td></tr>
  * </table>
+ *
+ * <p>The store derives three values at commit. {@code AssignTask} also sets {@code
+ * Task.namedResources}, and replaces {@code Task.addresses} with those that the slot has kept. A
+ * commit that frees an address adds it to {@code Network.status.released}.
  */
 @NullMarked
 package dev.skep.controllers;

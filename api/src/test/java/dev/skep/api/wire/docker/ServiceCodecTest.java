@@ -68,6 +68,7 @@ class ServiceCodecTest {
             .withBackup(null)
             .withStandby(null)
             .withRollout(null)
+            .withDisruption(null)
             .withSwarmSyntax(List.of());
     assertThat(ServiceCodec.read(roundTripJson(spec), InvalidFieldListener.THROW)).isEqualTo(spec);
   }
@@ -147,8 +148,15 @@ class ServiceCodecTest {
     ContainerSpec container = changed.task().container();
     EngineOptions engine = current.task().container().engine();
     assertThat(container)
-        .isEqualTo(ContainerSpec.of("web:2").engine(engine.withOomScoreAdj(0)).build());
+        .isEqualTo(
+            ContainerSpec.of("web:2")
+                .engine(engine.withOomScoreAdj(0))
+                .readiness(current.task().container().readiness())
+                .postStart(current.task().container().postStart())
+                .preStop(current.task().container().preStop())
+                .build());
     assertThat(changed.task().isolation()).isEqualTo(current.task().isolation());
+    assertThat(changed.disruption()).isNotNull().isEqualTo(current.disruption());
     assertThat(changed.dependencies()).isEqualTo(current.dependencies());
     assertThat(changed.labels()).isEmpty();
   }

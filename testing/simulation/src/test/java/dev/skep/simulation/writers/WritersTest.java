@@ -210,6 +210,8 @@ class WritersTest {
           "Task.displacement",
           "Task.precedingFailures",
           "Task.abandonedInRevision",
+          // Written together with the node when the task is assigned.
+          "Task.namedResources",
           // Written together with the desired state when the task is evicted.
           "Task.eviction");
 
