@@ -43,6 +43,11 @@ public final class BudgetOverrides {
           BudgetAdmission.recordOverride(
               tx, subject, subject instanceof Node ? "the drain" : "the update");
         });
+    new BudgetChanges(state, original)
+        .bypasses()
+        .forEach(it ->
+            BudgetAdmission.recordOverride(
+                tx, it.budget().services().getFirst(), "the change of members"));
     mutations.addAll(tx.mutations());
     return admitted.withTransaction(tx.build().transaction().withMutations(mutations));
   }

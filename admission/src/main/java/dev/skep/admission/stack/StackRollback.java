@@ -16,11 +16,13 @@ import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Stack;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.PreviousSpec;
 import dev.skep.api.value.Kind;
 import dev.skep.api.value.PayloadVersion;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Collectors;
 
 /**
@@ -43,6 +45,13 @@ record StackRollback(
                     .serviceRevision(revision)
                     .map(ServiceRevision::spec)
                     .orElseThrow(() -> missingPart("service " + name))));
+    if (services.stream()
+        .anyMatch(spec ->
+            current(spec)
+                .filter(it -> !it.hasSameTaskConfig(spec.withForceUpdateOf(it)))
+                .isPresent())) {
+      services.replaceAll(spec -> PreviousSpec.keepBudget(current(spec).orElse(spec), spec));
+    }
     StagedPayloads contents =
         new StagedPayloads(
             versions(Kind.SECRET, target.secrets()), versions(Kind.CONFIG, target.configs()));
@@ -94,6 +103,10 @@ record StackRollback(
             "stack %s is managed by Git source %s, and %s the commit"
                 .formatted(stack.meta().name(), source.meta().name(), effect),
             heals));
+  }
+
+  private Optional<ServiceSpec> current(ServiceSpec restored) {
+    return state.serviceByName(restored.name()).flatMap(service -> state.spec(service.id()));
   }
 
   private Map<String, PayloadVersion> versions(Kind kind, List<Stack.PayloadEntry> parts) {

@@ -47,7 +47,15 @@ public final class PreviousSpec {
             && spec.task().isolation().lease() == null
             && current.autoscale() == null
             && wasScaledSince(service, previous.number());
-    return keepsCount ? spec.withMode(current.mode()) : spec;
+    return keepBudget(current, keepsCount ? spec.withMode(current.mode()) : spec);
+  }
+
+  /**
+   * Returns the spec for a rollback that replaces tasks. It keeps the current disruption budget, if
+   * there is one, because members that left their budget would stop together.
+   */
+  public static ServiceSpec keepBudget(ServiceSpec current, ServiceSpec restored) {
+    return current.disruption() == null ? restored : restored.withDisruption(current.disruption());
   }
 
   /**

@@ -3,7 +3,6 @@ package dev.skep.controllers.rollback;
 import dev.skep.api.Id;
 import dev.skep.api.access.Deployers;
 import dev.skep.api.model.Access;
-import dev.skep.api.model.DisruptionSpec;
 import dev.skep.api.model.EventReason;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
@@ -72,11 +71,7 @@ public final class RollbackController implements Controller<Id, RollbackControll
   }
 
   private static View view(ClusterState state, Service service, UpdateStatus update) {
-    // A member that left its group while it is unavailable would let the next one stop.
-    @Nullable DisruptionSpec budget = state.spec(service.id()).orElseThrow().disruption();
-    Optional<ServiceSpec> previous =
-        PreviousSpec.of(state, service)
-            .map(spec -> budget == null ? spec : spec.withDisruption(budget));
+    Optional<ServiceSpec> previous = PreviousSpec.of(state, service);
     Optional<RollbackSpec> target = previous.flatMap(spec -> RollbackSpec.of(state, spec));
     Optional<Reason> obstacle =
         previous.flatMap(spec -> findObstacle(state, service, spec, target.isPresent()));

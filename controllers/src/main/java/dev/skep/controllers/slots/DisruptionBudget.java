@@ -120,7 +120,7 @@ public final class DisruptionBudget {
         : OptionalInt.of(limit);
   }
 
-  private static Stream<Service> servicesSharing(ClusterState state, Service service) {
+  static Stream<Service> servicesSharing(ClusterState state, Service service) {
     return state
         .serviceRevision(service.revision())
         .map(ServiceRevision::spec)
@@ -220,6 +220,14 @@ public final class DisruptionBudget {
   /** Returns the members that are not known to be available. */
   public List<BudgetMember> unavailable() {
     return unavailable;
+  }
+
+  /** Returns whether a new spec of a global service ends the membership of a task's node. */
+  public boolean isExcluded(Task task, ServiceSpec next) {
+    return Optional.ofNullable(task.slotNode())
+        .flatMap(state::node)
+        .filter(node -> !NodeEligibility.of(next).matches(node))
+        .isPresent();
   }
 
   /** Returns whether stopping the tasks makes a member less available. */

@@ -9,6 +9,7 @@ import dev.skep.admission.decision.Rejection;
 import dev.skep.admission.decision.Request;
 import dev.skep.admission.diff.FieldChange;
 import dev.skep.admission.policy.PolicyReview;
+import dev.skep.admission.service.BudgetChanges;
 import dev.skep.admission.service.BudgetOverrides;
 import dev.skep.api.Bytes;
 import dev.skep.api.Id;
@@ -152,7 +153,11 @@ record ChangeRequest(
             Speculation.apply(state, admitted.transaction().mutations(), state.time()).state();
         admitted = BudgetOverrides.addTo(state, after, request, admitted);
       }
-      return AccessReview.of(state, principal.access(), admitted);
+      AdmittedRequest allowed = AccessReview.of(state, principal.access(), admitted);
+      if (!ignoreBudget) {
+        new BudgetChanges(state, allowed.transaction()).check();
+      }
+      return allowed;
     };
   }
 

@@ -11,6 +11,8 @@ import dev.skep.api.state.ClusterState;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -150,5 +152,81 @@ class CliUpdateBudgetTest {
 
     assertThat(cli.skep("apply", "-f", "compose.yml").err()).contains("compose.yml:6:", error);
     assertThat(cli.manager().store().state().services()).isEmpty();
+  }
+
+  private static String withoutBudget(String stack) {
+    return stack.replaceAll(" +x-skep.*\n", "");
+  }
+
+  @Test
+  void budgetCannotBeRemovedOrSplitWhileTasksAreReplaced() throws IOException {
+    cli.write("compose.yml", STACK);
+    cli.runOk("apply", "-f", "compose.yml", "--wait");
+    String release = STACK.replace(":1", ":2");
+
+    for (String changed : List.of(release.replaceFirst("etcd", "store"), withoutBudget(release))) {
+      cli.write("compose.yml", changed);
+      assertThat(cli.skep("apply", "-f", "compose.yml", "--force").err())
+          .contains("budget of group etcd", "--ignore-budget");
+    }
+    cli.runOk("apply", "-f", "compose.yml", "--ignore-budget", "--wait");
+    assertThat(cli.manager().store().state().events().map(Event::reason)).contains("BudgetIgnored");
+
+    for (String changed : List.of(release, withoutBudget(release))) {
+      cli.write("compose.yml", changed);
+      cli.runOk("apply", "-f", "compose.yml");
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"stack, kv", "service, kv_one"})
+  void rollbackThatReplacesTasksKeepsTheBudget(String kind, String name) throws IOException {
+    for (String stack : List.of(withoutBudget(STACK), STACK.replace(":1", ":2"))) {
+      cli.write("compose.yml", stack);
+      cli.runOk("apply", "-f", "compose.yml", "--wait");
+    }
+    cli.runOk(kind, "rollback", name);
+
+    awaitRunning("one:1");
+    assertThat(cli.runOk("describe", "service", "kv_one")).containsPattern("Available:\t. of 2");
+  }
+
+  @Test
+  void placementOfAGlobalServiceCannotExcludeMembersBeyondTheBudget() throws IOException {
+    String global = STACK.replace("deploy: {", "deploy: {mode: global, ");
+    cli.write("compose.yml", global);
+    cli.runOk("apply", "-f", "compose.yml", "--wait");
+    cli.write(
+        "compose.yml",
+        global.replace("global,", "global, placement: {constraints: [node.labels.a == b]},"));
+
+    assertThat(cli.skep("apply", "-f", "compose.yml", "--force").err())
+        .contains("budget of group etcd", "--ignore-budget");
+    cli.runOk("apply", "-f", "compose.yml", "--force", "--ignore-budget");
+  }
+
+  @Test
+  void secretRotationReplacesTheMembersOfAGroupInTurn() throws IOException {
+    cli.write("key.txt", "old");
+    cli.runOk("secret", "create", "key", "key.txt");
+    cli.write(
+        "compose.yml",
+        STACK.replace("    image:", "    secrets: [key]\n    image:")
+            + "secrets: {key: {external: true}}");
+    cli.runOk("apply", "-f", "compose.yml", "--wait");
+    cli.write("key.txt", "new");
+    cli.runOk("secret", "update", "key", "key.txt");
+
+    List<Task> replaced =
+        cli.manager()
+            .store()
+            .state()
+            .tasks()
+            .filter(Task::partOfRollout)
+            .sorted(Comparator.comparing(task -> task.meta().createdAt()))
+            .toList();
+    assertThat(replaced).hasSize(2).allMatch(Task::isServing);
+    assertThat(replaced.getFirst().status().runningSince())
+        .isBeforeOrEqualTo(replaced.getLast().meta().createdAt());
   }
 }
