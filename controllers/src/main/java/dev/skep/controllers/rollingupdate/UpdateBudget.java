@@ -13,6 +13,7 @@ import dev.skep.controllers.Plan;
 import dev.skep.controllers.slots.BudgetClaim;
 import dev.skep.controllers.slots.BudgetMember;
 import dev.skep.controllers.slots.DisruptionBudget;
+import dev.skep.controllers.slots.FailedRelease;
 import dev.skep.controllers.slots.PlacedTask;
 import dev.skep.controllers.slots.Slot;
 import java.time.Duration;
@@ -32,6 +33,7 @@ final class UpdateBudget {
   private final Instant now;
   private final BudgetClaim claim;
   private final Optional<DisruptionBudget> budget;
+  private final Optional<Service> failed;
   private Instant recheckAt;
   private Optional<Reason> blocked = Optional.empty();
 
@@ -40,6 +42,7 @@ final class UpdateBudget {
     this.now = now;
     this.claim = new BudgetClaim(state, now);
     this.budget = claim.budgetOf(service.id());
+    this.failed = budget.flatMap(_ -> FailedRelease.holding(state, service));
     this.recheckAt = now.plus(DisruptionBudget.RECHECK_INTERVAL);
     for (BudgetMember member : budget.map(DisruptionBudget::members).orElse(List.of())) {
       monitoredUntil(state, member)
@@ -77,31 +80,34 @@ final class UpdateBudget {
       claim.stop(tasks);
       return true;
     }
-    Optional<Reason> reason =
-        budget
-            .filter(it -> it.isDisruptedBy(tasks))
-            .flatMap(this::findFailedUpdate)
-            .or(() -> claim.tryStop(tasks));
+    Optional<Reason> reason = claim.tryStop(tasks);
     blocked = blocked.or(() -> reason);
     return reason.isEmpty();
   }
 
-  private Optional<Reason> findFailedUpdate(DisruptionBudget shared) {
-    return shared.services().stream()
-        .filter(_ -> service.update() == null || !service.update().isRollback())
-        .filter(other -> !other.id().equals(service.id()) && hasFailed(other))
-        .findFirst()
-        .map(
-            other -> ReasonCode.GROUP_UPDATE_FAILED.of(service.meta().name(), other.meta().name()));
+  /**
+   * Returns whether a failed update in the group keeps a slot on its spec. A later rollout may be
+   * the fix, so it can replace a member that does not work with its own spec either.
+   */
+  boolean holds(Slot slot) {
+    Optional<Reason> reason =
+        failed
+            .filter(other -> other.rollout() >= service.rollout() || !isBroken(slot))
+            .map(other ->
+                ReasonCode.GROUP_UPDATE_FAILED.of(service.meta().name(), other.meta().name()));
+    blocked = blocked.or(() -> reason);
+    return reason.isPresent();
   }
 
-  /** A rollback that precedes this service's rollout belongs to an earlier release. */
-  private boolean hasFailed(Service other) {
-    @Nullable UpdateStatus update = other.update();
-    return update != null
-        && (other.hasPausedUpdate()
-            || update.awaitsRollback()
-            || (update.isRollback() && other.rollout() > service.rollout()));
+  /** A single crash, a drain or a reboot does not count. */
+  private static boolean isBroken(Slot slot) {
+    return slot.desiredTasks().stream()
+        .map(PlacedTask::task)
+        .allMatch(task ->
+            !task.isServing()
+                && (task.precedingFailures() > 1
+                    || task.status().readinessTimedOut()
+                    || !slot.hasRunNewestRevision()));
   }
 
   /**

@@ -414,7 +414,7 @@ final class UpdateSteps {
             : List.of();
     List<PlacedTask> stopped =
         slot.desiredTasks().stream().filter(placed -> !kept.contains(placed)).toList();
-    if (!budget.tryStop(stopped)) {
+    if (budget.holds(slot) || !budget.tryStop(stopped)) {
       return false;
     }
     shutDown(stopped);

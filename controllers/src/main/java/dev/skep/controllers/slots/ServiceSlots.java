@@ -15,6 +15,8 @@ import dev.skep.api.state.OneTimeWork;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * A service with all its tasks grouped by slot. This is the input of the service controllers.
@@ -34,6 +36,8 @@ import java.util.Optional;
  *     slots whose tasks were deleted with their node; otherwise empty
  * @param stableRevision the revision that the replicas keep until the canary is promoted; empty if
  *     there is no such canary
+ * @param keptRevisions the revisions with which the members of a global service can return to their
+ *     nodes during a {@link FailedRelease}; otherwise empty
  * @param waitReason the stored wait reason of the service; empty if there is none
  * @param revision the revision of the observed state
  * @param taskIds derives the IDs of new tasks
@@ -50,6 +54,7 @@ public record ServiceSlots(
     Optional<Id> workingRevision,
     Optional<ServiceRevision> heldRevision,
     Optional<Id> stableRevision,
+    Set<Id> keptRevisions,
     Optional<Reason> waitReason,
     long revision,
     TaskIds taskIds) {
@@ -93,6 +98,7 @@ public record ServiceSlots(
         workingRevision(state, service, slots, attempts),
         isHeldBack(service, gate) ? heldRevision(state, service, spec) : Optional.empty(),
         Canaries.stableRevision(state, service).map(ServiceRevision::id),
+        global ? keptRevisions(state, service) : Set.of(),
         state.waitReason(service.id()),
         state.revision().value(),
         TaskIds.of(state));
@@ -114,6 +120,14 @@ public record ServiceSlots(
         .filter(revision -> revision.spec().task().isolation().lease() == null)
         .max(Comparator.comparingLong(ServiceRevision::number))
         .map(ServiceRevision::id);
+  }
+
+  private static Set<Id> keptRevisions(ClusterState state, Service service) {
+    return FailedRelease.holding(state, service).stream()
+        .flatMap(_ -> state.revisionsOf(service.id()))
+        .filter(revision -> SpecReferences.resolve(state, revision.spec()).isPresent())
+        .map(ServiceRevision::id)
+        .collect(Collectors.toUnmodifiableSet());
   }
 
   /** Returns whether an update is stopped before it can replace any task. */
@@ -158,6 +172,10 @@ public record ServiceSlots(
     return stableRevision
         .or(() -> workingRevision.filter(_ -> !gaveUp(slot)))
         .or(() -> revisionToRecover(slot))
+        .or(() ->
+            slot.current()
+                .map(last -> last.task().revision())
+                .filter(last -> keptRevisions.contains(last) && !gaveUp(slot)))
         .orElse(service.revision());
   }
 
@@ -230,6 +248,7 @@ public record ServiceSlots(
         workingRevision,
         heldRevision,
         stableRevision,
+        keptRevisions,
         waitReason,
         revision,
         taskIds);

@@ -10,6 +10,7 @@ import dev.skep.api.state.VolumeUse;
 import dev.skep.controllers.placement.PlacementCheck;
 import dev.skep.controllers.slots.Canaries;
 import dev.skep.controllers.slots.DependencyGate;
+import dev.skep.controllers.slots.FailedRelease;
 import dev.skep.controllers.slots.Slot;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -18,9 +19,10 @@ import org.jspecify.annotations.Nullable;
  * The service revision to use for the next task in a slot.
  *
  * @param revision normally the service's current revision. While its dependency gate is closed, its
- *     image has not been pulled or no node can satisfy it, this is the revision that the slot last
- *     ran, so that a blocked update does not reduce availability. For an eviction, it is the
- *     revision of the evicted task. Until a canary is promoted, the replicas keep their revision
+ *     image has not been pulled, a {@link FailedRelease} holds it or no node can satisfy it, this
+ *     is the revision that the slot last ran, so that a blocked update does not reduce
+ *     availability. For an eviction, it is the revision of the evicted task. Until a canary is
+ *     promoted, the replicas keep their revision
  * @param gate the dependency gate of that revision
  */
 public record ReplacementSpec(ServiceRevision revision, DependencyGate gate) {
@@ -60,6 +62,7 @@ public record ReplacementSpec(ServiceRevision revision, DependencyGate gate) {
         || spec.hasSameTaskConfig(current.spec())
         // A backup must not roll out the spec of a paused or blocked update.
         || (VolumeUse.findHeld(state, newest).isEmpty()
+            && FailedRelease.holding(state, service).isEmpty()
             && !lacksImage(state, service, spec, current.spec())
             && new PlacementCheck(state, service.id()).whyUnsatisfiable(newest).isEmpty());
   }

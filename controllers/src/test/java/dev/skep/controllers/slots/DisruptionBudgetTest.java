@@ -7,12 +7,14 @@ import dev.skep.api.model.DisruptionSpec;
 import dev.skep.api.model.HealthReason;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Reason;
+import dev.skep.api.model.RebalanceStatus;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.Dependency;
 import dev.skep.api.model.ServiceSpec.UpdatePolicy.FailureAction;
 import dev.skep.api.model.Stack;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.Mutation;
+import dev.skep.api.state.PreviousSpec;
 import dev.skep.api.state.Samples;
 import dev.skep.api.state.SpecModifier;
 import dev.skep.api.state.TransactionOutcome;
@@ -28,6 +30,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Predicate;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -102,6 +105,74 @@ class DisruptionBudgetTest {
     fixture.apply(
         new Mutation.ReportTask(
             task.id(), task.node(), task.status().withCause(Task.StatusCause.NOT_READY)));
+  }
+
+  /** Runs for three minutes, with tasks that are ready only while two working ones have started. */
+  private void runWithQuorum(Predicate<Task> works) {
+    for (int round = 0; round < 36; round++) {
+      cluster.runControllers();
+      List<Task> live =
+          fixture
+              .state()
+              .tasks()
+              .filter(task -> PlacedTask.of(task, fixture.state()).mayBeRunning())
+              .toList();
+      List<Task> started =
+          live.stream().filter(task -> task.desired() == TaskState.RUNNING).toList();
+      boolean quorum = started.stream().filter(works).count() >= 2;
+      for (Task task : live) {
+        if (!task.shouldRun()) {
+          fixture.reportTask(task, TaskState.SHUTDOWN);
+        } else if (started.contains(task)) {
+          reportReadiness(task, quorum && works.test(task));
+        }
+      }
+      fixture.advanceTime(Duration.ofSeconds(5));
+    }
+  }
+
+  private void reportReadiness(Task task, boolean ready) {
+    if (ready && !task.isServing()) {
+      fixture.reportTask(task, TaskState.RUNNING);
+    } else if (!ready && !task.status().awaitsReadiness()) {
+      reportUnready(
+          task.isServing() ? task : task.withStatus(Task.Status.of(TaskState.STARTING, "")));
+    }
+  }
+
+  enum Layout {
+    GROUP,
+    REPLICAS,
+    GLOBAL
+  }
+
+  /** Starts one member on each node, and returns the names of their services. */
+  private List<String> start(Layout layout) {
+    switch (layout) {
+      case GROUP -> startGroup(BUDGET);
+      case REPLICAS -> startReplicas(OWN_VOLUMES, BUDGET);
+      case GLOBAL -> startReplicas(SpecModifier.mode(new ServiceSpec.Mode.Global()), BUDGET);
+    }
+    return layout == Layout.GROUP ? GROUP : List.of("db");
+  }
+
+  /** Lets a release crash on its first member, and returns the node of another member. */
+  private String failRelease(Layout layout) {
+    start(layout).forEach(name -> fixture.updateService(name, RELEASE));
+    cluster.settleAfter(Duration.ofSeconds(2));
+    Task first = released().getFirst();
+    fixture.reportTask(first, TaskState.FAILED);
+    run();
+    return Samples.id("c").equals(first.node()) ? "b" : "c";
+  }
+
+  private Task taskOn(String node) {
+    return fixture
+        .state()
+        .tasksOnNode(Samples.id(node))
+        .filter(Task::shouldRun)
+        .findAny()
+        .orElseThrow();
   }
 
   private Optional<Reason> waitOn(String node) {
@@ -348,5 +419,138 @@ class DisruptionBudgetTest {
 
     assertThat(run()).isEqualTo(isNew ? 3 : 2);
     assertThat(released()).hasSize(3).allMatch(Task::isServing);
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void failedReleaseDoesNotSpreadThroughCrashesDrainsOrReboots(Layout layout) {
+    String node = failRelease(layout);
+
+    fixture.reportTask(taskOn(node), TaskState.FAILED);
+    run();
+    assertThat(released()).as("after a crash").hasSize(1);
+
+    fixture.node(node, Node.Availability.DRAIN);
+    assertThat(run()).isEqualTo(2);
+    fixture.node(node, Node.Availability.ACTIVE);
+    run();
+    assertThat(released()).as("after a drain").hasSize(1);
+
+    rebootAllNodes();
+    runWithQuorum(task -> !released().contains(task));
+    assertThat(released()).as("after a reboot").hasSize(1);
+    assertThat(serving()).isEqualTo(2);
+  }
+
+  private void rebootAllNodes() {
+    NODES.forEach(node -> fixture.node(node, Node.Departure.Kind.SHUTDOWN));
+    cluster.settle();
+    NODES.forEach(node -> fixture.node(node, Node.State.DOWN));
+    cluster.settleAfter(Duration.ofMinutes(1));
+    NODES.forEach(node -> fixture.node(node, Node.State.READY));
+    assertThat(serving()).isZero();
+  }
+
+  @Test
+  void laterReleaseRepairsACrashingMemberDespiteTheFailedOne() {
+    String node = failRelease(Layout.GROUP);
+    fixture.updateService("m" + node, SpecModifier.image("db:3"));
+    for (int crash = 0; crash < 2; crash++) {
+      fixture.reportTask(taskOn(node), TaskState.FAILED);
+      cluster.settleAfter(Duration.ofSeconds(20));
+    }
+
+    assertThat(taskOn(node).revision()).isEqualTo(fixture.service("m" + node).revision());
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void updateCompletesAfterAColdStart(Layout layout) {
+    start(layout).forEach(name -> fixture.updateService(name, RELEASE));
+    cluster.settle();
+    rebootAllNodes();
+    runWithQuorum(_ -> true);
+
+    assertThat(released()).hasSize(3).allMatch(Task::isServing);
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void updateRestoresALostQuorum(Layout layout) {
+    List<String> services = start(layout);
+    runWithQuorum(_ -> false);
+    services.forEach(name -> fixture.updateService(name, RELEASE));
+    runWithQuorum(task -> released().contains(task));
+
+    assertThat(released()).hasSize(3).allMatch(Task::isServing);
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void updateRestoresALostQuorumWhileANodeIsDown(Layout layout) {
+    List<String> services = start(layout);
+    fixture.node("a", Node.State.DOWN);
+    runWithQuorum(_ -> false);
+    services.forEach(name -> fixture.updateService(name, RELEASE));
+    runWithQuorum(task -> released().contains(task));
+
+    assertThat(released()).filteredOn(Task::isServing).hasSize(2);
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void updateCompletesWhenTwoDrainedNodesReturn(Layout layout) {
+    List<String> services = start(layout);
+    fixture.node("a", Node.Availability.DRAIN).node("b", Node.Availability.DRAIN);
+    services.forEach(name -> fixture.updateService(name, RELEASE));
+    assertThat(run()).isEqualTo(2);
+
+    for (String node : List.of("a", "b")) {
+      fixture.node(node, Node.Availability.ACTIVE);
+      assertThat(run()).isEqualTo(2);
+    }
+    assertThat(released()).hasSize(3).allMatch(Task::isServing);
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void revertingANeverReadyReleaseReplacesOnlyItsMember(Layout layout) {
+    List<String> services = start(layout);
+    services.forEach(name -> fixture.updateService(name, RELEASE));
+    runWithQuorum(task -> !released().contains(task));
+    List<Task> survivors = fixture.state().tasks().filter(Task::isServing).toList();
+    assertThat(survivors).hasSize(2);
+
+    for (String name : services) {
+      fixture.updateService(
+          name, _ -> PreviousSpec.of(fixture.state(), fixture.service(name)).orElseThrow());
+    }
+    runWithQuorum(task -> !released().contains(task));
+    assertThat(fixture.state().tasks().filter(Task::isServing)).hasSize(3).containsAll(survivors);
+  }
+
+  @Test
+  void constraintOrLabelOfAGlobalServiceStopsOnlyTheExcludedMember() {
+    start(Layout.GLOBAL);
+    fixture.updateService("db", SpecModifier.constraints("node.labels.old != true"), BUDGET);
+    assertThat(run()).isEqualTo(3);
+
+    Node node = fixture.node("a");
+    fixture.put(node.withMeta(node.meta().withLabels(Map.of("old", "true"))));
+    assertThat(run()).isEqualTo(2);
+    assertThat(fixture.tasks("db")).hasSize(3);
+    assertThat(DisruptionBudget.of(fixture.state(), Samples.id("db")).orElseThrow().unavailable())
+        .isEmpty();
+  }
+
+  @Test
+  void rebalanceKeepsEveryMemberAvailable() {
+    fixture
+        .service("db", 3, SpecModifier.parallelism(0), BUDGET)
+        .tasks("db", "1 running@a", "2 running@a", "3 running@a")
+        .apply(new Mutation.ReportRebalance(Samples.id("db"), RebalanceStatus.REQUESTED));
+
+    assertThat(run()).isEqualTo(3);
+    assertThat(NODES).allMatch(node -> taskOn(node).isServing());
   }
 }
