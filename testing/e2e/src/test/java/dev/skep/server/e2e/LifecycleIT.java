@@ -74,7 +74,7 @@ class LifecycleIT {
             files.resolve("stack.yml"),
             STACK.formatted(cluster.image("skep/pause:1"), files, host.name()));
     assertThat(skep(host, "diff", "-f", stack.toString(), "--stack", "life").stdout())
-        .doesNotContain("hook-secret");
+        .contains("post_start[2].environment.KEY: digest ");
     run("apply", "-f", stack.toString(), "--stack", "life");
     run("wait", "service", "life_client");
     awaitLog("started");
@@ -83,6 +83,7 @@ class LifecycleIT {
     cluster.daemon(host).terminate();
     cluster.daemon(host).waitFor(Duration.ofMinutes(1));
     cluster.startDaemon(host);
+    run("wait", "service", "life_client");
     // The new agent has taken over the running hook by the time it has replaced another task.
     run("service", "update", "--force", "life_client");
     inClient("touch /shared/go");
