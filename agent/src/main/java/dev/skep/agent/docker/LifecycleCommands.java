@@ -8,12 +8,15 @@ import dev.skep.api.model.LifecycleHook;
 import dev.skep.api.model.ReadinessCheck;
 import dev.skep.api.value.Immutable;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -98,22 +101,37 @@ final class LifecycleCommands {
     running
         .map(InspectExecResponse::getPidLong)
         .filter(pid -> pid > 0)
-        .flatMap(ProcessHandle::of)
-        .filter(process -> belongsTo(container, process))
+        .flatMap(pid -> findProcess(container, pid))
         .map(process -> Stream.concat(Stream.of(process), process.descendants()).toList())
         .ifPresent(all -> all.forEach(ProcessHandle::destroyForcibly));
     return running.isPresent();
   }
 
-  /** The ID may have been reused, or may be from another PID namespace. */
-  private static boolean belongsTo(String container, ProcessHandle process) {
+  /**
+   * Finds a process of a container by its ID in the engine's PID namespace, which may be nested in
+   * this one.
+   */
+  private static Optional<ProcessHandle> findProcess(String container, long pid) {
+    Predicate<ProcessHandle> inContainer =
+        process -> !ControlGroup.of(container, read(process, "cgroup")).isEmpty();
+    // NSpid has the ID in each namespace, and ends with that of the container; see proc(5).
+    Predicate<String> hasId = Pattern.compile("NSpid:.*\\t" + pid + "\\t[0-9]+").asMatchPredicate();
+    return ProcessHandle.of(pid)
+        .filter(inContainer)
+        .or(() ->
+            ProcessHandle.allProcesses()
+                .filter(inContainer)
+                .filter(process -> read(process, "status").stream().anyMatch(hasId))
+                .findFirst());
+  }
+
+  private static List<String> read(ProcessHandle process, String file) {
     try {
-      return !ControlGroup.of(
-              container, Files.readAllLines(Path.of("/proc/" + process.pid() + "/cgroup")))
-          .isEmpty();
+      return Files.readAllLines(
+          Path.of("/proc/" + process.pid(), file), StandardCharsets.ISO_8859_1);
     } catch (IOException _) {
       // The process has exited.
-      return false;
+      return List.of();
     }
   }
 }

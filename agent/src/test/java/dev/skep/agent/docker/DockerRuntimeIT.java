@@ -14,8 +14,10 @@ import dev.skep.api.model.ContainerSpec.Mount;
 import dev.skep.api.model.ContainerSpecBuilder;
 import dev.skep.api.model.EngineOptions;
 import dev.skep.api.model.EngineOptions.PullPolicy;
+import dev.skep.api.model.LifecycleHook;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.ProxyService;
+import dev.skep.api.model.ReadinessCheck;
 import dev.skep.api.model.ServiceSpec.PublishedPort;
 import dev.skep.api.model.ServiceSpec.PublishedPort.PublishMode;
 import dev.skep.api.model.Task.HostPort;
@@ -93,6 +95,44 @@ class DockerRuntimeIT {
     assertThat(host.execute(container, List.of("sh", "-c", "echo valid"))).isEmpty();
     assertThat(host.execute(container, List.of("sh", "-c", "echo invalid >&2; exit 1")))
         .contains("invalid\n");
+  }
+
+  @Test
+  void hookOutlastsAgentRestartAndHangingCommandsAreKilled() throws IOException {
+    LifecycleHook start =
+        LifecycleHook.of(
+            List.of("sh", "-c", "echo run >>/log; until [ -e /go ]; do sleep 0.1; done"), TIMEOUT);
+    LifecycleHook stop = LifecycleHook.of(List.of("sleep", "1000"), Duration.ofSeconds(1));
+    ReadinessCheck hangsOnce =
+        ReadinessCheck.of(List.of("CMD-SHELL", "if mkdir /hung; then sleep 1000; exit 1; fi"))
+            .withTimeout(Duration.ofSeconds(2));
+    AssignedTask task =
+        task(
+            1,
+            "skep/pause:1",
+            it -> it.postStart(List.of(start)).preStop(List.of(stop)).readiness(hangsOnce));
+    node.agent.assign(fullAssignment(task));
+    await()
+        .atMost(TIMEOUT)
+        .ignoreExceptions()
+        .untilAsserted(() -> assertThat(engine.exec(task, "cat", "/log")).contains("run"));
+
+    node.close();
+    node = engine.start();
+    node.agent.assign(fullAssignment(task));
+    await()
+        .during(Duration.ofSeconds(2))
+        .atMost(TIMEOUT)
+        .until(() -> engine.exec(task, "cat", "/log").strip().equals("run"));
+    engine.exec(task, "touch", "/go");
+
+    node.awaitState(task, "running");
+    assertThat(engine.exec(task, "cat", "/log").lines()).hasSize(1);
+    assertThat(engine.exec(task, "ps")).doesNotContain("sleep 1000");
+
+    node.agent.assign(fullAssignment(task.withDesired(TaskState.SHUTDOWN)));
+    node.awaitState(task, "shutdown");
+    assertThat(node.status(task).message()).isEqualTo("pre_stop hook 1 timed out (limit: 1s)");
   }
 
   @Test

@@ -8,7 +8,6 @@ import dev.skep.testbed.Host;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -69,6 +68,7 @@ class LifecycleIT {
 
   @Test
   void hooksAndReadinessControlWhenATaskServes(@TempDir Path files) throws IOException {
+    cluster.setMissedHeartbeats(RealCluster.LENIENT_MISSED_HEARTBEATS);
     Path stack =
         Files.writeString(
             files.resolve("stack.yml"),
@@ -79,13 +79,6 @@ class LifecycleIT {
     run("wait", "service", "life_client");
     awaitLog("started");
     assertThat(reaches("web")).isFalse();
-
-    cluster.daemon(host).terminate();
-    cluster.daemon(host).waitFor(Duration.ofMinutes(1));
-    cluster.startDaemon(host);
-    run("wait", "service", "life_client");
-    // The new agent has taken over the running hook by the time it has replaced another task.
-    run("service", "update", "--force", "life_client");
     inClient("touch /shared/go");
     cluster.await("the task to serve", () -> reaches("web"));
     assertThat(inClient("cat /shared/log")).isEqualTo("started");
