@@ -243,6 +243,15 @@ final class ContainerRequest {
         hosts.add(fields[index] + ":" + fields[0]);
       }
     }
+    // The engine lists a container's own addresses in a random order, but after the extra hosts.
+    // A member that advertises the address of its hostname must get the same one each time.
+    String ownEntry = container.hostname() + ":";
+    if (task.pinned()
+        && endpoints.count() > 1
+        && !container.hostname().isEmpty()
+        && hosts.stream().noneMatch(it -> it.startsWith(ownEntry))) {
+      hosts.add(ownEntry + endpoints.all().getFirst().address());
+    }
     return hosts;
   }
 

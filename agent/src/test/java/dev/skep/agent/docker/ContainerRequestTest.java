@@ -15,6 +15,7 @@ import dev.skep.api.model.TaskSpec.NetworkAttachment;
 import dev.skep.api.value.ImageName;
 import dev.skep.api.value.Protocol;
 import dev.skep.api.wire.agent.AssignedTask;
+import dev.skep.api.wire.agent.NodeNetworks.Overlay;
 import dev.skep.api.wire.json.JsonReader;
 import dev.skep.api.wire.json.Tree;
 import java.nio.file.Files;
@@ -111,6 +112,38 @@ class ContainerRequestTest {
 
     assertThat(networkConfig.mode()).isEqualTo("bridge");
     assertThat(EngineJson.written(networkConfig.portBindings()).at("80/tcp").items()).hasSize(2);
+  }
+
+  @Test
+  void hostnameOfPinnedTaskResolvesToItsFirstNetwork() throws Exception {
+    Overlay[] networks = {Tasks.overlay(1, "back"), Tasks.overlay(2, "ingress")};
+    AssignedTask task =
+        Tasks.onNetwork(Tasks.task(1, it -> it.hostname("db-{{.Task.Slot}}")), networks)
+            .withPinned(true);
+    Endpoints endpoints = Endpoints.of(task, List.of(networks), Overlay::name);
+
+    Tree body =
+        EngineJson.written(
+            new ContainerRequest(task, Tasks.NODE, Tasks.HOST, List.of(), endpoints).command(2));
+
+    assertThat(body.at("HostConfig").at("ExtraHosts").strings())
+        .containsExactly("db-1:10.77.1.101");
+  }
+
+  @Test
+  void passesTheNamesOfGenericResources() throws Exception {
+    var reserved = new TaskSpec.Amount(0, 0, 0, Map.of("gpu", 2L, "ssd", 3L));
+    AssignedTask task =
+        Tasks.task(
+                1,
+                it -> it,
+                List.of(),
+                List.of(),
+                new TaskSpec.Resources(TaskSpec.Amount.zero(), reserved))
+            .withNamedResources(Map.of("gpu", List.of("a", "c")));
+
+    assertThat(EngineJson.written(request(task).command(0)).at("Env").strings())
+        .contains("DOCKER_RESOURCE_GPU=a,c", "DOCKER_RESOURCE_SSD=3");
   }
 
   @Test
