@@ -33,6 +33,8 @@ public record AutoscaleDecision(
     SCALING("the load requires another number of replicas"),
     ON_TARGET("the number of replicas matches the load"),
     REPLICAS_PENDING("waiting, because some replicas are not running; check the service's tasks"),
+    REPLICAS_NOT_READY(
+        "not scaling down, because some replicas are not ready; check the service's tasks"),
     AT_MINIMUM("the service has its minimum number of replicas"),
     AT_MAXIMUM("the load requires more replicas than 'max' allows"),
     STABILIZING("waiting until the load has lasted for the stabilization window"),

@@ -76,8 +76,11 @@ public final class AutoscalePlanner {
       return new AutoscaleDecision(settings, 0, 0, Reason.SUSPENDED, List.of(), List.of());
     }
     List<LoadMetric> metrics = LoadMetric.of(spec, settings, serving, load, now);
-    long required =
+    long measured =
         metrics.stream().mapToLong(metric -> required(metric, current)).max().orElse(current);
+    // A task that is not ready receives no requests, so its low usage is not spare capacity.
+    boolean unready = serving.stream().anyMatch(task -> task.status().awaitsReadiness());
+    long required = unready ? Math.max(measured, current) : measured;
     List<Recommendation> history = history(settings, current, previous, now);
     long recommended = settings.clamp(required);
     long lowest = within(history, settings.scaleUpWindow(), now).reduce(recommended, Math::min);
@@ -95,6 +98,8 @@ public final class AutoscalePlanner {
       reason = Reason.STABILIZING;
     } else if (required != current) {
       reason = required > current ? Reason.AT_MAXIMUM : Reason.AT_MINIMUM;
+    } else if (unready) {
+      reason = Reason.REPLICAS_NOT_READY;
     } else if (metrics.stream().allMatch(LoadMetric::complete)) {
       reason = serving.size() < current ? Reason.REPLICAS_PENDING : Reason.ON_TARGET;
     } else {

@@ -6,6 +6,7 @@ import dev.skep.api.Id;
 import dev.skep.api.model.Autoscale;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
+import dev.skep.api.model.Task.StatusCause;
 import dev.skep.api.model.TaskSpec;
 import dev.skep.api.state.Samples;
 import dev.skep.controllers.autoscale.AutoscaleDecision.Reason;
@@ -31,6 +32,7 @@ class AutoscalePlannerTest {
   private Map<String, RequestRate> rates = Map.of();
   private Instant now = Instant.parse("2026-01-01T00:00:00Z");
   private Instant runningSince = Instant.EPOCH;
+  private int unready;
   private @Nullable AutoscaleDecision previous;
 
   /** Runs a round with one serving task for each value. A negative value is not reported. */
@@ -44,7 +46,11 @@ class AutoscalePlannerTest {
     Map<Id, TaskLoad> usage = new HashMap<>();
     for (int i = 0; i < cores.length; i++) {
       Task task = Samples.task("web", i + 1);
-      serving.add(task.withStatus(task.status().withRunningSince(runningSince)));
+      serving.add(
+          task.withStatus(
+              task.status()
+                  .withRunningSince(runningSince)
+                  .withCause(i < unready ? StatusCause.NOT_READY : null)));
       if (cores[i] >= 0) {
         usage.put(task.id(), new TaskLoad(cores[i], 900));
       }
@@ -147,5 +153,15 @@ class AutoscalePlannerTest {
   void scalingToZeroSuspendsUntilTheServiceIsScaledUp() {
     assertThat(round(0).reason()).isEqualTo(Reason.SUSPENDED);
     assertThat(round(2, 1, 1).desired()).isEqualTo(4);
+  }
+
+  @Test
+  void unreadyTasksPreventScalingDownButNotScalingUp() {
+    unready = 2;
+    assertThat(round(4, 0, 0, 0.5, 0.5).desired()).isEqualTo(4);
+    assertThat(round(4, 0, 0, 0, 0).reason()).isEqualTo(Reason.REPLICAS_NOT_READY);
+    assertThat(round(4, 1, 0, 1, 1).desired()).isEqualTo(6);
+    unready = 0;
+    assertThat(round(6, 0, 0, 0, 0, 0, 0).desired()).isEqualTo(2);
   }
 }
