@@ -191,6 +191,9 @@ final class PlacementTerms {
     }
     if (isRule) {
       rules.add(new Rule(link, term, counted));
+      if (purpose == Purpose.ASSIGN && !isOwn && link.other() != null) {
+        addAwaitedNodes(link.other(), members, model, upcoming);
+      }
       addPriority(link, upcoming, UPCOMING_CONFLICT);
     } else {
       scores.add(term);
@@ -198,6 +201,29 @@ final class PlacementTerms {
     if (isOwn && !request.canary()) {
       own.add(term);
       hasOwnLabelTerm |= !link.entry().per().isEmpty();
+    }
+  }
+
+  /** Adds the nodes of the targets that a service must run with, but has not joined anywhere. */
+  private void addAwaitedNodes(
+      Id service, List<Member> members, PlacementModel model, List<Integer> nodes) {
+    for (Link link : model.links(service)) {
+      @Nullable Id target = link.other();
+      if (target != null
+          && link.together()
+          && !link.incoming()
+          && link.entry().isRule()
+          && !layout.newestDesired(service).isEmpty()) {
+        Term present = mark(link, members.stream().mapToInt(Member::node), 0);
+        List<Integer> targets =
+            layout.members(target).stream()
+                .filter(it -> !it.isLeaving())
+                .map(Member::node)
+                .toList();
+        if (targets.stream().allMatch(node -> present.at(node) == 0)) {
+          nodes.addAll(targets);
+        }
+      }
     }
   }
 

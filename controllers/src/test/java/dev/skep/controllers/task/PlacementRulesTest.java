@@ -502,4 +502,16 @@ class PlacementRulesTest {
     assertThat(new ConstraintEnforcementController().affectedKeys(stop, cluster.state()))
         .containsExactlyInAnyOrder(Samples.id("cache"), Samples.id("web"));
   }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"1 running@a", "1 pending"})
+  void replacementLeavesTheNodeThatAFollowerNeeds(String follower) {
+    cluster.service("cache", 1, on("b")).tasks("cache", "1 running@b");
+    cluster.service("batch", 1, prefer("b")).tasks("batch", "1 running@b");
+    cluster.service("web", 1, with("cache"), apart("batch")).tasks("web", follower);
+    cluster.updateService("batch", forceUpdate());
+    run();
+    assertUpdated("batch");
+    assertThat(nodes("cache") + nodes("web")).isEqualTo("bb");
+  }
 }
