@@ -5,6 +5,8 @@
  * <ul>
  *   <li>{@link dev.skep.controllers.preview.EligibilityCheck} finds the services that would have no
  *       eligible node. It is fast enough for every request.
+ *   <li>{@link dev.skep.controllers.preview.StrandedTaskCheck} finds the running tasks that would
+ *       keep violating a placement rule.
  *   <li>{@link dev.skep.controllers.preview.TaskPreview} lists the tasks that would start, stop or
  *       move. It plays through whole rollouts, so it is used only for dry runs.
  * </ul>

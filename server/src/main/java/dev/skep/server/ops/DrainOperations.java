@@ -14,6 +14,7 @@ import dev.skep.api.model.Node;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.OneTimeWork;
+import dev.skep.api.state.Transaction;
 import dev.skep.api.volume.Switchovers;
 import dev.skep.api.wire.rest.DrainView;
 import dev.skep.controllers.preview.EligibilityCheck;
@@ -246,12 +247,15 @@ public final class DrainOperations {
   private static List<AdmissionWarning> harms(ClusterState state, Node node, DrainPlan plan) {
     Set<String> moved =
         plan.moves().stream().flatMap(it -> it.services().stream()).collect(Collectors.toSet());
-    return EligibilityCheck.of(
-            state, setToDrain(state, preview(state), node, true).transaction(), state.time())
-        .stream()
-        .filter(finding -> finding.running() && !moved.contains(finding.service()))
-        .map(ImpactReview::toWarning)
-        .toList();
+    Transaction drain = setToDrain(state, preview(state), node, true).transaction();
+    List<AdmissionWarning> harms =
+        EligibilityCheck.of(state, drain, state.time()).stream()
+            .filter(finding -> finding.running() && !moved.contains(finding.service()))
+            .map(ImpactReview::toWarning)
+            .toList();
+    return harms.isEmpty() && plan.moves().isEmpty()
+        ? ImpactReview.strandedTasks(state, drain, state.time(), Set.of()).toList()
+        : harms;
   }
 
   private static List<String> previewWarnings(

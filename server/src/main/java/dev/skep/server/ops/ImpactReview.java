@@ -10,9 +10,11 @@ import dev.skep.api.model.LocalBuild;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
+import dev.skep.api.state.Transaction;
 import dev.skep.api.wire.rest.ChangeReport;
 import dev.skep.controllers.placement.NodeEligibility;
 import dev.skep.controllers.preview.EligibilityCheck;
+import dev.skep.controllers.preview.StrandedTaskCheck;
 import dev.skep.controllers.preview.TaskPreview;
 import dev.skep.server.cluster.store.AdmissionFunction;
 import java.time.Duration;
@@ -50,6 +52,12 @@ final class ImpactReview {
   /** Timeout for those steps, which is well below the request timeout of the CLI. */
   private static final Duration MAX_PREVIEW_TIME = Duration.ofSeconds(20);
 
+  /** Timeout for the prediction of stranded tasks, which is short because it delays admission. */
+  private static final Duration RULE_CHECK_TIMEOUT = Duration.ofMillis(500);
+
+  /** Timeout for the first {@link #MIN_PREVIEW_STEPS} steps of that prediction. */
+  private static final Duration MAX_RULE_CHECK_TIME = Duration.ofSeconds(5);
+
   /**
    * Runs one prediction at a time, so that dry runs delay neither the store's callbacks nor the
    * controllers. The thread exists only while it has work.
@@ -66,8 +74,8 @@ final class ImpactReview {
   private ImpactReview() {}
 
   /**
-   * Returns an operation that also warns about each service that it leaves without a node, or whose
-   * nodes might not have its image.
+   * Returns an operation that also warns about each service that it leaves without a node or in
+   * violation of a placement rule, or whose nodes might not have its image.
    */
   static AdmissionFunction withEligibilityCheck(AdmissionFunction admission) {
     return (state, request) -> {
@@ -87,10 +95,49 @@ final class ImpactReview {
                   admitted.warnings().stream(),
                   PinnedTaskWarnings.adviseMoves(state, admitted.transaction(), stopped),
                   findings.stream().map(ImpactReview::toWarning),
+                  strandedTasks(state, admitted.transaction(), request.receivedAt(), stopped),
                   localBuildWarnings(state, admitted))
               .flatMap(warnings -> warnings)
               .toList());
     };
+  }
+
+  /** Returns an operation that also warns about the tasks that it leaves in violation of a rule. */
+  static AdmissionFunction withRuleCheck(AdmissionFunction admission) {
+    return (state, request) -> {
+      AdmittedRequest admitted = admission.evaluate(state, request);
+      return admitted.withWarnings(
+          Stream.concat(
+                  admitted.warnings().stream(),
+                  strandedTasks(state, admitted.transaction(), request.receivedAt(), Set.of()))
+              .toList());
+    };
+  }
+
+  /**
+   * Warns about each service that a transaction leaves in violation of a placement rule.
+   *
+   * @param reported the names of the services that already have a warning
+   */
+  static Stream<AdmissionWarning> strandedTasks(
+      ClusterState state, Transaction transaction, Instant now, Set<String> reported) {
+    return StrandedTaskCheck.of(
+            state, transaction, now, timeBudget(RULE_CHECK_TIMEOUT, MAX_RULE_CHECK_TIME))
+        .map(stranded ->
+            stranded.entrySet().stream()
+                .filter(it -> !reported.contains(it.getKey()))
+                .map(it ->
+                    new AdmissionWarning(
+                        ChangeRisk.NO_ELIGIBLE_NODE,
+                        "running service %s would violate a placement rule, which can prevent a restart: %s"
+                            .formatted(it.getKey(), it.getValue().message()),
+                        true)))
+        .orElseGet(() ->
+            Stream.of(
+                new AdmissionWarning(
+                    ChangeRisk.NO_ELIGIBLE_NODE,
+                    "the check of the placement rules of running tasks timed out; run 'skep status' after the change",
+                    false)));
   }
 
   /** Returns an operation that also warns if a Git source will revert its changes. */
@@ -179,17 +226,17 @@ final class ImpactReview {
     if (admitted.changesNothing()) {
       return CompletableFuture.completedStage(new ChangeReport.Tasks(List.of(), 0, true));
     }
-    long start = System.nanoTime();
-    AtomicInteger steps = new AtomicInteger();
-    BooleanSupplier hasTime =
-        () ->
-            System.nanoTime() - start
-                < (steps.incrementAndGet() <= MIN_PREVIEW_STEPS
-                        ? MAX_PREVIEW_TIME
-                        : PREVIEW_TIMEOUT)
-                    .toNanos();
+    BooleanSupplier hasTime = timeBudget(PREVIEW_TIMEOUT, MAX_PREVIEW_TIME);
     return CompletableFuture.supplyAsync(
         () -> toView(TaskPreview.of(state, admitted.transaction(), now, hasTime)), PREVIEW_THREAD);
+  }
+
+  private static BooleanSupplier timeBudget(Duration timeout, Duration forFirstSteps) {
+    long start = System.nanoTime();
+    AtomicInteger steps = new AtomicInteger();
+    return () ->
+        System.nanoTime() - start
+            < (steps.incrementAndGet() <= MIN_PREVIEW_STEPS ? forFirstSteps : timeout).toNanos();
   }
 
   private static ChangeReport.Tasks toView(TaskPreview preview) {

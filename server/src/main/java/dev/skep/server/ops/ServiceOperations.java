@@ -150,7 +150,8 @@ public final class ServiceOperations {
   /**
    * Sets the number of replicas of a replicated service.
    *
-   * @param force whether to accept that the service is no longer pinned to its volumes
+   * @param force whether to accept that the service is no longer pinned to its volumes, or that
+   *     another service violates a placement rule
    */
   public CompletionStage<ServiceView.ScaleResponse> scale(
       String ref, long replicas, boolean force) {
@@ -161,7 +162,8 @@ public final class ServiceOperations {
                 Kind.SERVICE,
                 ref,
                 ImpactReview.withDriftCheck(
-                    (state, request) -> ServiceAdmission.scale(state, request, ref, replicas))))
+                    ImpactReview.withRuleCheck((state, request) ->
+                        ServiceAdmission.scale(state, request, ref, replicas)))))
         .thenApply(result -> {
           Service service = ObjectLookup.service(result.committed().state(), ref);
           return new ServiceView.ScaleResponse(

@@ -140,4 +140,29 @@ class CliPlacementRulesTest {
 
     assertThat(run("service inspect --pretty staging_web")).contains("staging_db");
   }
+
+  @Test
+  void changeThatStrandsAFollowerRequiresForceAndCausesAStatusWarning() throws IOException {
+    String stack =
+        """
+        name: shop
+        services:
+          cache: {image: "cache:1", x-skep: {placement: {require: [node.hostname == node-1]}}}
+          app: {image: "app:1", x-skep: {placement: {with: [cache], apart: [batch]}}}
+          batch: {image: "batch:1"}
+        """;
+    String refusal = "running service shop_app would violate a placement rule";
+    apply(stack);
+    assertThat(fail("service scale shop_cache=0")).contains(refusal, "--force");
+    cli.write("stack.yml", stack.replace("node-1", "node-2"));
+    assertThat(fail("diff -f stack.yml")).contains(refusal, "--force");
+    assertThat(fail("apply -f stack.yml")).contains(refusal, "--force");
+
+    run("apply --wait --force -f stack.yml");
+    assertThat(cli.skep("status", "-o", "json").out())
+        .contains("PlacementRuleViolated", "task shop_app.1 cannot move");
+
+    apply(stack);
+    assertThat(cli.skep("status", "-o", "json").out()).doesNotContain("PlacementRuleViolated");
+  }
 }
