@@ -151,7 +151,10 @@ final class ReadinessProbe {
           result =
               new Result(
                   Readiness.TIMED_OUT,
-                  "not ready after " + ComposeValues.duration(check.startPeriod()) + ": " + cause);
+                  "not ready for over "
+                      + ComposeValues.duration(check.startPeriod())
+                      + ": "
+                      + cause);
         } else if (result.equals(Result.INITIAL) && failures >= check.retries()) {
           result = unready;
         }

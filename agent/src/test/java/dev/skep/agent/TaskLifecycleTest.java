@@ -75,7 +75,7 @@ class TaskLifecycleTest {
     assign(CHECKED);
     assertThat(status()).isEqualTo("starting; waiting for the readiness check");
     exitWith("check", 1, 3600);
-    assertThat(status()).isEqualTo("starting; not ready after 5m: the check exited with code 1");
+    assertThat(status()).isEqualTo("starting; not ready for over 5m: the check exited with code 1");
     assertThat(node.status(CHECKED).readinessTimedOut()).isTrue();
     exitWith("check", 0, 5);
     exitWith("check", 7, 10);
@@ -200,5 +200,18 @@ class TaskLifecycleTest {
     node.advance(Duration.ofSeconds(10));
     assertThat(node.state(task)).endsWith("no manager responded for 10 s");
     assertThat(commands.contains("stop")).isEqualTo(hookStarts);
+  }
+
+  @Test
+  void withdrawnPreStopNoLongerDelaysTheStop() {
+    exitCodes.put("stop", NO_RESULT);
+    assign(HOOKED);
+    AssignedTask stopping = HOOKED.withDesired(TaskState.SHUTDOWN);
+    assign(stopping);
+    assertThat(status()).isEqualTo("running; running pre_stop hook 1");
+    assign(
+        stopping.withSpec(
+            HOOKED.spec().withContainer(HOOKED.spec().container().withPreStop(List.of()))));
+    assertThat(node.state(HOOKED)).isEqualTo("shutdown");
   }
 }

@@ -17,6 +17,7 @@ import dev.skep.api.model.Task.StatusCause;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.SpecModifier;
 import dev.skep.api.value.TaskState;
+import dev.skep.api.wire.docker.TaskResponse;
 import dev.skep.api.wire.rest.HealthView;
 import dev.skep.controllers.ClusterFixture;
 import dev.skep.controllers.health.ClusterHealth;
@@ -24,6 +25,7 @@ import dev.skep.controllers.slots.SlotId;
 import dev.skep.controllers.task.StartDeadlineController;
 import java.time.Duration;
 import java.util.List;
+import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 
 /** Tests how readiness and hooks hold and fail rolling updates. */
@@ -110,5 +112,21 @@ class UpdateReadinessTest {
     assertThat(fixture.newestTask("web", 1).desired()).isEqualTo(TaskState.READY);
     fixture.advanceTime(Duration.ofMinutes(1)).reconcile(RESTART, new SlotId(WEB, 1));
     assertThat(fixture.newestTask("web", 1).desired()).isEqualTo(TaskState.RUNNING);
+  }
+
+  @Test
+  void dockerApiShowsLostReadinessAsTheErrorOfATask() {
+    ClusterFixture fixture = startNewTask(updating(SpecModifier.startFirst()), 1);
+    report(fixture, 1, TaskState.RUNNING, StatusCause.NOT_READY);
+    var response =
+        TaskResponse.of(
+            fixture.state(),
+            fixture.newestTask("web", 1),
+            OptionalLong.empty(),
+            spec -> spec,
+            _ -> {
+              throw new AssertionError("the task has no networks");
+            });
+    assertThat(response.at("Status").at("Err").text()).isEqualTo("not ready");
   }
 }

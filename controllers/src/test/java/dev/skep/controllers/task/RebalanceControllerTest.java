@@ -11,6 +11,7 @@ import dev.skep.api.model.Node;
 import dev.skep.api.model.RebalanceStatus;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
+import dev.skep.api.model.Task.StatusCause;
 import dev.skep.api.model.TaskSpec;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.LogEntry;
@@ -382,5 +383,27 @@ class RebalanceControllerTest {
     assertThat(serving()).containsExactlyInAnyOrder(2L, 0L, 0L);
     assertThat(status().state()).isEqualTo(RebalanceStatus.State.COMPLETED);
     assertThat(fixture.state().tasks()).hasSize(3);
+  }
+
+  @Test
+  void moveWaitsForReadinessAndIsAbandonedAtItsTimeout() {
+    runOnFirstNode(2);
+    request();
+    Task next = starting().getFirst();
+    Task.Status unready = Task.Status.of(TaskState.STARTING, "not ready");
+
+    fixture.apply(
+        new Mutation.ReportTask(next.id(), next.node(), unready.withCause(StatusCause.NOT_READY)));
+    finishMonitoring();
+    assertThat(fixture.tasks("web"))
+        .containsExactly("1 running@n1", "2 running@n1", "2 starting@n2");
+
+    fixture.apply(
+        new Mutation.ReportTask(
+            next.id(), next.node(), unready.withCause(StatusCause.READINESS_TIMED_OUT)));
+    settle();
+    assertThat(fixture.tasks("web"))
+        .containsExactly("1 running@n1", "2 running@n1", "2 starting@n2 -> shutdown");
+    assertThat(status().message()).endsWith("the new task is not ready");
   }
 }

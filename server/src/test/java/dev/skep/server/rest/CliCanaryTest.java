@@ -12,11 +12,13 @@ import dev.skep.api.model.Event;
 import dev.skep.api.model.GitSource;
 import dev.skep.api.model.GitSync;
 import dev.skep.api.model.Reason;
+import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.RolloutOutcome;
 import dev.skep.api.model.RolloutSpec;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
+import dev.skep.api.model.Task.StatusCause;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
@@ -492,5 +494,47 @@ class CliCanaryTest {
 
     assertThat(result.code()).isNotZero();
     assertThat(result.out() + result.err()).contains("stack.yml:" + line + ":", message);
+  }
+
+  private void reportUnready(Task task, StatusCause cause) {
+    cli.manager()
+        .commit(
+            new Mutation.ReportTask(
+                task.id(), task.node(), task.status().withMessage("not ready").withCause(cause)));
+  }
+
+  @Test
+  void unreadyCanaryReceivesNoRequestsAndIsRolledBackAtItsTimeout() throws IOException {
+    startCanary(STACK);
+    Task canary = running(state(), WEB).stream().filter(Task::canary).findFirst().orElseThrow();
+    List<Task> replicas = running(state(), WEB).stream().filter(task -> !task.canary()).toList();
+
+    reportUnready(canary, StatusCause.NOT_READY);
+    waitUntil(() ->
+        assertThat(
+                state().waitReason(service().id()).filter(it -> it.has(ReasonCode.CANARY_STARTING)))
+            .isPresent());
+    assertThat(backendStates()).doesNotContain(CANARY).filteredOn(SERVING::equals).hasSize(2);
+
+    reportUnready(canary, StatusCause.READINESS_TIMED_OUT);
+    awaitTasks("web:1", "web:1");
+    assertThat(running(state(), WEB).stream().map(Task::id))
+        .hasSameElementsAs(replicas.stream().map(Task::id).toList());
+  }
+
+  @Test
+  void waitSucceedsOnlyWhileAllReplicasAreReady() throws IOException {
+    deploy(STACK);
+    Task task = running(state(), WEB).getFirst();
+
+    reportUnready(task, StatusCause.NOT_READY);
+    waitUntil(() -> assertThat(cli.runOk("service", "ls")).contains("1/2"));
+    CliFixture.CliResult result = cli.skep("apply", "-f", "stack.yml", "--wait", "--timeout", "2s");
+    assertThat(result.code()).isNotZero();
+    assertThat(result.out() + result.err()).contains("not ready");
+
+    cli.manager().commit(new Mutation.ReportTask(task.id(), task.node(), task.status()));
+    waitUntil(() -> assertThat(cli.runOk("service", "ls")).contains("2/2"));
+    cli.runOk("apply", "-f", "stack.yml", "--wait");
   }
 }

@@ -79,16 +79,17 @@ public final class TaskResponse {
   }
 
   /**
-   * Builds the task status. The wait reason goes in the error field, where Swarm reports "no
-   * suitable node".
+   * Builds the task status. A failing readiness check or the wait reason goes in the error field,
+   * where Swarm reports "no suitable node".
    */
   private static Mapping status(Task.Status status, String waitReason) {
+    String problem = status.failsReadiness() ? status.message() : waitReason;
     JsonObjectBuilder json =
         new JsonObjectBuilder()
             .put("Timestamp", Tree.of(status.at().toString()))
             .put("State", Tree.of(status.state().wireName()))
             .putIfNotEmpty("Message", Tree.of(status.message()))
-            .putIfNotEmpty("Err", Tree.of(status.error().isEmpty() ? waitReason : status.error()));
+            .putIfNotEmpty("Err", Tree.of(status.error().isEmpty() ? problem : status.error()));
     Task.ContainerStatus container = status.container();
     if (container != null) {
       json.put("ContainerStatus.ContainerID", Tree.of(container.id().toString()))

@@ -4,12 +4,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Access;
+import dev.skep.api.model.LifecycleHook;
+import dev.skep.api.model.Metadata;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.Dependency;
 import dev.skep.api.model.Stack;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.TaskSpec.RestartPolicy.Condition;
+import dev.skep.api.model.Volume;
+import dev.skep.api.state.FeatureLevel;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
 import dev.skep.api.state.SpecModifier;
@@ -17,6 +21,7 @@ import dev.skep.api.store.CommitResult;
 import dev.skep.api.value.PushedImage;
 import dev.skep.api.value.TaskState;
 import dev.skep.api.wire.agent.AssignedTask;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -122,5 +127,37 @@ class AssignmentViewTest {
     AssignedTask ofAdministrator = assignment(assign("web"));
     assertThat(ofAdministrator.withServiceLabels(Map.of(Stack.NAMESPACE_LABEL, "a")).queueOwner())
         .isEqualTo("a");
+  }
+
+  @Test
+  void preStopIsWithdrawnOnceTheVolumeHasFailedOver() {
+    int level = FeatureLevel.supported();
+    cluster
+        .store
+        .state()
+        .nodesById()
+        .forEach(node ->
+            cluster.commit(
+                new Mutation.DescribeNode(node.id(), node.description().withFeatureLevel(level))));
+    cluster.commit(new Mutation.RaiseFeatureLevel(level));
+    List<LifecycleHook> hooks = List.of(LifecycleHook.of(List.of("stop"), Duration.ofMinutes(5)));
+    create(
+        "db",
+        spec ->
+            SpecModifier.volume("data")
+                .apply(
+                    spec.withTask(
+                        spec.task().withContainer(spec.task().container().withPreStop(hooks)))));
+    cluster.commit(
+        new Mutation.Put(
+            Volume.bound(Metadata.of(Samples.id("data"), "data", Map.of()), Samples.node("m1"))));
+    Id task = assign("db");
+    cluster.commit(new Mutation.SetDesiredState(task, TaskState.SHUTDOWN));
+    assertThat(assignment(task).spec().container().preStop()).isEqualTo(hooks);
+
+    Volume volume = cluster.store.state().volumeByName("data").orElseThrow();
+    cluster.commit(new Mutation.Put(volume.boundTo(Samples.node("m2"))));
+
+    assertThat(assignment(task).spec().container().preStop()).isEmpty();
   }
 }
