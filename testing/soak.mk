@@ -73,8 +73,8 @@ soak-failovers-ext4: require-root ### Cut the power under PostgreSQL, MariaDB, a
 soak-failovers-xfs: require-root ### Run the same test on a file system with reflinks
 	@$(SELECT) '--tests=DatabaseFailoversIT#*OnXfs*' -Dskep.failovers=$(or $(FAILOVERS),10)
 
-soak-replication: require-root ### Fill a standby's disk, partition its primary, kill skepd in a pause, and run the Patroni example under faults
-	@$(SELECT) '--tests=DatabaseFailoversIT#databasesSurvive*,PatroniIT' --jvms=1
+soak-replication: require-root ### Fill a standby's disk, partition its primary, kill skepd in a pause, and run the Patroni and RabbitMQ examples
+	@$(SELECT) '--tests=DatabaseFailoversIT#databasesSurvive*,PatroniIT,RabbitMqIT' --jvms=1
 
 soak-chaos: ### Run the chaos test for 35 minutes with a new seed
 	@$(MAKE) chaos MINUTES=35

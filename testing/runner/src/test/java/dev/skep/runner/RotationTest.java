@@ -34,6 +34,7 @@ class RotationTest {
           "NodeRebootIT",
           "PatroniIT",
           "PlantedBugsTest",
+          "RabbitMqIT",
           "ResourcePressureIT",
           "TranscriptIT");
 
