@@ -63,7 +63,7 @@ public final class DrainCheck implements WaitCheck<NodeView> {
   public static DrainCheck beforeDrain(DaemonClient daemon, String node, Consumer<String> output) {
     DrainCheck check = new DrainCheck(daemon, node, output);
     check.recordTasks();
-    NodeView view = check.fetchNode().node();
+    NodeView view = check.fetchNode("").node();
     List<VolumeView> volumes = daemon.list("/volumes", VolumeView.class);
     if (volumes.stream().anyMatch(volume -> volume.standby() != null)) {
       check.switchovers.record(volumes, view.id());
@@ -82,7 +82,7 @@ public final class DrainCheck implements WaitCheck<NodeView> {
 
   @Override
   public WaitStatus<NodeView> poll(Instant now) {
-    NodeView.Detail detail = fetchNode();
+    NodeView.Detail detail = fetchNode("?fresh=true");
     NodeView view = detail.node();
     if (!view.availability().equals("drain")) {
       return WaitStatus.failed(describe("is no longer set to drain"));
@@ -197,9 +197,9 @@ public final class DrainCheck implements WaitCheck<NodeView> {
   }
 
   /** Fetches the node, and records its members. */
-  private NodeView.Detail fetchNode() {
+  private NodeView.Detail fetchNode(String query) {
     NodeView.Detail detail =
-        daemon.get("/nodes/" + DaemonClient.encode(node) + "?fresh=true", NodeView.Detail.class);
+        daemon.get("/nodes/" + DaemonClient.encode(node) + query, NodeView.Detail.class);
     detail.budgetMembers().forEach(member -> members.putIfAbsent(member.taskId(), member));
     return detail;
   }
