@@ -59,7 +59,7 @@ class DrainCheckTest {
 
   private void setNode(String availability, String state) {
     daemon.json(
-        "GET /nodes/a?fresh=true",
+        "GET /nodes/a",
         200,
         "{\"node\":{\"availability\":\"%s\",\"state\":\"%s\"}}".formatted(availability, state));
   }

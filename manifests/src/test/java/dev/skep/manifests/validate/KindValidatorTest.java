@@ -87,7 +87,7 @@ class KindValidatorTest {
       quoteCharacter = '`',
       textBlock =
           """
-          Node         | {zone: a}                   | 4:8: unknown key 'zone' in 'spec'; valid keys are availability, role
+          Node         | {zone: a}                   | 4:8: unknown key 'zone' in 'spec'; valid keys are availability, dedicated, role
           Node         | {\u00a0role: worker}        | the key starts with a non-ASCII space
           Node         | [a]                         | 4:7: 'spec' must be a mapping, not a list
           Cluster      | {missedHeartbeats: 1001}    | 4:26: 'missedHeartbeats' must be between 1 and 1000, not 1001
