@@ -9,6 +9,7 @@ import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.ServiceSpec.PublishedPort;
 import dev.skep.api.model.ServiceSpec.PublishedPort.PublishMode;
+import dev.skep.api.model.ServiceSpec.UpdatePolicy.Order;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.TaskSpec;
 import dev.skep.api.model.UpdateStatus;
@@ -98,18 +99,42 @@ final class AssignmentView {
 
   /**
    * Removes the {@code pre_stop} hooks of a task that must stop at once, because it was orphaned or
-   * its volume has failed over.
+   * superseded, or its volume has failed over.
    */
   private static TaskSpec withoutLateHooks(ClusterState state, Task task, TaskSpec spec) {
     boolean late =
         !spec.container().preStop().isEmpty()
             && (task.state().isTerminal()
+                || isSuperseded(state, task)
                 || VolumeUse.of(state, task).stream()
                     .filter(VolumeUse::followsBinding)
                     .flatMap(use -> state.volumeByName(use.name()).stream())
                     .anyMatch(
                         volume -> volume.node() != null && !volume.node().equals(task.node())));
     return late ? spec.withContainer(spec.container().withPreStop(List.of())) : spec;
+  }
+
+  /**
+   * Returns whether a {@code stop-first} replacement no longer waits for a task, which happens if
+   * the task's node was down.
+   */
+  private static boolean isSuperseded(ClusterState state, Task task) {
+    return task.desired() == TaskState.SHUTDOWN
+        && state
+            .tasksInSlot(task.service(), task.slotKey())
+            .filter(next -> next.meta().version() > task.meta().version())
+            .filter(next -> next.desired() == TaskState.RUNNING && next.moveTarget() == null)
+            .anyMatch(next -> stopsFirst(state, task) && stopsFirst(state, next));
+  }
+
+  private static boolean stopsFirst(ClusterState state, Task task) {
+    return Stream.concat(
+            state.serviceRevision(task.revision()).map(ServiceRevision::spec).stream(),
+            state.spec(task.service()).stream())
+        .allMatch(spec ->
+            VolumeUse.pinsVolumes(spec)
+                || (spec.update().order() != Order.START_FIRST
+                    && spec.rollback().order() != Order.START_FIRST));
   }
 
   /** Names a deployer's stacks by its first pattern, which bounds the size of an assignment. */

@@ -25,6 +25,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class AssignmentViewTest {
   private final ClusterFixture cluster = new ClusterFixture();
@@ -129,8 +131,7 @@ class AssignmentViewTest {
         .isEqualTo("a");
   }
 
-  @Test
-  void preStopIsWithdrawnOnceTheVolumeHasFailedOver() {
+  private void createWithPreStop(SpecModifier modifier) {
     int level = FeatureLevel.supported();
     cluster
         .store
@@ -144,20 +145,48 @@ class AssignmentViewTest {
     create(
         "db",
         spec ->
-            SpecModifier.volume("data")
-                .apply(
-                    spec.withTask(
-                        spec.task().withContainer(spec.task().container().withPreStop(hooks)))));
+            modifier.apply(
+                spec.withTask(
+                    spec.task().withContainer(spec.task().container().withPreStop(hooks)))));
+  }
+
+  @Test
+  void preStopIsWithdrawnOnceTheVolumeHasFailedOver() {
+    createWithPreStop(SpecModifier.volume("data"));
     cluster.commit(
         new Mutation.Put(
             Volume.bound(Metadata.of(Samples.id("data"), "data", Map.of()), Samples.node("m1"))));
     Id task = assign("db");
     cluster.commit(new Mutation.SetDesiredState(task, TaskState.SHUTDOWN));
-    assertThat(assignment(task).spec().container().preStop()).isEqualTo(hooks);
+    assertThat(assignment(task).spec().container().preStop()).hasSize(1);
 
     Volume volume = cluster.store.state().volumeByName("data").orElseThrow();
     cluster.commit(new Mutation.Put(volume.boundTo(Samples.node("m2"))));
 
     assertThat(assignment(task).spec().container().preStop()).isEmpty();
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "RUNNING, false, false, 0",
+    "READY, false, false, 1",
+    "RUNNING, true, false, 1",
+    "RUNNING, false, true, 1"
+  })
+  void preStopIsWithdrawnOnceAStopFirstReplacementMayRun(
+      TaskState desired, boolean startFirst, boolean rebalance, int hooks) {
+    createWithPreStop(startFirst ? SpecModifier.startFirst() : SpecModifier.stopFirst());
+    Id id = assign("db");
+    Task old = cluster.store.state().task(id).orElseThrow();
+    Task next =
+        Task.pending(Samples.id("next"), old.service(), old.revision(), 1, desired)
+            .withMoveTarget(rebalance ? ClusterFixture.M2 : null);
+
+    cluster.commit(
+        new Mutation.SetDesiredState(old.id(), TaskState.SHUTDOWN), new Mutation.Put(next));
+    cluster.commit(
+        new Mutation.ReportTask(old.id(), old.node(), Task.Status.of(TaskState.RUNNING, "")));
+
+    assertThat(assignment(old.id()).spec().container().preStop()).hasSize(hooks);
   }
 }
