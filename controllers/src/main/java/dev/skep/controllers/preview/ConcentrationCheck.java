@@ -105,7 +105,9 @@ public final class ConcentrationCheck {
     List<List<Replica>> sets = new ArrayList<>();
     group.forEach(service -> settledReplicas(state, service).ifPresent(sets::add));
     if (group.size() > 1 && sets.size() == group.size()) {
-      sets.add(sets.stream().flatMap(List::stream).filter(it -> !it.volumes.isEmpty()).toList());
+      List<Replica> members = sets.stream().flatMap(List::stream).toList();
+      List<Replica> withVolumes = members.stream().filter(it -> !it.volumes.isEmpty()).toList();
+      sets.add(withVolumes.isEmpty() ? members : withVolumes);
     }
     return sets.stream()
         .filter(it -> it.size() > 1)
@@ -254,6 +256,15 @@ public final class ConcentrationCheck {
     // Replicas that share files on their node would not find them on another one.
     if (replica.spec.task().container().mounts().stream().anyMatch(MoveTargets::keepsDataOnNode)) {
       return Optional.empty();
+    }
+    // A rebalance spreads only the replicas of one service.
+    Optional<String> peer =
+        services().stream().filter(it -> !it.equals(replica.spec.name())).findFirst();
+    if (peer.isPresent()) {
+      return Optional.of(
+          "add an 'apart' rule%s between services %s and %s, and apply the file"
+              .formatted(
+                  label.equals(NODE) ? "" : " per " + label, replica.spec.name(), peer.get()));
     }
     String command = "run 'skep service rebalance %s'".formatted(replica.spec.name());
     Optional<String> excluded = RebalancePlan.whyExcluded(state, replica.service);

@@ -12,6 +12,7 @@ import dev.skep.api.model.DisruptionSpec;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Stack;
 import dev.skep.api.model.TaskSpec;
+import dev.skep.api.state.SpecModifier;
 import dev.skep.controllers.ClusterFixture;
 import dev.skep.controllers.task.VolumeCluster;
 import java.time.Duration;
@@ -117,6 +118,28 @@ class ConcentrationCheckTest {
         .forEach((name, rule) ->
             fixture.service(name, 2, rule).tasks(name, "1 running@a", "2 running@a"));
 
+    assertThat(warnings()).isEmpty();
+  }
+
+  @Test
+  void groupWithoutVolumesIsReportedUntilItHasTheAdvisedRule() {
+    fixture.finalizeUpgrade();
+    for (String name : List.of("one", "two")) {
+      fixture
+          .service(
+              name,
+              1,
+              labels(Map.of(Stack.NAMESPACE_LABEL, "kv")),
+              spec -> spec.withDisruption(new DisruptionSpec(1, "q")))
+          .tasks(name, "1 running@a");
+    }
+    assertThat(warnings())
+        .containsExactly(
+            "all 2 replicas of disruption group q are on node a; add an 'apart' rule between services two and one, and apply the file");
+
+    fixture.updateService("two", SpecModifier.apart("one"));
+    cluster.settleAfter(Duration.ofMinutes(1));
+    assertThat(cluster.running("two")).hasSize(1).isNotEqualTo(cluster.running("one"));
     assertThat(warnings()).isEmpty();
   }
 }
