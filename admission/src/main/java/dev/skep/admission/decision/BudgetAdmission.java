@@ -24,7 +24,7 @@ public final class BudgetAdmission {
               .findFirst()
               .map(it -> " Make the members available first, starting with '" + it.command() + "'.")
               .orElse(
-                  " Put the members on separate nodes first, for example with 'skep volume move'.");
+                  " Put the members on separate nodes first, for example with 'skep volume move' or 'skep node drain --move-volumes'.");
       throw Rejection.failedPrecondition(
           "cannot %s: %s.%s To stop the tasks even if the application loses its quorum, run '%s'."
               .formatted(action, obstacle.get().message(), remedy, command));

@@ -136,11 +136,14 @@ public record BudgetMember(Service service, Slot slot) {
     if (status() == Status.AVAILABLE) {
       return "being replaced";
     }
+    boolean started =
+        slot.hasRunningTask()
+            || slot.desiredTasks().stream().anyMatch(it -> it.task().status().awaitsReadiness());
     return slot.desiredTasks().stream()
         .flatMap(placed -> VolumeUse.bindings(state, placed.task()).stream())
         .filter(Volume::blocksTasks)
         .findFirst()
         .map(volume -> "its volume is " + volume.activity())
-        .orElse(slot.hasRunningTask() ? "not ready" : "not running");
+        .orElse(started ? "not ready" : "not running");
   }
 }

@@ -9,6 +9,7 @@ import static dev.skep.controllers.rollingupdate.UpdateFixtures.startNewTask;
 import static dev.skep.controllers.rollingupdate.UpdateFixtures.status;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.skep.api.model.DisruptionSpec;
 import dev.skep.api.model.Event;
 import dev.skep.api.model.LifecycleHook;
 import dev.skep.api.model.ServiceSpec.UpdatePolicy.FailureAction;
@@ -21,6 +22,7 @@ import dev.skep.api.wire.docker.TaskResponse;
 import dev.skep.api.wire.rest.HealthView;
 import dev.skep.controllers.ClusterFixture;
 import dev.skep.controllers.health.ClusterHealth;
+import dev.skep.controllers.slots.DisruptionBudget;
 import dev.skep.controllers.slots.SlotId;
 import dev.skep.controllers.task.StartDeadlineController;
 import java.time.Duration;
@@ -128,5 +130,14 @@ class UpdateReadinessTest {
               throw new AssertionError("the task has no networks");
             });
     assertThat(response.at("Status").at("Err").text()).isEqualTo("not ready");
+  }
+
+  @Test
+  void budgetDescribesAMemberThatAwaitsItsFirstCheckAsNotReady() {
+    ClusterFixture fixture = updating(spec -> spec.withDisruption(new DisruptionSpec(1, "")));
+    report(fixture, 1, TaskState.STARTING, StatusCause.NOT_READY);
+    DisruptionBudget budget = DisruptionBudget.of(fixture.state(), WEB).orElseThrow();
+    assertThat(budget.whyBlocked(List.of(fixture.oldestTask("web", 2))).orElseThrow().message())
+        .endsWith("web.1 (not ready)");
   }
 }

@@ -205,7 +205,8 @@ class CliBudgetCommandsTest {
   void twoMembersLeaveTheirNodeOnlyWithTheirVolumes() {
     run(0, "volume move data-2 node-3");
 
-    assertThat(run(1, "node drain node-3")).contains("app_db.2, app_db.3 would stop together");
+    assertThat(run(1, "node drain node-3"))
+        .contains("app_db.2, app_db.3 would stop together", "--move-volumes");
     run(0, "node drain --move-volumes node-3");
 
     assertThat(serving()).containsExactly(1, 2, 3);
