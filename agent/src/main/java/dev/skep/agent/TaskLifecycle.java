@@ -79,7 +79,7 @@ final class TaskLifecycle {
       return LifecycleStatus.NONE;
     }
     Result result = run.probe() == null ? Result.READY : run.probe().result();
-    // The managers withdraw the hooks from the assignment of a task that must stop at once.
+    // The managers withdraw the hooks from the assignment of a task that must stop immediately.
     Hooks preStop = spec.preStop().isEmpty() ? Hooks.NONE : run.preStop().progress();
     return new LifecycleStatus(
         run.postStart().progress(), preStop, result.readiness(), result.message());

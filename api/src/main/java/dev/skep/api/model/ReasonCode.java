@@ -721,6 +721,10 @@ public enum ReasonCode {
           + "the node's report.",
       "status",
       "{status}"),
+  PRE_STOP_PENDING(
+      "The task is stopping, and gets its stop signal after its `pre_stop` hooks.",
+      "seconds",
+      "stopping; its pre_stop hooks can take up to {seconds} s"),
   PRE_STOP_FAILED(
       "The task was stopped although a `pre_stop` hook had failed. `status` is the node's report.",
       "status",
@@ -805,7 +809,7 @@ public enum ReasonCode {
       "task {task} stays with volume {volume}, although its node {node} {causes}; change the rule, or run '{remedy1}'",
       safe("skep volume move {volume} NODE", "move the volume to a suitable node")),
   PLACEMENT_RULE_VIOLATED(
-      "The task is replaced on another node to satisfy a placement rule of its own service or of another one.",
+      "The task is replaced on another node to satisfy a placement rule of this or another service.",
       "",
       "a placement rule requires another node[: the assigned node {causes}]"),
   SCHEDULING_PENDING(

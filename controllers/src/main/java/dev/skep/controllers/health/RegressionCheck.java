@@ -182,7 +182,7 @@ public final class RegressionCheck {
           ? Verdict.UNRELATED
           : Verdict.UNDECIDED;
     } else if (condition.is(HealthReason.NOT_READY)) {
-      // A task that needs a restarted service becomes ready again by itself.
+      // A task that needs a restarted service becomes ready again automatically.
       return overdue ? Verdict.BROKEN : Verdict.UNDECIDED;
     } else if (condition.is(HealthView.DEGRADED) && !condition.is(HealthReason.CRASH_LOOP)) {
       return condition.isAny(REGRESSIONS) ? Verdict.BROKEN : Verdict.UNRELATED;

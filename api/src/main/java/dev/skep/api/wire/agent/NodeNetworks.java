@@ -319,7 +319,7 @@ public record NodeNetworks(
           || state == Backend.State.UNREADY;
     }
 
-    /** Returns whether the task is meant to serve but does not. Its peers can still find it. */
+    /** Returns whether the task should serve but does not. Its peers can still find it. */
     public boolean isJoining() {
       return state == Backend.State.STARTING || state == Backend.State.UNREADY;
     }

@@ -98,8 +98,8 @@ final class AssignmentView {
   }
 
   /**
-   * Removes the {@code pre_stop} hooks of a task that must stop at once, because it was orphaned or
-   * superseded, or its volume has failed over.
+   * Removes the {@code pre_stop} hooks of a task that must stop immediately, because it was
+   * orphaned or superseded, or its volume has failed over.
    */
   private static TaskSpec withoutLateHooks(ClusterState state, Task task, TaskSpec spec) {
     boolean late =

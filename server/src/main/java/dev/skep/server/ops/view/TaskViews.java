@@ -15,7 +15,9 @@ import dev.skep.api.value.Kind;
 import dev.skep.api.wire.rest.PortView;
 import dev.skep.api.wire.rest.ReasonView;
 import dev.skep.api.wire.rest.TaskView;
+import dev.skep.controllers.slots.PlacedTask;
 import dev.skep.controllers.slots.RolloutAttempts;
+import java.time.Duration;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -96,7 +98,14 @@ public final class TaskViews {
     if (task.status().cause() == Task.StatusCause.PRE_STOP_FAILED) {
       return Optional.of(ReasonCode.PRE_STOP_FAILED.of(task.status().message()));
     }
-    return state.waitReason(task.id()).or(task.status()::waitReason);
+    Duration hooks = PlacedTask.preStopTimeout(task, state);
+    return state
+        .waitReason(task.id())
+        .or(task.status()::waitReason)
+        .or(() ->
+            hooks.isZero()
+                ? Optional.empty()
+                : Optional.of(ReasonCode.PRE_STOP_PENDING.of(hooks.toSeconds())));
   }
 
   /** Returns whether a task matches the current spec of its service. */

@@ -97,6 +97,8 @@ class LifecycleIT {
     run("service", "update", "--force", "--detach", "life_web");
     awaitLog("stopping");
     assertThat(reaches("member")).isTrue();
+    assertThat(run("service", "ps", "--no-trunc", "life_web"))
+        .contains("its pre_stop hooks can take up to 301 s");
     inClient("touch /shared/stop");
     run("wait", "service", "life_web");
     assertThat(run("service", "ps", "--no-trunc", "life_web"))
