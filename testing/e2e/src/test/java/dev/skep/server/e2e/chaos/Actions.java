@@ -23,6 +23,7 @@ final class Actions {
           Operation.of("rollback", Actions::rollBack, Resource.STACK),
           Operation.of("bad commit", Actions::commitAndRevert, Resource.REPOSITORY),
           Operation.of("drain", Actions::drain),
+          Operation.of("update members", Actions::updateMembers, Resource.MEMBERS),
           Operation.of("move", Actions::move),
           Operation.of("backup", Actions::backUp),
           Operation.of("restore", Actions::restore, Resource.RESTORES),
@@ -31,6 +32,8 @@ final class Actions {
 
   /** Limits the wait of a command. The operation that it started continues afterward. */
   private static final String TIMEOUT = "--timeout=40s";
+
+  private static final String IGNORE_BUDGET = "--ignore-budget";
 
   private static final Duration MOVE_POLL_INTERVAL = Duration.ofMillis(500);
 
@@ -90,8 +93,33 @@ final class Actions {
     workload.commit(false);
   }
 
+  private static void updateMembers(Workload workload, Host host, Step step) {
+    workload
+        .cluster()
+        .operate("apply", "-f", workload.writeMembers().toString(), "--wait", TIMEOUT);
+  }
+
+  /** If the members' budget refuses the drain, one in three operators overrides it. */
   private static void drain(Workload workload, Host host, Step step) {
-    workload.cluster().operate("node", "update", "--availability=drain", "--force", host.name());
+    ChaosCluster cluster = workload.cluster();
+    ExecResult drain =
+        cluster.operate("node", "update", "--availability=drain", "--force", host.name());
+    if (!drain.succeeded()
+        && drain.stderr().contains(IGNORE_BUDGET)
+        && step.choose(List.of(false, false, true))) {
+      workload
+          .recorder()
+          .disturb(
+              "override of the budget",
+              () ->
+                  cluster.operate(
+                      "node",
+                      "update",
+                      "--availability=drain",
+                      "--force",
+                      IGNORE_BUDGET,
+                      host.name()));
+    }
     sleep(step.duration());
     workload.cluster().operateUntilAccepted("node", "update", "--availability=active", host.name());
   }

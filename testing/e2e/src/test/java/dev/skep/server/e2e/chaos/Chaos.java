@@ -12,6 +12,7 @@ import dev.skep.server.e2e.chaos.Event.Disturbance;
 import dev.skep.server.e2e.chaos.Event.Heartbeat;
 import dev.skep.server.e2e.chaos.Event.Interrupted;
 import dev.skep.server.e2e.chaos.Event.JournalSnapshot;
+import dev.skep.server.e2e.chaos.Event.MemberReport;
 import dev.skep.server.e2e.chaos.Event.Request;
 import dev.skep.server.e2e.chaos.Event.Snapshot;
 import dev.skep.server.e2e.chaos.Event.Write;
@@ -171,17 +172,23 @@ public final class Chaos {
     images.join();
     recorder.note("deploying the workload");
     workload.deploy();
+    if (schedule.isPresent()) {
+      workload.deployMembers();
+    }
     try (Clients _ = new Clients(cluster, recorder, workload.orders());
         Footprints _ =
             schedule.filter(Schedule::isSteady).isPresent()
                 ? new Footprints(cluster, recorder)
                 : null) {
       await("the first row", () -> !recorder.history().all(Write.class).isEmpty());
-      recorder.disturb("the first backup", workload::startBackups);
+      recorder.disturb(Workload.FIRST_BACKUP, workload::startBackups);
       await("the first POST request", workload.orders()::hasResponses);
       await("the first heartbeat", () -> !recorder.history().all(Heartbeat.class).isEmpty());
       Instant end = Instant.now().plus(duration);
       boolean recovered = new Recovery(workload).await(Duration.ZERO);
+      if (recovered && schedule.isPresent()) {
+        recovered = contendForBudget();
+      }
       if (recovered && schedule.isPresent() && schedule.get().hasDrills(duration)) {
         recovered = new Drills(workload).run(schedule.get().seed());
         printNewViolations();
@@ -193,7 +200,10 @@ public final class Chaos {
           return;
         }
         Preview preview = Preview.prepare(workload, round);
-        runConcurrently(steps.map(this::concurrentSteps).orElseGet(this::scriptedRound), preview);
+        runConcurrently(
+            Stream.concat(
+                Stream.of(preview::deployAndRenew),
+                steps.map(this::concurrentSteps).orElseGet(this::scriptedRound)));
         printNewViolations();
         cluster.hosts().forEach(cluster::requireDaemon);
         recovered = recover();
@@ -211,8 +221,35 @@ public final class Chaos {
     }
   }
 
+  /**
+   * Drains three nodes, of which at least two have a member, during an update of the members. No
+   * fault can excuse an exceeded budget yet. Returns whether the cluster has recovered.
+   */
+  private boolean contendForBudget() {
+    List<Step> steps = new ArrayList<>();
+    for (Target target : List.of(Target.NODE_2, Target.NODE_3, Target.WORKER)) {
+      steps.add(new Step(Actions.named("drain"), Duration.ZERO, Duration.ofSeconds(10), target, 0));
+    }
+    steps.add(
+        new Step(
+            Actions.named("update members"),
+            Duration.ofSeconds(3),
+            Duration.ZERO,
+            Target.LEADER,
+            0));
+    runConcurrently(concurrentSteps(steps));
+    boolean recovered = new Recovery(workload).await(Duration.ZERO);
+    printNewViolations();
+    if (recorder.history().all(MemberReport.class).stream()
+        .noneMatch(it -> it.phase() == MemberReport.Phase.STOPPING && !it.address().isEmpty())) {
+      throw new AssertionError("no member has logged its pre_stop hook and its address");
+    }
+    return recovered;
+  }
+
   private void printNewViolations() {
     workload.collectRuns();
+    workload.collectMemberReports();
     workload.orders().collect();
     Check.runAll(recorder.history()).stream()
         // A trend applies to the second half of the whole run, which is not known yet.
@@ -277,10 +314,10 @@ public final class Chaos {
             });
   }
 
-  private void runConcurrently(Stream<Runnable> tasks, Preview preview) {
+  private static void runConcurrently(Stream<Runnable> tasks) {
     try (ExecutorService threads = Executors.newCachedThreadPool()) {
       CompletableFuture.allOf(
-              Stream.<Runnable>concat(Stream.of(preview::deployAndRenew), tasks)
+              tasks
                   .map(task -> CompletableFuture.runAsync(task, threads))
                   .toArray(CompletableFuture[]::new))
           .join();

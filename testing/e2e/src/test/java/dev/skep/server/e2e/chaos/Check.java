@@ -13,6 +13,7 @@ interface Check {
           new AtMostOnceCheck(),
           new JournalCheck(),
           new SingleWriterCheck(),
+          new MemberCheck(),
           new HealthyMeansServingCheck(),
           new OutageIsReportedCheck(),
           new AlertCheck(),

@@ -16,6 +16,8 @@ import dev.skep.server.e2e.chaos.Event.JournalCopies;
 import dev.skep.server.e2e.chaos.Event.JournalEntry;
 import dev.skep.server.e2e.chaos.Event.JournalSnapshot;
 import dev.skep.server.e2e.chaos.Event.Leftovers;
+import dev.skep.server.e2e.chaos.Event.MemberReport;
+import dev.skep.server.e2e.chaos.Event.MemberReport.Phase;
 import dev.skep.server.e2e.chaos.Event.Note;
 import dev.skep.server.e2e.chaos.Event.Page;
 import dev.skep.server.e2e.chaos.Event.PortProbe;
@@ -547,7 +549,12 @@ class ChecksTest {
         "run 'skep volume release --force pr-1_data'",
         "wait for the node, or run 'skep volume release --force shop_data'"
       })
-  void releaseIsAcceptedOnlyForAPreviewAndAfterTheAdviceToWait(String unsafe) {
+  void releaseIsAcceptedOnlyWithoutACopyAndAfterTheAdviceToWait(String unsafe) {
+    sampleStatus(
+        0,
+        4,
+        new Problem(
+            "app", "wait for the node, or run 'skep volume release --force quorum_data-1'"));
     sampleStatus(
         0,
         4,
@@ -556,6 +563,60 @@ class ChecksTest {
 
     sampleStatus(6, 10, new Problem("app", unsafe));
     assertViolation("SafeRemedyCheck");
+  }
+
+  private void reportMember(int second, Phase phase, int slot, String task) {
+    events.add(new MemberReport(at(second), phase, slot, task, "node-" + slot, "10.99.0." + slot));
+  }
+
+  @Test
+  void memberStopsOnlyAfterThePreviousReplacementIsReady() {
+    events.add(new Disturbance(at(0), at(60), "drain (node-3, 60 s)"));
+    reportMember(10, Phase.STOPPING, 1, "old-1");
+    reportMember(15, Phase.READY, 1, "new-1");
+    reportMember(20, Phase.STOPPING, 2, "old-2");
+    reportMember(21, Phase.READY, 2, "old-2");
+    reportMember(22, Phase.STOPPING, 2, "unready-2");
+    reportMember(23, Phase.STARTING, 2, "new-2");
+    assertThat(violations()).isEmpty();
+
+    reportMember(25, Phase.STOPPING, 3, "old-3");
+    assertViolation("member 3 was stopped, but member 2");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"reboot (node-2, 5 s)", "override of the budget"})
+  void onlyARecentFaultOrOverrideExcusesAnExceededBudget(String description) {
+    reportMember(100, Phase.STOPPING, 1, "old-1");
+    reportMember(110, Phase.STOPPING, 2, "old-2");
+    events.add(new Disturbance(at(0), at(5), description));
+    events.add(new Disturbance(at(115), at(120), description));
+    assertViolation("member 2 was stopped");
+
+    events.add(new Disturbance(at(105), at(108), description));
+    assertThat(violations()).isEmpty();
+  }
+
+  @Test
+  void membersUseANodeOnlyOneAfterAnother() {
+    reportMember(10, Phase.READY, 1, "first");
+    events.add(new MemberReport(at(20), Phase.STARTING, 2, "second", "node-1", ""));
+    assertThat(violations()).isEmpty();
+
+    reportMember(30, Phase.READY, 1, "first");
+    assertViolation("members 1 and 2 both ran on node-1");
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 3})
+  void memberKeepsItsOwnAddress(int slot) {
+    reportMember(10, Phase.READY, 1, "old-1");
+    reportMember(10, Phase.READY, 2, "old-2");
+    reportMember(20, Phase.READY, 1, "new-1");
+    assertThat(violations()).isEmpty();
+
+    events.add(new MemberReport(at(30), Phase.READY, slot, "next", "node-4", "10.99.0.2"));
+    assertViolation("member " + slot + " got 10.99.0.2");
   }
 
   @Test

@@ -256,6 +256,23 @@ sealed interface Event {
   record JournalSnapshot(Instant start, String id, Optional<Set<String>> entries, String detail)
       implements Event {}
 
+  /**
+   * A line that a member of the clustered service has logged.
+   *
+   * @param address its address on the stack's network, or empty while it has none
+   */
+  record MemberReport(
+      Instant start, Phase phase, int slot, String task, String node, String address)
+      implements Event {
+    enum Phase {
+      STARTING,
+      /** The readiness check passes. The member repeats this report until it exits. */
+      READY,
+      /** The {@code pre_stop} hook runs. */
+      STOPPING
+    }
+  }
+
   /** A fault that hit a transfer in the intended phase. */
   record Interrupted(Instant start) implements Event {}
 

@@ -14,9 +14,6 @@ import dev.skep.server.e2e.chaos.Event.Rewind;
 import dev.skep.testbed.Host;
 import dev.skep.testbed.process.ExecResult;
 import dev.skep.testbed.process.Wait;
-import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -39,15 +36,14 @@ final class Journal {
   private final ChaosCluster cluster;
   private final Recorder recorder;
   private final Path shared;
-  private final Instant boot = Instant.now().minus(uptime(read(Path.of("/proc/uptime"))));
-  private int collected;
+  private final SharedLog log;
 
   /** Creates an instance whose writer logs to a directory that all hosts share. */
   Journal(ChaosCluster cluster, Recorder recorder, Path shared) {
     this.cluster = cluster;
     this.recorder = recorder;
     this.shared = shared;
-    write(shared.resolve("journal.log"), "");
+    this.log = new SharedLog(shared.resolve("journal.log"));
   }
 
   /** Returns the API's view of the volume, or empty if no manager responds. */
@@ -96,7 +92,7 @@ final class Journal {
 
   /** Returns the number of entries that the writer has acknowledged. */
   long countEntries() {
-    return read(shared.resolve("journal.log")).lines().count();
+    return log.countLines();
   }
 
   /** Makes the writer also rewrite a large file while an operation runs. */
@@ -111,7 +107,8 @@ final class Journal {
 
   /** Records the acknowledged entries, and the copies that have them. No fault may be active. */
   void readCopies() {
-    collectEntries();
+    log.collect(
+        (time, fields) -> recorder.add(new JournalEntry(time, fields.get(0), fields.get(1))));
     Instant start = Instant.now();
     History history = recorder.history();
     List<JournalEntry> acknowledged = history.all(JournalEntry.class);
@@ -162,16 +159,6 @@ final class Journal {
                 host.name(), path, Set.copyOf(parse(exec(host, "cat", volumes + path).stdout()))));
   }
 
-  private void collectEntries() {
-    String log = read(shared.resolve("journal.log"));
-    List<String> lines = log.substring(0, log.lastIndexOf('\n') + 1).lines().toList();
-    for (String line : lines.subList(collected, lines.size())) {
-      String[] fields = line.split(" ", -1);
-      recorder.add(new JournalEntry(boot.plus(uptime(line)), fields[1], fields[2]));
-    }
-    collected = lines.size();
-  }
-
   private static List<String> entries(Host host, String volume) {
     return parse(readFile(host, volume).stdout());
   }
@@ -185,18 +172,5 @@ final class Journal {
   /** Returns the IDs in the content of the file with the entries. */
   static List<String> parse(String content) {
     return Splitter.on(CharMatcher.whitespace()).omitEmptyStrings().splitToList(content);
-  }
-
-  /** Parses the seconds at the start of a line. */
-  private static Duration uptime(String line) {
-    return Duration.parse("PT" + line.substring(0, line.indexOf(' ')) + "S");
-  }
-
-  private static String read(Path file) {
-    try {
-      return Files.readString(file);
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
   }
 }

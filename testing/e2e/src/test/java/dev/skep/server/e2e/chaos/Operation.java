@@ -26,6 +26,8 @@ record Operation(String name, Set<Resource> needs, Body body) {
     NETWORK,
     /** The files of the stack that is deployed with {@code skep apply}. */
     STACK,
+    /** The file of the clustered service. */
+    MEMBERS,
     /** The Git repository. */
     REPOSITORY,
     /** The restores of the ledger's volume. */

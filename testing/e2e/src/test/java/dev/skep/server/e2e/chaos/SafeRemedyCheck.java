@@ -1,5 +1,6 @@
 package dev.skep.server.e2e.chaos;
 
+import dev.skep.api.validation.rules.Violation;
 import dev.skep.server.e2e.chaos.Event.Status;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -17,9 +18,12 @@ final class SafeRemedyCheck implements Check {
           "skep volume (release|rm) .*(%s|%s)\\b.*|skep volume (?!failover |restore ).*--force.*"
               .formatted(Workload.VOLUME, Journal.VOLUME));
 
-  /** A preview has no other copy, so a release is the only way to continue if its node is lost. */
-  private static boolean releasesLostPreview(Problem problem, String remedy) {
-    return remedy.matches("skep volume release --force pr-\\d+_\\w+")
+  /**
+   * The volume of a preview or a member has no other copy, so a release is the only way to continue
+   * if its node is lost.
+   */
+  private static boolean releasesOnlyCopy(Problem problem, String remedy) {
+    return remedy.matches("skep volume release --force (pr-\\d+_\\w+|quorum_data-\\d)")
         && problem.diagnosis().contains("wait for the node");
   }
 
@@ -31,7 +35,7 @@ final class SafeRemedyCheck implements Check {
         problem
             .remedy()
             .filter(UNSAFE.asMatchPredicate())
-            .filter(remedy -> !releasesLostPreview(problem, remedy))
+            .filter(remedy -> !releasesOnlyCopy(problem, remedy))
             .ifPresent(remedy ->
                 byRemedy.putIfAbsent(
                     remedy,

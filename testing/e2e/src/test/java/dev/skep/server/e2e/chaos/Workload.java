@@ -4,6 +4,7 @@ import static dev.skep.server.e2e.chaos.ChaosCluster.write;
 
 import dev.skep.server.GitServer;
 import dev.skep.server.e2e.chaos.Event.JobLogEntry;
+import dev.skep.server.e2e.chaos.Event.MemberReport;
 import dev.skep.server.e2e.chaos.Event.Revision;
 import dev.skep.server.e2e.chaos.Event.ScheduledRun;
 import dev.skep.testbed.ExampleImages;
@@ -42,6 +43,9 @@ final class Workload implements AutoCloseable {
   static final String BACKUP = "data";
   static final String SOURCE = "site";
 
+  /** The description of {@link #startBackups} in the history. */
+  static final String FIRST_BACKUP = "the first backup";
+
   static final String LEDGER_ROUTE = "ledger.internal";
   static final String WEB_ROUTE = "web.internal";
   static final String SITE_ROUTE = "site.internal";
@@ -67,6 +71,7 @@ final class Workload implements AutoCloseable {
   private final Pushes pushes;
   private final Journal journal;
   private final Orders orders;
+  private final SharedLog memberLog;
   private final Receiver receiver;
   private final GitServer git;
   private final GitServer.Repository repository;
@@ -79,6 +84,7 @@ final class Workload implements AutoCloseable {
     this.pushes = new Pushes(cluster, recorder, files);
     this.journal = new Journal(cluster, recorder, shared);
     this.orders = new Orders(recorder, shared);
+    this.memberLog = new SharedLog(shared.resolve("members.log"));
     this.receiver = new Receiver(cluster.bed().gateway(), recorder);
     this.git = new GitServer(files.resolve("git"), InetAddress.ofLiteral(cluster.bed().gateway()));
     this.repository = git.create(SOURCE);
@@ -170,6 +176,32 @@ final class Workload implements AutoCloseable {
             write(files.resolve("password"), "chaos").toString())
         .orThrow();
     cluster.skep(host, "wait", "stack", STACK, "--timeout=3m").orThrow();
+  }
+
+  /** Deploys the clustered service, and waits until its three members are ready. */
+  void deployMembers() {
+    write(shared.resolve("member.sh"), template("member.sh"));
+    cluster.skep("apply", "-f", writeMembers().toString(), "--wait", "--timeout=3m").orThrow();
+  }
+
+  /** Writes a new version of the clustered service, and returns the file. */
+  Path writeMembers() {
+    return write(
+        files.resolve("quorum.yml"),
+        template("quorum.yml").replace("@VERSION@", Instant.now().toString()));
+  }
+
+  /** Adds the new reports of the clustered service's members to the history. */
+  void collectMemberReports() {
+    memberLog.collect((time, fields) ->
+        recorder.add(
+            new MemberReport(
+                time,
+                MemberReport.Phase.valueOf(fields.get(0)),
+                Integer.parseInt(fields.get(1)),
+                fields.get(2),
+                fields.get(3),
+                fields.get(4))));
   }
 
   /** Creates the backup and its first snapshots. The ledger must have its table by now. */
