@@ -137,6 +137,15 @@ public final class PlacementCheck {
       if (!choices.isEmpty()) {
         future.move(request, choices.getFirst());
         nodes.add(choices.getFirst().node().id());
+      } else if (task.slotNode() == null && !hasVolumeNode(task)) {
+        // The update also proceeds if only outdated tasks hold the capacity that it needs.
+        TaskRequirements needs = withRules(task, Purpose.ASSIGN);
+        state.nodesById().stream()
+            .filter(node ->
+                !nodes.contains(node.id())
+                    && withUpToDateTasks(node).firstFailedFilter(needs) == null)
+            .findFirst()
+            .ifPresent(node -> nodes.add(node.id()));
       }
     }
     return Optional.of(nodes);

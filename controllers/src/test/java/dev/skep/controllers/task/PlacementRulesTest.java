@@ -22,12 +22,15 @@ import dev.skep.api.model.TaskSpec.Amount;
 import dev.skep.api.model.TaskSpec.Placement;
 import dev.skep.api.model.TaskSpec.Preference;
 import dev.skep.api.state.Change;
+import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Samples;
 import dev.skep.api.state.SpecModifier;
 import dev.skep.api.value.SlotKey;
 import dev.skep.api.value.TaskState;
 import dev.skep.controllers.ClusterFixture;
+import dev.skep.controllers.placement.PlacementCheck;
 import dev.skep.controllers.placement.PlacementModel;
+import dev.skep.controllers.placement.ReplacementNodes;
 import dev.skep.controllers.placement.RuleViolations;
 import java.time.Duration;
 import java.time.Instant;
@@ -118,6 +121,26 @@ class PlacementRulesTest {
     return new RuleViolations(new PlacementModel(cluster.state()))
         .whyStuck(cluster.newestTask(service, 1))
         .map(Reason::message);
+  }
+
+  @Test
+  void updatePullsItsImageOnANodeThatAnOutdatedTaskStillFills() {
+    cluster
+        .service("web", 1, on("a"), gibibytes(8), apart("web"))
+        .service("db", 1, on("b"), gibibytes(8));
+    run();
+    cluster.updateService("web", on("b"));
+    cluster.updateService("db", on("a"));
+    ClusterState state = cluster.state();
+    Task task = cluster.newestTask("web", 1);
+
+    assertThat(
+            ReplacementNodes.of(
+                state,
+                new PlacementCheck(state, task.service()),
+                List.of(task),
+                state.spec(task.service()).orElseThrow().update()))
+        .containsExactly(cluster.node("b"));
   }
 
   @ParameterizedTest
