@@ -51,7 +51,9 @@ public record NodeReservations(
     TaskSpec.Amount reserved = spec.task().resources().reservations();
     Map<String, Long> newGeneric = generic;
     for (var entry : reserved.generic().entrySet()) {
-      newGeneric = newGeneric.put(entry.getKey(), entry.getValue() * sign, Long::sum);
+      long total = reserved(entry.getKey()) + entry.getValue() * sign;
+      newGeneric =
+          total == 0 ? newGeneric.remove(entry.getKey()) : newGeneric.put(entry.getKey(), total);
     }
     return new NodeReservations(
         activeTasks + (shouldRun ? sign : 0),
