@@ -132,7 +132,7 @@ final class AgentTask {
     switch (container.get().phase()) {
       case CREATED -> onCreated();
       case STARTING -> {}
-      case RUNNING -> onRunning();
+      case RUNNING -> onRunning(container.get());
       case EXITED -> onExited(container.get());
     }
   }
@@ -188,9 +188,16 @@ final class AgentTask {
     }
   }
 
-  private void onRunning() {
+  private void onRunning(Container container) {
     if (shouldRun() && !state.isTerminal()) {
-      transitionTo(TaskState.RUNNING, "started", "");
+      // A task is starting until it is ready for the first time.
+      state = container.wasReady() ? TaskState.RUNNING : TaskState.STARTING;
+      Status status =
+          Status.of(state, "started").withCause(container.isReady() ? null : StatusCause.NOT_READY);
+      if (!status.equals(reported)) {
+        reported = status;
+        report.accept(assigned.id(), status);
+      }
     } else {
       engine.stop(assigned.id());
     }

@@ -44,7 +44,7 @@ final class AllocationInvariant implements Invariant {
       ownershipChanged |= affectsOwnership(change);
       switch (change) {
         case Change.Updated(Task before, Task after) -> {
-          if (before.addresses().isEmpty() && !after.addresses().isEmpty()) {
+          if (!before.addresses().equals(after.addresses())) {
             taskAddresses.put(after.id(), networkAddresses(commit.after(), after));
           }
           if (after.state() == TaskState.ORPHANED) {

@@ -18,7 +18,8 @@ import java.util.function.Predicate;
 
 /**
  * Checks that no task stays on a node that is drained or violates its constraints, and that no node
- * stays overcommitted. Paused nodes are exempt, and so are tasks that wait for a replacement.
+ * stays overcommitted. Paused nodes are exempt, and so are tasks that wait for a replacement or a
+ * budget.
  */
 final class ConstraintEnforcementInvariant implements Invariant {
   /**
@@ -40,7 +41,7 @@ final class ConstraintEnforcementInvariant implements Invariant {
     Map<Id, Long> stillViolated = new HashMap<>();
     ClusterState state = world.consensus().state();
     // Evictions take turns, so the time counts only while none of the service's tasks is starting.
-    findViolations(state, task -> waitsForReplacement(state, task) || hasStartingPeer(state, task))
+    findViolations(state, task -> mayStay(state, task) || hasStartingPeer(state, task))
         .forEach((id, description) -> {
           long start = violatedSince.getOrDefault(id, eventQueue.millis());
           stillViolated.put(id, start);
@@ -54,14 +55,19 @@ final class ConstraintEnforcementInvariant implements Invariant {
   @Override
   public void checkConvergence(SimWorld world, Consumer<String> problem) {
     ClusterState state = world.consensus().state();
-    findViolations(state, task -> waitsForReplacement(state, task)).values().forEach(problem);
+    findViolations(state, task -> mayStay(state, task)).values().forEach(problem);
+  }
+
+  /** Returns whether the eviction of a task waits for a replacement or for its budget. */
+  static boolean mayStay(ClusterState state, Task task) {
+    return waitsForReplacement(state, task) || BudgetOracle.protects(state, task);
   }
 
   /**
    * Returns whether a running task waits for a start-first replacement, either in its own slot or
    * in a slot that is evicted before it.
    */
-  static boolean waitsForReplacement(ClusterState state, Task task) {
+  private static boolean waitsForReplacement(ClusterState state, Task task) {
     List<Task> desired = state.tasksOfService(task.service()).filter(Task::shouldRun).toList();
     return task.state() == TaskState.RUNNING
         && task.slotNode() == null
@@ -138,7 +144,6 @@ final class ConstraintEnforcementInvariant implements Invariant {
     return node.isPresent()
         && !awaitsUpdate
         && task.slotNode() == null
-        && !spec.task().placement().constraints().stream()
-            .allMatch(constraint -> PlacementInvariant.matches(constraint, node.get()));
+        && !PlacementOracle.meetsConstraints(spec, node.get());
   }
 }

@@ -299,9 +299,7 @@ final class DependencyInvariant implements Invariant {
         state
             .nodes()
             .filter(node -> !node.evictsTasks() && node.availability() == Availability.ACTIVE)
-            .filter(node ->
-                spec.task().placement().constraints().stream()
-                    .allMatch(constraint -> PlacementInvariant.matches(constraint, node)))
+            .filter(node -> PlacementOracle.allows(spec, node))
             .map(node -> SlotKey.forNode(node.id()));
     Stream<SlotKey> used =
         state

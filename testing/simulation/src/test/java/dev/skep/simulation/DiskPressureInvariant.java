@@ -56,8 +56,7 @@ final class DiskPressureInvariant implements Invariant {
       if (unconstrained
           && other.acceptsTasks()
           && !other.hasDiskPressure()
-          && spec.task().placement().constraints().stream()
-              .allMatch(it -> PlacementInvariant.matches(it, other))) {
+          && PlacementOracle.allows(spec, other)) {
         throw new InvariantViolation(
             "a node under disk pressure gets no task that can run elsewhere",
             TraceFormatter.describe(task) + " can run on " + other.meta().name());

@@ -37,8 +37,6 @@ final class GlobalTaskInvariant implements Invariant {
   }
 
   private static boolean allows(ServiceSpec spec, Node node) {
-    return spec.mode() instanceof ServiceSpec.Mode.Global
-        && spec.task().placement().constraints().stream()
-            .allMatch(constraint -> PlacementInvariant.matches(constraint, node));
+    return spec.mode() instanceof ServiceSpec.Mode.Global && PlacementOracle.allows(spec, node);
   }
 }

@@ -88,8 +88,13 @@ interface Invariant {
    * @param committed the result of the commit
    * @param planned the originating plan, or empty if the commit did not come from a controller
    *     driver
+   * @param decidedOn the state on which the plan or the admission was based, or else {@code before}
    */
-  record Commit(ClusterState before, CommitResult committed, Optional<PlannedTransaction> planned) {
+  record Commit(
+      ClusterState before,
+      CommitResult committed,
+      Optional<PlannedTransaction> planned,
+      ClusterState decidedOn) {
     ClusterState after() {
       return committed.state();
     }

@@ -59,7 +59,8 @@ class InvariantExemptionTest {
         state,
         new CommitResult(
             after.revision(), transaction.id(), Instant.EPOCH, result.changes(), after),
-        Optional.of(new PlannedTransaction("a", transaction, state)));
+        Optional.of(new PlannedTransaction("a", transaction, state)),
+        state);
   }
 
   private Commit apply(Mutation... mutations) {

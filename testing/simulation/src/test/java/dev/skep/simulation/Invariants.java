@@ -16,6 +16,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -24,10 +25,13 @@ import org.jspecify.annotations.Nullable;
 /** Holds all invariants and dispatches simulation events to them. */
 final class Invariants {
   private final Map<Id, PlannedTransaction> planned = new HashMap<>();
+  private final Map<Id, ClusterState> admittedOn = new HashMap<>();
   private final Set<Id> seen = new HashSet<>();
   private final OperationInvariant operations = new OperationInvariant();
   private final RollingUpdateInvariant rollingUpdates = new RollingUpdateInvariant();
   private final AgentStopInvariant agentStops = new AgentStopInvariant();
+  private final PlacementRuleInvariant placementRules = new PlacementRuleInvariant();
+  private final BudgetInvariant budgets = new BudgetInvariant();
   private final List<Invariant> invariants = new ArrayList<>();
   private ClusterState before = ClusterState.EMPTY;
   private boolean containerCheckNeeded;
@@ -50,6 +54,10 @@ final class Invariants {
             new StackRevisionInvariant(),
             new StalledRolloutInvariant(eventQueue),
             new PlacementInvariant(),
+            placementRules,
+            budgets,
+            new NamedResourceInvariant(),
+            new SlotAddressInvariant(),
             new VolumeInvariant(),
             new LostNodeInvariant(eventQueue),
             new GlobalTaskInvariant(),
@@ -87,6 +95,19 @@ final class Invariants {
     return operations;
   }
 
+  PlacementRuleInvariant placementRules() {
+    return placementRules;
+  }
+
+  BudgetInvariant budgets() {
+    return budgets;
+  }
+
+  /** Called when admission has turned a request into a transaction. */
+  void onAdmitted(Id transaction, ClusterState state) {
+    admittedOn.put(transaction, state);
+  }
+
   /**
    * Called when a manager submits a transaction. A transaction that is bound to a term comes from
    * its controller driver, unless it is the operation of a background task.
@@ -120,7 +141,11 @@ final class Invariants {
 
   void onCommitted(CommitResult result) {
     @Nullable PlannedTransaction plan = planned.remove(result.transaction());
-    Commit commit = new Commit(before, result, Optional.ofNullable(plan));
+    ClusterState decidedOn =
+        plan != null
+            ? plan.baseState()
+            : Objects.requireNonNullElse(admittedOn.remove(result.transaction()), before);
+    Commit commit = new Commit(before, result, Optional.ofNullable(plan), decidedOn);
     before = result.state();
     invariants.forEach(invariant -> invariant.check(commit));
     if (plan != null && plan.transaction().term() != result.state().term()) {

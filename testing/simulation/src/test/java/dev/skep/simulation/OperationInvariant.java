@@ -1,6 +1,7 @@
 package dev.skep.simulation;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.BudgetOverride;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Resource;
 import dev.skep.api.model.Service;
@@ -126,7 +127,13 @@ final class OperationInvariant implements Invariant {
         update != null
             && update.state() == UpdateStatus.State.ROLLBACK_STARTED
             && (old.update() == null || !old.update().startedAt().equals(update.startedAt()));
-    if (isRollback && rollbackTargets(old, before, commit).noneMatch(spec::equals)) {
+    // A rollback that is automatic or replaces tasks keeps the current budget.
+    boolean keepsBudget =
+        (!isFromOperator(commit) || !spec.hasSameTaskConfig(before)) && before.disruption() != null;
+    if (isRollback
+        && rollbackTargets(old, before, commit)
+            .map(it -> keepsBudget ? it.withDisruption(before.disruption()) : it)
+            .noneMatch(spec::equals)) {
       throw new InvariantViolation(
           NAME, updated.meta().name() + " rolled back to an unexpected spec: " + update);
     }
@@ -218,6 +225,8 @@ final class OperationInvariant implements Invariant {
           found.put(availability(node.id()), node.availability().name());
           found.put(role(node.id()), node.role().name());
           node.meta().labels().forEach((key, value) -> found.put(label(node.id(), key), value));
+          // BudgetInvariant checks the effect of an override.
+          found.remove(label(node.id(), BudgetOverride.LABEL));
         });
     state
         .resources(Kind.STACK)
@@ -239,7 +248,7 @@ final class OperationInvariant implements Invariant {
         + " "
         + spec.endpoint().ports()
         + " "
-        + spec.task().placement().constraints()
+        + spec.task().placement()
         + " "
         + spec.task().isolation();
   }

@@ -12,7 +12,6 @@ import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.index.NodeReservations;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /** Checks that tasks are assigned only to nodes that satisfy their placement requirements. */
 final class PlacementInvariant implements Invariant {
@@ -42,18 +41,18 @@ final class PlacementInvariant implements Invariant {
     // Use the service's spec as of the time of planning. For a job, it can differ from the task's
     // spec in its constraints.
     ServiceSpec spec =
-        plannedOn(commit).spec(task.service()).filter(taskSpec::hasSameTaskConfig).orElse(taskSpec);
+        commit
+            .decidedOn()
+            .spec(task.service())
+            .filter(taskSpec::hasSameTaskConfig)
+            .orElse(taskSpec);
     Placement placement = spec.task().placement();
     for (String constraint : placement.constraints()) {
-      if (!matches(constraint, node)) {
+      if (!PlacementOracle.matches(constraint, node)) {
         throw violation(task, node.id() + " does not satisfy " + constraint);
       }
     }
     checkCapacity(commit.after(), task, node, spec);
-  }
-
-  private static ClusterState plannedOn(Commit commit) {
-    return commit.planned().map(PlannedTransaction::baseState).orElse(commit.before());
   }
 
   private static void checkCapacity(ClusterState state, Task task, Node node, ServiceSpec spec) {
@@ -93,20 +92,6 @@ final class PlacementInvariant implements Invariant {
             held.mode() == PublishMode.HOST
                 && held.protocol() == port.protocol()
                 && held.published() == port.published());
-  }
-
-  /** Evaluates a constraint. Only the forms that the simulation generates are supported. */
-  static boolean matches(String constraint, Node node) {
-    boolean equal = constraint.contains("==");
-    String[] parts = constraint.split(equal ? "==" : "!=", 2);
-    String key = parts[0].strip();
-    @Nullable String actual =
-        switch (key) {
-          case "node.role" -> node.role().name().toLowerCase(java.util.Locale.ROOT);
-          case "node.hostname" -> node.description().hostname();
-          default -> node.meta().labels().get(key.substring("node.labels.".length()));
-        };
-    return equal == parts[1].strip().equals(actual == null ? "" : actual);
   }
 
   private static InvariantViolation violation(Task task, String reason) {

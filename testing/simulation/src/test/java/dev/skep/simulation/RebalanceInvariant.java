@@ -65,9 +65,25 @@ final class RebalanceInvariant implements Invariant {
     require(old.state() == TaskState.RUNNING, "only running tasks are moved", task);
     require(
         !spec.task().placement().spread().isEmpty()
+            || hasWeights(spec, planned)
             || countOn(old.node(), task, planned) - countOn(task.moveTarget(), task, planned) > 1,
         "every move is a strict gain",
         task);
+  }
+
+  /** Returns whether a preference of this or another service can outweigh the number of tasks. */
+  private static boolean hasWeights(ServiceSpec spec, ClusterState state) {
+    return !spec.task().placement().prefer().isEmpty()
+        || state
+            .services()
+            .flatMap(it -> state.spec(it.id()).stream())
+            .anyMatch(other ->
+                Stream.concat(
+                        other.task().placement().affinity().stream(),
+                        other.task().placement().antiAffinity().stream())
+                    .anyMatch(rule ->
+                        rule.weight() > 0
+                            && (other.equals(spec) || rule.service().equals(spec.name()))));
   }
 
   /** Counts the service's slots that are on a node or are being moved to it. */

@@ -78,7 +78,7 @@ class RebalanceSimulationTest implements FeatureSimulation {
         random.withProbability(0.5) ? SpecModifier.startFirst() : SpecModifier.stopFirst());
   }
 
-  private static AdmittedRequest rebalanceAll(ClusterState state, Request request) {
+  static AdmittedRequest rebalanceAll(ClusterState state, Request request) {
     return RebalanceAdmission.start(
         request,
         state

@@ -222,8 +222,11 @@ final class RollingUpdateInvariant implements Invariant {
         steps.bySlot.values().stream()
             .filter(
                 step -> !step.isFinished(policy, now) && !plan.baseState().awaitsNode(step.task()))
+            .filter(step -> !BudgetOracle.awaitsVolume(plan.baseState(), step.task().id()))
             .count();
-    if (policy.parallelism() > 0 && inProgress > policy.parallelism()) {
+    if (policy.parallelism() > 0
+        && inProgress > policy.parallelism()
+        && !repairsOutage(task, plan.baseState())) {
       throw new InvariantViolation(
           "updates respect their parallelism",
           TraceFormatter.describe(task)
@@ -232,6 +235,15 @@ final class RollingUpdateInvariant implements Invariant {
               + " concurrent replacements under "
               + policy);
     }
+  }
+
+  /** If readiness needs a quorum, no member serves until several have been replaced. */
+  private static boolean repairsOutage(Task task, ClusterState state) {
+    return state
+            .tasksOfService(task.service())
+            .anyMatch(it -> it.shouldRun() && it.status().awaitsReadiness())
+        && BudgetOracle.of(state, task.service()).isPresent()
+        && state.tasksOfService(task.service()).noneMatch(it -> BudgetOracle.serves(state, it));
   }
 
   /** Returns whether the task replaces a healthy task that has a different task configuration. */

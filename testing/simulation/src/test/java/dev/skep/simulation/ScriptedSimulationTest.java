@@ -10,7 +10,6 @@ import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.Id;
-import dev.skep.api.intent.DesiredStack;
 import dev.skep.api.model.IsolationPolicy;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.ReasonCode;
@@ -354,30 +353,33 @@ class ScriptedSimulationTest implements ScriptedSimulation<ScriptedSimulationTes
       await("the task of a silent agent is replaced", () -> isReplaced(second));
     }
 
-    private static ServiceSpec spec(String name, SpecModifier... modifiers) {
+    static ServiceSpec spec(String name, SpecModifier... modifiers) {
       return SpecModifier.applyAll(
           Samples.spec(name, 2).withLabels(Map.of(Stack.NAMESPACE_LABEL, STACK)), modifiers);
     }
 
-    private static ServiceSpec web(SpecModifier... modifiers) {
+    static ServiceSpec web(SpecModifier... modifiers) {
       return spec(WEB, modifiers);
     }
 
-    private Operation apply(ServiceSpec... specs) {
+    Operation apply(ServiceSpec... specs) {
       String manifest = "manifest " + world.commits();
-      return stacks.apply(
-          new DesiredStack(STACK, manifest, List.of(specs), List.of(), List.of(), List.of()));
+      return stacks.apply(STACK, manifest, List.of(specs));
     }
 
-    private void deploy(ServiceSpec... specs) {
+    void deploy(ServiceSpec... specs) {
       commit(apply(specs));
       await("the stack converges", () -> outcome() == RolloutOutcome.CONVERGED);
     }
 
-    private void commit(Operation operation) {
+    void commit(Operation operation) {
       AtomicBoolean finished = new AtomicBoolean();
       new Submission(world, "anna", operation, _ -> finished.set(true)).admit();
       await(operation.description(), finished::get);
+    }
+
+    void converge() {
+      Simulation.converge(world);
     }
 
     private void slowDownCommits() {
@@ -392,7 +394,7 @@ class ScriptedSimulationTest implements ScriptedSimulation<ScriptedSimulationTes
               service().update() != null && requireNonNull(service().update()).state() == expected);
     }
 
-    private void await(String situation, BooleanSupplier occurred) {
+    void await(String situation, BooleanSupplier occurred) {
       await(situation, 100, occurred);
     }
 
@@ -413,7 +415,7 @@ class ScriptedSimulationTest implements ScriptedSimulation<ScriptedSimulationTes
           .anyMatch(id -> !id.equals(task.id()));
     }
 
-    private List<Task> running() {
+    List<Task> running() {
       return state()
           .tasks()
           .filter(task -> task.shouldRun() && task.state() == TaskState.RUNNING)
@@ -429,15 +431,15 @@ class ScriptedSimulationTest implements ScriptedSimulation<ScriptedSimulationTes
       return state().serviceByName(WEB).orElseThrow();
     }
 
-    private SimHost hostOf(Task task) {
+    SimHost hostOf(Task task) {
       return world.hostOf(requireNonNull(task.node())).orElseThrow();
     }
 
-    private Node node(SimHost host) {
+    Node node(SimHost host) {
       return state().node(host.node()).orElseThrow();
     }
 
-    private ClusterState state() {
+    ClusterState state() {
       return world.consensus().state();
     }
   }

@@ -115,14 +115,13 @@ final class ServiceConvergenceCheck {
     for (Node node : state.nodes().sorted(Comparator.comparing(Node::id)).toList()) {
       List<Task> tasks = slots.getOrDefault(SlotKey.forNode(node.id()), List.of());
       String slot = name + " on " + node.meta().name();
-      boolean eligible =
-          !node.evictsTasks()
-              && spec.task().placement().constraints().stream()
-                  .allMatch(constraint -> PlacementInvariant.matches(constraint, node));
+      boolean eligible = !node.evictsTasks() && PlacementOracle.allows(spec, node);
       boolean shouldGetTask =
           eligible && !blocked && node.availability() == Node.Availability.ACTIVE;
       boolean hasTask = tasks.stream().anyMatch(Task::shouldRun);
-      if (hasTask ? eligible : shouldGetTask) {
+      if (hasTask
+          ? eligible || tasks.stream().anyMatch(task -> mayOutlastEligibility(task, spec, node))
+          : shouldGetTask) {
         slot(slot, spec, tasks);
       } else {
         tasks.forEach(task -> checkStopped(slot, task));
@@ -131,6 +130,14 @@ final class ServiceConvergenceCheck {
     slots.keySet().stream()
         .filter(key -> key.node() == null || state.node(key.node()).isEmpty())
         .forEach(key -> addProblem(name + " has a slot for a node that does not exist: " + key));
+  }
+
+  /** A global task waits for its budget, and is not stopped for new rules that no node meets. */
+  private boolean mayOutlastEligibility(Task task, ServiceSpec spec, Node node) {
+    return BudgetOracle.protects(state, task)
+        || (task.shouldRun()
+            && PlacementOracle.meetsConstraints(spec, node)
+            && state.nodes().noneMatch(it -> PlacementOracle.allows(spec, it)));
   }
 
   private void checkStopped(String slot, Task task) {
@@ -189,7 +196,7 @@ final class ServiceConvergenceCheck {
     } else if (task.state() != TaskState.RUNNING || task.desired() != TaskState.RUNNING) {
       addProblem(name + " is not running: " + TraceFormatter.describe(task));
     } else if (state.node(task.node()).filter(node -> !node.evictsTasks()).isEmpty()
-        && !ConstraintEnforcementInvariant.waitsForReplacement(state, task)) {
+        && !ConstraintEnforcementInvariant.mayStay(state, task)) {
       addProblem(name + " is on an ineligible node: " + TraceFormatter.describe(task));
     }
   }
@@ -243,6 +250,17 @@ final class ServiceConvergenceCheck {
         && state.serviceRevision(newest.revision()).orElseThrow().spec().hasSameTaskConfig(spec);
   }
 
+  private boolean awaitsBudget(Id service, Reason reason) {
+    if (reason.has(ReasonCode.GROUP_UPDATE_FAILED)) {
+      return BudgetOracle.of(state, service).stream()
+          .flatMap(budget -> budget.services().stream())
+          .anyMatch(other ->
+              !other.id().equals(service)
+                  && (other.hasPausedUpdate() || ServiceOperations.wasRolledBack(other)));
+    }
+    return reason.has(ReasonCode.BUDGET_EXHAUSTED) && BudgetOracle.isExhausted(state, service);
+  }
+
   private static boolean lacksNodeOrVolume(Reason reason) {
     return reason.is(ReasonCode.NO_SUITABLE_NODE)
         || reason.is(ReasonCode.Category.VOLUME_BUSY)
@@ -251,15 +269,15 @@ final class ServiceConvergenceCheck {
   }
 
   /**
-   * Returns whether the update is paused after a failure, has no suitable node, or is blocked by a
-   * task that has a wait reason.
+   * Returns whether the update is paused after a failure, has no suitable node or budget, or is
+   * blocked by a task that has a wait reason.
    */
   private boolean isUpdateBlocked(Id service) {
     @Nullable UpdateStatus update = state.service(service).orElseThrow().update();
     if ((update != null && update.isPaused())
         || state
             .waitReason(service)
-            .filter(ServiceConvergenceCheck::lacksNodeOrVolume)
+            .filter(reason -> lacksNodeOrVolume(reason) || awaitsBudget(service, reason))
             .isPresent()) {
       return true;
     }

@@ -135,7 +135,7 @@ final class ServiceOperations {
         });
   }
 
-  private Operation rollBack(String service) {
+  Operation rollBack(String service) {
     return Operation.stateDependent(
         "roll back " + service,
         (state, request) -> ServiceAdmission.rollback(state, request, service),

@@ -33,6 +33,8 @@ final class SimEngine {
   private static final long MAX_STOP_TIME = 10_000;
   private static final long MAX_TIME_TO_EARLY_EXIT = 90_000;
   private static final long MAX_JOB_DURATION = 12_000;
+  private static final long MAX_UNREADY_TIME = 10_000;
+  private static final long MAX_READY_TIME = 60_000;
   private static final int KILLED_EXIT_CODE = 137;
 
   private final SimWorld world;
@@ -92,6 +94,8 @@ final class SimEngine {
     private boolean stopping;
     private boolean job;
     private boolean interrupted;
+    private boolean ready;
+    private boolean wasReady;
 
     private Container(AssignedTask task) {
       this.task = task;
@@ -113,6 +117,15 @@ final class SimEngine {
 
     int exitCode() {
       return exitCode;
+    }
+
+    /** Returns whether the container passes its readiness check, or has none. */
+    boolean isReady() {
+      return ready;
+    }
+
+    boolean wasReady() {
+      return wasReady || ready;
     }
 
     /** Returns whether the container stopped with its host or engine. */
@@ -450,9 +463,34 @@ final class SimEngine {
             write(container);
             world.onContainerStarted();
             scheduleExit(container);
+            container.ready = container.task.spec().container().readiness() == null;
+            if (!container.ready) {
+              scheduleReadiness(container, true);
+            }
             listener.accept(task);
           }
         });
+  }
+
+  /** Lets the readiness of a container come and go. After the faults have stopped, it stays. */
+  private void scheduleReadiness(Container container, boolean ready) {
+    schedule(
+        world.latencyRandom().between(10, ready ? MAX_UNREADY_TIME : MAX_READY_TIME),
+        () -> {
+          if (container.phase == Phase.RUNNING && (ready || !world.isFaultFree())) {
+            setReady(container, ready);
+            if (!ready || world.failureRandom().withProbability(0.5)) {
+              scheduleReadiness(container, !ready);
+            }
+          }
+        });
+  }
+
+  /** Changes the readiness of a running container, which must begin with {@code true}. */
+  void setReady(Container container, boolean ready) {
+    container.ready = ready;
+    container.wasReady = true;
+    listener.accept(container.task.id());
   }
 
   private void scheduleExit(Container container) {

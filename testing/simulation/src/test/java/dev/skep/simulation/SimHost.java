@@ -5,8 +5,11 @@ import dev.skep.api.model.DiskPressure;
 import dev.skep.api.model.Node;
 import dev.skep.api.value.TaskState;
 import dev.skep.api.wire.agent.AssignedTask;
+import java.util.List;
+import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** A simulated machine that runs an engine, an agent and optionally a manager. */
@@ -20,6 +23,7 @@ final class SimHost {
   private final TreeMap<Id, AssignedTask> cache = new TreeMap<>();
   private boolean member;
   private @Nullable DiskPressure diskPressure;
+  private List<String> devices = List.of();
   private boolean up = true;
   private long clockOffset;
   private @Nullable SimProcess agent;
@@ -39,7 +43,18 @@ final class SimHost {
   }
 
   Node.Description description() {
-    return description.withVolumes(engine.inventory()).withDiskPressure(diskPressure);
+    Node.Description current =
+        description.withVolumes(engine.inventory()).withDiskPressure(diskPressure);
+    return devices.isEmpty()
+        ? current
+        : current
+            .withGenericResources(Map.of(RuleGenerator.GPU, (long) devices.size()))
+            .withNamedResources(Map.of(RuleGenerator.GPU, devices));
+  }
+
+  /** Gives the host named generic resources. */
+  void installDevices(int count) {
+    devices = IntStream.range(0, count).mapToObj(i -> name + "-gpu" + i).toList();
   }
 
   /** Sets the host's disk pressure, or ends it if the argument is null. */

@@ -9,6 +9,8 @@ import dev.skep.api.model.Blob;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Resource;
+import dev.skep.api.model.RolloutOutcome;
+import dev.skep.api.model.Stack;
 import dev.skep.api.model.VolumeInventory;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
@@ -40,6 +42,11 @@ final class SimWorld {
 
   /** Maximum initial offset of the unsynchronized host clocks, in milliseconds. */
   private static final long MAX_CLOCK_SKEW = 5_000;
+
+  /**
+   * Time in milliseconds without a commit after which only a progress deadline can fail a rollout.
+   */
+  private static final long STALL_TIME = 120_000;
 
   private static final long GIB = 1L << 30;
   private static final long CPU = 1_000_000_000L;
@@ -305,7 +312,7 @@ final class SimWorld {
   }
 
   private void committed(CommitResult committed) {
-    if (!deletesOnlyBlobs(committed)) {
+    if (!deletesOnlyBlobs(committed) && !missesProgressDeadline(committed)) {
       commits++;
       lastCommitAt = eventQueue.millis();
     }
@@ -325,6 +332,23 @@ final class SimWorld {
   private static boolean deletesOnlyBlobs(CommitResult committed) {
     return committed.changes().stream()
         .allMatch(c -> c instanceof Change.Deleted(Resource deleted) && deleted instanceof Blob);
+  }
+
+  /**
+   * Returns whether the commit only fails rollouts that have waited for minutes, as for a
+   * dependency.
+   */
+  private boolean missesProgressDeadline(CommitResult committed) {
+    return eventQueue.millis() - lastCommitAt > STALL_TIME
+        && committed.changes().stream()
+            .allMatch(change ->
+                change instanceof Change.Updated(Stack before, Stack after)
+                    && hasOutcome(before, RolloutOutcome.PROGRESSING)
+                    && hasOutcome(after, RolloutOutcome.FAILED));
+  }
+
+  private static boolean hasOutcome(Stack stack, RolloutOutcome outcome) {
+    return stack.current().filter(it -> it.status().outcome() == outcome).isPresent();
   }
 
   /**

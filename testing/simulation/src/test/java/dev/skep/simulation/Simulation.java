@@ -161,7 +161,7 @@ final class Simulation {
    * Runs the simulation until the cluster has stayed converged for the quiet period. Returns the
    * time it took to converge, in milliseconds.
    */
-  private static long converge(SimWorld world) {
+  static long converge(SimWorld world) {
     long start = world.eventQueue().millis();
     long convergedSince = start;
     long lastExpectedDelay = start;

@@ -31,6 +31,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 
 /**
  * Generates random stacks, services and edits with widely varying settings. It uses a small set of
@@ -66,6 +67,7 @@ final class SpecGenerator {
   private List<String> standaloneNames = List.of("lone", "solo");
   private int manifestCount;
   private double routeProbability;
+  private UnaryOperator<List<ServiceSpec>> addRules = UnaryOperator.identity();
 
   SpecGenerator(SimRandom random) {
     this.random = random;
@@ -85,6 +87,11 @@ final class SpecGenerator {
   /** Gives some services routes from now on. Without this call, a seed has no routes. */
   void enableRoutes() {
     routeProbability = random.pick(List.of(0.15, 0.5));
+  }
+
+  /** Gives stacks placement rules, budgets and readiness checks from now on. */
+  void enableRules(RuleGenerator rules) {
+    addRules = rules::addRules;
   }
 
   /** Generates only one stack with one replicated service from now on. */
@@ -143,7 +150,7 @@ final class SpecGenerator {
     return new DesiredStack(
         name,
         "manifest " + ++manifestCount,
-        services,
+        addRules.apply(services),
         networks,
         secret ? payloads : List.of(),
         secret ? List.of() : payloads);
@@ -341,7 +348,7 @@ final class SpecGenerator {
         UpdatePolicy.Order.STOP_FIRST);
   }
 
-  private UpdatePolicy policy() {
+  UpdatePolicy policy() {
     return new UpdatePolicy(
         random.below(3),
         random.pick(List.of(Duration.ZERO, Duration.ZERO, Duration.ofSeconds(3))),

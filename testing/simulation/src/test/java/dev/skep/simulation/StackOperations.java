@@ -8,9 +8,11 @@ import dev.skep.admission.decision.Request;
 import dev.skep.admission.payload.PayloadAdmission;
 import dev.skep.admission.payload.StagedPayloads;
 import dev.skep.admission.stack.StackAdmission;
+import dev.skep.api.intent.DesiredNetwork;
 import dev.skep.api.intent.DesiredObjects;
 import dev.skep.api.intent.DesiredPayload;
 import dev.skep.api.intent.DesiredStack;
+import dev.skep.api.model.Network;
 import dev.skep.api.model.RemovedStack;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Stack;
@@ -104,6 +106,20 @@ final class StackOperations {
 
   private Operation apply(String name) {
     return apply(generator.stack(name));
+  }
+
+  /** Returns an operation that applies services together with the networks that they use. */
+  Operation apply(String name, String manifest, List<ServiceSpec> services) {
+    Network.Spec overlay = new Network.Spec("overlay", false, false, false, Map.of(), List.of());
+    List<DesiredNetwork> networks =
+        services.stream()
+            .flatMap(spec -> spec.task().networks().stream())
+            .map(attachment ->
+                new DesiredNetwork(
+                    attachment.network(), Map.of(Stack.NAMESPACE_LABEL, name), false, overlay))
+            .distinct()
+            .toList();
+    return apply(new DesiredStack(name, manifest, services, networks, List.of(), List.of()));
   }
 
   /** Returns an operation that applies a new or previously applied stack definition. */

@@ -80,6 +80,7 @@ final class Submission {
           .operations()
           .expect(
               admitted.transaction().id(), expected -> operation.effect().accept(state, expected));
+      world.invariants().onAdmitted(admitted.transaction().id(), state);
       commit(admitted.transaction());
     }
   }

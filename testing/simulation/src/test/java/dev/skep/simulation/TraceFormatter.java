@@ -4,13 +4,18 @@ import dev.skep.api.model.Node;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.Resource;
 import dev.skep.api.model.Service;
+import dev.skep.api.model.ServiceRevision;
+import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
+import dev.skep.api.model.TaskSpec;
 import dev.skep.api.model.UpdateStatus;
 import dev.skep.api.model.Volume;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.HistoryEntry;
 import dev.skep.api.store.CommitResult;
 import java.util.Locale;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Formats commits and tasks for the trace. */
@@ -36,6 +41,9 @@ final class TraceFormatter {
                 source,
                 names ->
                     "new task " + names.of(task.id()) + ", desired " + task.desired().wireName());
+        case Change.Created(ServiceRevision revision) ->
+            trace.log(
+                source, names -> "new " + name(names, revision) + describeRules(revision.spec()));
         case Change.Created(Resource resource) ->
             trace.log(source, names -> "new " + name(names, resource));
         case Change.Updated(Task before, Task after) -> traceChanges(trace, source, before, after);
@@ -84,6 +92,11 @@ final class TraceFormatter {
                   + names.of(after.node())
                   + (after.status().error().isEmpty() ? "" : ", " + after.status().error()));
     }
+    if (before.state() == after.state() && before.isServing() != after.isServing()) {
+      trace.log(
+          source,
+          names -> names.of(after.id()) + (after.isServing() ? ": serving" : ": not serving"));
+    }
     if (before.desired() != after.desired()) {
       trace.log(source, names -> names.of(after.id()) + ": desired " + after.desired().wireName());
     }
@@ -103,6 +116,21 @@ final class TraceFormatter {
                 + after.status().state().name().toLowerCase(java.util.Locale.ROOT)
                 + " "
                 + after.status().message());
+  }
+
+  private static String describeRules(ServiceSpec spec) {
+    TaskSpec.Placement rules = spec.task().placement();
+    return Stream.of(
+            "mode " + spec.mode(),
+            "order " + spec.update().order(),
+            "constraints " + rules.constraints(),
+            "require " + rules.require(),
+            "dedicated [" + rules.dedicated() + "]",
+            "with " + rules.affinity(),
+            "apart " + rules.antiAffinity(),
+            "budget " + Stream.ofNullable(spec.disruption()).toList())
+        .filter(it -> !it.endsWith("[]"))
+        .collect(Collectors.joining(", ", ": ", ""));
   }
 
   private static String describeBinding(Volume volume) {

@@ -105,6 +105,9 @@ final class UpdateAvailabilityInvariant implements Invariant {
         down.stream()
             .filter(slot -> slot.service().equals(service.id()))
             .filter(slot -> !isStranded(slot, spec, planned))
+            .filter(slot ->
+                desiredTasks(slot, planned)
+                    .noneMatch(it -> BudgetOracle.awaitsVolume(planned, it.id())))
             .count();
     if (parallelism > 0 && count > parallelism) {
       throw new InvariantViolation(
@@ -139,15 +142,14 @@ final class UpdateAvailabilityInvariant implements Invariant {
   private static boolean isServing(Id task, ClusterState state) {
     return state
         .task(task)
-        .filter(found -> found.state() == TaskState.RUNNING)
+        .filter(Task::isServing)
         .flatMap(found -> nodeOf(found, state))
         .filter(node -> !node.isDown())
         .isPresent();
   }
 
   private static boolean satisfies(Node node, ServiceSpec spec) {
-    return spec.task().placement().constraints().stream()
-        .allMatch(constraint -> PlacementInvariant.matches(constraint, node));
+    return PlacementOracle.allows(spec, node);
   }
 
   private static Stream<Task> desiredTasks(SlotId slot, ClusterState state) {

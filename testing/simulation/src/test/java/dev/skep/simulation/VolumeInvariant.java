@@ -77,7 +77,8 @@ final class VolumeInvariant implements Invariant {
         .isPresent();
   }
 
-  private static Optional<Volume> binding(Task task, ClusterState state) {
+  /** Returns the volume of a task's {@link #pinnedMount}, if the cluster knows it. */
+  static Optional<Volume> binding(Task task, ClusterState state) {
     return pinnedMount(task, state).flatMap(mount -> state.volumeByName(mount.source()));
   }
 
