@@ -165,7 +165,8 @@ public final class RollingUpdateController implements Controller<Id, RollingUpda
     Rollout rollout = Rollout.of(slots, status);
     int outdated = rollout.outdated().size();
     if (outdated == 0 && (stored.isEmpty() || !current.isInProgress())) {
-      return steps.stopSuperseded(rollout, rollout.stalledSlotsReason());
+      return steps.stopSuperseded(
+          rollout, rollout.stalledSlotsReason().or(steps::whyNoNodeMatches));
     }
     if (!slots.gate().isOpen()) {
       return steps.stopSuperseded(rollout, slots.gate().reason());

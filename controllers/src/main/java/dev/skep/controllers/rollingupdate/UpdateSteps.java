@@ -265,6 +265,24 @@ final class UpdateSteps {
     return reasons.stream().findFirst().filter(_ -> rollout.exceedsFailureLimit(reasons.size()));
   }
 
+  /** Returns why a global service keeps outdated tasks on nodes that its new rules exclude. */
+  Optional<Reason> whyNoNodeMatches() {
+    List<Reason> reasons =
+        view.slots().stream()
+            .filter(slot -> slot.key().isNode() && slot.hasRunningTask())
+            .flatMap(
+                slot -> placement.whyNewRulesFail(slot.desiredTasks().getLast().task()).stream())
+            .toList();
+    if (reasons.isEmpty()) {
+      return Optional.empty();
+    }
+    requeueNoLaterThan(now.plus(PLACEMENT_RECHECK_INTERVAL));
+    return Optional.of(
+        ReasonCode.REPLACEMENTS_UNSCHEDULABLE
+            .of(reasons.size(), view.slots().size())
+            .causedBy(reasons.getFirst()));
+  }
+
   private static Task newestTask(Slot slot) {
     return slot.tasks().getLast().task();
   }
