@@ -393,11 +393,13 @@ public record Task(
 
     /**
      * Returns a copy of this status with timestamps derived from the previous status and the commit
-     * time. The state timestamp changes only if the state changed, and the time at which the task
-     * first ran is preserved.
+     * time. The state timestamp changes only if the state changed or a running task lost its
+     * readiness, and the time at which the task first ran is preserved.
      */
     public Status withTimestampsFrom(Status previous, Instant commitTime) {
-      boolean sameState = state == previous.state;
+      boolean lostReadiness =
+          state == TaskState.RUNNING && awaitsReadiness() && !previous.awaitsReadiness();
+      boolean sameState = state == previous.state && !lostReadiness;
       @Nullable Instant since =
           previous.runningSince == null && state == TaskState.RUNNING
               ? commitTime

@@ -11,6 +11,7 @@ import dev.skep.api.value.TaskState;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 
@@ -92,7 +93,10 @@ public record BudgetMember(Service service, Slot slot) {
           // A short task history can leave the replacement as the only sign of an update.
           return task.shouldRun()
               ? stopped.contains(task.id())
-                  || (task.partOfRollout() && task.status().at().isAfter(since))
+                  || (task.partOfRollout()
+                      && Objects.requireNonNullElse(
+                              task.status().runningSince(), task.status().at())
+                          .isAfter(since))
               : placed.mayBeRunning()
                   || (task.state() == TaskState.SHUTDOWN && task.status().at().isAfter(since));
         });

@@ -21,11 +21,14 @@ import dev.skep.api.value.TaskState;
 import dev.skep.api.wire.docker.TaskResponse;
 import dev.skep.api.wire.rest.HealthView;
 import dev.skep.controllers.ClusterFixture;
+import dev.skep.controllers.health.BudgetForecast;
 import dev.skep.controllers.health.ClusterHealth;
+import dev.skep.controllers.slots.BudgetMember;
 import dev.skep.controllers.slots.DisruptionBudget;
 import dev.skep.controllers.slots.SlotId;
 import dev.skep.controllers.task.StartDeadlineController;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
@@ -101,6 +104,27 @@ class UpdateReadinessTest {
 
     fixture.reportTask(fixture.newestTask("web", 2), TaskState.RUNNING).reconcile(UPDATE, WEB);
     assertThat(status(fixture).isCompleted()).isTrue();
+  }
+
+  @Test
+  void drainWaitsForAMemberThatHasOnlyJustLostItsReadiness() {
+    ClusterFixture fixture = ClusterFixture.nodes("a", "b");
+    fixture.finalizeUpgrade();
+    fixture
+        .service("web", 2, spec -> spec.withDisruption(new DisruptionSpec(1, "")))
+        .tasks("web", "1 running@a", "2 running@b")
+        .advanceTime(Duration.ofHours(1));
+    report(fixture, 1, TaskState.RUNNING, StatusCause.NOT_READY);
+    Instant lost = fixture.now();
+    assertThat(health(fixture).since()).isEqualTo(lost);
+
+    assertThat(
+            new BudgetForecast(fixture.state(), lost).findDrainObstacle(fixture.node("b"), false))
+        .isEmpty();
+    assertThat(
+            new BudgetForecast(fixture.state(), lost.plus(BudgetMember.SETTLE_TIME))
+                .findDrainObstacle(fixture.node("b"), false))
+        .isPresent();
   }
 
   @Test
