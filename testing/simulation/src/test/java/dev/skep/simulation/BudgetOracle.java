@@ -99,7 +99,8 @@ record BudgetOracle(ClusterState state, List<Service> services, int limit) {
     return services.stream().mapToLong(it -> countUnavailable(it, stopped)).sum();
   }
 
-  private long countUnavailable(Service service, Predicate<SlotId> stopped) {
+  /** Counts only the members of one service. */
+  long countUnavailable(Service service, Predicate<SlotId> stopped) {
     ServiceSpec spec = state.spec(service.id()).orElseThrow();
     List<SlotId> members =
         state

@@ -92,9 +92,7 @@ final class DependencyInvariant implements Invariant {
                   || changedServices.contains(service.meta().name())
                   || spec.dependencies().stream()
                       .anyMatch(d -> changedServices.contains(d.service()));
-          if (affected
-              && (dependenciesSatisfied(state, service, spec)
-                  || wasSatisfied(state, service, spec))) {
+          if (affected && (mayStart(state, service, spec) || wasSatisfied(state, service, spec))) {
             satisfiedRevisions.add(service.revision());
           }
         });
@@ -191,7 +189,7 @@ final class DependencyInvariant implements Invariant {
       Optional<Service> service, ServiceSpec spec, Commit commit) {
     ClusterState state =
         commit.planned().map(PlannedTransaction::baseState).orElse(commit.before());
-    return service.filter(found -> dependenciesSatisfied(state, found, spec)).isPresent();
+    return service.filter(found -> mayStart(state, found, spec)).isPresent();
   }
 
   private static boolean hasStarted(Task task, ServiceSpec spec, ClusterState state) {
@@ -211,6 +209,23 @@ final class DependencyInvariant implements Invariant {
     boolean isRollback =
         update != null && update.isRollback() && update.revision().equals(service.revision());
     return isRollback || spec.dependencies().stream().allMatch(d -> isMet(state, d));
+  }
+
+  /**
+   * A dependency in the same disruption group waits for unavailable members, so they need not wait
+   * for it.
+   */
+  private static boolean mayStart(ClusterState state, Service service, ServiceSpec spec) {
+    return dependenciesSatisfied(state, service, spec)
+        || BudgetOracle.of(state, service.id())
+            .filter(budget -> budget.countUnavailable(service, _ -> false) > 0)
+            .filter(budget ->
+                spec.dependencies().stream()
+                    .allMatch(dependency ->
+                        isMet(state, dependency)
+                            || budget.services().stream()
+                                .anyMatch(it -> it.meta().name().equals(dependency.service()))))
+            .isPresent();
   }
 
   /**

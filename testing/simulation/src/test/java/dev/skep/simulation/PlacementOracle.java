@@ -58,7 +58,7 @@ final class PlacementOracle {
         && (placement.dedicated().equals("*") || placement.dedicated().equals(node.dedicated()));
   }
 
-  /** Returns the spec whose rules apply to a task. Those of a job change in place. */
+  /** Returns the spec whose rules apply to a task. The rules of a job change in place. */
   static ServiceSpec specOf(ClusterState state, Task task) {
     ServiceSpec own = state.serviceRevision(task.revision()).orElseThrow().spec();
     return state.spec(task.service()).filter(own::hasSameTaskConfig).orElse(own);
@@ -128,7 +128,7 @@ final class PlacementOracle {
   private static Optional<Task> findRival(
       ClusterState state, Task task, ServiceSpec spec, Node node, Predicate<Task> counted) {
     return state
-        .services()
+        .activeServices()
         .flatMap(service -> {
           List<String> own = apartKeys(spec, service.meta().name());
           // Within a service, a task of an earlier revision is not bound by a rule of the later
@@ -181,7 +181,7 @@ final class PlacementOracle {
         .findFirst();
   }
 
-  /** Returns whether a task is meant to run on a node that is neither down nor drained. */
+  /** Returns whether a task is desired on a node that is neither down nor drained. */
   static boolean isPlaced(ClusterState state, Task task) {
     return task.shouldRun()
         && task.occupiesNode()
