@@ -13,6 +13,7 @@ services:
     <<: *member
     hostname: "pg-{{.Task.Slot}}"
     command: [patroni, /etc/patroni.yml]
+    init: true
     environment:
       PATRONICTL_CONFIG_FILE: /etc/patroni.yml
     configs:
