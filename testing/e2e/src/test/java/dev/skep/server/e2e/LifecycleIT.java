@@ -104,6 +104,9 @@ class LifecycleIT {
     assertThat(run("service", "ps", "--no-trunc", "life_web"))
         .contains("pre_stop hook 2 timed out");
     assertThat(run("describe", "service", "life_web")).contains("PreStopFailed");
+    // The last task's hook needs the client and the temporary directory.
+    run("service", "rm", "life_web");
+    cluster.await("the task to stop", () -> containers(host, "life_web").isEmpty());
     run("stack", "rm", "life");
   }
 }
