@@ -52,6 +52,7 @@
     <jackson2.version>2.21.0</jackson2.version>
     <jackson3.version>3.1.4</jackson3.version>
     <jacoco.version>0.8.16</jacoco.version>
+    <conscrypt.version>2.9.0</conscrypt.version>
     <jagged.version>1.0.0</jagged.version>
     <jazzer.version>0.30.0</jazzer.version>
     <jgit.version>7.8.1.202611041320-r</jgit.version>
@@ -152,6 +153,7 @@
       <dependency><groupId>org.yaml</groupId><artifactId>snakeyaml</artifactId><version>${snakeyaml.version}</version></dependency>
       <dependency><groupId>org.mvnpm</groupId><artifactId>htm</artifactId><version>${htm.version}</version></dependency>
       <dependency><groupId>org.jline</groupId><artifactId>jline-terminal-ffm</artifactId><version>${jline.version}</version></dependency>
+      <dependency><groupId>org.conscrypt</groupId><artifactId>conscrypt-openjdk-uber</artifactId><version>${conscrypt.version}</version></dependency>
       <dependency><groupId>com.exceptionfactory.jagged</groupId><artifactId>jagged-api</artifactId><version>${jagged.version}</version></dependency>
       <dependency><groupId>com.exceptionfactory.jagged</groupId><artifactId>jagged-framework</artifactId><version>${jagged.version}</version></dependency>
       <dependency><groupId>com.exceptionfactory.jagged</groupId><artifactId>jagged-x25519</artifactId><version>${jagged.version}</version></dependency>

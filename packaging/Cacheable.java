@@ -33,6 +33,7 @@ import java.util.jar.Manifest;
  *       it searches for a built-in provider that the minimal runtime omits.
  *   <li>Adds stack maps to picocli's classes. They are compiled for Java 5 and have no stack maps,
  *       which prevents the JVM from caching them.
+ *   <li>Removes Conscrypt's native libraries, so that it loads the copy in the runtime's directory.
  * </ul>
  */
 final class Cacheable {
@@ -45,6 +46,9 @@ final class Cacheable {
         Files.deleteIfExists(content.getPath("META-INF/services/java.security.Provider"));
         hideProvider(list(content.getPath("io/netty/handler/ssl/util"), "BouncyCastleUtil*.class"));
         addStackMaps(jar, list(content.getPath("picocli"), "*.class"));
+        for (Path library : list(content.getPath("META-INF/native"), "*conscrypt*")) {
+          Files.delete(library);
+        }
       }
     }
   }

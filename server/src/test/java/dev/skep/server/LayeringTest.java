@@ -330,6 +330,7 @@ class LayeringTest {
         "org.bouncycastle..",
         "com.exceptionfactory.jagged..",
         "com.google.re2j..",
+        "org.conscrypt",
         "org.eclipse.jgit..",
         "org.shredzone.acme4j..",
         "org.apache.sshd..",

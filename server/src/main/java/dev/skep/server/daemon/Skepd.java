@@ -83,6 +83,7 @@ public final class Skepd {
     if (!settings.simulated()) {
       protectFromOomKiller();
     }
+    NativeCryptography.install();
     settings.httpProxy().installCredentials();
     settings.httpProxy().http().ifPresent(proxy -> LOG.info("HTTP requests use {}", proxy));
     settings.httpProxy().https().ifPresent(proxy -> LOG.info("HTTPS requests use {}", proxy));
