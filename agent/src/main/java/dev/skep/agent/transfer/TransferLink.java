@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.skep.api.wire.codec.ApiCodec;
 import java.io.BufferedInputStream;
+import java.io.Closeable;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -15,11 +16,13 @@ import java.nio.ByteBuffer;
 import java.nio.channels.Channels;
 import java.nio.channels.SocketChannel;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
+import org.jspecify.annotations.Nullable;
 
 /**
- * A blocking connection between a manager and a node's {@link TransferServer}. One thread may read
- * while any number of threads write.
+ * A blocking connection between a manager and a node's {@link TransferServer}, or between the two
+ * nodes of a pass. One thread may read, one may send a stream, and any number may send messages.
  *
  * <p>A frame consists of a type byte, a length of four bytes, and the payload. It contains a {@link
  * TransferMessage} or a part of a stream. An empty part ends the stream.
@@ -29,6 +32,9 @@ public final class TransferLink implements AutoCloseable {
   private static final int MAX_PAYLOAD_BYTES = 64 * 1024;
 
   private static final int HEADER_BYTES = 5;
+
+  /** With all headers, a part of this size fits into four TLS records. */
+  private static final int PART_BYTES = 65_000;
 
   /** The type of a part of a stream. The type of a message is its index plus one. */
   private static final int STREAM = 0;
@@ -65,11 +71,18 @@ public final class TransferLink implements AutoCloseable {
           TransferMessage.Mark.class,
           TransferMessage.Marked.class,
           TransferMessage.RoundCommitted.class,
-          TransferMessage.CheckUnchanged.class);
+          TransferMessage.CheckUnchanged.class,
+          TransferMessage.PeerLost.class);
 
-  private final SocketChannel channel;
   private final DataInputStream input;
+  private final OutputStream output;
+  private final Closeable connection;
   private final ReentrantLock writing = new ReentrantLock();
+  private final AtomicLong receivedBytes = new AtomicLong();
+
+  // Only links that carry streams need these buffers.
+  private byte @Nullable [] sendBuffer;
+  private byte @Nullable [] receiveBuffer;
 
   /** A frame as it is transmitted. */
   public static final class Frame {
@@ -112,8 +125,17 @@ public final class TransferLink implements AutoCloseable {
   private record HttpError(String message) {}
 
   TransferLink(SocketChannel channel) {
-    this.channel = channel;
-    this.input = new DataInputStream(new BufferedInputStream(Channels.newInputStream(channel)));
+    this(
+        new BufferedInputStream(Channels.newInputStream(channel)),
+        Channels.newOutputStream(channel),
+        channel);
+  }
+
+  /** Creates a link for a buffered input and an unbuffered output. */
+  TransferLink(InputStream input, OutputStream output, Closeable connection) {
+    this.input = new DataInputStream(input);
+    this.output = output;
+    this.connection = connection;
   }
 
   /** Connects to a server, or to the local end of a tunnel to one. */
@@ -128,7 +150,9 @@ public final class TransferLink implements AutoCloseable {
    * @throws ConnectException if the tunnel could not be opened; the message names the node
    */
   public Frame read() throws IOException {
-    return read(input);
+    Frame frame = read(input);
+    receivedBytes.addAndGet(frame.size());
+    return frame;
   }
 
   static Frame read(DataInputStream input) throws IOException {
@@ -136,13 +160,22 @@ public final class TransferLink implements AutoCloseable {
     if (type == 'H') {
       throw new ConnectException(tunnelError(input));
     }
+    byte[] payload = new byte[readLength(input)];
+    input.readFully(payload);
+    return new Frame(type, payload);
+  }
+
+  private static int readLength(DataInputStream input) throws IOException {
     int length = input.readInt();
     if (length < 0 || length > MAX_PAYLOAD_BYTES) {
       throw new ProtocolException("received a frame with the invalid length " + length);
     }
-    byte[] payload = new byte[length];
-    input.readFully(payload);
-    return new Frame(type, payload);
+    return length;
+  }
+
+  /** Returns the size of all payloads that have been received. Can be called from any thread. */
+  long receivedBytes() {
+    return receivedBytes.get();
   }
 
   /** The local end of a tunnel reports a failure as an HTTP response. */
@@ -169,45 +202,56 @@ public final class TransferLink implements AutoCloseable {
   }
 
   /** Copies the next stream to an output, and flushes the output after each part. */
-  public void receiveStream(OutputStream output) throws IOException {
-    for (Frame frame = read(); !frame.isStream() || frame.size() > 0; frame = read()) {
-      if (!frame.isStream()) {
-        throw new ProtocolException("received a message inside a stream");
-      }
-      output.write(frame.payload);
-      output.flush();
+  public void receiveStream(OutputStream stream) throws IOException {
+    if (receiveBuffer == null) {
+      receiveBuffer = new byte[MAX_PAYLOAD_BYTES];
     }
+    while (input.readUnsignedByte() == STREAM) {
+      int length = readLength(input);
+      if (length == 0) {
+        return;
+      }
+      input.readFully(receiveBuffer, 0, length);
+      receivedBytes.addAndGet(length);
+      stream.write(receiveBuffer, 0, length);
+      stream.flush();
+    }
+    throw new ProtocolException("received a message inside a stream");
   }
 
   /** Sends a frame that another link has received. */
   public void send(Frame frame) throws IOException {
-    write(frame.type, frame.payload, frame.size());
+    write(
+        frame.type,
+        ByteBuffer.allocate(HEADER_BYTES + frame.size()).put(HEADER_BYTES, frame.payload),
+        frame.size());
   }
 
   /** Sends a message. */
   public void send(TransferMessage message) throws IOException {
     byte[] json = ApiCodec.encode(message).getBytes(UTF_8);
-    write(MESSAGES.indexOf(message.getClass()) + 1, json, json.length);
+    send(new Frame(MESSAGES.indexOf(message.getClass()) + 1, json));
   }
 
   /** Sends the rest of an input as a stream. */
   public void sendStream(InputStream stream) throws IOException {
-    byte[] buffer = new byte[MAX_PAYLOAD_BYTES];
-    for (int length = stream.read(buffer); length > 0; length = stream.read(buffer)) {
-      write(STREAM, buffer, length);
+    if (sendBuffer == null) {
+      sendBuffer = new byte[HEADER_BYTES + PART_BYTES];
     }
-    write(STREAM, buffer, 0);
+    ByteBuffer frame = ByteBuffer.wrap(sendBuffer);
+    int length;
+    do {
+      length = Math.max(0, stream.read(sendBuffer, HEADER_BYTES, PART_BYTES));
+      write(STREAM, frame, length);
+    } while (length > 0);
   }
 
-  private void write(int type, byte[] payload, int length) throws IOException {
-    ByteBuffer header = ByteBuffer.allocate(HEADER_BYTES).put((byte) type).putInt(length).flip();
-    ByteBuffer body = ByteBuffer.wrap(payload, 0, length);
-    ByteBuffer[] frame = {header, body};
+  /** Fills in the header of a frame whose payload is in place, and sends both in one write. */
+  private void write(int type, ByteBuffer frame, int length) throws IOException {
+    frame.put(0, (byte) type).putInt(1, length);
     writing.lock();
     try {
-      while (header.hasRemaining() || body.hasRemaining()) {
-        channel.write(frame);
-      }
+      output.write(frame.array(), frame.arrayOffset(), HEADER_BYTES + length);
     } finally {
       writing.unlock();
     }
@@ -217,7 +261,7 @@ public final class TransferLink implements AutoCloseable {
   @Override
   public void close() {
     try {
-      channel.close();
+      connection.close();
     } catch (IOException _) {
       // The descriptor is released in any case.
     }

@@ -1,5 +1,6 @@
 package dev.skep.agent.transfer;
 
+import dev.skep.agent.data.DataTicket;
 import dev.skep.api.Id;
 import dev.skep.api.model.VolumeMark;
 import dev.skep.api.model.VolumeStamp;
@@ -13,11 +14,17 @@ import org.jspecify.annotations.Nullable;
 
 /** The messages of a volume transfer. Each one is a frame of a {@link TransferLink}, as JSON. */
 public sealed interface TransferMessage {
-  /** Sent by a node at the start of a connection and then regularly, to show that it is alive. */
+  /**
+   * Sent by a node at the start of a connection and then regularly, to show that it is alive. A
+   * manager sends it to renew a {@link PassLease}.
+   */
   record Heartbeat() implements TransferMessage {}
 
   /** Sent by a node instead of any other message. The connection then ends. */
   record Failure(String message) implements TransferMessage {}
+
+  /** Sent instead of a {@link Failure} if the data connection of a pass has failed. */
+  record PeerLost(String cause) implements TransferMessage {}
 
   /**
    * Asks a node for its {@link Usage}.
@@ -41,9 +48,25 @@ public sealed interface TransferMessage {
    * @param live whether writers may run
    * @param bytesPerSecond the bandwidth limit, or 0 for none
    * @param capture the ID of the standby capture to read, or null to read the volume itself
+   * @param ticket opens the connection to the target, or is null if the manager relays the data
    */
-  record Send(String volume, boolean live, long bytesPerSecond, @Nullable Id capture)
-      implements TransferMessage {}
+  record Send(
+      String volume,
+      boolean live,
+      long bytesPerSecond,
+      @Nullable Id capture,
+      @Nullable DataTicket ticket)
+      implements TransferMessage {
+    /** Creates a request without a ticket. */
+    public Send(String volume, boolean live, long bytesPerSecond, @Nullable Id capture) {
+      this(volume, live, bytesPerSecond, capture, null);
+    }
+
+    /** Returns the request for a pass that uses a data connection. */
+    public Send withTicket(DataTicket issued) {
+      return new Send(volume, live, bytesPerSecond, capture, issued);
+    }
+  }
 
   /**
    * Makes a node the target of a pass, if it has an incomplete volume with the ID {@code copy}.
@@ -52,6 +75,7 @@ public sealed interface TransferMessage {
    * @param limited whether the source has a bandwidth limit, which only rsync observes
    * @param keep the round that the copy must not lose, or null for its newest one
    * @param round the round that the copy holds after the pass, or null for a pass of a move
+   * @param ticket opens the connection to the source, or is null if the manager relays the data
    */
   record Receive(
       String volume,
@@ -60,8 +84,26 @@ public sealed interface TransferMessage {
       boolean live,
       boolean limited,
       @Nullable Id keep,
-      @Nullable HeldRound round)
-      implements TransferMessage {}
+      @Nullable HeldRound round,
+      @Nullable DataTicket ticket)
+      implements TransferMessage {
+    /** Creates a request without a ticket. */
+    public Receive(
+        String volume,
+        String copy,
+        long token,
+        boolean live,
+        boolean limited,
+        @Nullable Id keep,
+        @Nullable HeldRound round) {
+      this(volume, copy, token, live, limited, keep, round, null);
+    }
+
+    /** Returns the request for a pass that uses a data connection. */
+    public Receive withTicket(DataTicket issued) {
+      return new Receive(volume, copy, token, live, limited, keep, round, issued);
+    }
+  }
 
   /**
    * Sent by the source before the stream that lists its files.
@@ -112,12 +154,14 @@ public sealed interface TransferMessage {
    * Sent by the target to the manager at the end of a successful pass.
    *
    * @param changedBytes the size of the files in all batches
+   * @param receivedBytes the bytes that the source has sent, or 0 from version 0.1.0
    */
-  record PassDone(long changedBytes) implements TransferMessage {}
+  record PassDone(long changedBytes, long receivedBytes) implements TransferMessage {}
 
   /**
    * Sent by the target to the manager when it has become the only writer of the copy. The manager
-   * relays nothing earlier, so a request that arrives after the manager has given up has no effect.
+   * responds with the same message, or starts to relay the data. The target waits for that, so a
+   * request that arrives after the manager has given up has no effect.
    */
   record Accepted() implements TransferMessage {}
 

@@ -1,5 +1,6 @@
 package dev.skep.agent.transfer;
 
+import dev.skep.agent.data.DataConnector;
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.agent.runtime.SpareFiles;
 import dev.skep.agent.runtime.VolumeStore;
@@ -36,6 +37,7 @@ public final class TransferServer implements AutoCloseable {
   private final ServerSocketChannel listener;
   private final Path directory;
   private final VolumeLocator volumes;
+  private final DataConnector connector;
   private final int diskLimit;
   private final Set<TransferSession> sessions = ConcurrentHashMap.newKeySet();
 
@@ -54,7 +56,12 @@ public final class TransferServer implements AutoCloseable {
   private volatile @Nullable HostPrograms programs;
 
   private TransferServer(
-      ServerSocketChannel listener, Path directory, VolumeLocator volumes, int diskLimit) {
+      ServerSocketChannel listener,
+      Path directory,
+      VolumeLocator volumes,
+      DataConnector connector,
+      int diskLimit) {
+    this.connector = connector;
     this.listener = listener;
     this.directory = directory;
     this.volumes = volumes;
@@ -67,9 +74,11 @@ public final class TransferServer implements AutoCloseable {
    * the process has left frozen.
    *
    * @param socket a path in a directory that has no other use, and that is created if necessary
+   * @param connector connects to the other node of a pass
    * @param diskLimit the usage in percent at which disk pressure begins, or 0 if it is disabled
    */
-  public static TransferServer listen(Path socket, VolumeLocator volumes, int diskLimit)
+  public static TransferServer listen(
+      Path socket, VolumeLocator volumes, DataConnector connector, int diskLimit)
       throws IOException {
     Path directory = Files.createDirectories(socket.resolveSibling(""));
     Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwx------"));
@@ -81,7 +90,7 @@ public final class TransferServer implements AutoCloseable {
       listener.close();
       throw e;
     }
-    TransferServer server = new TransferServer(listener, directory, volumes, diskLimit);
+    TransferServer server = new TransferServer(listener, directory, volumes, connector, diskLimit);
     Thread.startVirtualThread(server::accept);
     server.sweeper.start();
     return server;
@@ -141,6 +150,10 @@ public final class TransferServer implements AutoCloseable {
 
   VolumeLocator volumes() {
     return volumes;
+  }
+
+  DataConnector connector() {
+    return connector;
   }
 
   Map<String, CopyWriter> writers() {

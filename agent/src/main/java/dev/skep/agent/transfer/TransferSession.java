@@ -2,6 +2,7 @@ package dev.skep.agent.transfer;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.skep.agent.data.DataTicket;
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.agent.transfer.TransferMessage.Accepted;
 import dev.skep.agent.transfer.TransferMessage.Capture;
@@ -17,6 +18,7 @@ import dev.skep.agent.transfer.TransferMessage.Mark;
 import dev.skep.agent.transfer.TransferMessage.Marked;
 import dev.skep.agent.transfer.TransferMessage.Measure;
 import dev.skep.agent.transfer.TransferMessage.PassDone;
+import dev.skep.agent.transfer.TransferMessage.PeerLost;
 import dev.skep.agent.transfer.TransferMessage.Promote;
 import dev.skep.agent.transfer.TransferMessage.Receive;
 import dev.skep.agent.transfer.TransferMessage.Rename;
@@ -78,9 +80,20 @@ final class TransferSession implements CopyWriter {
   private boolean cancelled;
   private long mirrorSteps;
 
+  /**
+   * Leads to the other node of a pass, and is the control connection if the manager relays the
+   * data. It stays open after a failure, so that the manager receives the cause before the other
+   * node can report a lost connection.
+   */
+  private volatile TransferLink peer;
+
+  /** Is null unless the pass has a data connection. */
+  private @Nullable PassLease lease;
+
   TransferSession(TransferServer server, TransferLink link) {
     this.server = server;
     this.link = link;
+    this.peer = link;
   }
 
   /** Serves the request, and closes the connection. */
@@ -89,10 +102,11 @@ final class TransferSession implements CopyWriter {
     try (link) {
       TransferMessage response = respond();
       link.send(response);
-      while (true) {
-        // Closing the connection first could make a tunnel drop the response.
+      // Closing the connection first could make a tunnel drop the response.
+      while (lease == null) {
         link.read();
       }
+      lease.awaitEnd();
     } catch (IOException _) {
       // The manager has disconnected, which is how every session ends.
     }
@@ -143,7 +157,17 @@ final class TransferSession implements CopyWriter {
     }
   }
 
+  private void connectToPeer(@Nullable DataTicket ticket) {
+    if (ticket != null) {
+      peer = PeerConnection.open(server.connector(), ticket);
+      lease = PassLease.start(link, this::abort);
+    }
+  }
+
   private TransferMessage failureOf(Exception e) {
+    if (e instanceof PeerConnection.LostException) {
+      return new PeerLost(String.valueOf(e.getMessage()));
+    }
     return receivesRound && e instanceof DiskBudget.ExceededException exceeded
         ? new RoundTooLarge(exceeded.shortage())
         : new Failure(Objects.requireNonNullElseGet(e.getMessage(), e::toString));
@@ -196,6 +220,7 @@ final class TransferSession implements CopyWriter {
   public void abort() {
     aborted = true;
     link.close();
+    peer.close();
     stopPrograms();
   }
 
@@ -283,6 +308,7 @@ final class TransferSession implements CopyWriter {
 
   private TransferMessage send(Send request)
       throws IOException, RuntimeFailure, InterruptedException {
+    connectToPeer(request.ticket());
     StoredVolume volume = original(request.volume());
     Path data = Path.of(volume.mountpoint());
     Id id = request.capture();
@@ -301,7 +327,7 @@ final class TransferSession implements CopyWriter {
       Send request, Path directory, boolean lowPriority, List<VolumeWriter> writers)
       throws IOException, InterruptedException {
     try (Sandbox opened = open(directory, false, lowPriority)) {
-      new VolumeSender(link, opened, request, this::setProgress).run(directory, writers);
+      new VolumeSender(peer, opened, request, this::setProgress).run(directory, writers);
     }
     return Objects.requireNonNull(status.get());
   }
@@ -314,6 +340,7 @@ final class TransferSession implements CopyWriter {
       throws IOException, RuntimeFailure, InterruptedException {
     token = request.token();
     receivesRound = request.round() != null;
+    connectToPeer(request.ticket());
     try {
       Path data = acquire(request.volume(), request.copy());
       DiskBudget disk = server.budget(data.resolveSibling(""));
@@ -323,10 +350,14 @@ final class TransferSession implements CopyWriter {
       try (Sandbox opened = open(data, true, request.live() || receivesRound)) {
         requireNotRestored(data.resolveSibling(""));
         link.send(new Accepted());
+        if (lease != null) {
+          lease.awaitConfirmation();
+        }
         Path state = data.resolveSibling(STATE_DIRECTORY);
-        return new PassDone(
-            new VolumeReceiver(link, opened, state, disk, rounds, request, this::setProgress)
-                .run(this::stopPrograms));
+        long changedBytes =
+            new VolumeReceiver(peer, opened, state, disk, rounds, request, this::setProgress)
+                .run(this::stopPrograms);
+        return new PassDone(changedBytes, peer.receivedBytes());
       }
     } finally {
       server.writers().remove(request.volume(), this);

@@ -63,8 +63,7 @@ final class VolumeSender {
           new Listing(
               listing.bootId(), listing.clockOffsetMillis(), Instant.now().getEpochSecond() + 1);
     }
-    link.send(listing);
-    sandbox.list(link::sendStream);
+    sendList(listing);
     // The stream ends before the exit codes are known.
     link.send(BatchDone.SUCCESS);
     // The shell opens this file for a background command.
@@ -74,6 +73,14 @@ final class VolumeSender {
       send(batch);
       sendChecksums(batch, listing);
     }
+  }
+
+  /** Starts the search before the first write, which waits for the connection to open. */
+  private void sendList(Listing listing) throws IOException, InterruptedException {
+    sandbox.list(files -> {
+      link.send(listing);
+      link.sendStream(files);
+    });
   }
 
   /**

@@ -40,7 +40,12 @@ class LocalMirrorIT {
     Files.createDirectory(disk.resolve("a"));
     server =
         TransferServer.listen(
-            directory.resolve("run/sock"), new DockerVolumeLocator("unix:///unused"), 0);
+            directory.resolve("run/sock"),
+            new DockerVolumeLocator("unix:///unused"),
+            _ -> {
+              throw new IOException("the test has only one node");
+            },
+            0);
   }
 
   @AfterEach

@@ -61,7 +61,14 @@ class VolumeCapturerIT implements VolumeLocator {
         truncate -s 64M image; mkfs.ext4 -q image; mkdir volumes; mount image volumes
         mkdir -p volumes/a/_data volumes/b/_data; echo 1 > volumes/a/_data/file
         """);
-    server = TransferServer.listen(directory.resolve("run/sock"), this, 0);
+    server =
+        TransferServer.listen(
+            directory.resolve("run/sock"),
+            this,
+            _ -> {
+              throw new IOException("the test has only one node");
+            },
+            0);
   }
 
   @AfterEach

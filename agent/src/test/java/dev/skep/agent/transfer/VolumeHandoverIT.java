@@ -311,7 +311,12 @@ class VolumeHandoverIT {
 
   private static TransferServer listen(Path directory) throws IOException {
     return TransferServer.listen(
-        directory.resolve("run/sock"), new DockerVolumeLocator(address), 0);
+        directory.resolve("run/sock"),
+        new DockerVolumeLocator(address),
+        _ -> {
+          throw new IOException("the test has only one node");
+        },
+        0);
   }
 
   private interface Operation {

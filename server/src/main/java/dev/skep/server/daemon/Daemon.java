@@ -370,7 +370,8 @@ final class Daemon implements AutoCloseable {
                 .node(id)
                 .map(it -> it.meta().name())
                 .orElse(id.toString()),
-        FencingTokens.of(() -> node.cluster().store().state()));
+        FencingTokens.of(() -> node.cluster().store().state()),
+        (_, _) -> Optional.empty());
   }
 
   private NodeApiClient daemonClient(Vertx vertx) {
@@ -421,7 +422,12 @@ final class Daemon implements AutoCloseable {
     try {
       TransferServer server =
           TransferServer.listen(
-              socket, new DockerVolumeLocator(settings.engine()), settings.diskLimit());
+              socket,
+              new DockerVolumeLocator(settings.engine()),
+              _ -> {
+                throw new IOException("this node has no data connections");
+              },
+              settings.diskLimit());
       resources.push(server);
       return server;
     } catch (IOException e) {

@@ -8,6 +8,7 @@ import dev.skep.agent.transfer.TransferMessage.Failure;
 import dev.skep.agent.transfer.TransferMessage.Heartbeat;
 import dev.skep.agent.transfer.TransferMessage.Measure;
 import dev.skep.agent.transfer.TransferMessage.PassDone;
+import dev.skep.agent.transfer.TransferMessage.PeerLost;
 import dev.skep.agent.transfer.TransferMessage.Receive;
 import dev.skep.agent.transfer.TransferMessage.RoundTooLarge;
 import dev.skep.agent.transfer.TransferMessage.Send;
@@ -15,11 +16,13 @@ import dev.skep.agent.transfer.TransferMessage.Usage;
 import dev.skep.api.Id;
 import dev.skep.api.model.ReasonCode;
 import dev.skep.api.util.Futures;
+import dev.skep.server.cluster.data.DataTickets;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.ProtocolException;
 import java.net.SocketAddress;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
@@ -32,7 +35,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Copies volumes with the nodes' rsync. It connects to both nodes, gives each one its role, and
- * relays the frames between them on its own threads. It does not trust either node.
+ * authorizes a data connection between them. It does not trust either node.
+ *
+ * <p>Nodes of version 0.1.0 have no data connections, so it relays the data at feature level 1.
  */
 public final class RsyncTransfer implements VolumeTransfer {
   /** A node sends several heartbeats a second. Opening a tunnel can take up to 15 seconds. */
@@ -43,6 +48,7 @@ public final class RsyncTransfer implements VolumeTransfer {
   private final Function<Id, CompletionStage<SocketAddress>> addresses;
   private final Function<Id, String> names;
   private final FencingTokens tokens;
+  private final DataTickets tickets;
 
   /**
    * Creates the transfer.
@@ -53,10 +59,12 @@ public final class RsyncTransfer implements VolumeTransfer {
   public RsyncTransfer(
       Function<Id, CompletionStage<SocketAddress>> addresses,
       Function<Id, String> names,
-      FencingTokens tokens) {
+      FencingTokens tokens,
+      DataTickets tickets) {
     this.addresses = addresses;
     this.names = names;
     this.tokens = tokens;
+    this.tickets = tickets;
   }
 
   @Override
@@ -88,14 +96,18 @@ public final class RsyncTransfer implements VolumeTransfer {
     CompletableFuture<PassDone> done = new CompletableFuture<>();
     CompletableFuture<Boolean> accepted = done.handle((_, _) -> false);
     Reports reports = new Reports(onProgress, done);
+    Optional<DataTickets.Pair> pair = tickets.issue(sourceNode, targetNode);
+    boolean relays = pair.isEmpty();
     try (Peer source = new Peer(sourceNode, done);
         Peer target = new Peer(targetNode, done)) {
       // The requests precede all relayed frames, and a node accepts only one request.
-      source.send(send);
-      target.send(receive);
+      source.send(relays ? send : send.withTicket(pair.get().first()));
+      target.send(relays ? receive : receive.withTicket(pair.get().second()));
       source.read((frame, message) -> {
         if (message instanceof Copied copied) {
           reports.fromSource(copied);
+        } else if (!relays) {
+          throw source.dataFailure(message, target);
         } else if (accepted.join()) {
           target.forward(frame);
         }
@@ -104,21 +116,26 @@ public final class RsyncTransfer implements VolumeTransfer {
         if (message instanceof PassDone result) {
           done.complete(result);
         } else if (message instanceof Accepted) {
-          accepted.complete(true);
+          if (accepted.complete(true) && !relays) {
+            target.send(message);
+          }
         } else if (message instanceof RoundTooLarge(String shortage)) {
           throw new VolumeException(
               ReasonCode.STANDBY_DISK_FULL.of(target.name, sanitize(shortage)));
         } else if (message instanceof Copied copied) {
           reports.fromTarget(copied);
+        } else if (!relays) {
+          throw target.dataFailure(message, source);
         } else {
           source.forward(frame);
         }
       });
-      long changedBytes = Math.max(0, await(done, source, target).changedBytes());
+      PassDone result = await(done, !relays, source, target);
+      long changedBytes = Math.max(0, result.changedBytes());
+      long sentBytes = relays ? source.streamedBytes.get() : Math.max(0, result.receivedBytes());
       source.stop(target);
       onProgress.accept(new Progress(changedBytes, changedBytes, 0));
-      return new Result(
-          changedBytes, source.streamedBytes.get(), Duration.ofNanos(System.nanoTime() - start));
+      return new Result(changedBytes, sentBytes, Duration.ofNanos(System.nanoTime() - start));
     } finally {
       accepted.complete(false);
     }
@@ -159,11 +176,11 @@ public final class RsyncTransfer implements VolumeTransfer {
         }
         response.complete(type.cast(message));
       });
-      return await(response, peer);
+      return await(response, /* renewsLeases= */ false, peer);
     }
   }
 
-  private static <T> T await(CompletableFuture<T> outcome, Peer... peers)
+  private static <T> T await(CompletableFuture<T> outcome, boolean renewsLeases, Peer... peers)
       throws InterruptedException {
     while (true) {
       try {
@@ -173,6 +190,9 @@ public final class RsyncTransfer implements VolumeTransfer {
       } catch (TimeoutException _) {
         for (Peer peer : peers) {
           peer.checkSilence();
+          if (renewsLeases) {
+            peer.send(new Heartbeat());
+          }
         }
       }
     }
@@ -293,6 +313,13 @@ public final class RsyncTransfer implements VolumeTransfer {
       if (since != null && System.nanoTime() - since > SILENCE_TIMEOUT.toNanos()) {
         throw failure("it has not responded for " + SILENCE_TIMEOUT.toSeconds() + " s", true);
       }
+    }
+
+    /** Returns the failure for a frame that does not belong to a successful pass. */
+    VolumeException dataFailure(@Nullable TransferMessage message, Peer other) {
+      return message instanceof PeerLost(String cause)
+          ? failure("the data connection to node %s failed: %s".formatted(other.name, cause), true)
+          : failure("received an unexpected response", false);
     }
 
     private VolumeException failure(String problem, boolean unreachable) {

@@ -4,15 +4,26 @@ import static dev.skep.server.leader.volume.FileScripts.DESCRIBE;
 import static dev.skep.server.leader.volume.FileScripts.MUTATE;
 import static dev.skep.server.leader.volume.FileScripts.python;
 import static dev.skep.server.leader.volume.FileScripts.shell;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import dev.skep.agent.transfer.TransferLink;
+import dev.skep.agent.transfer.TransferMessage;
+import dev.skep.agent.transfer.TransferMessage.Accepted;
+import dev.skep.agent.transfer.TransferMessage.Copied;
+import dev.skep.agent.transfer.TransferMessage.Heartbeat;
+import dev.skep.agent.transfer.TransferMessage.PeerLost;
+import dev.skep.agent.transfer.TransferMessage.Receive;
+import dev.skep.agent.transfer.TransferMessage.Send;
 import dev.skep.agent.transfer.TransferServer;
 import dev.skep.agent.transfer.VolumeLocator;
 import dev.skep.api.Id;
 import dev.skep.api.value.StoredVolume;
 import dev.skep.net.netlink.Libc;
+import dev.skep.server.cluster.data.DataTickets;
+import dev.skep.server.cluster.data.InMemoryDataConnections;
 import dev.skep.server.leader.volume.VolumeTransfer.Pass;
 import dev.skep.server.leader.volume.VolumeTransfer.Request;
 import dev.skep.server.leader.volume.VolumeTransfer.Result;
@@ -37,12 +48,15 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicLong;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Copies local directories between two transfer servers, with the host's rsync. */
 class RsyncTransferIT {
@@ -56,6 +70,9 @@ class RsyncTransferIT {
 
   @TempDir private Path directory;
   private final List<AutoCloseable> resources = new ArrayList<>();
+  private final InMemoryDataConnections connections = new InMemoryDataConnections();
+  private final InterceptingConnector connector = new InterceptingConnector(connections);
+  private DataTickets tickets = connections;
   private Path original;
   private Path copy;
   private VolumeTransfer transfer;
@@ -77,7 +94,8 @@ class RsyncTransferIT {
         new RsyncTransfer(
             node -> CompletableFuture.completedStage(addresses.get(node)),
             node -> node.equals(SOURCE) ? "a" : "b",
-            (term, _) -> term);
+            (term, _) -> term,
+            (first, second) -> tickets.issue(first, second));
   }
 
   private SocketAddress listen(String node, Path data) throws IOException {
@@ -104,13 +122,14 @@ class RsyncTransferIT {
             return directory.resolve(dataRoots.getOrDefault(node, "docker")).resolve("volumes");
           }
         };
-    resources.add(TransferServer.listen(socket, volumes, 0));
+    resources.add(TransferServer.listen(socket, volumes, connector, 0));
     return UnixDomainSocketAddress.of(socket);
   }
 
   @AfterEach
   void stopServers() throws Exception {
     awaitNoPrograms();
+    await().atMost(TIMEOUT).until(() -> connections.openEnds() == 0);
     for (AutoCloseable resource : resources.reversed()) {
       resource.close();
     }
@@ -526,6 +545,183 @@ class RsyncTransferIT {
     assertIdentical();
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void managerRelaysTheDataOnlyWithoutTickets(boolean relays) throws Exception {
+    tickets = relays ? (_, _) -> Optional.empty() : connections;
+    shell(original, "head -c 2M /dev/urandom > big");
+
+    assertThat(pass(Pass.LIVE).sentBytes()).isBetween(2 * MIB, 2 * MIB + 65_536);
+    shell(original, DAMAGE);
+    assertThat(pass(Pass.FINAL).sentBytes()).isBetween(4_096L, 65_536L);
+
+    assertThat(connections.bytes() / MIB).isEqualTo(relays ? 0 : 2);
+    assertIdentical();
+  }
+
+  @Test
+  void wrongBlockFailsAFinalPass() throws Exception {
+    shell(original, "seq -f 'genuine %g' 999 > file");
+    connector.intercept((frame, to) ->
+        to.output()
+            .write(
+                new String(frame, ISO_8859_1).replace("genuine", "altered").getBytes(ISO_8859_1)));
+    String files = python(original, DESCRIBE);
+
+    assertThatThrownBy(() -> pass(Pass.FINAL)).hasMessageContaining("failed verification");
+
+    assertNextPassCopies(files);
+  }
+
+  @Test
+  void truncatedBlockFailsThePass() throws Exception {
+    shell(original, "head -c 1M /dev/urandom > big");
+    connector.intercept((frame, to) -> {
+      to.output().write(frame, 0, Math.min(frame.length, 4_000));
+      if (frame.length > 4_000) {
+        to.closeOutput();
+      }
+    });
+    String files = python(original, DESCRIBE);
+
+    assertRetryable(() -> pass(Pass.FINAL), "the data connection to node");
+
+    assertNextPassCopies(files);
+  }
+
+  @Test
+  void passIsRetriedAfterTheLossOfOnlyTheDataConnection() throws Exception {
+    shell(original, "head -c 8M /dev/urandom > big");
+    connector.beforeEachWrite(() -> {
+      if (connections.bytes() > MIB) {
+        connections.disconnect();
+      }
+    });
+    String files = python(original, DESCRIBE);
+
+    assertRetryable(() -> pass(Pass.LIVE), "the data connection to node");
+
+    assertNextPassCopies(files);
+  }
+
+  @Test
+  void replayedTicketsChangeNothing() throws Exception {
+    Optional<DataTickets.Pair> used = connections.issue(SOURCE, TARGET);
+    tickets = (_, _) -> used;
+    pass(Pass.FINAL);
+    shell(original, "touch new");
+
+    assertRetryable(() -> pass(Pass.FINAL), "already used");
+
+    assertThat(copy).isEmptyDirectory();
+  }
+
+  @Test
+  void validTicketsDoNotAuthorizeAStaleLeader() throws Exception {
+    transfer.copy(request(Pass.FINAL, 2, 0), _ -> {});
+    shell(original, "touch new");
+
+    assertThatThrownBy(() -> pass(Pass.FINAL))
+        .hasMessage("node b: a newer leader has taken over the copy");
+
+    assertThat(copy).isEmptyDirectory();
+  }
+
+  @Test
+  void requestsHaveNoEffectUntilTheManagerConfirmsThem() throws Exception {
+    shell(copy, "touch kept");
+    try (TransferLink source = control("a");
+        TransferLink target = control("b")) {
+      requestSlowPass(source, target);
+      await().atMost(TIMEOUT).until(() -> connections.bytes() > 0);
+
+      for (int heartbeats = 0; heartbeats < 10; heartbeats++) {
+        target.receive(Heartbeat.class);
+      }
+    }
+
+    assertThat(shell(copy, "ls")).isEqualTo("kept\n");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void lossOfOneControlConnectionStopsBothNodes(boolean ofSource) throws Exception {
+    try (TransferLink source = control("a");
+        TransferLink target = control("b")) {
+      startSlowPass(source, target);
+
+      (ofSource ? source : target).close();
+
+      assertThat(response(ofSource ? target : source)).isInstanceOf(PeerLost.class);
+      awaitNoPrograms();
+    }
+  }
+
+  @Test
+  @Tag("scenario")
+  void passEndsIfItsManagerIsFrozen() throws Exception {
+    try (TransferLink source = control("a");
+        TransferLink target = control("b")) {
+      startSlowPass(source, target);
+
+      await().atMost(TIMEOUT).until(() -> connections.openEnds() == 0);
+      awaitNoPrograms();
+      assertThat(Files.size(copy.resolve("big"))).isLessThan(16 * MIB);
+    }
+  }
+
+  @Test
+  @Tag("scenario")
+  void limitedPassOutlastsItsFirstLease() throws Exception {
+    shell(original, "head -c 9M /dev/urandom > big");
+
+    Result result = transfer.copy(request(Pass.LIVE, 1, MIB / 2), _ -> {});
+
+    assertThat(result.duration()).isGreaterThan(Duration.ofSeconds(16));
+    assertIdentical();
+  }
+
+  private TransferLink control(String node) throws IOException {
+    return TransferLink.connect(UnixDomainSocketAddress.of(directory.resolve(node + "/sock")));
+  }
+
+  /** Acts as a manager until the target has accepted a pass that takes a minute. */
+  private void requestSlowPass(TransferLink source, TransferLink target) throws Exception {
+    shell(original, "head -c 16M /dev/zero > big");
+    DataTickets.Pair pair = connections.issue(SOURCE, TARGET).orElseThrow();
+    source.send(new Send("data", false, MIB / 4, null, pair.first()));
+    target.send(new Receive("data", "c1", 1, false, true, null, null, pair.second()));
+    assertThat(response(target)).isInstanceOf(Accepted.class);
+  }
+
+  private void startSlowPass(TransferLink source, TransferLink target) throws Exception {
+    requestSlowPass(source, target);
+    target.send(new Accepted());
+    await().atMost(TIMEOUT).until(() -> Files.exists(copy.resolve("big")));
+    source.send(new Heartbeat());
+    target.send(new Heartbeat());
+  }
+
+  private static TransferMessage response(TransferLink node) throws IOException {
+    TransferMessage message;
+    do {
+      message = node.read().message();
+    } while (message instanceof Heartbeat || message instanceof Copied);
+    return message;
+  }
+
+  private static void assertRetryable(ThrowingCallable pass, String message) {
+    assertThatThrownBy(pass)
+        .hasMessageContaining(message)
+        .isInstanceOfSatisfying(VolumeException.class, e -> assertThat(e.isUnreachable()).isTrue());
+  }
+
+  private void assertNextPassCopies(String files) throws Exception {
+    connector.reset();
+    pass(Pass.FINAL);
+    assertThat(python(copy, DESCRIBE)).isEqualTo(files);
+  }
+
   private static Request request(Pass pass, long term, long bytesPerSecond) {
     return new Request("data", SOURCE, TARGET, "c1", term, pass, bytesPerSecond);
   }
@@ -537,14 +733,12 @@ class RsyncTransferIT {
   /** Runs a slow pass, and runs a script in the copy while rsync is writing the file "big". */
   private void passWith(Pass pass, String script) throws InterruptedException {
     FutureTask<String> action = new FutureTask<>(() -> shell(copy, script));
-    transfer.copy(
-        request(pass, 1, 4 * MIB),
-        _ -> {
-          // The relay waits for this callback, so rsync cannot finish the file in the meantime.
-          if (copy.resolve("big").toFile().length() > 0) {
-            action.run();
-          }
-        });
+    connector.beforeEachWrite(() -> {
+      if (copy.resolve("big").toFile().length() > 0) {
+        action.run();
+      }
+    });
+    transfer.copy(request(pass, 1, 4 * MIB), _ -> {});
     assertThat(action.state()).isEqualTo(Future.State.SUCCESS);
   }
 

@@ -14,6 +14,7 @@ import dev.skep.agent.transfer.VolumeLocator;
 import dev.skep.api.Id;
 import dev.skep.api.model.ReasonCode;
 import dev.skep.api.value.StoredVolume;
+import dev.skep.server.cluster.data.InMemoryDataConnections;
 import dev.skep.server.leader.volume.StandbyCopies.Round;
 import dev.skep.server.leader.volume.StandbyCopies.Target;
 import dev.skep.server.leader.volume.VolumeTransfer.Pass;
@@ -58,6 +59,8 @@ class StandbyCopiesIT {
 
   @TempDir private Path directory;
   private final List<AutoCloseable> resources = new ArrayList<>();
+  private final InMemoryDataConnections connections = new InMemoryDataConnections();
+  private final InterceptingConnector connector = new InterceptingConnector(connections);
   private final Map<String, TransferServer> servers = new HashMap<>();
 
   /** The description of the files of each capture. */
@@ -86,7 +89,8 @@ class StandbyCopiesIT {
         new RsyncTransfer(
             node -> CompletableFuture.completedStage(addresses.get(node)),
             node -> node.equals(SOURCE) ? "a" : "b",
-            (term, _) -> term);
+            (term, _) -> term,
+            connections);
     copies = new RsyncStandbyCopies(transfer);
   }
 
@@ -106,7 +110,7 @@ class StandbyCopiesIT {
             return data.resolve("../..").normalize();
           }
         };
-    TransferServer server = TransferServer.listen(socket, volumes, 0);
+    TransferServer server = TransferServer.listen(socket, volumes, connector, 0);
     resources.add(server);
     servers.put(node, server);
     return UnixDomainSocketAddress.of(socket);
@@ -247,18 +251,13 @@ class StandbyCopiesIT {
     FutureTask<String> change =
         new FutureTask<>(
             () -> shell(copy, "touch -r file ../time; echo 2 > file; touch -r ../time file"));
+    connector.beforeEachWrite(() -> {
+      if (hasTemporaryFile()) {
+        change.run();
+      }
+    });
 
-    assertThatThrownBy(() ->
-            copies.send(
-                SOURCE,
-                TARGET,
-                round,
-                Optional.empty(),
-                progress -> {
-                  if (progress.doneBytes() > 0 && hasTemporaryFile()) {
-                    change.run();
-                  }
-                }))
+    assertThatThrownBy(() -> copies.send(SOURCE, TARGET, round, Optional.empty(), _ -> {}))
         .hasMessageContaining("another process is changing the standby copy");
     assertThat(copies.rounds(TARGET)).isEmpty();
   }

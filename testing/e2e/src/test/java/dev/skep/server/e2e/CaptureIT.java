@@ -19,6 +19,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.Tag;
@@ -42,7 +43,8 @@ class CaptureIT {
           new RsyncTransfer(
               _ -> CompletableFuture.completedStage(UnixDomainSocketAddress.of(socket)),
               _ -> host.name(),
-              (term, _) -> term));
+              (term, _) -> term,
+              (_, _) -> Optional.empty()));
   private long ids;
 
   @Test
