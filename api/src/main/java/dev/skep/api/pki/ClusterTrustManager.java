@@ -93,6 +93,14 @@ public final class ClusterTrustManager extends X509ExtendedTrustManager {
   }
 
   /**
+   * Returns a trust manager that also accepts a worker as the server. The caller must check the
+   * node ID of the peer.
+   */
+  public ClusterTrustManager withWorkerServers() {
+    return new ClusterTrustManager(clientVerifier, clientVerifier);
+  }
+
+  /**
    * Returns a client's trust manager that accepts any server, so that the caller can inspect its
    * certificate. The handshake proves only that the server holds the private key. Never send
    * application data over such a connection.

@@ -39,6 +39,9 @@ public final class FeatureLevel {
   /** The level from which a node can be dedicated. */
   public static final int DEDICATED_NODES = 2;
 
+  /** The level from which all nodes support data connections. */
+  public static final int DATA_CONNECTIONS = 2;
+
   private static final int SUPPORTED = 2;
 
   private FeatureLevel() {}

@@ -46,6 +46,7 @@ import dev.skep.controllers.runtime.StandardControllers;
 import dev.skep.server.InProcessCli;
 import dev.skep.server.audit.AuditLog;
 import dev.skep.server.audit.InMemoryAuditLog;
+import dev.skep.server.cluster.data.InMemoryDataConnections;
 import dev.skep.server.cluster.membership.InitRequest;
 import dev.skep.server.cluster.membership.JoinRequest;
 import dev.skep.server.cluster.membership.LifecycleException;
@@ -158,6 +159,7 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
   private volatile boolean holdsStarts;
   private final AuditLog auditLog = new InMemoryAuditLog();
   private final NodeTunnels tunnels;
+  private final InMemoryDataConnections dataConnections = new InMemoryDataConnections();
   private volatile Optional<EngineAddress> localEngine = Optional.empty();
   private volatile Optional<LogArchive> logArchive = Optional.empty();
   private volatile Optional<MetricHistory> history = Optional.empty();
@@ -894,6 +896,16 @@ public final class InMemoryManager implements NodeLifecycle, AutoCloseable {
         .state()
         .tasksOnNode(SELF)
         .collect(Collectors.toMap(Task::id, task -> task.status()));
+  }
+
+  @Override
+  public InMemoryDataConnections dataTickets() {
+    return dataConnections;
+  }
+
+  @Override
+  public InMemoryDataConnections dataConnector() {
+    return dataConnections;
   }
 
   @Override

@@ -1,5 +1,6 @@
 package dev.skep.server.cluster.membership;
 
+import dev.skep.agent.data.DataConnector;
 import dev.skep.agent.history.MetricHistory;
 import dev.skep.agent.logs.LogArchive;
 import dev.skep.agent.proxy.ProxyTraffic;
@@ -16,6 +17,7 @@ import dev.skep.api.wire.rest.RouteTrafficView;
 import dev.skep.api.wire.rest.SwarmReconnectRequest;
 import dev.skep.api.wire.rest.VolumeView;
 import dev.skep.server.audit.AuditLog;
+import dev.skep.server.cluster.data.DataTickets;
 import dev.skep.server.cluster.store.ClusterAccess;
 import dev.skep.server.cluster.tunnel.NodeTunnels;
 import java.time.Duration;
@@ -179,4 +181,12 @@ public interface NodeLifecycle {
    * @throws RuntimeException under the same conditions as {@link #cluster}
    */
   NodeTunnels tunnels();
+
+  /**
+   * Returns the issuer of data tickets, which throws under the same conditions as {@link #cluster}.
+   */
+  DataTickets dataTickets();
+
+  /** Returns this node's connector, which fails while the node is not part of a cluster. */
+  DataConnector dataConnector();
 }

@@ -29,6 +29,8 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLEngine;
+import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 import javax.net.ssl.TrustManager;
@@ -131,12 +133,30 @@ public final class ClusterTls {
    * predicate checks the role.
    */
   public SSLContext context() throws GeneralSecurityException {
+    return context(trustManager());
+  }
+
+  private SSLContext context(TrustManager trust) throws GeneralSecurityException {
     SSLContext context = SSLContext.getInstance(PROTOCOL);
     context.init(
-        new KeyManager[] {new NodeKeyManager(credentials)},
-        new TrustManager[] {trustManager()},
-        null);
+        new KeyManager[] {new NodeKeyManager(credentials)}, new TrustManager[] {trust}, null);
     return context;
+  }
+
+  /**
+   * Creates an engine for mutual TLS with any node, whose {@link #peerIdentity} the caller must
+   * check. It resumes no session, so it always uses the current certificates and root.
+   */
+  public SSLEngine memberEngine(boolean client) throws GeneralSecurityException {
+    SSLEngine engine = context(trustManager().withWorkerServers()).createSSLEngine();
+    engine.setUseClientMode(client);
+    SSLParameters parameters =
+        new SSLParameters(CipherSuites.PREFERRED.toArray(String[]::new), new String[] {PROTOCOL});
+    parameters.setNeedClientAuth(true);
+    // A client would otherwise generate a second key share, which is never used.
+    parameters.setNamedGroups(new String[] {"x25519"});
+    engine.setSSLParameters(parameters);
+    return engine;
   }
 
   /**

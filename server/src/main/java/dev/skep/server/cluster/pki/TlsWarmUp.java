@@ -4,14 +4,11 @@ import dev.skep.api.pki.ClusterTrustManager;
 import dev.skep.store.atomix.transport.CipherSuites;
 import java.nio.ByteBuffer;
 import java.security.GeneralSecurityException;
-import java.security.cert.CertificateException;
-import java.security.cert.X509Certificate;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.TrustManager;
-import javax.net.ssl.X509TrustManager;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -47,7 +44,7 @@ final class TlsWarmUp {
     SSLContext context = SSLContext.getInstance(ClusterTls.PROTOCOL);
     context.init(
         new KeyManager[] {new NodeKeyManager(() -> credentials)},
-        new TrustManager[] {new AnyMember(ClusterTrustManager.of(_ -> credentials.root()))},
+        new TrustManager[] {ClusterTrustManager.of(_ -> credentials.root()).withWorkerServers()},
         null);
     SSLEngine client = engine(context, true);
     SSLEngine server = engine(context, false);
@@ -88,25 +85,5 @@ final class TlsWarmUp {
       }
     }
     return false;
-  }
-
-  /** Verifies a server like a client, because this node may be a worker. */
-  private record AnyMember(X509TrustManager delegate) implements X509TrustManager {
-    @Override
-    public void checkClientTrusted(X509Certificate[] chain, String authType)
-        throws CertificateException {
-      delegate.checkClientTrusted(chain, authType);
-    }
-
-    @Override
-    public void checkServerTrusted(X509Certificate[] chain, String authType)
-        throws CertificateException {
-      delegate.checkClientTrusted(chain, authType);
-    }
-
-    @Override
-    public X509Certificate[] getAcceptedIssuers() {
-      return delegate.getAcceptedIssuers();
-    }
   }
 }

@@ -1,5 +1,6 @@
 package dev.skep.server.cluster.membership.lifecycle;
 
+import dev.skep.agent.data.DataConnector;
 import dev.skep.agent.history.MetricHistory;
 import dev.skep.agent.runtime.ImageStore.DiskUsage;
 import dev.skep.api.Id;
@@ -10,6 +11,7 @@ import dev.skep.api.wire.agent.SessionMessage.TunnelCommand;
 import dev.skep.api.wire.agent.SessionMessage.TunnelRejected;
 import dev.skep.api.wire.agent.SessionMessage.TunnelRequest;
 import dev.skep.api.wire.rest.NodeStatusView;
+import dev.skep.server.cluster.data.DataEndpoint;
 import dev.skep.server.cluster.dispatcher.HostPort;
 import dev.skep.server.cluster.dispatcher.SessionCloseCode;
 import dev.skep.server.cluster.dispatcher.client.KnownManagers;
@@ -34,6 +36,7 @@ import dev.skep.server.cluster.pki.Pem;
 import dev.skep.server.cluster.tunnel.NodeTunnels;
 import dev.skep.server.cluster.tunnel.ReverseTunnelConnector;
 import dev.skep.server.metrics.CertificateMetrics;
+import dev.skep.server.metrics.DataMetrics;
 import io.vertx.core.internal.VertxInternal;
 import java.io.IOException;
 import java.security.KeyPair;
@@ -99,6 +102,8 @@ public final class Member implements AutoCloseable {
   private final SessionClient session;
   private final ReverseTunnelConnector reverseTunnels;
   private final NodeTunnels tunnels;
+  private final DataMetrics dataMetrics;
+  private final DataEndpoint dataEndpoint;
   private final CompletableFuture<Void> sessionEstablished = new CompletableFuture<>();
   private final ManagerRole role;
   private final RenewalClient renewalClient;
@@ -143,7 +148,12 @@ public final class Member implements AutoCloseable {
             ((VertxInternal) environment.vertx()).nettyEventLoopGroup(),
             tls,
             environment.tunnelTarget());
-    this.role = new ManagerRole(environment, files, record, tls, tunnels, this::onRemovedFromRaft);
+    this.dataMetrics = new DataMetrics(environment.metrics());
+    this.dataEndpoint =
+        new DataEndpoint(tls, () -> manager().map(RunningManager::rendezvous), dataMetrics);
+    this.role =
+        new ManagerRole(
+            environment, files, record, tls, tunnels, dataMetrics, this::onRemovedFromRaft);
     this.connector = new WebSocketConnector(environment.vertx(), tls);
     this.cloneError = detectClone();
     if (cloneError.isPresent()) {
@@ -399,6 +409,10 @@ public final class Member implements AutoCloseable {
   /** Returns this manager's tunnels to other nodes. */
   NodeTunnels tunnels() {
     return tunnels;
+  }
+
+  DataConnector dataConnector() {
+    return dataEndpoint;
   }
 
   /** Returns the node's name, or the hostname until the first session. */
@@ -724,6 +738,8 @@ public final class Member implements AutoCloseable {
     tunnels.close();
     reverseTunnels.close();
     role.close();
+    dataEndpoint.close();
+    dataMetrics.close();
     // The agent serves DNS, which must not pause while a leader transfers its leadership.
     agent.close();
     connector.close();

@@ -1,5 +1,6 @@
 package dev.skep.server.cluster.membership.lifecycle;
 
+import dev.skep.agent.data.DataConnector;
 import dev.skep.agent.history.MetricHistory;
 import dev.skep.agent.logs.LogArchive;
 import dev.skep.agent.proxy.ProxyTraffic;
@@ -21,6 +22,8 @@ import dev.skep.api.wire.rest.RouteTrafficView;
 import dev.skep.api.wire.rest.SwarmReconnectRequest;
 import dev.skep.api.wire.rest.VolumeView;
 import dev.skep.server.audit.AuditLog;
+import dev.skep.server.cluster.data.DataTicketIssuer;
+import dev.skep.server.cluster.data.DataTickets;
 import dev.skep.server.cluster.membership.Await;
 import dev.skep.server.cluster.membership.InitRequest;
 import dev.skep.server.cluster.membership.JoinAttempt;
@@ -590,6 +593,27 @@ public final class NodeDaemon implements NodeLifecycle, AutoCloseable {
   public NodeTunnels tunnels() {
     manager();
     return currentMember().tunnels();
+  }
+
+  @Override
+  public DataTickets dataTickets() {
+    return (first, second) -> {
+      Member current = currentMember();
+      ManagerAddress self = new ManagerAddress(current.node(), current.record().apiAddress());
+      return DataTicketIssuer.issue(
+          manager().store().state(), self, first, second, environment.random());
+    };
+  }
+
+  @Override
+  public DataConnector dataConnector() {
+    return ticket -> {
+      @Nullable Member current = member;
+      if (current == null) {
+        throw new IOException("this node is not part of a cluster");
+      }
+      return current.dataConnector().open(ticket);
+    };
   }
 
   private void requireUnlocked() {

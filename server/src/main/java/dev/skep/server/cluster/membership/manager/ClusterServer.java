@@ -20,6 +20,7 @@ import dev.skep.api.wire.rest.AuditRecord;
 import dev.skep.api.wire.rest.ErrorResponse;
 import dev.skep.server.audit.AuditLog;
 import dev.skep.server.audit.AuditRules;
+import dev.skep.server.cluster.data.DataRendezvous;
 import dev.skep.server.cluster.dispatcher.Dispatcher;
 import dev.skep.server.cluster.dispatcher.HostPort;
 import dev.skep.server.cluster.dispatcher.SessionSocket;
@@ -87,7 +88,8 @@ final class ClusterServer implements AutoCloseable {
           EnrollmentProtocol.RENEW_PATH,
           EnrollmentProtocol.LEAVE_CHECK_PATH,
           SessionSocket.PATH,
-          NodeTunnels.PATH);
+          NodeTunnels.PATH,
+          DataRendezvous.PATH);
 
   private static final Logger LOG = LoggerFactory.getLogger(ClusterServer.class);
 
@@ -98,6 +100,7 @@ final class ClusterServer implements AutoCloseable {
   private final EnrollmentService enrollment;
   private final LeaveCheck leaveCheck;
   private final NodeTunnels tunnels;
+  private final DataRendezvous rendezvous;
   private final PushWebhook webhook;
   private final Handler<HttpServerRequest> api;
   private final RejectionLogger rejections;
@@ -147,6 +150,7 @@ final class ClusterServer implements AutoCloseable {
       EnrollmentService enrollment,
       LeaveCheck leaveCheck,
       NodeTunnels tunnels,
+      DataRendezvous rendezvous,
       PushWebhook webhook,
       Handler<HttpServerRequest> api,
       RejectionLogger rejections,
@@ -158,6 +162,7 @@ final class ClusterServer implements AutoCloseable {
     this.enrollment = enrollment;
     this.leaveCheck = leaveCheck;
     this.tunnels = tunnels;
+    this.rendezvous = rendezvous;
     this.webhook = webhook;
     this.api = api;
     this.rejections = rejections;
@@ -265,6 +270,7 @@ final class ClusterServer implements AutoCloseable {
     switch (request.path()) {
       case SessionSocket.PATH -> openSession(peer, request);
       case NodeTunnels.PATH -> tunnels.onConnection(peer, request);
+      case DataRendezvous.PATH -> rendezvous.onConnection(peer.node(), request);
       case EnrollmentProtocol.RENEW_PATH -> renew(peer, request);
       case EnrollmentProtocol.LEAVE_CHECK_PATH ->
           readAndRespond(

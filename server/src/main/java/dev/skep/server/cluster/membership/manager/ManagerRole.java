@@ -6,6 +6,7 @@ import dev.skep.api.state.Backup;
 import dev.skep.api.store.Store;
 import dev.skep.api.util.Futures;
 import dev.skep.net.Ping;
+import dev.skep.server.cluster.data.DataRendezvous;
 import dev.skep.server.cluster.dispatcher.Dispatcher;
 import dev.skep.server.cluster.dispatcher.HostPort;
 import dev.skep.server.cluster.membership.BackgroundTasks;
@@ -23,6 +24,7 @@ import dev.skep.server.cluster.store.ChangeFeed;
 import dev.skep.server.cluster.store.ClusterAccess;
 import dev.skep.server.cluster.tunnel.NodeTunnels;
 import dev.skep.server.metrics.ControllerMetrics;
+import dev.skep.server.metrics.DataMetrics;
 import dev.skep.server.metrics.StoreMetrics;
 import dev.skep.store.atomix.AtomixStore;
 import dev.skep.store.atomix.MemberListener;
@@ -57,6 +59,7 @@ public final class ManagerRole implements AutoCloseable {
   private final MemberRecordFile record;
   private final ClusterTls tls;
   private final NodeTunnels tunnels;
+  private final DataMetrics dataMetrics;
   private final Runnable onRemovedCallback;
   private final CompletableFuture<Void> ready = new CompletableFuture<>();
 
@@ -80,12 +83,14 @@ public final class ManagerRole implements AutoCloseable {
       MemberRecordFile record,
       ClusterTls tls,
       NodeTunnels tunnels,
+      DataMetrics dataMetrics,
       Runnable removed) {
     this.environment = environment;
     this.files = files;
     this.record = record;
     this.tls = tls;
     this.tunnels = tunnels;
+    this.dataMetrics = dataMetrics;
     this.onRemovedCallback = removed;
   }
 
@@ -210,6 +215,10 @@ public final class ManagerRole implements AutoCloseable {
                 startup::isReady,
                 () -> environment.dashboards().create(identity.node(), listen, access),
                 executor));
+    DataRendezvous rendezvous =
+        register(
+            new DataRendezvous(
+                identity.node(), node -> store.state().node(node).isPresent(), dataMetrics));
     register(
         new ChangeFeed(
             store,
@@ -218,11 +227,13 @@ public final class ManagerRole implements AutoCloseable {
               reconciler.committed(committed);
               keyFiles.committed(committed);
               dashboard.committed(committed);
+              rendezvous.retainMembers();
             },
             () -> {
               peers.savePeers();
               keyFiles.request();
               dashboard.request();
+              rendezvous.retainMembers();
             }));
     EnrollmentService enrollment =
         new EnrollmentService(access, key, cipher, store::addMember, clock, environment.random());
@@ -237,6 +248,7 @@ public final class ManagerRole implements AutoCloseable {
                 enrollment,
                 new LeaveCheck(access.store()::state, tasks::imagesLostWithout),
                 tunnels,
+                rendezvous,
                 new PushWebhook(access),
                 environment.api(),
                 environment.rejections(),
@@ -247,7 +259,9 @@ public final class ManagerRole implements AutoCloseable {
     server.listen(HostPort.parse(record.get().listenAddress(), 0));
     driver.start();
     manager =
-        Optional.of(new RunningManager(store, access, cipher, startup, keyFiles, dashboard, tasks));
+        Optional.of(
+            new RunningManager(
+                store, access, cipher, startup, keyFiles, dashboard, tasks, rendezvous));
     error = "";
     LOG.atInfo()
         .addKeyValue("listen", record.get().listenAddress())

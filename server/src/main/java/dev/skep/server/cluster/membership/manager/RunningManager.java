@@ -1,6 +1,7 @@
 package dev.skep.server.cluster.membership.manager;
 
 import dev.skep.api.store.Store;
+import dev.skep.server.cluster.data.DataRendezvous;
 import dev.skep.server.cluster.membership.BackgroundTasks;
 import dev.skep.server.cluster.pki.EnvelopeCipher;
 import dev.skep.server.cluster.store.ClusterAccess;
@@ -17,6 +18,7 @@ import dev.skep.store.atomix.ManagerAlarms;
  * @param keyFiles applies the autolock setting to this manager's key files
  * @param dashboard applies the dashboard setting to this manager
  * @param tasks the background tasks, which run while this manager is the leader
+ * @param rendezvous accepts the data connections of other nodes
  */
 public record RunningManager(
     AtomixStore atomix,
@@ -25,7 +27,8 @@ public record RunningManager(
     ManagerStartup startup,
     KeyFileUpdater keyFiles,
     DashboardUpdater dashboard,
-    BackgroundTasks tasks) {
+    BackgroundTasks tasks,
+    DataRendezvous rendezvous) {
   /** Returns the store, which provides the cluster state and the current leader. */
   public Store store() {
     return atomix;

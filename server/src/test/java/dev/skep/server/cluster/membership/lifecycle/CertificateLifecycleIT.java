@@ -8,11 +8,14 @@ import dev.skep.admission.node.ClusterAdmission;
 import dev.skep.admission.node.NodeAdmission;
 import dev.skep.admission.node.NodeUpdate;
 import dev.skep.admission.node.RotationAdmission;
+import dev.skep.agent.data.DataConnection;
+import dev.skep.agent.data.DataTicket;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Node.Role;
 import dev.skep.api.pki.CertificateChains;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.wire.agent.SessionMessage.ManagerAddress;
 import dev.skep.api.wire.rest.CaView;
 import dev.skep.server.cluster.membership.InitRequest;
 import dev.skep.server.cluster.membership.JoinRequest;
@@ -46,6 +49,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import javax.net.ssl.SSLContext;
@@ -108,6 +112,38 @@ class CertificateLifecycleIT {
                     JoinRequest.of(manager.listen.toString(), token)
                         .withAdvertiseAddress(late.listen.toString()))))
         .hasMessageContaining("a valid join token is required");
+  }
+
+  @Test
+  void dataConnectionsOutliveARotationButNotTheManager() throws Exception {
+    TestNode manager = form(1, 1);
+    List<DataConnection> before = openData(manager, node("w1"), "a".repeat(64));
+
+    rotate(manager);
+    awaitRotated(manager);
+
+    List<DataConnection> after = openData(manager, node("w1"), "b".repeat(64));
+    for (List<DataConnection> ends : List.of(before, after)) {
+      ends.getFirst().output().write(7);
+      assertThat(ends.getLast().input().read()).isEqualTo(7);
+    }
+    manager.close();
+    for (DataConnection end : before) {
+      assertThatThrownBy(end.input()::read).isInstanceOf(IOException.class);
+    }
+  }
+
+  private static List<DataConnection> openData(TestNode manager, TestNode worker, String token)
+      throws Exception {
+    List<ManagerAddress> managers =
+        List.of(new ManagerAddress(manager.id(), manager.listen.toString()));
+    FutureTask<DataConnection> other =
+        new FutureTask<>(() ->
+            worker.daemon.dataConnector().open(new DataTicket(token, manager.id(), managers)));
+    Thread.startVirtualThread(other);
+    return List.of(
+        manager.daemon.dataConnector().open(new DataTicket(token, worker.id(), managers)),
+        other.get());
   }
 
   @Test
