@@ -1,11 +1,12 @@
 package dev.skep.server.e2e;
 
+import static dev.skep.server.e2e.Benchmarks.MEGABYTE;
+import static dev.skep.server.e2e.Benchmarks.NODES;
+
 import dev.skep.testbed.Engines;
 import dev.skep.testbed.Host;
 import dev.skep.testbed.LatestDockerCli;
-import dev.skep.testbed.TestBed;
 import dev.skep.testbed.measurement.MeasurementLog;
-import dev.skep.testbed.process.ExecResult;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,21 +16,18 @@ import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.function.ToDoubleFunction;
-import java.util.function.UnaryOperator;
 
 /**
- * Measures the deployment of a large image with one changed layer to three nodes, alternately with
- * {@code skep image push} and through a registry. A fourth host is the client. The benchmark
- * creates test beds and therefore requires root.
+ * Measures the deployment of a large image to three nodes, alternately with {@code skep image push}
+ * and through a registry. A fourth host is the client. All layers are new in the part {@code push},
+ * and only a small one in the part {@code layer}.
  */
 public final class ImagePushBenchmark {
-  private static final int NODES = 3;
   private static final int BASE_LAYERS = 3;
-  private static final int MEGABYTE = 1_000_000;
   private static final int CHANGED_BYTES = MEGABYTE;
 
-  /** The first round sends the whole image, and the second one warms up the daemons. */
-  private static final int WARM_UP_ROUNDS = 2;
+  private static final String SKEP = "skep";
+  private static final String REGISTRY = "registry";
 
   /** Each container reports the version that it finds in its image. */
   private static final String STACK =
@@ -58,73 +56,102 @@ public final class ImagePushBenchmark {
   private final LatestDockerCli docker;
   private final Path started;
   private final Map<String, String> environment;
+  private int versions;
 
-  private ImagePushBenchmark(RealCluster cluster) throws IOException {
+  ImagePushBenchmark(RealCluster cluster) throws IOException {
     this.cluster = cluster;
     nodes = cluster.bed().hosts().subList(0, NODES);
     client = cluster.host(NODES + 1);
     docker = LatestDockerCli.forHost(client, cluster.bed());
     started = Files.createDirectory(client.directory().resolve("started"));
-    cluster.form(nodes);
-    cluster.setMissedHeartbeats(RealCluster.LENIENT_MISSED_HEARTBEATS);
     Host manager = nodes.getFirst();
     environment =
         Map.of(
-            "HOME", client.directory().toString(),
-            "SKEP_HOST", "https://%s:2377".formatted(manager.address()),
+            "DOCKER_HOST",
+            "unix://" + client.dockerSocket(),
+            "STARTED",
+            started.toString(),
+            "SKEP_HOST",
+            "https://%s:2377".formatted(manager.address()),
             "SKEP_TOKEN",
-                RealCluster.skep(manager, "token", "create", "bench", "--role=admin")
-                    .orThrow()
-                    .text());
+            RealCluster.skep(manager, "token", "create", "bench", "--role=admin").orThrow().text());
   }
 
   /**
    * Prints and records the results.
    *
-   * @param arguments the number of rounds, and the size of the image in megabytes
+   * @param arguments the parts separated by commas, the number of rounds, the size of the image in
+   *     megabytes, and the engines' image store, which is {@code classic} or {@code containerd}
    */
-  public static void main(String[] arguments) throws IOException {
-    int rounds = Integer.parseInt(arguments[0]);
-    int megabytes = Integer.parseInt(arguments[1]);
-    run("containerd", Engines.LIKE_29, rounds, megabytes);
-    run("classic", Engines.NEWEST, rounds, megabytes);
+  public static void main(String[] arguments) throws IOException, InterruptedException {
+    List<String> parts = List.of(arguments[0].split(","));
+    int rounds = Integer.parseInt(arguments[1]);
+    int megabytes = Integer.parseInt(arguments[2]);
+    String store = arguments[3];
+    Engines engines =
+        switch (store) {
+          case "classic" -> Engines.NEWEST;
+          case "containerd" -> Engines.LIKE_29;
+          default ->
+              throw new IllegalArgumentException(
+                  "unknown image store '%s': use classic or containerd".formatted(store));
+        };
+    Benchmarks.onCluster(
+        engines,
+        NODES,
+        1,
+        cluster -> {
+          ImagePushBenchmark benchmark = new ImagePushBenchmark(cluster);
+          if (parts.contains("push")) {
+            benchmark.compareNewImages(store, rounds, megabytes);
+          } else {
+            benchmark.deployNewImage(SKEP, megabytes);
+            benchmark.deployNewImage(REGISTRY, megabytes);
+          }
+          if (parts.contains("layer")) {
+            benchmark.compareChangedLayers(store, rounds, megabytes);
+          }
+        });
   }
 
-  private static void run(String store, Engines engines, int rounds, int megabytes)
-      throws IOException {
-    Path directory = Files.createTempDirectory("skep");
-    try (RealCluster cluster =
-        RealCluster.uninitialized(
-            TestBed.builder(directory.resolve("b"))
-                .hosts(NODES + 1)
-                .engines(engines)
-                .registry(true)
-                .start())) {
-      new ImagePushBenchmark(cluster).compare(store, rounds, megabytes);
-    } finally {
-      Files.delete(directory);
-    }
+  /** Deploys a new image with {@code skep image push}. */
+  void pushNewImage(int megabytes) throws IOException {
+    deployNewImage(SKEP, megabytes);
   }
 
-  private void compare(String store, int rounds, int megabytes) throws IOException {
-    // Each method has its own layers, so that it cannot profit from the other one's transfers.
-    writeProject("skep", megabytes);
-    writeProject("registry", megabytes);
+  private void compareNewImages(String store, int rounds, int megabytes) throws IOException {
     List<Sample> pushed = new ArrayList<>();
     List<Sample> pulled = new ArrayList<>();
-    for (int round = 1; round <= WARM_UP_ROUNDS + rounds; round++) {
-      Sample direct = deploy("skep", round, tag -> skep("", "image", "push", tag).text());
-      Sample baseline = deploy("registry", round, this::pushToRegistry);
-      if (round > WARM_UP_ROUNDS) {
-        pushed.add(direct);
-        pulled.add(baseline);
-      }
+    for (int round = 0; round < rounds; round++) {
+      pushed.add(deployNewImage(SKEP, megabytes));
+      pulled.add(deployNewImage(REGISTRY, megabytes));
+    }
+    double seconds = median(pushed, Sample::seconds);
+    double baseline = median(pulled, Sample::seconds);
+    System.out.printf(
+        "%s store, first push: skep %.2f s, registry %.2f s, ratio %.2f%n",
+        store, seconds, baseline, seconds / baseline);
+    MeasurementLog.cost(
+        "transfer: %d MB image, %s store, first push / through a registry"
+            .formatted(megabytes, store),
+        seconds / baseline);
+  }
+
+  private void compareChangedLayers(String store, int rounds, int megabytes) throws IOException {
+    // The first change warms up the daemons.
+    deploy(SKEP);
+    deploy(REGISTRY);
+    List<Sample> pushed = new ArrayList<>();
+    List<Sample> pulled = new ArrayList<>();
+    for (int round = 0; round < rounds; round++) {
+      pushed.add(deploy(SKEP));
+      pulled.add(deploy(REGISTRY));
     }
     double seconds = median(pushed, Sample::seconds);
     double baseline = median(pulled, Sample::seconds);
     double bytes = median(pushed, Sample::bytes);
     System.out.printf(
-        "%s store: skep %.2f s, registry %.2f s, ratio %.2f%n"
+        "%s store, changed layer: skep %.2f s, registry %.2f s, ratio %.2f%n"
             + "%1$s store: skep uploaded %,.0f bytes, docker push %,.0f, for a change of %,d%n",
         store,
         seconds,
@@ -138,7 +165,8 @@ public final class ImagePushBenchmark {
     MeasurementLog.cost(name + "uploaded bytes / changed bytes", bytes / CHANGED_BYTES);
   }
 
-  private void writeProject(String method, int megabytes) throws IOException {
+  /** Each method has its own layers, so that it cannot profit from the other one's transfers. */
+  private Sample deployNewImage(String method, int megabytes) throws IOException {
     Path project = client.directory().resolve(method);
     Files.createDirectories(project.resolve("app"));
     StringBuilder dockerfile = new StringBuilder("FROM " + cluster.image("skep/pause:1") + "\n");
@@ -148,36 +176,53 @@ public final class ImagePushBenchmark {
     }
     Files.writeString(project.resolve("Dockerfile"), dockerfile + "COPY app /app\n");
     Files.writeString(project.resolve("stack.yml"), STACK);
+    return deploy(method);
   }
 
-  /**
-   * Builds a new version, and measures its deployment.
-   *
-   * @param push uploads the image with the given tag, and returns its name for the service
-   */
-  private Sample deploy(String method, int round, UnaryOperator<String> push) throws IOException {
+  /** Builds a new version of the last layer, and measures the image's deployment. */
+  private Sample deploy(String method) throws IOException {
     Path project = client.directory().resolve(method);
-    String version = method + round;
+    versions++;
+    String version = method + versions;
     writeRandom(project.resolve("app/code"), CHANGED_BYTES);
     Files.writeString(project.resolve("app/version"), version);
-    String tag = cluster.image("bench/" + method + ":" + round);
+    String tag = cluster.image("bench/" + method + ":" + versions);
     docker.run(client.dockerSocket(), Map.of(), "build", "-t", tag, project.toString()).orThrow();
-    // The hosts share a file system, so a flush would otherwise write the build's data.
-    client.exec("sync", "--file-system", project.toString()).orThrow();
+    // A flush would otherwise write the build's data.
+    Benchmarks.sync(client);
 
     long sentBefore = sentBytes();
-    long begin = System.nanoTime();
-    String image = push.apply(tag);
-    double pushSeconds = (System.nanoTime() - begin) / 1e9;
-    skep(image, "apply", "--stack=" + method, "-f", project.resolve("stack.yml").toString());
+    OperationTrace trace =
+        new OperationTrace(cluster, "version %d, %s".formatted(versions, method));
+    Map<String, String> variables = new HashMap<>(environment);
+    variables.put(
+        "IMAGE",
+        method.equals(SKEP)
+            ? trace.skep(client, environment, "image", "push", tag)
+            : pushToRegistry(tag));
+    trace.mark("pushed");
+    trace.skep(
+        client,
+        variables,
+        "apply",
+        "--stack=" + method,
+        "-f",
+        project.resolve("stack.yml").toString());
+    List<Host> waiting = new ArrayList<>(nodes);
     cluster.await(
         "all nodes to run " + tag,
-        () -> nodes.stream().allMatch(node -> Files.exists(started.resolve(version + "-" + node))));
-    Sample sample = new Sample((System.nanoTime() - begin) / 1e9, sentBytes() - sentBefore);
+        Benchmarks.TIMEOUT,
+        () -> {
+          for (Host node : nodes) {
+            if (Files.exists(started.resolve(version + "-" + node)) && waiting.remove(node)) {
+              trace.mark("running on " + node);
+            }
+          }
+          return waiting.isEmpty();
+        });
+    Sample sample = new Sample(trace.finish().seconds(), sentBytes() - sentBefore);
 
-    System.out.printf(
-        "round %d, %-8s %6.2f s (push: %5.2f s), %,d bytes%n",
-        round, method, sample.seconds(), pushSeconds, sample.bytes());
+    System.out.printf("  uploaded %,d bytes%n", sample.bytes());
     RealCluster.skep(nodes.getFirst(), "wait", "stack", method).orThrow();
     return sample;
   }
@@ -185,15 +230,6 @@ public final class ImagePushBenchmark {
   private String pushToRegistry(String tag) {
     docker.run(client.dockerSocket(), Map.of(), "push", tag).orThrow();
     return tag;
-  }
-
-  /** Runs the distribution's CLI on the client, with the variables of the stack file. */
-  private ExecResult skep(String image, String... arguments) {
-    Map<String, String> variables = new HashMap<>(environment);
-    variables.put("IMAGE", image);
-    variables.put("STARTED", started.toString());
-    Path program = Path.of(System.getProperty("skep.dist"), "bin/skep").toAbsolutePath();
-    return docker.runProgram(program, client.dockerSocket(), variables, arguments).orThrow();
   }
 
   private long sentBytes() {
@@ -208,6 +244,6 @@ public final class ImagePushBenchmark {
   }
 
   private static double median(List<Sample> samples, ToDoubleFunction<Sample> field) {
-    return samples.stream().mapToDouble(field).sorted().toArray()[samples.size() / 2];
+    return Benchmarks.median(samples.stream().map(field::applyAsDouble).toList());
   }
 }

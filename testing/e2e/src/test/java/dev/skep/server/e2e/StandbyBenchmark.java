@@ -1,5 +1,6 @@
 package dev.skep.server.e2e;
 
+import static dev.skep.server.e2e.Benchmarks.median;
 import static dev.skep.server.e2e.RealCluster.containers;
 import static dev.skep.server.e2e.RealCluster.skep;
 
@@ -32,7 +33,7 @@ public final class StandbyBenchmark {
   /** The size of pgbench's tables for each unit of its scale factor. */
   private static final int MEGABYTES_PER_SCALE = 15;
 
-  private static final Duration COMMAND_TIMEOUT = Duration.ofMinutes(10);
+  private static final Pattern PROGRESS = Pattern.compile("(\\d+)\\.\\d tps,");
   private static final Pattern THROUGHPUT = Pattern.compile("tps = ([\\d.]+)");
 
   /** The probe's output for about one second, which shows that the database has settled. */
@@ -93,26 +94,31 @@ public final class StandbyBenchmark {
   /**
    * Prints and records the results.
    *
-   * @param arguments the size of the database in megabytes, the standby's interval in seconds, and
-   *     the number of drains
+   * @param arguments the parts ({@code pgbench}, {@code drain}) separated by commas, the size of
+   *     the database in megabytes, the standby's interval in seconds, and the number of drains
    */
-  public static void main(String[] arguments) throws IOException {
-    int megabytes = Integer.parseInt(arguments[0]);
-    Path directory = Files.createTempDirectory("skep");
-    try (RealCluster cluster = RealCluster.start(directory.resolve("b"), 3, Engines.NEWEST)) {
-      cluster.setMissedHeartbeats(RealCluster.LENIENT_MISSED_HEARTBEATS);
-      StandbyBenchmark benchmark =
-          new StandbyBenchmark(cluster, Duration.ofSeconds(Long.parseLong(arguments[1])));
-      benchmark.prepare(megabytes);
-      benchmark.compareThroughput(megabytes);
-      benchmark.compareInterruptions(Integer.parseInt(arguments[2]));
-    } finally {
-      Files.delete(directory);
-    }
+  public static void main(String[] arguments) throws IOException, InterruptedException {
+    List<String> parts = List.of(arguments[0].split(","));
+    int megabytes = Integer.parseInt(arguments[1]);
+    Benchmarks.onCluster(
+        Engines.NEWEST,
+        Benchmarks.NODES,
+        0,
+        cluster -> {
+          StandbyBenchmark benchmark =
+              new StandbyBenchmark(cluster, Duration.ofSeconds(Long.parseLong(arguments[2])));
+          benchmark.prepare(megabytes);
+          if (parts.contains("pgbench")) {
+            benchmark.compareThroughput(megabytes);
+          }
+          if (parts.contains("drain")) {
+            benchmark.compareInterruptions(Integer.parseInt(arguments[3]));
+          }
+        });
   }
 
   private void prepare(int megabytes) throws IOException {
-    cluster.bed().hosts().forEach(host -> host.docker("pull", image).orThrow());
+    cluster.bed().hosts().parallelStream().forEach(host -> host.docker("pull", image).orThrow());
     apply(false);
     client("until psql -qXc 'create table probe (n int)'; do sleep 1; done");
     client("pgbench -iq -s " + Math.ceilDiv(megabytes, MEGABYTES_PER_SCALE));
@@ -130,7 +136,7 @@ public final class StandbyBenchmark {
   private void compareThroughput(int megabytes) throws IOException {
     double without = pgbench("no standby");
     apply(true);
-    Instant round = volume.awaitRoundAfter(Instant.MIN, COMMAND_TIMEOUT);
+    Instant round = volume.awaitRoundAfter(Instant.MIN, Benchmarks.TIMEOUT);
     // The measured phases then each begin with a round that has changes to send.
     runPgbenchUntil(round.plus(interval).minusSeconds(1));
     double with = pgbench("standby") + pgbench("standby");
@@ -155,7 +161,13 @@ public final class StandbyBenchmark {
 
   /** Runs pgbench for one interval, and returns the transactions per second. */
   private double pgbench(String phase) {
-    Matcher result = THROUGHPUT.matcher(client("pgbench -n -c 4 -T " + interval.toSeconds()));
+    OperationTrace trace = new OperationTrace(cluster, "pgbench, " + phase);
+    String output = client("pgbench -n -c 4 -P 2 -T %d 2>&1".formatted(interval.toSeconds()));
+    trace.finish();
+    System.out.println(
+        "  throughput in steps of 2 s: "
+            + PROGRESS.matcher(output).results().map(it -> it.group(1)).toList());
+    Matcher result = THROUGHPUT.matcher(output);
     if (!result.find()) {
       throw new AssertionError("pgbench printed no throughput");
     }
@@ -174,7 +186,7 @@ public final class StandbyBenchmark {
     Instant switchover = Instant.MIN;
     for (int round = 0; round < rounds; round++) {
       // The first round after a switchover would slow down the restart.
-      volume.awaitRoundAfter(switchover, COMMAND_TIMEOUT);
+      volume.awaitRoundAfter(switchover, Benchmarks.TIMEOUT);
       restarts.add(interruption("service", "update", "--force", SERVICE));
       String node = volume.primary().name();
       drains.add(interruption("node", "drain", node));
@@ -216,10 +228,6 @@ public final class StandbyBenchmark {
     }
   }
 
-  private static double median(List<Double> values) {
-    return values.stream().sorted().toList().get(values.size() / 2);
-  }
-
   private String clientContainer() {
     return containers(manager, "pg_client").getFirst();
   }
@@ -227,7 +235,7 @@ public final class StandbyBenchmark {
   /** Runs a script next to the database, and returns its output. */
   private String client(String script) {
     return manager
-        .exec(List.of("docker", "exec", clientContainer(), "sh", "-ec", script), COMMAND_TIMEOUT)
+        .exec(List.of("docker", "exec", clientContainer(), "sh", "-ec", script), Benchmarks.TIMEOUT)
         .orThrow()
         .stdout();
   }

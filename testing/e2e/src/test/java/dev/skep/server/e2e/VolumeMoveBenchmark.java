@@ -1,5 +1,6 @@
 package dev.skep.server.e2e;
 
+import static dev.skep.server.e2e.Benchmarks.median;
 import static dev.skep.server.e2e.RealCluster.skep;
 
 import dev.skep.testbed.Engines;
@@ -10,16 +11,20 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.stream.IntStream;
 
 /**
- * Measures the longest pause of a writer while its volume moves, alternately with {@code skep
- * volume move} and with two passes of rsync. The benchmark creates a test bed and therefore
- * requires root.
+ * Compares {@code skep volume move} with rsync, which take turns. The parts are:
+ *
+ * <ul>
+ *   <li>{@code move}: the whole move between two managers that are not the leader
+ *   <li>{@code relay}: the whole move between two workers, which the only manager relays
+ *   <li>{@code pause}: the longest pause of a writer
+ * </ul>
  */
 public final class VolumeMoveBenchmark {
   private static final int FILE_BYTES = 100_000;
@@ -28,8 +33,6 @@ public final class VolumeMoveBenchmark {
 
   /** The large volume has this many times the files of the small one. */
   private static final int LARGE_FACTOR = 4;
-
-  private static final Duration COPY_TIMEOUT = Duration.ofMinutes(10);
 
   /** The writer's output for one second, which shows that it has settled. */
   private static final int SETTLED_LINES = 20;
@@ -41,7 +44,7 @@ public final class VolumeMoveBenchmark {
   private final RealCluster cluster;
   private final String image;
 
-  private VolumeMoveBenchmark(RealCluster cluster) {
+  VolumeMoveBenchmark(RealCluster cluster) {
     this.cluster = cluster;
     this.image = cluster.image("skep/pause:1");
   }
@@ -49,28 +52,107 @@ public final class VolumeMoveBenchmark {
   /**
    * Prints and records the results.
    *
-   * @param arguments the number of rounds, and the size of the small volume in megabytes
+   * @param arguments the parts separated by commas, the number of rounds, and the size of the
+   *     volume in megabytes. The pause is measured with half and twice that size.
    */
-  public static void main(String[] arguments) throws IOException {
-    Path directory = Files.createTempDirectory("skep");
-    try (RealCluster cluster = RealCluster.start(directory.resolve("b"), 3, Engines.NEWEST)) {
-      cluster.setMissedHeartbeats(RealCluster.LENIENT_MISSED_HEARTBEATS);
-      new VolumeMoveBenchmark(cluster)
-          .compare(Integer.parseInt(arguments[0]), Integer.parseInt(arguments[1]));
-    } finally {
-      Files.delete(directory);
+  public static void main(String[] arguments) throws IOException, InterruptedException {
+    List<String> parts = List.of(arguments[0].split(","));
+    int rounds = Integer.parseInt(arguments[1]);
+    int megabytes = Integer.parseInt(arguments[2]);
+    if (parts.contains("move") || parts.contains("pause")) {
+      Benchmarks.onCluster(
+          Engines.NEWEST,
+          Benchmarks.NODES,
+          0,
+          cluster -> {
+            VolumeMoveBenchmark benchmark = new VolumeMoveBenchmark(cluster);
+            if (parts.contains("move")) {
+              benchmark.compareWholeMoves("managers", rounds, megabytes);
+            }
+            if (parts.contains("pause")) {
+              benchmark.comparePauses(rounds, megabytes / 2);
+            }
+          });
+    }
+    if (parts.contains("relay")) {
+      Benchmarks.onCluster(
+          Engines.NEWEST,
+          1,
+          0,
+          cluster ->
+              new VolumeMoveBenchmark(cluster).compareWholeMoves("workers", rounds, megabytes));
     }
   }
 
-  private void compare(int rounds, int megabytes) throws IOException {
-    for (Host host : cluster.bed().hosts()) {
-      host.docker("pull", image).orThrow();
+  /** Starts a service with a volume that moves between the nodes that are not the leader. */
+  Writer startAwayFromLeader(int megabytes) throws IOException {
+    Host leader = cluster.leader(cluster.host(1));
+    Host first = cluster.otherThan(leader);
+    skep(leader, "node", "update", "--availability=pause", leader.name()).orThrow();
+    Writer writer =
+        new Service("whole", List.of(first, cluster.otherThan(leader, first))).prepare(megabytes);
+    skep(leader, "node", "update", "--availability=active", leader.name()).orThrow();
+    return writer;
+  }
+
+  private void compareWholeMoves(String roles, int rounds, int megabytes) throws IOException {
+    Path keys = cluster.host(1).directory().resolve("ssh");
+    SshLogins.enable(cluster, keys);
+    Writer writer = startAwayFromLeader(megabytes);
+    List<Double> copies = new ArrayList<>();
+    List<Double> moves = new ArrayList<>();
+    for (int round = 0; round < rounds; round++) {
+      copies.add(copyOverSsh(writer, keys));
+      moves.add(writer.measureMove());
+    }
+    if (writer.hosts.contains(cluster.leader(cluster.host(1)))) {
+      throw new AssertionError("the leader changed during the moves");
+    }
+    skep(cluster.host(1), "stack", "rm", writer.name).orThrow();
+    String name = "whole move of %d MB between %s".formatted(megabytes, roles);
+    double ratio = median(moves) / median(copies);
+    System.out.printf(
+        "%s: skep %.2f s, rsync over SSH and sync %.2f s, ratio %.2f%n",
+        name, median(moves), median(copies), ratio);
+    MeasurementLog.cost("transfer: " + name + " / rsync over SSH and sync", ratio);
+  }
+
+  /** Copies a volume to the target of its next move, and returns the duration in seconds. */
+  private double copyOverSsh(Writer writer, Path keys) {
+    Host source = writer.home;
+    Host target = writer.nextHost();
+    Path copy = target.directory().resolve("copy");
+    String ssh = "ssh -F none -i %1$s/key -o UserKnownHostsFile=%1$s/known_hosts".formatted(keys);
+    Benchmarks.sync(source);
+    OperationTrace trace =
+        new OperationTrace(cluster, "rsync over SSH, %s to %s".formatted(source, target));
+    source
+        .exec(
+            List.of(
+                "rsync",
+                "-aHAX",
+                "-e",
+                ssh,
+                writer.data(source) + "/",
+                target.address() + ":" + copy),
+            Benchmarks.TIMEOUT)
+        .orThrow();
+    trace.mark("copied");
+    Benchmarks.sync(target);
+    double seconds = trace.finish().seconds();
+    target.exec("rm", "-r", copy.toString()).orThrow();
+    return seconds;
+  }
+
+  private void comparePauses(int rounds, int megabytes) throws IOException {
+    List<Host> hosts = cluster.bed().hosts();
+    for (Host host : hosts) {
       startRsyncDaemon(host);
     }
     int large = LARGE_FACTOR * megabytes;
-    Writer baseline = new PlainContainer("plain").prepare(megabytes);
-    Writer small = new Service("small").prepare(megabytes);
-    Writer big = new Service("large").prepare(large);
+    Writer baseline = new PlainContainer("plain", hosts).prepare(megabytes);
+    Writer small = new Service("small", hosts).prepare(megabytes);
+    Writer big = new Service("large", hosts).prepare(large);
     for (int round = 0; round < rounds; round++) {
       for (Writer writer : List.of(baseline, small, big)) {
         writer.measureMove();
@@ -112,14 +194,16 @@ public final class VolumeMoveBenchmark {
   }
 
   /** A writer with a volume, which visits the hosts in turn. */
-  private abstract class Writer {
+  abstract class Writer {
     final String name;
     final String volume;
+    private final List<Host> hosts;
     private final List<Double> pauses = new ArrayList<>();
     private Host home = cluster.host(1);
 
-    Writer(String name) {
+    Writer(String name, List<Host> hosts) {
       this.name = name;
+      this.hosts = hosts;
       this.volume = name + "_data";
     }
 
@@ -127,7 +211,7 @@ public final class VolumeMoveBenchmark {
     abstract Host start() throws IOException;
 
     /** Moves the volume and the writer. */
-    abstract void move(Host source, Host target);
+    abstract void move(Host source, Host target, OperationTrace trace);
 
     /** Deletes the copy that a move has left behind. */
     abstract void deleteCopy(Host source);
@@ -148,18 +232,21 @@ public final class VolumeMoveBenchmark {
       return this;
     }
 
-    void measureMove() {
-      List<Host> hosts = cluster.bed().hosts();
+    Host nextHost() {
+      return hosts.get((hosts.indexOf(home) + 1) % hosts.size());
+    }
+
+    /** Moves to the next host, records the pause, and returns the whole duration in seconds. */
+    double measureMove() {
       Host source = home;
-      home = hosts.get((hosts.indexOf(source) + 1) % hosts.size());
-      // The hosts share a file system, so a flush would otherwise write the previous move's data.
-      source
-          .exec(List.of("sync", "--file-system", data(source).toString()), COPY_TIMEOUT)
-          .orThrow();
+      home = nextHost();
+      // A flush would otherwise write the previous move's data.
+      Benchmarks.sync(source);
       int first = awaitWrites(source).size();
-      long begin = System.nanoTime();
-      move(source, home);
-      double seconds = (System.nanoTime() - begin) / 1e9;
+      OperationTrace trace =
+          new OperationTrace(cluster, "%s, %s to %s".formatted(name, source, home));
+      move(source, home, trace);
+      double seconds = trace.finish().seconds();
       List<Double> times = awaitWrites(home);
       double pause =
           IntStream.range(first, times.size())
@@ -167,9 +254,9 @@ public final class VolumeMoveBenchmark {
               .max()
               .orElseThrow();
       pauses.add(pause);
-      System.out.printf(
-          "%s, %s to %s: pause %5.2f s, whole move %5.1f s%n", name, source, home, pause, seconds);
+      System.out.printf("  pause %.2f s%n", pause);
       deleteCopy(source);
+      return seconds;
     }
 
     /** Waits until the writer has added to its log on a host, and returns the log. */
@@ -188,14 +275,14 @@ public final class VolumeMoveBenchmark {
     }
 
     double medianPause() {
-      return pauses.stream().sorted().toList().get(pauses.size() / 2);
+      return median(pauses);
     }
   }
 
   /** A service that skep moves. */
   private final class Service extends Writer {
-    Service(String name) {
-      super(name);
+    Service(String name, List<Host> hosts) {
+      super(name, hosts);
     }
 
     @Override
@@ -218,8 +305,15 @@ public final class VolumeMoveBenchmark {
     }
 
     @Override
-    void move(Host source, Host target) {
-      skep(cluster.host(1), "volume", "move", volume, target.name()).orThrow();
+    void move(Host source, Host target, OperationTrace trace) {
+      Host manager = cluster.host(1);
+      trace.skep(
+          manager,
+          Map.of("SKEP_SOCKET", RealCluster.socket(manager).toString()),
+          "volume",
+          "move",
+          volume,
+          target.name());
     }
 
     @Override
@@ -230,8 +324,8 @@ public final class VolumeMoveBenchmark {
 
   /** A container that is moved with the docker command and rsync. */
   private final class PlainContainer extends Writer {
-    PlainContainer(String name) {
-      super(name);
+    PlainContainer(String name, List<Host> hosts) {
+      super(name, hosts);
     }
 
     @Override
@@ -241,9 +335,10 @@ public final class VolumeMoveBenchmark {
     }
 
     @Override
-    void move(Host source, Host target) {
+    void move(Host source, Host target, OperationTrace trace) {
       target.docker("volume", "create", volume).orThrow();
       copy(source, target);
+      trace.mark("copied");
       source.docker("stop", name).orThrow();
       copy(source, target);
       run(target);
@@ -259,7 +354,8 @@ public final class VolumeMoveBenchmark {
       String destination = "rsync://%s/volumes/%s/_data/".formatted(target.address(), volume);
       source
           .exec(
-              List.of("rsync", "-aHAXS", "--delete", data(source) + "/", destination), COPY_TIMEOUT)
+              List.of("rsync", "-aHAXS", "--delete", data(source) + "/", destination),
+              Benchmarks.TIMEOUT)
           .orThrow();
     }
 
