@@ -12,10 +12,16 @@ import dev.skep.testbed.process.Command;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardWatchEventKinds;
+import java.nio.file.WatchEvent;
+import java.nio.file.WatchKey;
+import java.nio.file.WatchService;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 
 /**
  * A {@link Bank} whose three databases fail over automatically between the second and the third
@@ -41,6 +47,31 @@ final class BankWithStandby implements AutoCloseable {
 
   private static final String CLIENT_KEYS =
       "{deploy: {placement: {constraints: [\"node.hostname == node-1\"]}}}";
+
+  private static final String REDO_LOG = "skep-round-mirror/redo";
+
+  /** A redo log has the changes of files from this size. */
+  private static final int MIN_LOGGED_BYTES = 64 << 10;
+
+  /** A step of an incremental round on the standby. */
+  enum RoundStep {
+    REPLAYING_THE_PREVIOUS_LOG("skep-round"),
+    RECEIVING_THE_LOG("skep-round-mirror"),
+    APPLYING_THE_LOG("_data");
+
+    /** The directory of the volume in which the step writes. */
+    private final String directory;
+
+    RoundStep(String directory) {
+      this.directory = directory;
+    }
+
+    private boolean writes(Path file) {
+      return this == RECEIVING_THE_LOG
+          ? file.endsWith(REDO_LOG)
+          : file.toFile().length() >= MIN_LOGGED_BYTES;
+    }
+  }
 
   private final RealCluster cluster;
   private final Bank bank;
@@ -124,6 +155,59 @@ final class BankWithStandby implements AutoCloseable {
         .map(database -> volume(database).awaitRoundAfter(now))
         .min(Comparator.naturalOrder())
         .orElseThrow();
+  }
+
+  /**
+   * Repeats {@link #awaitRounds} until the rounds of both database servers have used a redo log.
+   */
+  Instant awaitIncrementalRounds() {
+    Instant deadline = Instant.now().plus(INTERVAL.multipliedBy(5));
+    do {
+      Instant round = awaitRounds();
+      if (Stream.of(Bank.POSTGRES, Bank.MARIADB)
+          .allMatch(it -> Files.exists(standbyDirectory(it).resolve(REDO_LOG)))) {
+        return round;
+      }
+    } while (Instant.now().isBefore(deadline));
+    throw new AssertionError("the rounds on %s use no redo log".formatted(standby()));
+  }
+
+  /**
+   * Kills the standby's daemon at the first write of a step. A power cut alone takes longer than
+   * the step, but one that follows the kill still discards the step's unflushed data.
+   */
+  void killStandbyDaemon(RoundStep step, Database database)
+      throws IOException, InterruptedException {
+    ProcessHandle daemon = ProcessHandle.of(cluster.daemon(standby()).pid()).orElseThrow();
+    Path root = standbyDirectory(database).resolve(step.directory);
+    try (WatchService watcher = root.getFileSystem().newWatchService();
+        Stream<Path> files = Files.walk(root)) {
+      for (Path directory : files.filter(Files::isDirectory).toList()) {
+        directory.register(watcher, StandardWatchEventKinds.ENTRY_MODIFY);
+      }
+      long deadline = System.nanoTime() + RealCluster.TIMEOUT.toNanos();
+      WatchKey key;
+      while ((key = watcher.poll(deadline - System.nanoTime(), TimeUnit.NANOSECONDS)) != null) {
+        for (WatchEvent<?> event : key.pollEvents()) {
+          if (event.context() instanceof Path name
+              && step.writes(((Path) key.watchable()).resolve(name))) {
+            daemon.destroyForcibly();
+            System.out.printf("killed the standby of %s in %s, at %s%n", database, step, name);
+            return;
+          }
+        }
+        key.reset();
+      }
+    }
+    throw new AssertionError("no round of %s has reached %s".formatted(database, step));
+  }
+
+  /** Returns the directory of a standby copy, whose disk is mounted only inside its host. */
+  private Path standbyDirectory(Database database) {
+    Host host = standby();
+    return Path.of(
+        "/proc/%d/root%s/docker/volumes".formatted(cluster.daemon(host).pid(), host.disk()),
+        database.fullName());
   }
 
   long skippedRounds() {

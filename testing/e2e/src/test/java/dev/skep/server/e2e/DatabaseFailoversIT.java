@@ -9,8 +9,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.common.collect.Comparators;
 import com.google.common.collect.Sets;
 import dev.skep.server.e2e.Bank.Database;
+import dev.skep.server.e2e.BankWithStandby.RoundStep;
 import dev.skep.testbed.Disks;
 import dev.skep.testbed.Host;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -20,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.ConcurrentSkipListMap;
@@ -49,8 +52,31 @@ class DatabaseFailoversIT {
   /** About the duration of a round. Half of the cuts fall into this time after one is due. */
   private static final Duration ROUND_WINDOW = Duration.ofSeconds(4);
 
-  /** One in this many cuts also hits the standby, starting with the second. */
-  private static final int STANDBY_CUT_PERIOD = 3;
+  /** The hosts that lose their power, and the moment. The cuts take turns in this order. */
+  private static final List<Cut> CUTS =
+      List.of(
+          Cut.during(RoundStep.APPLYING_THE_LOG),
+          Cut.OF_PRIMARY,
+          Cut.during(RoundStep.REPLAYING_THE_PREVIOUS_LOG),
+          Cut.during(RoundStep.RECEIVING_THE_LOG),
+          Cut.OF_PRIMARY,
+          Cut.OF_BOTH,
+          Cut.OF_PRIMARY);
+
+  /**
+   * A power cut.
+   *
+   * @param ofBoth whether it also hits the standby
+   * @param step the step of an incremental round that it interrupts, or empty for a random moment
+   */
+  private record Cut(boolean ofBoth, Optional<RoundStep> step) {
+    static final Cut OF_PRIMARY = new Cut(false, Optional.empty());
+    static final Cut OF_BOTH = new Cut(true, Optional.empty());
+
+    static Cut during(RoundStep step) {
+      return new Cut(true, Optional.of(step));
+    }
+  }
 
   private final long seed = Long.getLong("skep.failovers.seed", System.nanoTime());
   private final Random random = new Random(seed);
@@ -73,7 +99,8 @@ class DatabaseFailoversIT {
         Failovers failovers = new Failovers(fixture)) {
       assertThat(fixture.skippedRounds()).as("the rounds skipped since the deployment").isZero();
       for (int cut = 1; cut <= CUTS_PER_FORMAT; cut++) {
-        failovers.cutPower("cut %d on %s".formatted(cut, format), cut % STANDBY_CUT_PERIOD == 2);
+        failovers.cutPower(
+            "cut %d on %s".formatted(cut, format), CUTS.get((cut - 1) % CUTS.size()));
       }
     }
   }
@@ -191,17 +218,23 @@ class DatabaseFailoversIT {
       }
     }
 
-    void cutPower(String occasion, boolean ofBoth) throws InterruptedException {
+    void cutPower(String occasion, Cut kind) throws IOException, InterruptedException {
+      boolean ofBoth = kind.ofBoth();
       Host primary = fixture.primary();
       Host standby = fixture.standby();
       long skipped = fixture.skippedRounds();
-      Instant round = fixture.awaitRounds();
+      Instant round = fixture.awaitIncrementalRounds();
       assertThat(fixture.skippedRounds())
           .as("the skipped rounds before " + occasion)
           .isEqualTo(skipped);
-      Duration window = random.nextBoolean() ? ROUND_WINDOW : INTERVAL;
-      Instant due = round.plus(INTERVAL).plusMillis(random.nextLong(window.toMillis()));
-      Thread.sleep(Duration.between(Instant.now(), due));
+      if (kind.step().isPresent()) {
+        fixture.killStandbyDaemon(
+            kind.step().get(), random.nextBoolean() ? Bank.POSTGRES : Bank.MARIADB);
+      } else {
+        Duration window = random.nextBoolean() ? ROUND_WINDOW : INTERVAL;
+        Instant due = round.plus(INTERVAL).plusMillis(random.nextLong(window.toMillis()));
+        Thread.sleep(Duration.between(Instant.now(), due));
+      }
 
       Instant cut = Instant.now();
       (ofBoth ? List.of(primary, standby) : List.of(primary))
