@@ -30,6 +30,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
@@ -59,6 +60,9 @@ final class ChaosCluster implements AutoCloseable {
   private static final Duration API_TIMEOUT = Duration.ofSeconds(10);
   private static final Duration RETRY_DELAY = Duration.ofSeconds(2);
   private static final int MAX_NOTED_LINES = 6;
+
+  /** More than a host receives between two polls without a transfer. */
+  private static final int BULK_BYTES = 200_000;
 
   /** The file in a host's /run directory that the substitute for systemctl prints. */
   private static final String SYSTEMD_JOBS = "systemd-jobs";
@@ -304,6 +308,30 @@ final class ChaosCluster implements AutoCloseable {
     String store = "/proc/%d/root%s/skep/images".formatted(daemon(host).pid(), host.disk());
     File[] files = new File(store, directory).listFiles();
     return files == null ? List.of() : List.of(files);
+  }
+
+  /** Returns a condition that holds if a host has received bulk data since its previous check. */
+  BooleanSupplier receivesBulkData(Host host) {
+    AtomicLong previous = new AtomicLong(-1);
+    return () -> {
+      long now = receivedBytes(host);
+      long before = previous.getAndSet(now);
+      return before >= 0 && now - before > BULK_BYTES;
+    };
+  }
+
+  /** Returns the counter of a host's network interface, or -1 if its daemon does not run. */
+  private long receivedBytes(Host host) {
+    try {
+      return Files.readAllLines(Path.of("/proc/%d/net/dev".formatted(daemon(host).pid()))).stream()
+          .map(line -> line.strip().split("[: ]+"))
+          .filter(fields -> fields[0].equals("eth0"))
+          .mapToLong(fields -> Long.parseLong(fields[1]))
+          .findFirst()
+          .orElse(-1);
+    } catch (IOException _) {
+      return -1;
+    }
   }
 
   /** Delays the next attempt of an expensive condition, and returns false. */

@@ -27,6 +27,7 @@ interface Check {
           new ProjectFilesCheck(),
           new LoopbackPortCheck(),
           new PushCheck(),
+          new FileCopyCheck(),
           new LeftoverCheck(),
           new FootprintCheck(),
           new RecoveryCheck());

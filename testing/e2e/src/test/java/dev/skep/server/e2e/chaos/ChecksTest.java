@@ -9,6 +9,7 @@ import dev.skep.server.e2e.chaos.Event.Deployment;
 import dev.skep.server.e2e.chaos.Event.Disturbance;
 import dev.skep.server.e2e.chaos.Event.ExpiringStacks;
 import dev.skep.server.e2e.chaos.Event.Expiry;
+import dev.skep.server.e2e.chaos.Event.FileCopy;
 import dev.skep.server.e2e.chaos.Event.FullDisk;
 import dev.skep.server.e2e.chaos.Event.ImageRun;
 import dev.skep.server.e2e.chaos.Event.JobLogEntry;
@@ -319,6 +320,15 @@ class ChecksTest {
     assertThat(violations()).isEmpty();
     events.add(new RepeatedPush(at(2), "app:2", false, "a layer is being uploaded"));
     assertViolation("PushCheck", "app:2", "being uploaded");
+  }
+
+  @Test
+  void confirmedFileCopyMustBeIdentical() {
+    events.add(new FileCopy(at(1), true, true));
+    events.add(new FileCopy(at(2), false, false));
+    assertThat(violations()).isEmpty();
+    events.add(new FileCopy(at(3), true, false));
+    assertViolation("FileCopyCheck", "differs");
   }
 
   @Test

@@ -273,6 +273,13 @@ sealed interface Event {
     }
   }
 
+  /**
+   * A run of {@code skep cp}.
+   *
+   * @param identical whether the copy had the content of the original afterward
+   */
+  record FileCopy(Instant start, boolean confirmed, boolean identical) implements Event {}
+
   /** A fault that hit a transfer in the intended phase. */
   record Interrupted(Instant start) implements Event {}
 

@@ -10,6 +10,7 @@ import dev.skep.testbed.Host;
 import dev.skep.testbed.process.Wait;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
@@ -22,7 +23,14 @@ enum Interruption {
   SOURCE("killed source"),
   TARGET("killed target"),
   PARTITION("partition"),
-  PRUNE("prune");
+  PRUNE("prune"),
+  /** Both ends still reach all other nodes. */
+  CUT("cut between the ends"),
+  /** The ends are separated beforehand, so that the leader relays their data when it is killed. */
+  RELAY("killed relay");
+
+  /** The faults that do not depend on the path of the data. */
+  static final List<Interruption> GENERAL = List.of(CLI, LEADER, SOURCE, TARGET, PARTITION, PRUNE);
 
   /** Other faults can keep a transfer from starting, so it is repeated for this long. */
   static final Duration START_TIMEOUT = Duration.ofSeconds(40);
@@ -45,8 +53,8 @@ enum Interruption {
   /** Returns the host that the fault affects. */
   Host victim(ChaosCluster cluster, Step step, Host source, Host target) {
     return switch (this) {
-      case CLI, SOURCE -> source;
-      case LEADER -> cluster.leader();
+      case CLI, SOURCE, CUT -> source;
+      case LEADER, RELAY -> cluster.leader();
       case TARGET -> target;
       // The lowest digits of the choice have already selected a host.
       case PARTITION, PRUNE -> step.choice() / 100 % 2 == 0 ? source : target;
@@ -55,27 +63,42 @@ enum Interruption {
 
   /** Returns the resources of the victim that {@link #inject} requires. */
   Set<Resource> needs() {
-    return this == CLI ? Set.of() : fault().needs();
+    return switch (this) {
+      case CLI, PRUNE -> Set.of();
+      case LEADER, SOURCE, TARGET -> Set.of(Resource.DAEMON);
+      case PARTITION, CUT -> Set.of(Resource.NETWORK);
+      case RELAY -> Set.of(Resource.DAEMON, Resource.NETWORK);
+    };
   }
 
   /** Runs the fault on a host. This does not apply to {@link #CLI}. */
-  void inject(Workload workload, Host victim, Step step) {
+  void inject(Workload workload, Host victim, Host target, Step step) {
+    Operation fault = fault(target);
     workload.recorder().add(new Interrupted(Instant.now()));
-    workload
-        .recorder()
-        .note("interrupting the transfer: %s (%s)".formatted(fault().name(), victim));
+    workload.recorder().note("interrupting the transfer: %s (%s)".formatted(fault.name(), victim));
     Duration duration =
         step.duration().compareTo(MAX_DURATION) < 0 ? step.duration() : MAX_DURATION;
     Step limited =
         new Step(step.operation(), step.offset(), duration, step.target(), step.choice());
-    fault().body().run(workload, victim, limited);
+    fault.body().run(workload, victim, limited);
+    if (this == RELAY) {
+      workload.cluster().bed().healPartitions();
+    }
   }
 
-  private Operation fault() {
+  private Operation fault(Host target) {
     return switch (this) {
-      case CLI, LEADER, SOURCE, TARGET -> Faults.named("kill skepd");
+      case CLI, LEADER, SOURCE, TARGET, RELAY -> Faults.named("kill skepd");
       case PARTITION -> Faults.named("partition");
       case PRUNE -> Faults.named("prune");
+      case CUT ->
+          Operation.of(
+              "cut from " + target,
+              (workload, source, step) -> {
+                workload.cluster().bed().partition(Set.of(source), Set.of(target));
+                sleep(step.duration());
+                workload.cluster().bed().healPartitions();
+              });
     };
   }
 
@@ -108,23 +131,43 @@ enum Interruption {
             workload.recorder().note("interrupting the transfer: kill the CLI");
             cli.toHandle().destroyForcibly();
           } else {
-            inject(workload, victim, step);
+            inject(workload, victim, target, step);
           }
         };
-    // A wait for the fault's resources would otherwise miss the phase.
-    workload
-        .cluster()
-        .withResources(
-            needs(),
-            victim,
-            () -> {
-              var _ =
-                  Wait.until(
-                      START_TIMEOUT,
-                      () -> {
-                        transfer.accept(inject);
-                        return finished.get() || retryLater();
-                      });
-            });
+    prepared(
+        workload,
+        victim,
+        source,
+        target,
+        () -> {
+          var _ =
+              Wait.until(
+                  START_TIMEOUT,
+                  () -> {
+                    transfer.accept(inject);
+                    return finished.get() || retryLater();
+                  });
+        });
+  }
+
+  /** Runs a transfer during which {@link #inject} needs no wait, which would miss the phase. */
+  void prepared(Workload workload, Host victim, Host source, Host target, Runnable transfer) {
+    ChaosCluster cluster = workload.cluster();
+    cluster.withResources(
+        needs(),
+        victim,
+        () -> {
+          boolean relayed = this == RELAY && !victim.equals(source) && !victim.equals(target);
+          if (relayed) {
+            workload
+                .recorder()
+                .note("%s must relay from %s to %s".formatted(victim, source, target));
+            cluster.bed().partition(Set.of(source), Set.of(target));
+          }
+          transfer.run();
+          if (relayed) {
+            cluster.bed().healPartitions();
+          }
+        });
   }
 }

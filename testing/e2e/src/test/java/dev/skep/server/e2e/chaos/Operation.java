@@ -16,6 +16,8 @@ record Operation(String name, Set<Resource> needs, Body body) {
     MOVES,
     /** The pushes of images. Their operations acquire further resources later. */
     PUSHES,
+    /** The files of {@code skep cp}. Their operations acquire further resources later. */
+    COPIES,
     /** The journal's standby. Its operations acquire further resources later. */
     JOURNAL,
     /** The daemon of the step's host. */

@@ -91,6 +91,23 @@ final class Pushes {
       return "";
     }
 
+    /** Returns the nodes that store the image, or none if that is unknown. */
+    List<Host> holders() {
+      return cluster.getFromAny("/images").stream()
+          .flatMap(JsonNode::valueStream)
+          .filter(image -> image.path("name").asString().equals(reference))
+          .flatMap(image -> image.path("nodes").valueStream())
+          .map(node -> cluster.bed().host(node.asString()))
+          .toList();
+    }
+
+    /**
+     * Writes a stack file that runs the image on a host. {@link #testNewImages} removes the stack.
+     */
+    Path writeStack(Host host) {
+      return write(files.resolve(name + ".yml"), STACK.formatted(name, reference, host.name()));
+    }
+
     private boolean isConfirmed() {
       return !reference.isEmpty();
     }
@@ -135,14 +152,8 @@ final class Pushes {
 
   /** Returns a node that stores an image. Successive rounds choose different ones. */
   private Host chooseHolder(Attempt push) {
-    List<String> nodes =
-        cluster.getFromAny("/images").stream()
-            .flatMap(JsonNode::valueStream)
-            .filter(image -> image.path("name").asString().equals(push.reference))
-            .flatMap(image -> image.path("nodes").valueStream())
-            .map(JsonNode::asString)
-            .toList();
-    return cluster.hostOrFirst(nodes.isEmpty() ? "" : nodes.get(count.get() % nodes.size()));
+    List<Host> holders = push.holders();
+    return holders.isEmpty() ? cluster.bed().host(1) : holders.get(count.get() % holders.size());
   }
 
   private void runWithout(Host lost, List<Attempt> pushes) {
@@ -150,8 +161,7 @@ final class Pushes {
     lost.killHard();
     Host host = cluster.otherThan(lost).getLast();
     for (Attempt push : pushes) {
-      String stack = STACK.formatted(push.name, push.reference, host.name());
-      Path file = write(files.resolve(push.name + ".yml"), stack);
+      Path file = push.writeStack(host);
       Instant start = Instant.now();
       boolean ran =
           Wait.until(

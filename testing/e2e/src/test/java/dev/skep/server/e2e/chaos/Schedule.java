@@ -29,27 +29,28 @@ final class Schedule {
       int faults,
       int actions,
       int transfers,
+      int connectionFaults,
       int standbys,
       int routeFaults,
       int changes,
       int disasters) {}
 
   /** The first round has only faults and actions, because a single round must stay short. */
-  private static final Mix FIRST_ROUND = new Mix(6, 4, 0, 0, 0, 0, 0);
+  private static final Mix FIRST_ROUND = new Mix(6, 4, 0, 0, 0, 0, 0, 0);
 
-  private static final Mix LATER_ROUND = new Mix(6, 4, 2, 1, 1, 0, 1);
+  private static final Mix LATER_ROUND = new Mix(6, 4, 1, 1, 1, 1, 0, 1);
 
   /** Has fewer other steps, which would often keep a transfer from starting. */
-  private static final Mix TRANSFER_ROUND = new Mix(2, 2, 7, 0, 0, 0, 0);
+  private static final Mix TRANSFER_ROUND = new Mix(2, 2, 4, 4, 0, 0, 0, 0);
 
   /** The operations on the standby run one after another, and a failover takes a minute. */
-  private static final Mix STANDBY_ROUND = new Mix(2, 2, 0, 5, 0, 0, 2);
+  private static final Mix STANDBY_ROUND = new Mix(2, 2, 0, 0, 5, 0, 0, 2);
 
-  private static final Mix ROUTE_ROUND = new Mix(2, 2, 0, 0, 10, 0, 0);
+  private static final Mix ROUTE_ROUND = new Mix(2, 2, 0, 0, 0, 10, 0, 0);
 
-  private static final Mix STEADY_ROUND = new Mix(0, 4, 0, 0, 0, 2, 0);
+  private static final Mix STEADY_ROUND = new Mix(0, 4, 0, 0, 0, 0, 2, 0);
 
-  private static final Mix DISASTER_ROUND = new Mix(0, 0, 0, 0, 0, 0, Disasters.ALL.size());
+  private static final Mix DISASTER_ROUND = new Mix(0, 0, 0, 0, 0, 0, 0, Disasters.ALL.size());
 
   /** The host that a step affects. It is looked up when the step starts. */
   enum Target {
@@ -81,6 +82,7 @@ final class Schedule {
   private final Deque<Operation> faults = new ArrayDeque<>();
   private final Deque<Operation> actions = new ArrayDeque<>();
   private final Deque<Operation> transfers = new ArrayDeque<>();
+  private final Deque<Operation> connectionFaults = new ArrayDeque<>();
   private final Deque<Operation> standbys = new ArrayDeque<>();
   private final Deque<Operation> routeFaults = new ArrayDeque<>();
   private final Deque<Operation> changes = new ArrayDeque<>();
@@ -154,6 +156,9 @@ final class Schedule {
     }
     for (int i = 0; i < mix.transfers(); i++) {
       steps.add(step(draw(transfers, Transfers.ALL)));
+    }
+    for (int i = 0; i < mix.connectionFaults(); i++) {
+      steps.add(step(draw(connectionFaults, Transfers.CONNECTION_FAULTS)));
     }
     for (int i = 0; i < mix.standbys(); i++) {
       steps.add(step(draw(standbys, Standbys.ALL)));

@@ -54,7 +54,10 @@ class ScheduleTest {
   @Test
   void fewRoundsThatFavorTransfersCoverEveryInterruption() {
     for (long seed = 0; seed < SEEDS; seed++) {
-      assertThat(rounds(seed, 4, "prune,transfer"))
+      assertThat(rounds(seed, 3, "transfer"))
+          .extracting(Step::operation)
+          .containsAll(Transfers.CONNECTION_FAULTS);
+      assertThat(rounds(seed, 7, "prune,transfer"))
           .extracting(Step::operation)
           .containsAll(Transfers.ALL);
       assertThat(rounds(seed, 2)).extracting(Step::operation).containsAnyElementsOf(Transfers.ALL);
@@ -66,7 +69,7 @@ class ScheduleTest {
     for (long seed = 0; seed < SEEDS; seed++) {
       assertThat(rounds(seed, 4, "standby")).extracting(Step::operation).containsAll(Standbys.ALL);
       assertThat(rounds(seed, 2)).extracting(Step::operation).containsAnyElementsOf(Standbys.ALL);
-      assertThat(rounds(seed, 8, "standby,transfer"))
+      assertThat(rounds(seed, 14, "standby,transfer"))
           .extracting(Step::operation)
           .containsAll(Standbys.ALL)
           .containsAll(Transfers.ALL);

@@ -52,17 +52,22 @@ final class Standbys {
     all.add(operation("failover", each -> each.failOver(each::awaitPromotion)));
     all.add(operation("failover with an early return", each -> each.failOver(each::awaitFailover)));
     all.add(operation("pause with a killed source", Standbys::interruptPause));
-    for (Interruption fault : Interruption.values()) {
+    for (Interruption fault : Interruption.GENERAL) {
       String with = " with a " + fault.label();
       all.add(operation("switchover" + with, each -> each.interruptSwitchover(fault)));
       if (fault != Interruption.CLI) {
-        all.add(operation("round" + with, each -> each.interruptRound(fault)));
+        all.add(round(fault));
       }
       if (fault != Interruption.CLI && fault != Interruption.SOURCE) {
         all.add(operation("failover" + with, each -> each.interruptFailover(fault)));
       }
     }
     return List.copyOf(all);
+  }
+
+  /** Returns the operation that interrupts a round. */
+  static Operation round(Interruption fault) {
+    return operation("round with a " + fault.label(), each -> each.interruptRound(fault));
   }
 
   private static Operation operation(String name, Consumer<Standbys> body) {
@@ -96,9 +101,7 @@ final class Standbys {
 
   private void interruptRound(Interruption fault) {
     injectWhen(
-        fault,
-        fault.victim(cluster, step, primary, standby),
-        () -> !Transfers.rsyncProcesses(standby).isEmpty());
+        fault, fault.victim(cluster, step, primary, standby), cluster.receivesBulkData(standby));
   }
 
   private void interruptPause() {
@@ -111,12 +114,14 @@ final class Standbys {
   }
 
   private void injectWhen(Interruption fault, Host victim, BooleanSupplier condition) {
-    cluster.withResources(
-        fault.needs(),
+    fault.prepared(
+        workload,
         victim,
+        primary,
+        standby,
         () -> {
           if (Wait.until(Interruption.START_TIMEOUT, condition)) {
-            fault.inject(workload, victim, step);
+            fault.inject(workload, victim, standby, step);
           }
         });
   }
@@ -127,7 +132,8 @@ final class Standbys {
       Host victim = fault.victim(cluster, step, standby, standby);
       // Without a quorum, the status may still name the primary as the leader.
       if (!victim.equals(primary)) {
-        cluster.withResources(fault.needs(), victim, () -> fault.inject(workload, victim, step));
+        cluster.withResources(
+            fault.needs(), victim, () -> fault.inject(workload, victim, standby, step));
       }
       awaitPromotion();
     });

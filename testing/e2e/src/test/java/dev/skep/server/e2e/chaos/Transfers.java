@@ -3,19 +3,22 @@ package dev.skep.server.e2e.chaos;
 import static dev.skep.server.e2e.chaos.ChaosCluster.docker;
 import static dev.skep.server.e2e.chaos.ChaosCluster.retryLater;
 
+import dev.skep.server.e2e.chaos.Event.FileCopy;
 import dev.skep.server.e2e.chaos.Event.Leftovers;
 import dev.skep.server.e2e.chaos.Operation.Resource;
 import dev.skep.server.e2e.chaos.Schedule.Step;
 import dev.skep.testbed.Host;
+import dev.skep.testbed.process.Command;
 import dev.skep.testbed.process.Wait;
 import java.io.File;
+import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 
-/** Pushes, moves, and drains, each with a fault that begins in a certain phase of the transfer. */
+/** Transfers of images, volumes, and files, each with a fault that begins in a certain phase. */
 final class Transfers {
   /** The name that makes a schedule favor these operations. */
   static final String FAVOR = "transfer";
@@ -36,6 +39,11 @@ final class Transfers {
 
   /** All combinations of a transfer, a phase, and an interruption. */
   static final List<Operation> ALL = combinations();
+
+  /** Faults on the path of a data connection, for each kind of transfer that uses one. */
+  static final List<Operation> CONNECTION_FAULTS = connectionFaults();
+
+  private static final String COPIED_SIZE = "100M";
 
   /** Makes the copy of the database take several seconds. */
   private static final String BANDWIDTH = "--bwlimit=8M";
@@ -59,13 +67,30 @@ final class Transfers {
   private static List<Operation> combinations() {
     List<Operation> all = new ArrayList<>();
     for (Phase phase : Phase.values()) {
-      for (Interruption interruption : Interruption.values()) {
+      for (Interruption interruption : Interruption.GENERAL) {
         all.add(operation("move", Transfers::move, Resource.MOVES, phase, interruption));
         all.add(operation("push", Transfers::push, Resource.PUSHES, phase, interruption));
       }
       for (Interruption interruption : List.of(Interruption.CLI, Interruption.LEADER)) {
         all.add(operation("drain", Transfers::drain, Resource.MOVES, phase, interruption));
       }
+    }
+    return List.copyOf(all);
+  }
+
+  private static List<Operation> connectionFaults() {
+    List<Operation> all = new ArrayList<>();
+    Phase phase = Phase.COPYING;
+    all.add(operation("push", Transfers::push, Resource.PUSHES, phase, Interruption.CUT));
+    for (Interruption fault : List.of(Interruption.CUT, Interruption.RELAY)) {
+      all.add(operation("move", Transfers::move, Resource.MOVES, phase, fault));
+    }
+    for (Interruption fault : List.of(Interruption.CUT, Interruption.RELAY, Interruption.SOURCE)) {
+      all.add(operation("image load", Transfers::load, Resource.PUSHES, phase, fault));
+      all.add(Standbys.round(fault));
+    }
+    for (Interruption fault : List.of(Interruption.CUT, Interruption.SOURCE, Interruption.TARGET)) {
+      all.add(operation("cp", Transfers::copy, Resource.COPIES, phase, fault));
     }
     return List.copyOf(all);
   }
@@ -80,10 +105,73 @@ final class Transfers {
 
   private void move() {
     Host source = workload.databaseHost();
-    Host target = step.choose(cluster.otherThan(source));
+    Host target = chooseEnd(cluster.otherThan(source));
     List<String> command =
         List.of("volume", "move", "--replace", BANDWIDTH, TIMEOUT, Workload.VOLUME, target.name());
     interruptMove(command, source, target);
+  }
+
+  /** Avoids the leader if it must relay the data. */
+  private Host chooseEnd(List<Host> hosts) {
+    List<Host> candidates = new ArrayList<>(hosts);
+    if (interruption == Interruption.RELAY && hosts.size() > 1) {
+      candidates.remove(cluster.leader());
+    }
+    return step.choose(candidates);
+  }
+
+  /** The source holds a new image. The cluster has not recovered until the target runs it. */
+  private void load() {
+    Pushes.Attempt push = workload.pushes().newImage();
+    var _ =
+        Wait.until(
+            Interruption.START_TIMEOUT,
+            () -> push.run(cluster.availableManager(), _ -> {}).isEmpty() || retryLater());
+    List<Host> holders = push.holders();
+    List<Host> others = cluster.hosts().stream().filter(host -> !holders.contains(host)).toList();
+    if (holders.isEmpty() || others.isEmpty()) {
+      return;
+    }
+    Host target = chooseEnd(others);
+    List<String> command =
+        List.of("apply", "--wait", TIMEOUT, "-f", push.writeStack(target).toString());
+    interruption.interrupt(
+        workload,
+        step,
+        chooseEnd(holders),
+        target,
+        cluster.receivesBulkData(target),
+        fault -> cluster.operate(cluster.availableManager(), command, fault));
+  }
+
+  /** Copies a file into or out of the journal's container, through the manager on another host. */
+  private void copy() {
+    Host node = workload.journal().primary();
+    Host manager = cluster.otherThan(node).getFirst();
+    Path original = workload.shared().resolve("original");
+    Path copy = workload.shared().resolve("copy");
+    Command.of("sh", "-c", "head -c $0 /dev/urandom >\"$1\"", COPIED_SIZE, original.toString())
+        .run()
+        .orThrow();
+    boolean upload = step.choose(List.of(true, false));
+    List<String> command =
+        upload
+            ? List.of("cp", original.toString(), Journal.SERVICE + ":/shared/copy")
+            : List.of("cp", Journal.SERVICE + ":/shared/original", copy.toString());
+    Host target = upload ? node : manager;
+    interruption.interrupt(
+        workload,
+        step,
+        upload ? manager : node,
+        target,
+        cluster.receivesBulkData(target),
+        fault -> {
+          Instant start = Instant.now();
+          boolean confirmed = cluster.operate(manager, command, fault).succeeded();
+          boolean identical =
+              Command.of("cmp", original.toString(), copy.toString()).run().succeeded();
+          workload.recorder().add(new FileCopy(start, confirmed, identical));
+        });
   }
 
   private void drain() {
@@ -176,7 +264,7 @@ final class Transfers {
   }
 
   /** Returns the rsync processes of a host, which belong to moves and to rounds. */
-  static List<ProcessHandle> rsyncProcesses(Host host) {
+  private static List<ProcessHandle> rsyncProcesses(Host host) {
     return host.runningProcesses().stream()
         .filter(process -> process.info().command().orElse("").endsWith("/rsync"))
         .toList();

@@ -98,6 +98,10 @@ final class Workload implements AutoCloseable {
     return recorder;
   }
 
+  Path shared() {
+    return shared;
+  }
+
   Pushes pushes() {
     return pushes;
   }

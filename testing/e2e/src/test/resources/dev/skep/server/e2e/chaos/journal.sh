@@ -2,6 +2,8 @@
 trap exit TERM
 read -r writer </proc/sys/kernel/random/uuid
 count=0
+# Rounds send only the changed blocks of a large file, so the padding makes the entries depend on the redo log.
+[ -e /data/entries ] || printf '%100000s\n' '' >>/data/entries
 while sleep 0.5; do
   entry=$writer/$((count += 1))
   # A full disk can leave a part of a line, so each entry has a separator on both sides.
