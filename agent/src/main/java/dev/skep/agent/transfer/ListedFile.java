@@ -77,11 +77,20 @@ record ListedFile(
   }
 
   static boolean isInsideVolume(String path) {
-    String directory = path + "/";
-    return directory.startsWith(ROOT + "/")
-        && !directory.contains("/../")
-        && !directory.contains("/./")
-        && !directory.contains("//");
+    if (!path.startsWith(ROOT + "/")) {
+      return path.equals(ROOT);
+    }
+    // A pass checks each file several times, also while the service is stopped.
+    for (int start = ROOT.length() + 1; start <= path.length(); ) {
+      int slash = path.indexOf('/', start);
+      int length = (slash < 0 ? path.length() : slash) - start;
+      // This matches an empty component, ".", and "..".
+      if (path.regionMatches(start, "..", 0, length)) {
+        return false;
+      }
+      start += length + 1;
+    }
+    return true;
   }
 
   /** Returns a shortened string in which all but printable ASCII characters are replaced. */

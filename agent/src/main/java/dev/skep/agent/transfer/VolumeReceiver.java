@@ -193,6 +193,8 @@ final class VolumeReceiver {
       throws IOException, InterruptedException {
     sandbox.sort(state.resolve(QUEUE));
     long doneBytes = 0;
+    BackgroundFlusher flusher =
+        new BackgroundFlusher(link::receivedBytes, () -> Libc.syncFileSystem(state.toString()));
     try (NulLines queue = new NulLines(state.resolve(QUEUE))) {
       String line = queue.next();
       while (line != null) {
@@ -239,6 +241,9 @@ final class VolumeReceiver {
         lastKey = key;
         doneBytes += bytes;
       }
+    } finally {
+      // A write error must replace any other failure, so that no checkpoint is saved.
+      flusher.stop();
     }
   }
 

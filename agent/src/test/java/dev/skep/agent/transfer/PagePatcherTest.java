@@ -49,7 +49,18 @@ class PagePatcherTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"/volume/../secret", "/volume/..\0/secret", "/secret", ""})
+  @ValueSource(
+      strings = {
+        "/volume/../secret",
+        "/volume/..\0/secret",
+        "/secret",
+        "",
+        "/volumes",
+        "/volume/",
+        "/volume/..",
+        "/volume/a/./b",
+        "/volume//a"
+      })
   void sourceRejectsAPathOutsideTheVolume(String path) {
     try (PagePatcher patcher = new PagePatcher(link, volume, _ -> {})) {
       assertThatThrownBy(() -> patcher.answer(new ComparePages(path, 0, 1)))
