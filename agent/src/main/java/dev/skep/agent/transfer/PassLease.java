@@ -4,6 +4,8 @@ import dev.skep.agent.transfer.TransferMessage.Accepted;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * A manager's permission to continue a pass whose data it does not relay. Each message of the
@@ -11,7 +13,9 @@ import java.util.concurrent.CompletableFuture;
  */
 final class PassLease {
   /** A manager sends a heartbeat every second, but can share a congested link with the data. */
-  private static final Duration TIMEOUT = Duration.ofSeconds(15);
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
+
+  private static final Logger LOG = LoggerFactory.getLogger(PassLease.class);
 
   private final CompletableFuture<Boolean> confirmed = new CompletableFuture<>();
   private final CompletableFuture<Void> ended = new CompletableFuture<>();
@@ -49,6 +53,11 @@ final class PassLease {
       Duration remaining = TIMEOUT;
       while (remaining.isPositive() && !reader.join(remaining)) {
         remaining = TIMEOUT.minusNanos(System.nanoTime() - renewedAt);
+      }
+      if (!remaining.isPositive()) {
+        LOG.warn(
+            "stopped a volume transfer, because its manager has sent nothing for {} s",
+            TIMEOUT.toSeconds());
       }
     } catch (InterruptedException _) {
       // Ending the lease early is safe.

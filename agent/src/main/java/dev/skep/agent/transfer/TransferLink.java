@@ -124,7 +124,8 @@ public final class TransferLink implements AutoCloseable {
 
   private record HttpError(String message) {}
 
-  TransferLink(SocketChannel channel) {
+  /** Creates a link for a connected, blocking socket. */
+  public TransferLink(SocketChannel channel) {
     this(
         new BufferedInputStream(Channels.newInputStream(channel)),
         Channels.newOutputStream(channel),

@@ -371,7 +371,7 @@ final class Daemon implements AutoCloseable {
                 .map(it -> it.meta().name())
                 .orElse(id.toString()),
         FencingTokens.of(() -> node.cluster().store().state()),
-        (_, _) -> Optional.empty());
+        (first, second) -> node.dataTickets().issue(first, second));
   }
 
   private NodeApiClient daemonClient(Vertx vertx) {
@@ -424,9 +424,7 @@ final class Daemon implements AutoCloseable {
           TransferServer.listen(
               socket,
               new DockerVolumeLocator(settings.engine()),
-              _ -> {
-                throw new IOException("this node has no data connections");
-              },
+              ticket -> node.dataConnector().open(ticket),
               settings.diskLimit());
       resources.push(server);
       return server;

@@ -318,7 +318,10 @@ public final class RsyncTransfer implements VolumeTransfer {
     /** Returns the failure for a frame that does not belong to a successful pass. */
     VolumeException dataFailure(@Nullable TransferMessage message, Peer other) {
       return message instanceof PeerLost(String cause)
-          ? failure("the data connection to node %s failed: %s".formatted(other.name, cause), true)
+          ? new VolumeException(
+              "the data connection between nodes %s and %s failed: %s"
+                  .formatted(name, other.name, sanitize(cause)),
+              true)
           : failure("received an unexpected response", false);
     }
 

@@ -29,12 +29,15 @@ import dev.skep.server.leader.volume.VolumeTransfer.Request;
 import dev.skep.server.leader.volume.VolumeTransfer.Result;
 import dev.skep.testbed.process.Prerequisites;
 import java.io.IOException;
+import java.io.InputStream;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.net.SocketAddress;
+import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;
 import java.nio.channels.FileChannel;
+import java.nio.channels.ServerSocketChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -584,7 +587,7 @@ class RsyncTransferIT {
     });
     String files = python(original, DESCRIBE);
 
-    assertRetryable(() -> pass(Pass.FINAL), "the data connection to node");
+    assertRetryable(() -> pass(Pass.FINAL), "the data connection between nodes");
 
     assertNextPassCopies(files);
   }
@@ -599,7 +602,7 @@ class RsyncTransferIT {
     });
     String files = python(original, DESCRIBE);
 
-    assertRetryable(() -> pass(Pass.LIVE), "the data connection to node");
+    assertRetryable(() -> pass(Pass.LIVE), "the data connection between nodes");
 
     assertNextPassCopies(files);
   }
@@ -659,26 +662,47 @@ class RsyncTransferIT {
 
   @Test
   @Tag("scenario")
-  void passEndsIfItsManagerIsFrozen() throws Exception {
+  void nodeEndsThePassIfItsManagerIsSilent() throws Exception {
     try (TransferLink source = control("a");
         TransferLink target = control("b")) {
       startSlowPass(source, target);
 
-      await().atMost(TIMEOUT).until(() -> connections.openEnds() == 0);
+      // Only the source's lease is renewed, so it outlasts that of the target.
+      while (!(source.read().message() instanceof PeerLost)) {
+        source.send(new Heartbeat());
+        assertThat(Files.size(copy.resolve("big"))).isLessThan(16 * MIB);
+      }
+
+      assertThatThrownBy(() -> response(target)).isInstanceOf(IOException.class);
       awaitNoPrograms();
-      assertThat(Files.size(copy.resolve("big"))).isLessThan(16 * MIB);
     }
   }
 
   @Test
-  @Tag("scenario")
-  void limitedPassOutlastsItsFirstLease() throws Exception {
-    shell(original, "head -c 9M /dev/urandom > big");
+  void managerRenewsBothLeasesAndRejectsDataOnAControlConnection() throws Exception {
+    SocketAddress address = UnixDomainSocketAddress.of(directory.resolve("nodes"));
+    transfer =
+        new RsyncTransfer(
+            _ -> CompletableFuture.completedStage(address),
+            _ -> "a",
+            (term, _) -> term,
+            connections);
+    try (ServerSocketChannel nodes =
+        ServerSocketChannel.open(StandardProtocolFamily.UNIX).bind(address)) {
+      FutureTask<Result> pass = new FutureTask<>(() -> pass(Pass.LIVE));
+      Thread.startVirtualThread(pass);
+      try (TransferLink source = new TransferLink(nodes.accept());
+          TransferLink target = new TransferLink(nodes.accept())) {
+        source.receive(Send.class);
+        source.receive(Heartbeat.class);
+        target.receive(Receive.class);
+        target.receive(Heartbeat.class);
 
-    Result result = transfer.copy(request(Pass.LIVE, 1, MIB / 2), _ -> {});
+        source.sendStream(InputStream.nullInputStream());
 
-    assertThat(result.duration()).isGreaterThan(Duration.ofSeconds(16));
-    assertIdentical();
+        assertThatThrownBy(pass::get).hasMessageContaining("received an unexpected response");
+      }
+    }
   }
 
   private TransferLink control(String node) throws IOException {

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Checks that a transfer at full speed through the leader does not disturb the cluster. */
+/** Checks that a transfer at full speed between two managers does not disturb the cluster. */
 @Tag("scenario")
 class BulkTransferIT {
   private static final int LOG_LINES = 10_000;

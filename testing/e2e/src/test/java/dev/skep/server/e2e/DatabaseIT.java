@@ -182,9 +182,8 @@ class DatabaseIT {
   void moveThatIsKilledHalfwayCanBeRepeated() {
     Host leader = cluster().leader(home);
     Host target = cluster().otherThan(home, leader);
-    // The data passes through the leader's link, so this limit keeps the copy from finishing.
-    leader
-        .exec(
+    // This limit keeps the copy from finishing.
+    home.exec(
             "tc", "qdisc", "add", "dev", "eth0", "root", "tbf", "rate", "8mbit", "burst", "64k",
             "latency", "50ms")
         .orThrow();
@@ -194,7 +193,7 @@ class DatabaseIT {
 
     cluster().bed().hosts().forEach(host -> cluster().daemon(host).kill());
     assertThat(volumesOf(target)).contains("skep-incomplete");
-    leader.exec("tc", "qdisc", "del", "dev", "eth0", "root").orThrow();
+    home.exec("tc", "qdisc", "del", "dev", "eth0", "root").orThrow();
     cluster().restartDaemons();
     awaitHealthyCluster();
 
