@@ -123,13 +123,15 @@ class LayeringTest {
   }
 
   @Test
-  void apiDependsOnlyOnJacksonVavrAndCronUtils() {
+  void apiDependsOnlyOnJacksonVavrCronUtilsAndConscrypt() {
     assertDependsOnlyOn(
         "dev.skep.api",
         "com.fasterxml.jackson.annotation..",
         "tools.jackson..",
         "io.vavr..",
         "com.cronutils..",
+        "org.conscrypt",
+        "javax.crypto..",
         "javax.security.auth.x500..");
   }
 
@@ -330,7 +332,6 @@ class LayeringTest {
         "org.bouncycastle..",
         "com.exceptionfactory.jagged..",
         "com.google.re2j..",
-        "org.conscrypt",
         "org.eclipse.jgit..",
         "org.shredzone.acme4j..",
         "org.apache.sshd..",

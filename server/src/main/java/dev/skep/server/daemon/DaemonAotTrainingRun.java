@@ -13,7 +13,7 @@ public final class DaemonAotTrainingRun {
   /** Runs the daemon until it receives a termination signal. Accepts the same flags as skepd. */
   public static void main(String[] arguments) throws StartupException {
     Settings settings = Settings.read(List.of(arguments), Path.of("/nonexistent"));
-    NativeCryptography.install();
+    Skepd.installNativeCryptography();
     Skepd.serve(new Daemon(settings, _ -> HostNetwork.none()), settings);
   }
 }

@@ -2,6 +2,7 @@ package dev.skep.server.daemon;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
+import dev.skep.api.crypto.NativeCryptography;
 import dev.skep.api.model.Node;
 import dev.skep.api.state.FeatureLevel;
 import dev.skep.api.value.SkepVersion;
@@ -10,6 +11,8 @@ import dev.skep.net.netlink.UnixDatagram;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.Security;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -83,7 +86,7 @@ public final class Skepd {
     if (!settings.simulated()) {
       protectFromOomKiller();
     }
-    NativeCryptography.install();
+    installNativeCryptography();
     settings.httpProxy().installCredentials();
     settings.httpProxy().http().ifPresent(proxy -> LOG.info("HTTP requests use {}", proxy));
     settings.httpProxy().https().ifPresent(proxy -> LOG.info("HTTPS requests use {}", proxy));
@@ -154,6 +157,20 @@ public final class Skepd {
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
+    }
+  }
+
+  /**
+   * Makes the native library the preferred provider of the process, or logs why it is unavailable.
+   */
+  static void installNativeCryptography() {
+    try {
+      Security.insertProviderAt(new NativeCryptography(), 1);
+      LOG.info("native cryptography is enabled");
+    } catch (GeneralSecurityException | LinkageError | RuntimeException e) {
+      LOG.warn(
+          "native cryptography is unavailable, so transfers of volumes and images are slower: {}; reinstall skep on a file system that is not mounted with noexec",
+          e.toString());
     }
   }
 }

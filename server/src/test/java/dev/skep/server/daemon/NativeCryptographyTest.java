@@ -8,6 +8,7 @@ import com.exceptionfactory.jagged.framework.stream.StandardEncryptingChannelFac
 import com.exceptionfactory.jagged.x25519.X25519KeyPairGenerator;
 import com.exceptionfactory.jagged.x25519.X25519RecipientStanzaReaderFactory;
 import com.exceptionfactory.jagged.x25519.X25519RecipientStanzaWriterFactory;
+import dev.skep.api.crypto.NativeCryptography;
 import dev.skep.store.atomix.transport.CipherSuites;
 import dev.skep.testbed.process.Command;
 import dev.skep.testbed.process.ExecResult;
@@ -192,7 +193,7 @@ class NativeCryptographyTest {
     private EchoClient() {}
 
     public static void main(String[] arguments) throws Exception {
-      NativeCryptography.install();
+      Skepd.installNativeCryptography();
       BufferPoolMXBean buffers =
           ManagementFactory.getPlatformMXBeans(BufferPoolMXBean.class).stream()
               .filter(pool -> pool.getName().equals("direct"))

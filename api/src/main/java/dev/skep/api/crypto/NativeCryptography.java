@@ -1,11 +1,10 @@
-package dev.skep.server.daemon;
+package dev.skep.api.crypto;
 
 import java.nio.ByteBuffer;
 import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.security.Provider;
-import java.security.Security;
 import java.util.HexFormat;
 import javax.crypto.Cipher;
 import javax.crypto.spec.IvParameterSpec;
@@ -14,20 +13,17 @@ import org.conscrypt.Conscrypt;
 import org.conscrypt.OpenSSLMessageDigestJDK;
 import org.conscrypt.OpenSSLSignature;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * A security provider with BoringSSL's cipher, digest, and signature for the cluster's TLS. The
- * JDK's implementations are fast only with the optimizing compiler, which {@code skepd} disables.
+ * JDK's implementations are fast only with the optimizing compiler, which skep disables.
  *
  * <p>Conscrypt's own provider would also replace the TLS protocol, keys, and certificates. Its TLS
  * ignores the configured cipher suites and selects AES, which is slow for a peer without the
  * library.
  */
-final class NativeCryptography extends Provider {
+public final class NativeCryptography extends Provider {
   private static final long serialVersionUID = 1;
-  private static final Logger LOG = LoggerFactory.getLogger(NativeCryptography.class);
 
   private static final String CIPHER = "ChaCha20-Poly1305";
   private static final String DIGEST = "SHA-256";
@@ -42,25 +38,13 @@ final class NativeCryptography extends Provider {
    * @throws LinkageError if the library cannot be loaded
    * @throws GeneralSecurityException if it computes a wrong result
    */
-  NativeCryptography() throws GeneralSecurityException {
+  public NativeCryptography() throws GeneralSecurityException {
     super("skep", "1", "Selected algorithms of Conscrypt");
     Conscrypt.checkAvailability();
     add("Cipher", CIPHER, NativeChaCha20::new);
     add("MessageDigest", DIGEST, OpenSSLMessageDigestJDK.SHA256::new);
     add("Signature", "SHA256withECDSA", OpenSSLSignature.SHA256ECDSA::new);
     selfTest();
-  }
-
-  /** Makes this the preferred provider of the process, or logs why it is unavailable. */
-  static void install() {
-    try {
-      Security.insertProviderAt(new NativeCryptography(), 1);
-      LOG.info("native cryptography is enabled");
-    } catch (GeneralSecurityException | LinkageError | RuntimeException e) {
-      LOG.warn(
-          "native cryptography is unavailable, so transfers of volumes and images are slower: {}; reinstall skep on a file system that is not mounted with noexec",
-          e.toString());
-    }
   }
 
   private void selfTest() throws GeneralSecurityException {

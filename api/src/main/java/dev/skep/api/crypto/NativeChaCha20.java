@@ -1,4 +1,4 @@
-package dev.skep.server.daemon;
+package dev.skep.api.crypto;
 
 import java.nio.ByteBuffer;
 import java.util.Queue;
