@@ -1,5 +1,6 @@
 package dev.skep.cli;
 
+import dev.skep.cli.client.ClientCryptography;
 import dev.skep.cli.client.HijackedConnection;
 import dev.skep.cli.command.RootCommand;
 import dev.skep.cli.command.base.Invocation;
@@ -23,6 +24,7 @@ public final class AotTrainingRun {
 
   /** Runs the commands from standard input. Exits with 0 if all of them succeed. */
   public static void main(String[] arguments) throws IOException {
+    ClientCryptography.preload();
     Invocation invocation = Skep.invocation();
     int highestExitCode = 0;
     BufferedReader lines =

@@ -1,5 +1,6 @@
 package dev.skep.cli;
 
+import dev.skep.cli.client.ClientCryptography;
 import dev.skep.cli.command.RootCommand;
 import dev.skep.cli.command.base.InteractiveTerminal;
 import dev.skep.cli.command.base.Invocation;
@@ -21,6 +22,7 @@ public final class Skep {
   public static void main(String[] arguments) {
     // Some libraries use SLF4J, which would print a warning because the CLI has no logging backend.
     System.setProperty("slf4j.internal.verbosity", "ERROR");
+    ClientCryptography.preload();
     int exitCode = RootCommand.run(invocation(), arguments);
     // Returning is faster than System.exit, which searches every JAR for a logging backend.
     if (exitCode != 0 || hasOtherUserThreads()) {

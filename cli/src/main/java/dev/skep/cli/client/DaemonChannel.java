@@ -43,6 +43,9 @@ abstract class DaemonChannel extends InputStream {
    */
   abstract boolean isIdle();
 
+  /** Returns the timeout for reads, unless it has been disabled. */
+  abstract Duration timeout();
+
   /** Changes the timeout for subsequent reads. */
   abstract void setTimeout(Duration timeout) throws IOException;
 

@@ -5,6 +5,7 @@ import dev.skep.api.wire.json.Tree;
 import dev.skep.api.wire.rest.AuditRecord;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
@@ -13,6 +14,13 @@ final class HttpRequestSender {
   private static final String CLOSE = "Connection: close\r\n";
   private static final String UPGRADE = "Connection: Upgrade\r\nUpgrade: tcp\r\n";
   private static final String JSON = "Content-Type: application/json\r\n";
+  private static final byte[] CRLF = {'\r', '\n'};
+
+  /** Maximum size of an uploaded chunk. With its framing, it fits in eight TLS records. */
+  private static final int CHUNK_BYTES = 127 * 1024;
+
+  /** Space for the size of a chunk and two line breaks. */
+  private static final int CHUNK_FRAMING_BYTES = 12;
 
   private HttpRequestSender() {}
 
@@ -58,9 +66,17 @@ final class HttpRequestSender {
       throws IOException {
     String type = "Content-Type: " + mediaType + "\r\n";
     sendHead(channel, "PUT", path, CLOSE + type + "Transfer-Encoding: chunked");
-    byte[] buffer = new byte[DaemonChannel.BUFFER_BYTES];
+    byte[] buffer = new byte[CHUNK_BYTES];
+    ByteBuffer frame = ByteBuffer.allocate(CHUNK_BYTES + CHUNK_FRAMING_BYTES);
     for (int count = content.read(buffer); count >= 0; count = content.read(buffer)) {
-      if (count > 0 && !trySendChunk(channel, buffer, count)) {
+      // Each write is a system call, and at least one TLS record.
+      frame
+          .clear()
+          .put(ascii(Integer.toHexString(count)))
+          .put(CRLF)
+          .put(buffer, 0, count)
+          .put(CRLF);
+      if (count > 0 && !trySendChunk(channel, frame.array(), frame.position())) {
         return HttpResponse.read(channel);
       }
     }
@@ -74,9 +90,7 @@ final class HttpRequestSender {
    */
   private static boolean trySendChunk(DaemonChannel channel, byte[] chunk, int count) {
     try {
-      channel.send(ascii(Integer.toHexString(count) + "\r\n"));
       channel.send(chunk, count);
-      channel.send(ascii("\r\n"));
       return true;
     } catch (IOException e) {
       return false;
@@ -86,17 +100,22 @@ final class HttpRequestSender {
   private static void sendHead(DaemonChannel channel, String method, String path, String headers)
       throws IOException {
     String line = method + " " + path + " HTTP/1.1\r\n";
-    String identity =
-        switch (channel.address()) {
-          case RemoteManager manager ->
-              manager.authorization().map(value -> "Authorization: " + value + "\r\n").orElse("");
-          case DaemonAddress.LocalSocket socket ->
-              socket.sshClient().isEmpty()
-                  ? ""
-                  : AuditRecord.SSH_CLIENT_HEADER + ": " + socket.sshClient() + "\r\n";
-        };
     channel.send(
-        ascii(line + "Host: skepd\r\nUser-Agent: skep\r\n" + identity + headers + "\r\n\r\n"));
+        ascii(
+            line
+                + "Host: skepd\r\nUser-Agent: skep\r\n"
+                + identity(channel.address())
+                + headers
+                + "\r\n\r\n"));
+  }
+
+  private static String identity(DaemonAddress address) {
+    // A pattern switch would add its bootstrap time to every command.
+    if (address instanceof RemoteManager manager) {
+      return manager.authorization().map(value -> "Authorization: " + value + "\r\n").orElse("");
+    }
+    String client = ((DaemonAddress.LocalSocket) address).sshClient();
+    return client.isEmpty() ? "" : AuditRecord.SSH_CLIENT_HEADER + ": " + client + "\r\n";
   }
 
   private static byte[] ascii(String text) {

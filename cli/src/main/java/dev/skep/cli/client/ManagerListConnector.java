@@ -2,11 +2,13 @@ package dev.skep.cli.client;
 
 import dev.skep.api.wire.rest.ErrorResponse;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
@@ -23,6 +25,21 @@ final class ManagerListConnector implements Connector {
 
   /** Time for which a selection is used without another health check. */
   private static final Duration HEALTH_CHECK_INTERVAL = Duration.ofSeconds(1);
+
+  /**
+   * The manager for a request.
+   *
+   * @param checked the open connection of its health check, which saves the request a handshake
+   */
+  private record Selection(Connector manager, Optional<DaemonChannel> checked) {
+    Selection(Connector manager) {
+      this(manager, Optional.empty());
+    }
+
+    DaemonChannel connect() {
+      return checked.orElseGet(manager::connect);
+    }
+  }
 
   private final List<Connector> managers;
   private final LastHostCache lastHost;
@@ -57,9 +74,9 @@ final class ManagerListConnector implements Connector {
 
   @Override
   public DaemonChannel connect() {
-    Connector manager = select(false);
+    Selection selection = select(false);
     try {
-      return manager.connect();
+      return selection.connect();
     } catch (DaemonException e) {
       return select(true).connect();
     }
@@ -75,9 +92,10 @@ final class ManagerListConnector implements Connector {
     return !clock.instant().isBefore(nextCheck);
   }
 
-  private synchronized Connector select(boolean force) {
+  private synchronized Selection select(boolean force) {
     if (force || isHealthCheckDue()) {
-      Connector selected = findManager();
+      Selection selection = findManager();
+      Connector selected = selection.manager();
       boolean isNew = nextCheck.equals(Instant.MIN) || !selected.equals(current);
       if (isNew && !lastHost.hasSamePermissions(managers.indexOf(selected))) {
         warnings.accept(
@@ -87,8 +105,9 @@ final class ManagerListConnector implements Connector {
       }
       current = selected;
       nextCheck = clock.instant().plus(HEALTH_CHECK_INTERVAL);
+      return selection;
     }
-    return current;
+    return new Selection(current);
   }
 
   /**
@@ -97,7 +116,7 @@ final class ManagerListConnector implements Connector {
    * and report its own errors. A host that is not a manager is returned only if that is true of all
    * hosts.
    */
-  private Connector findManager() {
+  private Selection findManager() {
     List<Connector> responding = new ArrayList<>();
     List<String> reasons = new ArrayList<>();
     boolean allForeign = true;
@@ -107,9 +126,9 @@ final class ManagerListConnector implements Connector {
     candidates.addFirst(current);
     for (Connector manager : candidates) {
       try {
-        checkHealth(manager);
+        Selection selection = checkHealth(manager);
         remember(managers.indexOf(manager));
-        return manager;
+        return selection;
       } catch (DaemonException e) {
         if (e.hasCode(ErrorResponse.UNAUTHENTICATED, ErrorResponse.RATE_LIMITED)) {
           throw e; // Every manager would reject the token, and count it as a failed attempt.
@@ -126,14 +145,14 @@ final class ManagerListConnector implements Connector {
       }
     }
     if (nonManagers == managers.size()) {
-      return current;
+      return new Selection(current);
     }
     if (responding.isEmpty()) {
       String code = allForeign ? DaemonException.WRONG_CLUSTER : DaemonException.UNREACHABLE;
       throw new DaemonException(
           ErrorResponse.of(code, "no manager is reachable:\n  " + String.join("\n  ", reasons)));
     }
-    return responding.getFirst();
+    return new Selection(responding.getFirst());
   }
 
   private void remember(int index) {
@@ -161,14 +180,30 @@ final class ManagerListConnector implements Connector {
             : ": " + failure.getMessage());
   }
 
-  private static void checkHealth(Connector manager) {
-    try (DaemonChannel channel = manager.connect()) {
+  private static Selection checkHealth(Connector manager) {
+    DaemonChannel channel = manager.connect();
+    boolean kept = false;
+    try {
+      Duration timeout = channel.timeout();
       channel.setTimeout(HEALTH_CHECK_TIMEOUT);
-      HttpRequestSender.request(channel, "GET", DaemonClient.PREFIX + HEALTH_CHECK_PATH, null)
-          .requireSuccess();
+      HttpResponse response =
+          HttpRequestSender.requestKeepAlive(
+                  channel, "GET", DaemonClient.PREFIX + HEALTH_CHECK_PATH, null)
+              .requireSuccess();
+      if (!response.isKeepAlive()) {
+        return new Selection(manager);
+      }
+      response.body().transferTo(OutputStream.nullOutputStream());
+      channel.setTimeout(timeout);
+      kept = true;
+      return new Selection(manager, Optional.of(channel));
     } catch (IOException e) {
       throw DaemonException.unreachable(
           "connection to " + manager.describeTarget() + " failed: " + e.getMessage());
+    } finally {
+      if (!kept) {
+        channel.disconnect();
+      }
     }
   }
 

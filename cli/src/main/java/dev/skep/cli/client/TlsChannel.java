@@ -9,6 +9,7 @@ import java.net.SocketTimeoutException;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicBoolean;
 import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
 import jdk.net.ExtendedSocketOptions;
 
@@ -22,6 +23,12 @@ final class TlsChannel extends DaemonChannel implements LivenessMonitor.Connecti
   private static final String[] CIPHER_SUITES = {
     "TLS_CHACHA20_POLY1305_SHA256", "TLS_AES_256_GCM_SHA384", "TLS_AES_128_GCM_SHA256"
   };
+
+  /**
+   * The key exchange that every manager prefers. By default, the JDK also generates a P-256 key,
+   * and its first operation on that curve takes as long as a whole local command.
+   */
+  private static final String[] NAMED_GROUPS = {"x25519"};
 
   private final Socket connection;
   private final SSLSocket sslSocket;
@@ -63,7 +70,10 @@ final class TlsChannel extends DaemonChannel implements LivenessMonitor.Connecti
       enableKeepAlive(connection);
       SSLSocket sslSocket =
           (SSLSocket) tls.getSocketFactory().createSocket(connection, host, port, true);
-      sslSocket.setEnabledCipherSuites(CIPHER_SUITES);
+      SSLParameters parameters = sslSocket.getSSLParameters();
+      parameters.setCipherSuites(CIPHER_SUITES);
+      parameters.setNamedGroups(NAMED_GROUPS);
+      sslSocket.setSSLParameters(parameters);
       sslSocket.startHandshake();
       sslSocket.setSoTimeout((int) readTimeout.toMillis());
       return new TlsChannel(connection, sslSocket, connector, readTimeout);
@@ -143,6 +153,11 @@ final class TlsChannel extends DaemonChannel implements LivenessMonitor.Connecti
     } catch (IOException reset) {
       return false;
     }
+  }
+
+  @Override
+  Duration timeout() {
+    return readTimeout;
   }
 
   @Override

@@ -136,7 +136,9 @@ final class TlsConnector implements Connector {
   }
 
   private TlsChannel open(Duration timeout) {
+    ClientCryptography.load();
     try {
+      // A shared context would resume sessions, which skips the certificate checks.
       SSLContext tls = SSLContext.getInstance("TLSv1.3");
       tls.init(
           manager.keys().map(KeyManagerFactory::getKeyManagers).orElse(null),

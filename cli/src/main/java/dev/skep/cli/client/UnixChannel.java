@@ -108,6 +108,11 @@ final class UnixChannel extends DaemonChannel {
   }
 
   @Override
+  Duration timeout() {
+    return timeout;
+  }
+
+  @Override
   void setTimeout(Duration timeout) {
     this.timeout = timeout;
   }

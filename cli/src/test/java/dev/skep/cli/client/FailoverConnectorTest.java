@@ -78,6 +78,11 @@ class FailoverConnectorTest {
     }
 
     @Override
+    Duration timeout() {
+      return Duration.ZERO;
+    }
+
+    @Override
     void setTimeout(Duration timeout) {}
 
     @Override

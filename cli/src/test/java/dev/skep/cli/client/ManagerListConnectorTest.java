@@ -114,4 +114,12 @@ class ManagerListConnectorTest {
       connector.disconnect();
     }
   }
+
+  @Test
+  void requestDoesNotInheritTheTimeoutOfTheHealthCheck(@TempDir Path directory) throws IOException {
+    try (ScriptedDaemon first = manager(directory, "first");
+        DaemonChannel channel = listConnector(List.of(connectorFor(first)), directory).connect()) {
+      assertThat(channel.timeout()).isEqualTo(Duration.ofMinutes(1));
+    }
+  }
 }

@@ -93,7 +93,10 @@ class DistributionIT {
                       "env", "JAVA_TOOL_OPTIONS=-Xlog:gc", unpacked + "/bin/skep", "--version")))
           .as("JVM log messages in the output")
           .doesNotContain("Using Serial");
-      assertPortableCliWorks(socket);
+      String token = manager.skep("token", "create", "cli", "--role=viewer").orThrow().text();
+      assertThat(loaded(cliClassLog, "sun.security.ssl.")).isEmpty();
+      assertHttpsStartsQuickly(manager.listen, token);
+      assertPortableCliWorks(socket, manager.listen, token);
     }
     assertThat(loaded(workerClassLog, "io.atomix.")).isEmpty();
     assertThat(loaded(workerClassLog, "dev.skep.controllers.runtime.")).isEmpty();
@@ -112,8 +115,26 @@ class DistributionIT {
     assertThat(cacheHitRatio(workerClassLog)).isGreaterThan(MIN_CACHE_HIT_RATIO);
   }
 
+  private static void assertHttpsStartsQuickly(String address, String token) throws Exception {
+    Path log = files.resolve("https.classes");
+    String options = "JAVA_TOOL_OPTIONS=" + classLoggingOption(log);
+    List<String> skep = List.of("env", "XDG_CONFIG_HOME=" + files, options, unpacked + "/bin/skep");
+    Command.of(skep, "context", "create", "remote", "-H", "https://" + address, "--token-stdin")
+        .withInput(token)
+        .run()
+        .orThrow();
+    Command.of(skep, "context", "use", "remote").run().orThrow();
+
+    assertThat(Command.of(skep, "node", "ls").run().orThrow().stderr()).doesNotContain("warning");
+    assertThat(Files.readAllLines(log))
+        .anyMatch(line -> line.contains("NativeChaCha20 source: shared objects file"))
+        .as("the JDK's table for P-256")
+        .noneMatch(line -> line.contains("Secp256R1GeneratorMontgomeryMultiplier"));
+  }
+
   /** Unpacks skep-cli.zip, and runs its launcher through a relative symbolic link. */
-  private static void assertPortableCliWorks(String socket) throws Exception {
+  private static void assertPortableCliWorks(String socket, String address, String token)
+      throws Exception {
     Path directory = files.resolve("my laptop");
     run(List.of("../packaging/assemble-cli", directory.toString()));
     try (ZipFile zip = ZipFile.builder().setPath(directory.resolve("skep-cli.zip")).get()) {
@@ -131,6 +152,12 @@ class DistributionIT {
     assertThat(run(List.of(skep, "service", "ls", socket)))
         .contains("all_web")
         .doesNotContainPattern(JVM_MESSAGE);
+    assertThat(
+            run(
+                List.of(
+                    "env", "SKEP_TOKEN=" + token, skep, "node", "ls", "-H", "https://" + address)))
+        .contains("Leader")
+        .doesNotContain("warning");
     assertThat(run(List.of("env", "JAVA_HOME=/missing", skep), 1)).contains("requires Java 25");
     assertThat(directory.resolve("skep-cli/bin/skep.cmd")).content().startsWith("@echo off\r\n");
   }

@@ -72,6 +72,16 @@ class CliTokenTransportTest {
   }
 
   @Test
+  void healthCheckAndRequestShareOneConnection() {
+    String manager = serve(authority.tls(NODE, Role.MANAGER));
+
+    run(environment(manager, "https://127.0.0.1:1"), "service", "rm", "a").orThrow();
+
+    assertThat(authorizations).hasSize(2);
+    assertThat(connections).hasValue(1);
+  }
+
+  @Test
   void doesNotSendTokenToWorkerOrAnotherCluster() {
     String worker = serve(authority.tls(NODE, Role.WORKER));
     String foreign = serve(new TestCertificateAuthority(CLUSTER).tls(NODE, Role.MANAGER));

@@ -56,6 +56,7 @@ public final class CliBenchmark {
 
   private void run(UnreachableHost unreachable) throws IOException {
     String token = manager.skep("token", "create", "bench", "--role=viewer").orThrow().stdout();
+    createContext("single", token, manager.listen);
     // Both contexts have two hosts, so that both run the health check of the first request.
     createContext("normal", token, manager.listen, unreachable.address());
     createContext("degraded", token, unreachable.address(), manager.listen);
@@ -63,10 +64,15 @@ public final class CliBenchmark {
     String socket = "--socket=" + manager.socket;
     TimedCommand list = add(distribution, "node ls " + socket, 0);
     List<Comparison> comparisons = new ArrayList<>();
+    String remote = "node ls --context=single";
+    TimedCommand remoteList = add(distribution, remote, 0);
+    comparisons.add(new Comparison("node ls over HTTPS / local", remoteList, list));
     String base = System.getProperty("skep.base");
     if (base != null) {
       comparisons.add(
           new Comparison("node ls / other build", list, add(base, "node ls " + socket, 0)));
+      comparisons.add(
+          new Comparison("node ls over HTTPS / other build", remoteList, add(base, remote, 0)));
     }
     for (String option : List.of("--version", "--help")) {
       comparisons.add(new Comparison(option + " / node ls", add(distribution, option, 0), list));
@@ -90,9 +96,12 @@ public final class CliBenchmark {
     comparisons.forEach(Comparison::report);
   }
 
-  private void createContext(String name, String token, String first, String second) {
-    String line = "context create %s -H https://%s -H https://%s --token-stdin";
-    skep(distribution, line.formatted(name, first, second)).withInput(token).run(TIMEOUT).orThrow();
+  private void createContext(String name, String token, String... hosts) {
+    String line = "context create %s -H https://%s --token-stdin";
+    skep(distribution, line.formatted(name, String.join(" -H https://", hosts)))
+        .withInput(token)
+        .run(TIMEOUT)
+        .orThrow();
   }
 
   private TimedCommand add(String home, String line, int exitCode) {
