@@ -40,6 +40,9 @@ final class BlobCache implements AutoCloseable {
   /** The size that a smaller file counts as, which limits the number of files to 8,192. */
   private static final long MIN_FILE_BYTES = 256 << 10;
 
+  /** Buffer size for copying a layer. Reads of this size bypass the buffers of the streams. */
+  private static final int COPY_BYTES = 256 << 10;
+
   private final Invocation invocation;
   private final Path directory;
   private final Optional<Closeable> lock;
@@ -152,7 +155,10 @@ final class BlobCache implements AutoCloseable {
   Path spool(InputStream content) throws IOException {
     Path file = createTempFile();
     try (OutputStream out = Files.newOutputStream(file)) {
-      content.transferTo(out);
+      byte[] buffer = new byte[COPY_BYTES];
+      for (int count = content.read(buffer); count >= 0; count = content.read(buffer)) {
+        out.write(buffer, 0, count);
+      }
     } catch (IOException e) {
       throw new IOException("cannot copy a layer to " + directory + ": " + e.getMessage(), e);
     }

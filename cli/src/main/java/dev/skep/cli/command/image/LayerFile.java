@@ -1,5 +1,6 @@
 package dev.skep.cli.command.image;
 
+import dev.skep.cli.client.ClientCryptography;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -23,7 +24,8 @@ record LayerFile(String diffId, Path file, boolean temporary) {
   /** The number of blocks that predict the effect of compression. */
   private static final int SAMPLES = 16;
 
-  private static final double MAX_COMPRESSED_RATIO = 0.9;
+  /** The size from which hashing with the JDK takes longer than loading the native library. */
+  private static final long NATIVE_HASH_BYTES = 8 << 20;
 
   /** The format of a layer's file. */
   enum Compression {
@@ -49,17 +51,18 @@ record LayerFile(String diffId, Path file, boolean temporary) {
     if (size <= (long) SAMPLES * BUFFER_BYTES) {
       return true;
     }
-    byte[] samples = new byte[SAMPLES * BUFFER_BYTES];
+    byte[] sample = new byte[BUFFER_BYTES];
+    long compressed = 0;
     try (RandomAccessFile in = new RandomAccessFile(file.toFile(), "r")) {
       for (int i = 0; i < SAMPLES; i++) {
         in.seek(size / SAMPLES * i);
-        in.readFully(samples, i * BUFFER_BYTES, BUFFER_BYTES);
+        in.readFully(sample);
+        try (InputStream gzip = new GzipStream(new ByteArrayInputStream(sample))) {
+          compressed += gzip.transferTo(OutputStream.nullOutputStream());
+        }
       }
     }
-    try (InputStream gzip = new GzipStream(new ByteArrayInputStream(samples))) {
-      return gzip.transferTo(OutputStream.nullOutputStream())
-          < samples.length * MAX_COMPRESSED_RATIO;
-    }
+    return compressed < GzipStream.MAX_COMPRESSED_RATIO * SAMPLES * BUFFER_BYTES;
   }
 
   /** Returns whether the file can be read, and matches the diff ID. */
@@ -73,6 +76,9 @@ record LayerFile(String diffId, Path file, boolean temporary) {
 
   /** Computes the diff ID of a plain or gzipped layer. */
   static String diffIdOf(Path file) throws IOException {
+    if (Files.size(file) >= NATIVE_HASH_BYTES) {
+      ClientCryptography.load();
+    }
     boolean gzip = Compression.of(file) == Compression.GZIP;
     try (InputStream stored = Files.newInputStream(file);
         InputStream plain = gzip ? new GZIPInputStream(stored, BUFFER_BYTES) : stored) {

@@ -9,6 +9,7 @@ import dev.skep.cli.client.ScriptedDaemon;
 import dev.skep.cli.command.RootCommand;
 import dev.skep.cli.command.base.Invocation;
 import dev.skep.cli.command.image.FakeDocker.Engine;
+import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -18,6 +19,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.time.Instant;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -28,6 +30,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.zip.GZIPInputStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -329,6 +332,23 @@ class ImageCommandsTest {
     new Random(1).nextBytes(content);
     Files.write(layer.file(), content);
     assertThat(layer.isCompressible()).isFalse();
+  }
+
+  @Test
+  void compressionPausesForContentThatDoesNotShrink() throws IOException {
+    // Each byte has seven and a half random bits, so compression would save about 5%.
+    byte[] dense = new byte[4 << 20];
+    Random random = new Random(1);
+    for (int i = 0; i < dense.length; i++) {
+      dense[i] = (byte) random.nextInt(180);
+    }
+    assertThat(FakeDocker.gzip(dense).length).isGreaterThan(dense.length / 100 * 98);
+
+    byte[] mixed = Arrays.copyOf(dense, 3 * dense.length + 1);
+    byte[] compressed = FakeDocker.gzip(mixed);
+    assertThat(compressed.length).isLessThan(dense.length + (1 << 20));
+    assertThat(new GZIPInputStream(new ByteArrayInputStream(compressed)).readAllBytes())
+        .isEqualTo(mixed);
   }
 
   @Test
