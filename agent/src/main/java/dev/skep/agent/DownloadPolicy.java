@@ -21,6 +21,13 @@ record DownloadPolicy(DiskLimit limit) {
   private static final long MAX_MARGIN_BYTES = 1536L << 20;
   private static final long MAX_MARGIN_INODES = 50_000;
 
+  // These rates are several times those at which an engine unpacks an image.
+  private static final long MAX_BYTES_PER_MILLI = 4L << 20;
+  private static final long MAX_INODES_PER_MILLI = 500;
+
+  private static final long MIN_CHECK_MILLIS = 20;
+  private static final long MAX_CHECK_MILLIS = 2_000;
+
   /**
    * A download that did not fit.
    *
@@ -45,6 +52,15 @@ record DownloadPolicy(DiskLimit limit) {
   /** Returns whether no download may begin or continue. */
   boolean isFull(DiskUsage disk) {
     return disk.free() < marginBytes(disk) || disk.freeInodes() < marginInodes(disk);
+  }
+
+  /** Returns the time until the next measurement, in which downloads cannot reach the margin. */
+  Duration checkInterval(DiskUsage disk) {
+    long millis = (disk.free() - marginBytes(disk)) / MAX_BYTES_PER_MILLI;
+    if (disk.usedInodes() + disk.freeInodes() > 0) {
+      millis = Math.min(millis, (disk.freeInodes() - marginInodes(disk)) / MAX_INODES_PER_MILLI);
+    }
+    return Duration.ofMillis(Math.clamp(millis, MIN_CHECK_MILLIS, MAX_CHECK_MILLIS));
   }
 
   ImageSpaceView space(DiskUsage disk) {

@@ -15,15 +15,18 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** Downloads images within the limits of the {@link DownloadPolicy}. Thread-safe. */
 final class ImageDownloader {
-  /** Interval between measurements during a download. An engine can unpack 1 GB in a second. */
+  /** Interval between measurements while a canceled download releases its space. */
   private static final Duration CHECK_INTERVAL = Duration.ofMillis(20);
 
   /** Maximum number of intervals to wait for the engine to delete partial layers. */
@@ -168,8 +171,15 @@ final class ImageDownloader {
       Attempt attempt, Download download, DiskUsage disk, @Nullable Failure previous, boolean last)
       throws RuntimeFailure, InterruptedException {
     String cause = "";
+    AtomicReference<Duration> interval = new AtomicReference<>(policy.checkInterval(disk));
+    BooleanSupplier diskFull =
+        () -> {
+          Optional<DiskUsage> current = disk();
+          current.map(policy::checkInterval).ifPresent(interval::set);
+          return current.filter(policy::isFull).isPresent();
+        };
     try {
-      if (download.runUntil(() -> disk().filter(policy::isFull).isPresent(), CHECK_INTERVAL)) {
+      if (download.runUntil(diskFull, () -> Objects.requireNonNull(interval.get()))) {
         failures.remove(attempt.image);
         return Outcome.DOWNLOADED;
       }

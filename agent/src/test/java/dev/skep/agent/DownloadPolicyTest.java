@@ -27,6 +27,14 @@ class DownloadPolicyTest {
   }
 
   @Test
+  void diskIsMeasuredOftenOnlyNearTheMargin() {
+    assertThat(POLICY.checkInterval(disk(20_000, 10_000))).hasSeconds(2);
+    assertThat(POLICY.checkInterval(disk(20_000, 1_000))).hasMillis(100);
+    assertThat(POLICY.checkInterval(disk(20_000, 610))).hasMillis(20);
+    assertThat(POLICY.checkInterval(new DiskUsage(0, 1L << 40, 95_000, 5_000))).hasMillis(20);
+  }
+
+  @Test
   void diskWithoutInodesIsFull() {
     assertThat(POLICY.isFull(new DiskUsage(0, 1L << 30, 9_600, 400))).isFalse();
     assertThat(POLICY.space(new DiskUsage(0, 1L << 30, 9_800, 200)))

@@ -84,7 +84,7 @@ record DockerContainerRunner(
       try {
         // This host's own credentials are not used, because they must not reach other nodes.
         Download pull = () -> new ImagePuller(engine).pull(name, credentials, () -> "");
-        if (diskFull.getAsBoolean() || !pull.runUntil(diskFull, POLL_INTERVAL)) {
+        if (diskFull.getAsBoolean() || !pull.runUntil(diskFull, () -> POLL_INTERVAL)) {
           new DockerImageStore(engine, null).discardPartialDownloads();
           throw new RuntimeFailure.Rejected(
               "image %s does not fit on the node's disk; free space and try again"

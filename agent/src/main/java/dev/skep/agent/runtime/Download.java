@@ -6,6 +6,7 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 
 /** A transfer of an image into an engine. */
 @FunctionalInterface
@@ -17,9 +18,10 @@ public interface Download {
    * Runs the transfer on another thread, and cancels it when the disk is nearly full.
    *
    * @param diskFull is called on the caller's thread after each interval
+   * @param interval supplies the time until the next check
    * @return false if the transfer was canceled
    */
-  default boolean runUntil(BooleanSupplier diskFull, Duration interval)
+  default boolean runUntil(BooleanSupplier diskFull, Supplier<Duration> interval)
       throws RuntimeFailure, InterruptedException {
     FutureTask<Boolean> transfer =
         new FutureTask<>(() -> {
@@ -30,7 +32,7 @@ public interface Download {
     try {
       while (true) {
         try {
-          return transfer.get(interval.toNanos(), TimeUnit.NANOSECONDS);
+          return transfer.get(interval.get().toNanos(), TimeUnit.NANOSECONDS);
         } catch (TimeoutException _) {
           if (diskFull.getAsBoolean() && transfer.cancel(true)) {
             return false;
