@@ -2757,6 +2757,66 @@ paths:
             application/json:
               schema: { type: object }
         default: { $ref: "#/components/responses/Error" }
+  /node/images/send:
+    post:
+      tags: [images]
+      operationId: sendNodeBlobs
+      summary: Serve blobs to another node over a data connection
+      description: >-
+        Managers send this request to a node, and its bodies are internal. It requires the `admin` role. Closing the
+        connection cancels the transfer.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: { type: object }
+      responses:
+        "200":
+          description: The other node has disconnected.
+          content:
+            application/json:
+              schema: { type: object }
+        default: { $ref: "#/components/responses/Error" }
+  /node/images/receive:
+    post:
+      tags: [images]
+      operationId: receiveNodeBlob
+      summary: Store a blob from a data connection
+      description: >-
+        Managers send this request to a node, and its bodies are internal. It requires the `admin` role. Closing the
+        connection cancels the transfer.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: { type: object }
+      responses:
+        "200":
+          description: The blob is verified and on disk.
+          content:
+            application/json:
+              schema: { type: object }
+        default: { $ref: "#/components/responses/Error" }
+  /node/images/load:
+    post:
+      tags: [images]
+      operationId: loadNodeImage
+      summary: Load an image into this node's Docker Engine
+      description: >-
+        Managers send this request to a node, and its bodies are internal. It requires the `admin` role. Closing the
+        connection cancels the transfer.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: { type: object }
+      responses:
+        "200":
+          description: The outcome of the attempt.
+          content:
+            application/json:
+              schema: { type: object }
+        default: { $ref: "#/components/responses/Error" }
   /node/images/blobs/{digest}:
     get:
       tags: [images]

@@ -1,6 +1,9 @@
 package dev.skep.server.daemon;
 
 import dev.skep.agent.ImageSpace;
+import dev.skep.agent.data.DataConnection;
+import dev.skep.agent.data.DataTicket;
+import dev.skep.agent.docker.DockerImageArchiveStore;
 import dev.skep.agent.docker.DockerVolumeLocator;
 import dev.skep.agent.docker.TaskSocket;
 import dev.skep.agent.runtime.ImageArchiveStore;
@@ -13,6 +16,7 @@ import dev.skep.api.util.Futures;
 import dev.skep.api.value.SkepVersion;
 import dev.skep.api.wire.rest.ImageSpaceView;
 import dev.skep.server.audit.FileAuditLog;
+import dev.skep.server.cluster.data.DataTickets;
 import dev.skep.server.cluster.membership.MemberFiles;
 import dev.skep.server.cluster.membership.NodeEnvironment;
 import dev.skep.server.cluster.membership.lifecycle.NodeDaemon;
@@ -30,7 +34,7 @@ import dev.skep.server.leader.alert.ProblemSource;
 import dev.skep.server.leader.git.GitClient;
 import dev.skep.server.leader.image.FileLayerStore;
 import dev.skep.server.leader.image.ImageConnector;
-import dev.skep.server.leader.image.LayerStore;
+import dev.skep.server.leader.image.ImageNode;
 import dev.skep.server.leader.image.LocalLayers;
 import dev.skep.server.leader.volume.FencingTokens;
 import dev.skep.server.leader.volume.NodeCaptures;
@@ -146,7 +150,13 @@ final class Daemon implements AutoCloseable {
       GitClient git = new GitClient(settings.httpProxy());
       SecureRandom random = new SecureRandom();
       Optional<LocalLayers> layers =
-          Optional.of(new LocalLayers(layerStore(settings), this::isSelf));
+          Optional.of(
+              new LocalLayers(
+                  layerStore(settings),
+                  this::isSelf,
+                  () -> runtime.engineAddress().map(this::localImages),
+                  this::openData,
+                  this::issueTickets));
       RsyncTransfer transfer = volumeTransfer();
       StandardLeaderTasks tasks =
           new StandardLeaderTasks(
@@ -336,8 +346,21 @@ final class Daemon implements AutoCloseable {
     return endpoints.engineImages(node);
   }
 
-  private LayerStore layersOf(Id node) {
+  private ImageArchiveStore localImages(EngineAddress engine) {
+    return new DockerImageArchiveStore(
+        engine.toUri(), () -> Optional.ofNullable(node.localStatus().imageSpace()));
+  }
+
+  private ImageNode layersOf(Id node) {
     return endpoints.remoteLayers(node);
+  }
+
+  private DataConnection openData(DataTicket ticket) throws IOException, InterruptedException {
+    return node.dataConnector().open(ticket);
+  }
+
+  private Optional<DataTickets.Pair> issueTickets(Id first, Id second) {
+    return node.dataTickets().issue(first, second);
   }
 
   private boolean isSelf(Id id) {

@@ -91,11 +91,11 @@ public record StandardLeaderTasks(
       Id node, ClusterAccess cluster, InstantSource clock, Function<ClusterState, Backup> export) {
     AutoscaleTask autoscaler = new AutoscaleTask(load, clock);
     RouteHealthTask routes = new RouteHealthTask(load::recentRequests, clock);
-    ImageTransferTask transfers = new ImageTransferTask(images);
     NotificationTask notifications = new NotificationTask(vertx, httpProxy, clock);
     HeartbeatTask heartbeats = new HeartbeatTask(vertx, httpProxy, clock, System::nanoTime);
     VolumeMoveTask moves = new VolumeMoveTask(volumes, transfer, standbyCopies);
     ImageReplicationTask replication = new ImageReplicationTask(images, clock);
+    ImageTransferTask transfers = new ImageTransferTask(images, replication::requestCheck);
     LeaderTaskRunner runner =
         new LeaderTaskRunner(
             cluster,

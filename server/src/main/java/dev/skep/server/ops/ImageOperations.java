@@ -12,10 +12,13 @@ import dev.skep.api.wire.rest.LayerStoreView;
 import dev.skep.api.wire.rest.LayerStoreView.Blob;
 import dev.skep.api.wire.rest.PushedImageView;
 import dev.skep.api.wire.rest.StoredImageView;
+import dev.skep.server.cluster.tunnel.UnreachableException;
 import dev.skep.server.leader.image.ClusterImages;
 import dev.skep.server.leader.image.ImageConnector;
 import dev.skep.server.leader.image.LayerStore;
 import dev.skep.server.leader.image.LayerStore.Client;
+import dev.skep.server.leader.image.LayerTransfers;
+import dev.skep.server.leader.image.LocalLayers;
 import java.io.IOException;
 import java.io.InputStream;
 import java.time.Duration;
@@ -24,6 +27,7 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
@@ -69,6 +73,12 @@ public final class ImageOperations {
     T run(LayerStore store) throws IOException;
   }
 
+  /** A blocking transfer of this node. */
+  @FunctionalInterface
+  public interface TransferCall<T> {
+    T run(LayerTransfers transfers) throws IOException, InterruptedException;
+  }
+
   ImageOperations(
       Authorizer authorizer, ImageConnector connector, Limits limits, InstantSource clock) {
     this.authorizer = authorizer;
@@ -90,7 +100,7 @@ public final class ImageOperations {
   }
 
   /**
-   * Verifies a layer and stores it on one node.
+   * Verifies a layer and stores it on at least one node.
    *
    * @param size an upper estimate of the content's size in bytes, as a decimal number
    * @param content a plain or gzipped tar archive, which the caller must close afterward
@@ -183,21 +193,43 @@ public final class ImageOperations {
 
   /** Calls this node's layer store on another thread. Managers do so through a tunnel. */
   public <T> CompletionStage<T> onLocalStore(LocalCall<T> call) {
+    LayerStore store = local().store();
+    return start(() -> call.run(store), new CompletableFuture<>());
+  }
+
+  /**
+   * Runs a transfer of this node on another thread.
+   *
+   * @param disconnected completes when the manager's connection ends, which cancels the transfer
+   */
+  public <T> CompletionStage<T> transfer(TransferCall<T> call, CompletionStage<?> disconnected) {
+    LayerTransfers transfers = local().transfers();
+    return start(() -> call.run(transfers), disconnected);
+  }
+
+  private LocalLayers local() {
     authorizer.node(Permission.NODE_ENGINE);
-    LayerStore store =
-        connector
-            .local()
-            .orElseThrow(() -> Rejection.unsupported("this node has no layer store"))
-            .store();
+    return connector
+        .local()
+        .orElseThrow(() -> Rejection.unsupported("this node has no layer store"));
+  }
+
+  private static <T> CompletionStage<T> start(Callable<T> call, CompletionStage<?> canceled) {
     return CompletableFuture.supplyAsync(
         () -> {
           try {
-            return call.run(store);
+            return call.call();
+          } catch (LayerTransfers.ConnectionLostException e) {
+            throw new UnreachableException(String.valueOf(e.getMessage()));
           } catch (IOException e) {
             throw Rejection.failedPrecondition(String.valueOf(e.getMessage()));
+          } catch (InterruptedException e) {
+            throw Rejection.failedPrecondition("the transfer was canceled");
+          } catch (Exception e) {
+            throw new CompletionException(e);
           }
         },
-        Thread::startVirtualThread);
+        task -> canceled.thenRun(Thread.startVirtualThread(task)::interrupt));
   }
 
   private <T> CompletionStage<T> run(

@@ -20,7 +20,7 @@ import dev.skep.server.engineproxy.EngineAddress;
 import dev.skep.server.engineproxy.EngineAddressResolver;
 import dev.skep.server.httpclient.HttpProxySettings;
 import dev.skep.server.leader.image.ImageConnector;
-import dev.skep.server.leader.image.LayerStore;
+import dev.skep.server.leader.image.ImageNode;
 import dev.skep.server.leader.image.LocalLayers;
 import dev.skep.server.leader.image.RemoteLayerStore;
 import dev.skep.server.leader.volume.NodeVolumes;
@@ -91,8 +91,9 @@ public record NodeEndpoints(
    *
    * @throws UnreachableException if the node is unknown or down
    */
-  public LayerStore remoteLayers(Id node) {
-    return new RemoteLayerStore(engineUri(daemons, node));
+  public ImageNode remoteLayers(Id node) {
+    RemoteLayerStore remote = new RemoteLayerStore(engineUri(daemons, node));
+    return new ImageNode(remote, remote);
   }
 
   /**

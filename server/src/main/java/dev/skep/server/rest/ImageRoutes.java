@@ -5,12 +5,15 @@ import dev.skep.api.wire.codec.ApiCodec;
 import dev.skep.api.wire.rest.ImageCheckRequest;
 import dev.skep.api.wire.rest.ImagePushRequest;
 import dev.skep.api.wire.rest.LayerQuery;
-import dev.skep.api.wire.rest.LayerStoreView.Blob;
 import dev.skep.api.wire.rest.LayerStoreView.Image;
 import dev.skep.api.wire.rest.PushedImageView;
 import dev.skep.server.engineproxy.EngineProxy;
 import dev.skep.server.http.HttpExchanges;
 import dev.skep.server.leader.image.LayerStore;
+import dev.skep.server.leader.image.LayerTransfers;
+import dev.skep.server.leader.image.LayerTransfers.Load;
+import dev.skep.server.leader.image.LayerTransfers.Receive;
+import dev.skep.server.leader.image.LayerTransfers.Send;
 import dev.skep.server.ops.ImageOperations.LocalCall;
 import dev.skep.server.rest.ApiRoute.Command;
 import dev.skep.server.rest.ApiRoute.Stream;
@@ -22,9 +25,11 @@ import io.vertx.core.http.HttpServerResponse;
 import io.vertx.ext.web.RoutingContext;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -33,6 +38,9 @@ import java.util.function.Function;
 final class ImageRoutes {
   /** Fits the largest image configuration in Base64. */
   private static final long MAX_PUSH_BYTES = 768 * 1024;
+
+  /** Fits the largest configuration, and the plan for its layers. */
+  private static final int MAX_TRANSFER_REQUEST_BYTES = 1024 * 1024;
 
   private static final int CHUNK_BYTES = 256 * 1024;
 
@@ -93,7 +101,48 @@ final class ImageRoutes {
             HttpMethod.POST,
             "/node/images/remove",
             (context, store) -> store.remove(context.body(Image.class))),
-        action(HttpMethod.POST, "/node/images/maintain", (_, store) -> store.maintain()));
+        action(HttpMethod.POST, "/node/images/maintain", (_, store) -> store.maintain()),
+        transfer(
+            "/node/images/send",
+            (node, body) -> {
+              node.send(decode(body, Send.class));
+              return Map.of();
+            }),
+        transfer(
+            "/node/images/receive",
+            (node, body) -> {
+              node.receive(decode(body, Receive.class));
+              return Map.of();
+            }),
+        transfer("/node/images/load", (node, body) -> node.load(decode(body, Load.class))));
+  }
+
+  @FunctionalInterface
+  private interface TransferAction {
+    Object run(LayerTransfers node, InputStream body) throws IOException, InterruptedException;
+  }
+
+  /** Creates a route whose transfer ends with the request's connection. */
+  private static Stream transfer(String path, TransferAction action) {
+    return new Stream(
+        HttpMethod.POST,
+        path,
+        context -> {
+          CompletableFuture<Boolean> ended = new CompletableFuture<>();
+          context.routing().addEndHandler(_ -> ended.complete(true));
+          receive(
+              context,
+              body -> context.ops().images().transfer(node -> action.run(node, body), ended));
+        });
+  }
+
+  private static <T extends Record> T decode(InputStream body, Class<T> type) throws IOException {
+    try {
+      return ApiCodec.decodeUntrusted(
+          new String(body.readNBytes(MAX_TRANSFER_REQUEST_BYTES), StandardCharsets.UTF_8), type);
+    } catch (IllegalArgumentException e) {
+      throw ApiException.invalid("invalid request body: " + e.getMessage());
+    }
   }
 
   @FunctionalInterface
@@ -134,10 +183,10 @@ final class ImageRoutes {
   }
 
   private static void receive(
-      RequestContext context, Function<InputStream, CompletionStage<Blob>> receiver) {
+      RequestContext context, Function<InputStream, CompletionStage<?>> receiver) {
     RoutingContext routing = context.routing();
     RequestBodyStream body = RequestBodyStream.of(routing.request());
-    CompletionStage<Blob> stored;
+    CompletionStage<?> stored;
     try {
       stored = receiver.apply(body);
     } catch (RuntimeException e) {

@@ -2,8 +2,8 @@ package dev.skep.server.rest;
 
 import io.vertx.core.Context;
 import io.vertx.core.Vertx;
+import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpServerRequest;
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InterruptedIOException;
@@ -26,13 +26,17 @@ final class RequestBodyStream extends InputStream {
   /** Number of chunks that are received while the reader processes earlier ones. */
   private static final int READ_AHEAD = 16;
 
-  private static final byte[] END = {};
+  private static final Buffer END = Buffer.buffer(0);
 
   private final HttpServerRequest request;
   private final Context context = Vertx.currentContext();
-  private final BlockingQueue<byte[]> chunks = new LinkedBlockingQueue<>();
-  private ByteArrayInputStream chunk = new ByteArrayInputStream(END);
-  private boolean started;
+  private final BlockingQueue<Buffer> chunks = new LinkedBlockingQueue<>();
+  private Buffer chunk = END;
+  private int position;
+
+  /** The number of chunks that were requested and have not been taken from the queue. */
+  private int requested;
+
   private boolean ended;
 
   private RequestBodyStream(HttpServerRequest request) {
@@ -44,7 +48,7 @@ final class RequestBodyStream extends InputStream {
     RequestBodyStream stream = new RequestBodyStream(request);
     request
         .pause()
-        .handler(buffer -> stream.chunks.add(buffer.getBytes()))
+        .handler(stream.chunks::add)
         .endHandler(_ -> stream.chunks.add(END))
         .exceptionHandler(_ -> stream.chunks.add(END));
     return stream;
@@ -52,25 +56,38 @@ final class RequestBodyStream extends InputStream {
 
   @Override
   public int read() throws IOException {
-    return fill() ? chunk.read() : -1;
+    return fill() ? chunk.getUnsignedByte(position++) : -1;
   }
 
   @Override
   public int read(byte[] target, int offset, int length) throws IOException {
-    return fill() ? chunk.read(target, offset, length) : -1;
+    int total = 0;
+    // TLS delivers small chunks, and each read costs its caller a system call.
+    while (total < length && (total == 0 || !chunks.isEmpty()) && fill()) {
+      int count = Math.min(length - total, chunk.length() - position);
+      chunk.getBytes(position, position + count, target, offset + total);
+      position += count;
+      total += count;
+    }
+    return total == 0 && ended ? -1 : total;
   }
 
   /** Waits for unread bytes, and returns false at the end of the body. */
   @SuppressWarnings("ReferenceEquality") // END is a sentinel.
   private boolean fill() throws IOException {
-    while (!ended && chunk.available() == 0) {
-      int demand = started ? 1 : READ_AHEAD;
-      started = true;
-      context.runOnContext(_ -> request.fetch(demand));
+    while (!ended && position == chunk.length()) {
+      // Each request wakes up the event loop, so it covers several chunks.
+      if (requested <= READ_AHEAD / 2) {
+        int demand = READ_AHEAD - requested;
+        requested = READ_AHEAD;
+        context.runOnContext(_ -> request.fetch(demand));
+      }
       try {
-        byte @Nullable [] next = chunks.poll(READ_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+        @Nullable Buffer next = chunks.poll(READ_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
         ended = next == null || next == END;
-        chunk = new ByteArrayInputStream(next == null ? END : next);
+        chunk = next == null ? END : next;
+        position = 0;
+        requested--;
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
         throw new InterruptedIOException();

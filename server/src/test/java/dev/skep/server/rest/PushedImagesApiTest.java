@@ -3,10 +3,13 @@ package dev.skep.server.rest;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 
+import dev.skep.agent.data.DataConnection;
 import dev.skep.api.Id;
 import dev.skep.api.model.Access;
+import dev.skep.api.state.Samples;
 import dev.skep.api.value.PushedImage;
 import dev.skep.api.wire.codec.ApiCodec;
 import dev.skep.api.wire.rest.DiskUsageView;
@@ -15,6 +18,8 @@ import dev.skep.api.wire.rest.ImageSpaceView;
 import dev.skep.api.wire.rest.LayerQuery;
 import dev.skep.api.wire.rest.PushedImageView;
 import dev.skep.server.InProcessCli;
+import dev.skep.server.cluster.data.DataTickets;
+import dev.skep.server.cluster.data.InMemoryDataConnections;
 import dev.skep.server.cluster.membership.InitRequest;
 import dev.skep.server.cluster.tunnel.UnreachableException;
 import dev.skep.server.engineproxy.EngineAddress;
@@ -23,9 +28,12 @@ import dev.skep.server.httpclient.HttpProxySettings;
 import dev.skep.server.leader.git.GitClient;
 import dev.skep.server.leader.image.FileLayerStore;
 import dev.skep.server.leader.image.LayerStore;
-import dev.skep.server.leader.image.LocalLayers;
+import dev.skep.server.leader.image.LayerTransfers;
+import dev.skep.server.leader.image.LayerTransfers.Receive;
+import dev.skep.server.leader.image.LayerTransfers.Send;
 import dev.skep.server.leader.image.RemoteLayerStore;
 import dev.skep.server.leader.image.TestImage;
+import dev.skep.server.leader.image.TestLayers;
 import dev.skep.server.leader.volume.FakeVolumeTransfer;
 import dev.skep.server.ops.ImageOperations;
 import dev.skep.server.ops.NodeEndpoints;
@@ -58,6 +66,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
@@ -83,6 +92,7 @@ class PushedImagesApiTest {
   private final HttpClientAgent client = vertx.createHttpClient();
 
   private final InMemoryManager manager = new InMemoryManager();
+  private final InMemoryDataConnections data = new InMemoryDataConnections();
   private final FileLayerStore stored;
   private final AtomicInteger connections = new AtomicInteger();
   private final Path directory;
@@ -106,7 +116,7 @@ class PushedImagesApiTest {
             PushedImagesApiTest::unreachable,
             this::connect,
             Optional.empty(),
-            Optional.of(new LocalLayers(stored, _ -> false)),
+            Optional.of(TestLayers.local(stored, false, data)),
             HttpProxySettings.NONE);
     operations =
         Operations.factory(
@@ -223,6 +233,32 @@ class PushedImagesApiTest {
     }
     assertThat(send(HttpMethod.DELETE, "/images?name=" + NEW, new byte[0])).contains("uniqueBytes");
     assertThat(send(HttpMethod.GET, "/images", new byte[0]).strip()).isEqualTo("[]");
+  }
+
+  @Test
+  void transferEndsWithTheConnectionOfItsManager() throws Exception {
+    DataTickets.Pair tickets = data.issue(Samples.id("a"), Samples.id("b")).orElseThrow();
+    try (RemoteLayerStore remote = new RemoteLayerStore("unix://" + directory + "/skep.sock")) {
+      FutureTask<Boolean> call =
+          new FutureTask<>(() -> {
+            remote.send(new Send(tickets.first(), List.of()));
+            return true;
+          });
+      Thread.startVirtualThread(call);
+      try (DataConnection peer = data.open(tickets.second())) {
+        call.cancel(true);
+
+        assertThat(
+                CompletableFuture.supplyAsync(
+                    () -> catchThrowable(peer.input()::read), Thread::startVirtualThread))
+            .succeedsWithin(TIMEOUT)
+            .isInstanceOf(IOException.class);
+      }
+      assertThatThrownBy(
+              () -> remote.receive(new Receive(tickets.first(), LayerStore.Client.CLUSTER, null)))
+          .isInstanceOf(LayerTransfers.ConnectionLostException.class)
+          .hasMessageContaining("already used");
+    }
   }
 
   @Test

@@ -3,6 +3,7 @@ package dev.skep.server.leader.image;
 import dev.skep.api.value.Quantities;
 import dev.skep.api.wire.rest.LayerStoreView;
 import dev.skep.api.wire.rest.LayerStoreView.Blob;
+import dev.skep.server.leader.image.LayerTransfers.Layer;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -29,6 +30,7 @@ import java.util.zip.Inflater;
 final class BlobVerifier {
   private static final int CHUNK_BYTES = 64 * 1024;
   private static final int MAGIC_BYTES = 6;
+  private static final String MISMATCH = "its content is incomplete or does not match its digest";
 
   /** Bytes after which other threads get a turn, because virtual threads are not preempted. */
   private static final int YIELD_BYTES = 1 << 20;
@@ -94,6 +96,53 @@ final class BlobVerifier {
     return new BlobVerifier(source, stored, plain, maxUnpackedBytes).verify(digest);
   }
 
+  /**
+   * Reads a holder's copy to its end, and fails unless it is exactly as described. Only a copy
+   * whose description is not trusted is inflated.
+   */
+  static Blob copy(Layer layer, InputStream source, OutputStream stored) throws IOException {
+    Blob blob = layer.blob();
+    if (layer.trusted()) {
+      return copyStored(source, stored, blob.bytes()).require(blob);
+    } else if (!copy(
+            blob.digest(), source, stored, OutputStream.nullOutputStream(), blob.unpackedBytes())
+        .equals(blob)) {
+      throw new InvalidBlobException("its file was modified");
+    }
+    return blob;
+  }
+
+  /** The digest and the size of a blob as it is stored. */
+  record Checksum(String digest, long bytes) {
+    /** Returns a trusted description if it matches, and throws otherwise. */
+    Blob require(Blob blob) throws InvalidBlobException {
+      if (!digest.equals(blob.storedDigest()) || bytes != blob.bytes()) {
+        throw new InvalidBlobException(MISMATCH);
+      }
+      return blob;
+    }
+  }
+
+  /** Copies and hashes a blob without inflating it. Fails if it is larger than the limit. */
+  @SuppressWarnings("ThreadPriorityCheck") // See YIELD_BYTES.
+  static Checksum copyStored(InputStream source, OutputStream stored, long maxBytes)
+      throws IOException {
+    MessageDigest digest = sha256();
+    byte[] chunk = new byte[CHUNK_BYTES];
+    long bytes = 0;
+    for (int count; (count = source.readNBytes(chunk, 0, chunk.length)) > 0; ) {
+      bytes += count;
+      if (bytes > maxBytes) {
+        throw new InvalidBlobException(MISMATCH);
+      } else if (bytes % YIELD_BYTES == 0) {
+        Thread.yield();
+      }
+      digest.update(chunk, 0, count);
+      stored.write(chunk, 0, count);
+    }
+    return new Checksum(format(digest.digest()), bytes);
+  }
+
   /** Returns the digest of some bytes in the form {@code sha256:HEX}. */
   static String digestOf(byte[] content) {
     return format(sha256().digest(content));
@@ -110,7 +159,7 @@ final class BlobVerifier {
     if (COMPRESSED.matcher(HexFormat.of().formatHex(start.toByteArray())).matches()) {
       throw new InvalidBlobException("it is compressed twice, or in a format other than gzip");
     } else if (!format(plainDigest.digest()).equals(digest)) {
-      throw new InvalidBlobException("its content is incomplete or does not match its digest");
+      throw new InvalidBlobException(MISMATCH);
     }
     return new Blob(
         digest, compressed ? format(storedDigest.digest()) : digest, storedBytes, unpackedBytes);

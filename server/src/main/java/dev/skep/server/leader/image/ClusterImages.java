@@ -2,6 +2,7 @@ package dev.skep.server.leader.image;
 
 import dev.skep.agent.task.ConfigErrorClassifier;
 import dev.skep.api.Id;
+import dev.skep.api.model.Node;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.RetainedImages;
 import dev.skep.api.value.Architectures;
@@ -168,9 +169,10 @@ public final class ClusterImages implements AutoCloseable {
   }
 
   /**
-   * Verifies an untrusted layer, and stores it on one node. {@link #push} creates the copies.
+   * Verifies an untrusted layer, and stores it on one node. A second node receives a large layer at
+   * the same time, if possible. {@link #push} creates the missing copies.
    *
-   * @param bytes the client's upper estimate of the content's size, or 0; it only selects the node
+   * @param bytes the client's upper estimate of the content's size, or 0; it only selects the nodes
    */
   public Blob upload(String digest, long bytes, Client client, InputStream content)
       throws InterruptedException {
@@ -190,17 +192,53 @@ public final class ClusterImages implements AutoCloseable {
                         (Reply reply) -> -Math.min(reply.view().roomBytes(), bytes))
                     .thenComparingLong(reply -> -Math.min(reply.comfortableRoom(), needed))
                     .thenComparing(reply -> !reply.isManager())
+                    .thenComparing(reply -> bytes == 0 || !stores.isSelf(reply))
                     .thenComparingLong(reply -> -Math.min(reply.view().roomBytes(), AMPLE_BYTES)))
             .orElseThrow(() -> tooFewCopies(subject, survey, List.of()));
+    StallDetector.Transfer<Blob> write =
+        watched -> stores.of(target.node()).write(digest, client, watched);
+    Optional<Reply> second =
+        stores.isSelf(target) && stores.usesDataConnection(bytes)
+            ? findSecondHolder(target.node(), bytes, client)
+            : Optional.empty();
     try {
-      return StallDetector.run(
-          content, watched -> stores.of(target.node()).write(digest, client, watched));
+      if (second.isEmpty()) {
+        return StallDetector.run(content, write);
+      }
+      try (UploadMirror mirror =
+          stores.mirror(content, target.node(), second.get().node(), client)) {
+        Blob blob = StallDetector.run(mirror, write);
+        mirror.commit(blob);
+        return blob;
+      }
     } catch (IOException e) {
       throw new ImageTransferException(
           "cannot store %s on node %s: %s%s"
               .formatted(subject, target.name(), e.getMessage(), hint(e.getMessage())),
           ImageReplicator.isConnectionFailure(e));
     }
+  }
+
+  /**
+   * Returns the node that a push prefers for its second copy, if it has room. All layers of an
+   * image must go to the same node, so the choice does not depend on which node responds first.
+   */
+  private Optional<Reply> findSecondHolder(Node first, long bytes, Client client)
+      throws InterruptedException {
+    List<Node> candidates =
+        stores.nodes().stream()
+            .filter(
+                node -> !node.equals(first) && !node.hasDiskPressure() && !node.isDrainedWorker())
+            .limit(ImageReplicator.MAX_TARGETS)
+            .toList();
+    for (Node candidate : candidates) {
+      Optional<Reply> reply = stores.queryBriefly(candidate, client.keep(List.of()));
+      // A manager that is merely slow must not be replaced by a worker.
+      if (reply.isEmpty() || (!reply.get().mayLeave() && reply.get().comfortableRoom() >= bytes)) {
+        return reply;
+      }
+    }
+    return Optional.empty();
   }
 
   /**

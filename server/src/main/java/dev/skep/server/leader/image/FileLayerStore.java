@@ -208,9 +208,22 @@ public final class FileLayerStore implements LayerStore {
   public Blob write(String digest, Client client, InputStream content) throws IOException {
     long maxUnpacked =
         Math.min(space.get().maxBytes(), LayerStoreView.MAX_LAYER_BYTES) * MAX_EXPANSION;
+    return write(
+        client,
+        file ->
+            BlobVerifier.copy(digest, content, file, OutputStream.nullOutputStream(), maxUnpacked));
+  }
+
+  /** Writes a blob's file, and returns its description only if the content is verified. */
+  @FunctionalInterface
+  interface BlobWriter {
+    Blob write(OutputStream file) throws IOException;
+  }
+
+  /** Stores a blob that the writer verifies. */
+  Blob write(Client client, BlobWriter writer) throws IOException {
     try (Upload upload = startUpload(client)) {
-      Blob blob =
-          BlobVerifier.copy(digest, content, upload, OutputStream.nullOutputStream(), maxUnpacked);
+      Blob blob = writer.write(upload);
       upload.channel.force(true);
       return add(blob, upload);
     }
@@ -356,11 +369,9 @@ public final class FileLayerStore implements LayerStore {
     @Nullable FileTime verified = null;
     try (InputStream content = Files.newInputStream(file)) {
       FileTime modified = Files.getLastModifiedTime(file);
-      OutputStream none = OutputStream.nullOutputStream();
-      if (BlobVerifier.copy(digest, content, none, none, stored.blob.unpackedBytes())
-          .equals(stored.blob)) {
-        verified = modified;
-      }
+      BlobVerifier.copyStored(content, OutputStream.nullOutputStream(), stored.blob.bytes())
+          .require(stored.blob);
+      verified = modified;
     } catch (BlobVerifier.InvalidBlobException | NoSuchFileException e) {
       LOG.debug("layer {} is invalid: {}", digest, e.toString());
     } catch (IOException e) {

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import dev.skep.api.wire.json.JsonWriter;
 import dev.skep.api.wire.json.Tree;
 import dev.skep.api.wire.rest.LayerStoreView.Blob;
+import dev.skep.server.leader.image.LayerTransfers.Layer;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -14,7 +15,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.UUID;
 import org.apache.commons.compress.archivers.tar.TarArchiveEntry;
-import org.apache.commons.compress.archivers.tar.TarArchiveOutputStream;
+import org.apache.commons.compress.archivers.zip.ZipEncodingHelper;
 
 /**
  * Writes an image as an archive that both image stores load. The classic store reads {@code
@@ -26,7 +27,12 @@ final class ImageArchive {
   private static final String CONFIG_TYPE = "application/vnd.oci.image.config.v1+json";
   private static final String LAYER_TYPE = "application/vnd.oci.image.layer.v1.tar";
 
-  private final TarArchiveOutputStream output;
+  private static final int BLOCK_BYTES = 512;
+
+  /**
+   * The content bypasses the library's stream, which would copy and write each block separately.
+   */
+  private final OutputStream output;
 
   /**
    * The start of each blob's name. containerd locks an unfinished file by its name, and resumes it
@@ -36,19 +42,15 @@ final class ImageArchive {
   private final String prefix = UUID.randomUUID() + "-";
 
   ImageArchive(OutputStream target) {
-    this.output = new TarArchiveOutputStream(target);
-    output.setBigNumberMode(TarArchiveOutputStream.BIGNUMBER_STAR);
+    this.output = target;
   }
 
   /** Adds an untrusted layer, and fails unless it is exactly as described. */
-  void addLayer(Blob layer, InputStream content) throws IOException {
-    startEntry(nameOf(layer), layer.bytes());
-    if (!BlobVerifier.copy(
-            layer.digest(), content, output, OutputStream.nullOutputStream(), layer.unpackedBytes())
-        .equals(layer)) {
-      throw new BlobVerifier.InvalidBlobException("its file was modified");
-    }
-    output.closeArchiveEntry();
+  void addLayer(Layer layer, InputStream content) throws IOException {
+    long size = layer.blob().bytes();
+    startEntry(nameOf(layer.blob()), size);
+    BlobVerifier.copy(layer, content, new EntryOutput(size));
+    endEntry(size);
   }
 
   /**
@@ -89,7 +91,7 @@ final class ImageArchive {
                 Map.of(
                     "schemaVersion", Tree.of(2), "manifests", Tree.of(List.of(object(entry)))))));
     addFile("manifest.json", json(Tree.of(List.of(classic))));
-    output.finish();
+    output.write(new byte[2 * BLOCK_BYTES]);
   }
 
   private String nameOf(Blob layer) {
@@ -119,12 +121,42 @@ final class ImageArchive {
   private void addFile(String name, byte[] content) throws IOException {
     startEntry(name, content.length);
     output.write(content);
-    output.closeArchiveEntry();
+    endEntry(content.length);
   }
 
   private void startEntry(String name, long size) throws IOException {
     TarArchiveEntry entry = new TarArchiveEntry(name);
     entry.setSize(size);
-    output.putArchiveEntry(entry);
+    byte[] header = new byte[BLOCK_BYTES];
+    // The binary number format allows sizes above 8 GiB.
+    entry.writeEntryHeader(header, ZipEncodingHelper.getZipEncoding(UTF_8), true);
+    output.write(header);
+  }
+
+  private void endEntry(long size) throws IOException {
+    output.write(new byte[Math.floorMod(-size, BLOCK_BYTES)]);
+  }
+
+  /** Rejects content beyond an entry's size, which the engine would read as further entries. */
+  private final class EntryOutput extends OutputStream {
+    private long remaining;
+
+    EntryOutput(long size) {
+      remaining = size;
+    }
+
+    @Override
+    public void write(int value) throws IOException {
+      write(new byte[] {(byte) value}, 0, 1);
+    }
+
+    @Override
+    public void write(byte[] bytes, int offset, int length) throws IOException {
+      remaining -= length;
+      if (remaining < 0) {
+        throw new BlobVerifier.InvalidBlobException("it is larger than its holder reported");
+      }
+      output.write(bytes, offset, length);
+    }
   }
 }

@@ -10,12 +10,12 @@ import java.util.function.Function;
  * Connects a manager to the images of any node. The functions may block, and throw {@link
  * dev.skep.server.cluster.tunnel.UnreachableException} if the node is unknown or down.
  *
- * @param remoteLayers connects to another node's layer store
- * @param engines connects to a node's engine
+ * @param remoteLayers connects to another node's layer store and transfers
+ * @param engines connects to a node's engine, for loads below feature level 2
  * @param local this node's layer store, if it has one
  */
 public record ImageConnector(
-    Function<Id, LayerStore> remoteLayers,
+    Function<Id, ImageNode> remoteLayers,
     Function<Id, ImageArchiveStore> engines,
     Optional<LocalLayers> local) {
 
@@ -23,7 +23,10 @@ public record ImageConnector(
     return local.filter(it -> it.isSelf().test(node.id())).isPresent();
   }
 
-  LayerStore layers(Node node) {
-    return isSelf(node) ? local.orElseThrow().store() : remoteLayers.apply(node.id());
+  ImageNode connect(Node node) {
+    return local
+        .filter(_ -> isSelf(node))
+        .map(self -> new ImageNode(self.store(), self.transfers()))
+        .orElseGet(() -> remoteLayers.apply(node.id()));
   }
 }

@@ -34,6 +34,9 @@ public final class ImageReplicationTask implements LeaderTask<ImageReplicationTa
   /** Interval between checks, which detect files that were deleted or are corrupt. */
   private static final Duration CHECK_INTERVAL = Duration.ofMinutes(5);
 
+  /** Minimum time before a requested check, because a worker can report a loss at any time. */
+  private static final Duration MIN_CHECK_INTERVAL = Duration.ofSeconds(3);
+
   /**
    * Time after which a check removes no more images from a node, so that none can block repairs.
    */
@@ -59,9 +62,18 @@ public final class ImageReplicationTask implements LeaderTask<ImageReplicationTa
   /** The result of the latest check of this term, or empty before the first one. */
   private volatile OptionalLong underReplicated = OptionalLong.empty();
 
+  private volatile boolean checkRequested;
+  private volatile Runnable wakeUp = () -> {};
+
   public ImageReplicationTask(ImageConnector connector, InstantSource clock) {
     this.clock = clock;
     this.connector = connector;
+  }
+
+  /** Starts the next check early, because a copy was lost. Does not block. */
+  public void requestCheck() {
+    checkRequested = true;
+    wakeUp.run();
   }
 
   /** Returns the metrics of the latest check, if any. They are current only on the leader. */
@@ -90,6 +102,7 @@ public final class ImageReplicationTask implements LeaderTask<ImageReplicationTa
 
   @Override
   public void onKeysChanged(Runnable callback) {
+    wakeUp = callback;
     connector.local().ifPresent(local -> local.store().onFirstUse(callback));
   }
 
@@ -156,10 +169,12 @@ public final class ImageReplicationTask implements LeaderTask<ImageReplicationTa
       @Override
       public NextStep step() throws InterruptedException {
         ClusterState state = context.state();
-        Duration remaining = CHECK_INTERVAL.minusNanos(System.nanoTime() - checkedNanos);
+        Duration interval = checkRequested ? MIN_CHECK_INTERVAL : CHECK_INTERVAL;
+        Duration remaining = interval.minusNanos(System.nanoTime() - checkedNanos);
         if (remaining.isPositive() && nodeStates(state).equals(checkedNodes)) {
           return NextStep.after(remaining);
         }
+        checkRequested = false;
         try (ClusterImages images = new ClusterImages(state, connector)) {
           LayerSurvey survey = images.stores().survey(LayerQuery.ALL);
           long failed = 0;

@@ -1,12 +1,17 @@
 package dev.skep.server.leader.image;
 
+import dev.skep.agent.data.DataTicket;
 import dev.skep.agent.runtime.RuntimeFailure;
+import dev.skep.api.model.Node;
 import dev.skep.api.value.PushedImage;
+import dev.skep.api.wire.rest.LayerQuery;
 import dev.skep.api.wire.rest.LayerStoreView.Blob;
 import dev.skep.api.wire.rest.LayerStoreView.Image;
 import dev.skep.server.cluster.tunnel.UnreachableException;
 import dev.skep.server.leader.image.LayerStore.Client;
 import dev.skep.server.leader.image.LayerSurvey.Reply;
+import dev.skep.server.leader.image.LayerTransfers.Layer;
+import dev.skep.server.leader.image.LayerTransfers.Receive;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -56,6 +61,7 @@ final class ImageReplicator {
   static boolean isConnectionFailure(@Nullable Throwable failure) {
     return switch (failure) {
       case null -> false;
+      case LayerTransfers.ConnectionLostException _ -> true;
       case RuntimeFailure runtime -> !(runtime instanceof RuntimeFailure.Rejected);
       default -> failure instanceof UnreachableException || isConnectionFailure(failure.getCause());
     };
@@ -170,7 +176,7 @@ final class ImageReplicator {
               new ByteArrayInputStream(config.bytes()),
               content -> store.write(digest, client, content));
         } else {
-          copy(digest, survey, store, client);
+          copy(digest, survey, target.node(), client);
         }
       }
       store.commit(record, client);
@@ -183,23 +189,40 @@ final class ImageReplicator {
     }
   }
 
-  private void copy(String digest, LayerSurvey survey, LayerStore target, Client client)
+  private void copy(String digest, LayerSurvey survey, Node target, Client client)
       throws IOException, InterruptedException {
     IOException failure = new IOException("no reachable node has the layer");
-    for (Reply source : stores.sources(survey, digest)) {
-      try (InputStream content = stores.of(source.node()).read(digest)) {
-        StallDetector.run(content, watched -> target.write(digest, client, watched));
+    for (Layer layer : stores.copies(survey, digest, target)) {
+      Node source = stores.holderOf(layer);
+      try {
+        copy(layer, target, client);
         return;
       } catch (IOException e) {
-        stores.onReadFailure(source.node(), digest, e);
+        stores.onReadFailure(source, digest, e.getMessage());
         failure =
             new IOException(
                 "cannot copy layer %s from node %s: %s"
-                    .formatted(FileLayerStore.abbreviate(digest), source.name(), e.getMessage()),
+                    .formatted(
+                        FileLayerStore.abbreviate(digest), source.meta().name(), e.getMessage()),
                 e);
       }
     }
     throw failure;
+  }
+
+  private void copy(Layer layer, Node target, Client client)
+      throws IOException, InterruptedException {
+    if (stores.usesDataConnection(layer.blob().unpackedBytes())) {
+      try (LayerSenders senders = new LayerSenders(stores)) {
+        DataTicket ticket = senders.start(List.of(layer), target).getFirst();
+        stores.transfers(target).receive(new Receive(ticket, client, layer));
+      }
+    } else {
+      try (InputStream content = stores.read(layer)) {
+        StallDetector.run(
+            content, watched -> stores.of(target).write(layer.blob().digest(), client, watched));
+      }
+    }
   }
 
   /** Ends the client's leases on the nodes that do not store the image. */
@@ -255,7 +278,13 @@ final class ImageReplicator {
               config.get().layers(),
               known.map(Image::pushedAt).filter(now::isAfter).orElse(now),
               known.map(Image::pushedBy).orElseGet(() -> clientsOfContent(image, all)));
-      LayerSurvey survey = surveyTargets(config.get(), Client.CLUSTER);
+      // The search for targets can end before it reaches a worker that could spare the leader.
+      LayerSurvey survey =
+          stores.extend(
+              surveyTargets(config.get(), Client.CLUSTER),
+              LayerQuery.of(config.get().digests()),
+              holders.stream().map(reply -> reply.node().id()).collect(Collectors.toSet()),
+              found -> found.holders(name).size() >= holders.size());
       Copies copies = replicate(config.get(), record, Client.CLUSTER, survey);
       release(config.get(), Client.CLUSTER, survey, copies);
       if (copies.holders().size() < stores.requiredCopies()) {

@@ -22,14 +22,15 @@ import java.util.function.Consumer;
 public final class ImageTransferTask
     implements LeaderTask<ImageTransferTask.Request>, ImageProvider {
   /**
-   * Maximum number of one owner's concurrent transfers. All owners together can have twice as many.
+   * Maximum number of one owner's concurrent transfers. All owners together can have twice as many,
+   * which fits the data connections of one holder.
    */
-  static final int MAX_TRANSFERS = 8;
+  static final int MAX_TRANSFERS = 32;
 
   /** Maximum number of transfers to one node, so that a slow node cannot delay the other nodes. */
   private static final int MAX_PER_NODE = 2;
 
-  private final ImageConnector connector;
+  private final ImageLoader loader;
 
   private final FairSemaphore permits = new FairSemaphore(MAX_TRANSFERS);
 
@@ -58,8 +59,9 @@ public final class ImageTransferTask
     }
   }
 
-  public ImageTransferTask(ImageConnector connector) {
-    this.connector = connector;
+  /** Creates a task that runs the callback when a load has revealed a damaged copy. */
+  public ImageTransferTask(ImageConnector connector, Runnable onCopyLost) {
+    this.loader = new ImageLoader(connector, onCopyLost);
   }
 
   /** Starts to copy an image to a node, or does nothing if too many transfers are running. */
@@ -112,7 +114,7 @@ public final class ImageTransferTask
       }
       String error = "internal error; see the leader's daemon log";
       try {
-        ImageLoader.load(context.state(), connector, request.node, request.image);
+        loader.load(context.state(), request.node, request.image);
         error = "";
       } catch (ImageTransferException e) {
         error = String.valueOf(e.getMessage());

@@ -1,5 +1,6 @@
 package dev.skep.server.leader.image;
 
+import dev.skep.api.value.Immutable;
 import dev.skep.api.wire.rest.LayerQuery;
 import dev.skep.api.wire.rest.LayerStoreView;
 import dev.skep.api.wire.rest.LayerStoreView.Blob;
@@ -55,6 +56,10 @@ public interface LayerStore extends AutoCloseable {
   record Client(String name, boolean administrator) {
     /** The cluster itself, when it replaces a lost copy. */
     public static final Client CLUSTER = new Client("", false);
+
+    public Client {
+      name = Immutable.string(name);
+    }
 
     LayerQuery keep(List<String> digests) {
       return new LayerQuery(name, administrator, digests, false, true, false);

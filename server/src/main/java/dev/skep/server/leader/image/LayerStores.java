@@ -3,16 +3,24 @@ package dev.skep.server.leader.image;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.FeatureLevel;
 import dev.skep.api.value.PushedImage;
 import dev.skep.api.wire.rest.LayerQuery;
+import dev.skep.api.wire.rest.LayerStoreView.Blob;
+import dev.skep.server.cluster.data.DataTickets;
 import dev.skep.server.cluster.tunnel.UnreachableException;
+import dev.skep.server.leader.image.LayerStore.Client;
 import dev.skep.server.leader.image.LayerSurvey.Reply;
+import dev.skep.server.leader.image.LayerTransfers.Layer;
+import dev.skep.server.leader.image.LayerTransfers.Receive;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InterruptedIOException;
 import java.io.OutputStream;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -40,11 +48,18 @@ final class LayerStores implements AutoCloseable {
 
   private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(10);
 
+  /** Timeout of a search that only makes a transfer cheaper. */
+  private static final Duration OPTIONAL_TIMEOUT = Duration.ofSeconds(2);
+
+  /** Size below which a copy through a manager's open tunnels beats the setup of a connection. */
+  static final int SMALL_BYTES = 2 << 20;
+
   private static final Logger LOG = LoggerFactory.getLogger(LayerStores.class);
 
+  private final ClusterState state;
   private final ImageConnector connector;
   private final List<Node> nodes;
-  private final Map<Id, LayerStore> stores = new HashMap<>();
+  private final Map<Id, ImageNode> stores = new HashMap<>();
 
   /** The nodes that are not queried again, so that an operation waits for each only once. */
   private final Set<Id> unreachable = ConcurrentHashMap.newKeySet();
@@ -55,6 +70,7 @@ final class LayerStores implements AutoCloseable {
   private boolean closed;
 
   LayerStores(ClusterState state, ImageConnector connector) {
+    this.state = state;
     this.connector = connector;
     this.nodes =
         state.nodesById().stream()
@@ -72,25 +88,80 @@ final class LayerStores implements AutoCloseable {
     return connector.isSelf(reply.node());
   }
 
+  /** Returns whether all nodes can transfer layers themselves. */
+  boolean hasDataConnections() {
+    return connector.local().isPresent() && state.featureLevel() >= FeatureLevel.DATA_CONNECTIONS;
+  }
+
+  /** Returns whether a copy of this size between two stores uses a data connection. */
+  boolean usesDataConnection(long bytes) {
+    return bytes >= SMALL_BYTES && hasDataConnections();
+  }
+
+  /** Returns the tickets for a data connection between two different nodes. */
+  DataTickets.Pair authorize(Node first, Node second) throws IOException {
+    return connector
+        .local()
+        .flatMap(local -> local.tickets().issue(first.id(), second.id()))
+        .orElseThrow(() -> new IOException("this node cannot authorize a data connection"));
+  }
+
+  /** Starts to send an upload from this node to another one. */
+  UploadMirror mirror(InputStream upload, Node self, Node target, Client client)
+      throws IOException {
+    DataTickets.Pair tickets = authorize(self, target);
+    return new UploadMirror(
+        upload,
+        new BlobConnection(connector.local().orElseThrow().connector(), tickets.first()),
+        target.meta().name(),
+        () -> {
+          transfers(target).receive(new Receive(tickets.second(), client, null));
+          return true;
+        },
+        UploadMirror.TIMEOUT);
+  }
+
+  /** Returns the nodes that are not down, in the order of a survey. */
+  List<Node> nodes() {
+    return nodes;
+  }
+
+  Node holderOf(Layer layer) {
+    return state.node(layer.holder()).orElseThrow();
+  }
+
+  /** Reads the unverified content of a layer through its holder's tunnel. */
+  InputStream read(Layer layer) throws IOException {
+    return of(holderOf(layer)).read(layer.blob().digest());
+  }
+
   /** Returns a node's store, which the caller must not close. */
   LayerStore of(Node node) throws IOException {
+    return connect(node).store();
+  }
+
+  LayerTransfers transfers(Node node) throws IOException {
+    return connect(node).transfers();
+  }
+
+  private ImageNode connect(Node node) throws IOException {
     synchronized (this) {
-      @Nullable LayerStore known = stores.get(node.id());
+      @Nullable ImageNode known = stores.get(node.id());
       if (known != null) {
         return known;
       }
     }
-    LayerStore store;
+    ImageNode opened;
     try {
-      store = connector.layers(node);
+      opened = connector.connect(node);
     } catch (UnreachableException e) {
       throw new IOException(e.getMessage(), e);
     }
     synchronized (this) {
-      if (!closed && stores.putIfAbsent(node.id(), store) == null) {
-        return store;
+      if (!closed && stores.putIfAbsent(node.id(), opened) == null) {
+        return opened;
       }
-      store.close();
+      opened.store().close();
       return Optional.ofNullable(stores.get(node.id())).orElseThrow(InterruptedIOException::new);
     }
   }
@@ -111,22 +182,76 @@ final class LayerStores implements AutoCloseable {
       throws InterruptedException {
     Map<Id, Reply> replies = new HashMap<>();
     List<Node> self = nodes.stream().filter(connector::isSelf).toList();
-    collect(self, query, replies, complete);
-    int end = Math.max(COPIES, (int) nodes.stream().filter(node -> node.manager() != null).count());
-    for (int start = 0;
-        start < nodes.size() && !complete.test(result(replies));
-        start = end, end += BATCH) {
-      collect(nodes.subList(start, Math.min(end, nodes.size())), query, replies, complete);
-      if (sufficient.test(result(replies))) {
+    collectRequired(self, query, replies, complete);
+    for (List<Node> batch : batches()) {
+      collectRequired(batch, query, replies, complete);
+      if (complete.test(result(replies)) || sufficient.test(result(replies))) {
         break;
       }
     }
     return result(replies);
   }
 
-  private void collect(
+  /**
+   * Adds responses to a survey until it is complete, but waits only briefly for them.
+   *
+   * @param likely the nodes to query before all others
+   */
+  LayerSurvey extend(
+      LayerSurvey survey, LayerQuery query, Set<Id> likely, Predicate<LayerSurvey> complete)
+      throws InterruptedException {
+    Map<Id, Reply> replies = new HashMap<>();
+    survey.replies().forEach(reply -> replies.put(reply.node().id(), reply));
+    List<List<Node>> batches = batches();
+    batches.addFirst(nodes.stream().filter(node -> likely.contains(node.id())).toList());
+    long deadline = System.nanoTime() + OPTIONAL_TIMEOUT.toNanos();
+    for (List<Node> batch : batches) {
+      if (deadline - System.nanoTime() <= 0 || collect(batch, query, replies, complete, deadline)) {
+        break;
+      }
+    }
+    return result(replies);
+  }
+
+  /** Queries one node, and returns empty unless it responds quickly. */
+  Optional<Reply> queryBriefly(Node node, LayerQuery query) throws InterruptedException {
+    Map<Id, Reply> replies = new HashMap<>();
+    collect(
+        List.of(node), query, replies, _ -> false, System.nanoTime() + OPTIONAL_TIMEOUT.toNanos());
+    return Optional.ofNullable(replies.get(node.id()));
+  }
+
+  private List<List<Node>> batches() {
+    List<List<Node>> batches = new ArrayList<>();
+    int end = Math.max(COPIES, (int) nodes.stream().filter(node -> node.manager() != null).count());
+    for (int start = 0; start < nodes.size(); start = end, end += BATCH) {
+      batches.add(nodes.subList(start, Math.min(end, nodes.size())));
+    }
+    return batches;
+  }
+
+  /**
+   * Queries some nodes, and marks those as unreachable whose response was needed but is missing.
+   */
+  private void collectRequired(
       List<Node> batch, LayerQuery query, Map<Id, Reply> replies, Predicate<LayerSurvey> complete)
       throws InterruptedException {
+    if (!collect(batch, query, replies, complete, System.nanoTime() + QUERY_TIMEOUT.toNanos())) {
+      batch.stream().map(Node::id).filter(id -> !replies.containsKey(id)).forEach(unreachable::add);
+    }
+  }
+
+  /** Queries some nodes in parallel, and returns whether the survey is complete. */
+  private boolean collect(
+      List<Node> batch,
+      LayerQuery query,
+      Map<Id, Reply> replies,
+      Predicate<LayerSurvey> complete,
+      long deadline)
+      throws InterruptedException {
+    if (complete.test(result(replies))) {
+      return true;
+    }
     CompletionService<Optional<Reply>> responses =
         new ExecutorCompletionService<>(Thread::startVirtualThread);
     List<Node> asked =
@@ -136,7 +261,6 @@ final class LayerStores implements AutoCloseable {
     for (Node node : asked) {
       var _ = responses.submit(() -> query(node, query));
     }
-    long deadline = System.nanoTime() + QUERY_TIMEOUT.toNanos();
     for (int i = 0; i < asked.size(); i++) {
       @Nullable Future<Optional<Reply>> response =
           responses.poll(deadline - System.nanoTime(), TimeUnit.NANOSECONDS);
@@ -147,10 +271,10 @@ final class LayerStores implements AutoCloseable {
       }
       response.resultNow().ifPresent(reply -> replies.put(reply.node().id(), reply));
       if (complete.test(result(replies))) {
-        return;
+        return true;
       }
     }
-    asked.stream().map(Node::id).filter(id -> !replies.containsKey(id)).forEach(unreachable::add);
+    return false;
   }
 
   private Optional<Reply> query(Node node, LayerQuery query) {
@@ -172,12 +296,37 @@ final class LayerStores implements AutoCloseable {
    * Returns the nodes that have a blob, starting with this one, and ending with those that have
    * failed.
    */
-  List<Reply> sources(LayerSurvey survey, String digest) {
+  private List<Reply> sources(LayerSurvey survey, String digest) {
     return survey.sources(digest).stream()
         .sorted(
             Comparator.comparing((Reply reply) -> failedSources.contains(reply.node().id()))
                 .thenComparing(reply -> !isSelf(reply)))
         .toList();
+  }
+
+  /**
+   * Returns the copies of a layer, starting with the best one for a receiver. A description that no
+   * manager confirms comes late, because its sizes may be false. Receivers are distributed over
+   * equally good holders.
+   */
+  List<Layer> copies(LayerSurvey survey, String digest, Node receiver) {
+    List<Layer> copies = new ArrayList<>();
+    for (Reply source : sources(survey, digest)) {
+      Blob blob = Objects.requireNonNull(source.blobs().get(digest));
+      boolean trusted =
+          survey.count(it -> it.isManager() && blob.equals(it.blobs().get(digest))) > 0;
+      copies.add(new Layer(source.node().id(), blob, trusted));
+    }
+    if (hasDataConnections()) {
+      Collections.rotate(copies, nodes.stream().map(Node::id).toList().indexOf(receiver.id()));
+      copies.sort(
+          Comparator.comparing((Layer copy) -> failedSources.contains(copy.holder()))
+              .thenComparing(copy -> !copy.holder().equals(receiver.id()))
+              .thenComparing(copy -> !copy.trusted())
+              .thenComparing(copy -> state.leader().equals(Optional.of(copy.holder())))
+              .thenComparing(copy -> holderOf(copy).manager() == null));
+    }
+    return copies;
   }
 
   /**
@@ -201,7 +350,7 @@ final class LayerStores implements AutoCloseable {
                     plain,
                     ImageConfig.MAX_BYTES));
       } catch (IOException e) {
-        onReadFailure(source.node(), digest, e);
+        onReadFailure(source.node(), digest, e.getMessage());
         continue;
       }
       return Optional.of(new ImageConfig(image, plain.toByteArray()));
@@ -209,18 +358,21 @@ final class LayerStores implements AutoCloseable {
     return Optional.empty();
   }
 
-  /** Lets a node check a blob that could not be copied, so that a corrupt file stops counting. */
-  void onReadFailure(Node source, String digest, IOException failure) {
+  /**
+   * Lets a node check a blob that could not be copied, so that a corrupt file stops counting.
+   *
+   * @return whether the node reports that it no longer has the blob
+   */
+  boolean onReadFailure(Node source, String digest, @Nullable String error) {
     failedSources.add(source.id());
-    LOG.warn(
-        "cannot copy layer {} from node {}: {}",
-        digest,
-        source.meta().name(),
-        failure.getMessage());
+    LOG.warn("cannot copy layer {} from node {}: {}", digest, source.meta().name(), error);
     try {
       of(source).verify(digest);
+      return of(source).query(LayerQuery.of(List.of(digest))).blobs().stream()
+          .noneMatch(blob -> blob.digest().equals(digest));
     } catch (IOException e) {
       LOG.debug("node {} cannot verify layer {}: {}", source.meta().name(), digest, e.getMessage());
+      return false;
     }
   }
 
@@ -228,7 +380,7 @@ final class LayerStores implements AutoCloseable {
   @Override
   public synchronized void close() {
     closed = true;
-    stores.values().forEach(LayerStore::close);
+    stores.values().forEach(node -> node.store().close());
     stores.clear();
   }
 }

@@ -3,6 +3,7 @@ package dev.skep.server.leader.image;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import dev.skep.agent.docker.DockerEngine;
+import dev.skep.agent.docker.EngineApiException;
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.api.model.Task;
 import dev.skep.api.wire.codec.ApiCodec;
@@ -13,12 +14,15 @@ import dev.skep.api.wire.rest.LayerStoreView.Image;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.net.HttpURLConnection;
 import java.net.URLEncoder;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
-/** The layer store of another node, which may be compromised. */
-public final class RemoteLayerStore implements LayerStore {
+/** The layer store and the transfers of another node, which may be compromised. */
+public final class RemoteLayerStore implements LayerStore, LayerTransfers {
   private static final String PREFIX = "/skep/v1/node/images";
 
   /** Twice the size of a full store's listing. */
@@ -26,6 +30,9 @@ public final class RemoteLayerStore implements LayerStore {
 
   /** The timeout of requests that transfer no blob. */
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
+
+  /** Number of consecutive failed probes after which a transfer's node counts as unresponsive. */
+  private static final int MAX_FAILED_PROBES = 2;
 
   private final DockerEngine daemon;
 
@@ -40,7 +47,7 @@ public final class RemoteLayerStore implements LayerStore {
 
   @Override
   public LayerStoreView query(LayerQuery query) throws IOException {
-    return decode(send("POST", "/query", query), LayerStoreView.class);
+    return decode(call("POST", "/query", query), LayerStoreView.class);
   }
 
   @Override
@@ -55,27 +62,66 @@ public final class RemoteLayerStore implements LayerStore {
   @Override
   public Blob write(String digest, Client client, InputStream content) throws IOException {
     String path = "/blobs/" + digest + parameters(client);
-    return decode(send("PUT", path, content, DockerEngine.NO_IDLE_TIMEOUT), Blob.class);
+    return decode(call("PUT", path, content, DockerEngine.NO_IDLE_TIMEOUT), Blob.class);
   }
 
   @Override
   public void commit(Image image, Client client) throws IOException {
-    send("PUT", parameters(client), image);
+    call("PUT", parameters(client), image);
   }
 
   @Override
   public void remove(Image image) throws IOException {
-    send("POST", "/remove", image);
+    call("POST", "/remove", image);
   }
 
   @Override
   public void verify(String digest) throws IOException {
-    send("POST", "/blobs/" + digest + "/verify", Map.of());
+    call("POST", "/blobs/" + digest + "/verify", Map.of());
   }
 
   @Override
   public void maintain() throws IOException {
-    send("POST", "/maintain", Map.of());
+    call("POST", "/maintain", Map.of());
+  }
+
+  @Override
+  public void send(Send request) throws IOException {
+    call("POST", "/send", json(request), DockerEngine.NO_IDLE_TIMEOUT);
+  }
+
+  @Override
+  public void receive(Receive request) throws IOException, InterruptedException {
+    @Nullable Layer layer = request.layer();
+    transfer(
+        "/receive", request, layer == null ? LayerStoreView.MAX_LAYER_BYTES : layer.blob().bytes());
+  }
+
+  @Override
+  public LoadResult load(Load request) throws IOException, InterruptedException {
+    long bytes = request.layers().stream().mapToLong(layer -> layer.blob().bytes()).sum();
+    return decode(transfer("/load", request, bytes), LoadResult.class);
+  }
+
+  /** The node detects stalls itself, so this method checks only that it is still responsive. */
+  private byte[] transfer(String path, Object request, long bytes)
+      throws IOException, InterruptedException {
+    try (TransferThread<byte[]> response =
+        TransferThread.start(
+            () -> call("POST", path, json(request), StallDetector.maxDuration(bytes)))) {
+      int failedProbes = 0;
+      while (!response.endsWithin(TIMEOUT)) {
+        try {
+          query(LayerQuery.of(List.of()));
+          failedProbes = 0;
+        } catch (IOException e) {
+          if (ImageReplicator.isConnectionFailure(e) && ++failedProbes == MAX_FAILED_PROBES) {
+            throw e;
+          }
+        }
+      }
+      return response.await();
+    }
   }
 
   @Override
@@ -90,12 +136,15 @@ public final class RemoteLayerStore implements LayerStore {
         + client.administrator();
   }
 
-  private byte[] send(String method, String path, Object body) throws IOException {
-    return send(
-        method, path, new ByteArrayInputStream(ApiCodec.encode(body).getBytes(UTF_8)), TIMEOUT);
+  private byte[] call(String method, String path, Object body) throws IOException {
+    return call(method, path, json(body), TIMEOUT);
   }
 
-  private byte[] send(String method, String path, InputStream body, Duration timeout)
+  private static InputStream json(Object body) {
+    return new ByteArrayInputStream(ApiCodec.encode(body).getBytes(UTF_8));
+  }
+
+  private byte[] call(String method, String path, InputStream body, Duration timeout)
       throws IOException {
     try {
       return daemon.send(method, PREFIX + path, body, timeout, MAX_RESPONSE_BYTES);
@@ -105,6 +154,10 @@ public final class RemoteLayerStore implements LayerStore {
   }
 
   private static IOException translate(RuntimeFailure failure) {
+    if (EngineApiException.statusOf(failure) == HttpURLConnection.HTTP_UNAVAILABLE) {
+      return new ConnectionLostException(
+          new IOException(Task.Status.sanitize(EngineApiException.messageOf(failure)), failure));
+    }
     return new IOException(
         failure instanceof RuntimeFailure.Rejected
             ? Task.Status.sanitize(failure.message())

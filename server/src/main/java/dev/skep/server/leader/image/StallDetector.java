@@ -4,9 +4,6 @@ import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.time.Duration;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.FutureTask;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
@@ -38,18 +35,14 @@ final class StallDetector extends FilterInputStream {
   static <T> T run(InputStream source, Transfer<T> transfer)
       throws IOException, InterruptedException {
     StallDetector watched = new StallDetector(source);
-    FutureTask<T> task = new FutureTask<>(() -> transfer.run(watched));
-    Thread.ofVirtual().name("skep-image-transfer").start(task);
-    try {
-      return watched.await(task);
-    } catch (ExecutionException e) {
-      if (e.getCause() instanceof IOException failure) {
-        throw failure;
-      }
-      throw new IllegalStateException(e);
-    } finally {
-      task.cancel(true);
+    try (TransferThread<T> thread = TransferThread.start(() -> transfer.run(watched))) {
+      return watched.await(thread);
     }
+  }
+
+  /** Returns the longest time that a transfer of this size can take without stalling. */
+  static Duration maxDuration(long bytes) {
+    return STALL_TIMEOUT.multipliedBy(bytes / MIN_PROGRESS_BYTES + 1).plus(FINISH_TIMEOUT);
   }
 
   /** Returns whether a transfer failed because it made no progress. */
@@ -57,16 +50,13 @@ final class StallDetector extends FilterInputStream {
     return failure != null && (failure instanceof TimeoutException || isStall(failure.getCause()));
   }
 
-  private <T> T await(FutureTask<T> task)
-      throws IOException, ExecutionException, InterruptedException {
+  private <T> T await(TransferThread<T> thread) throws IOException, InterruptedException {
     while (true) {
       boolean finishing = ended;
-      try {
-        return task.get((finishing ? FINISH_TIMEOUT : STALL_TIMEOUT).toSeconds(), TimeUnit.SECONDS);
-      } catch (TimeoutException e) {
-        if (finishing || (!ended && progress.getAndSet(0) < MIN_PROGRESS_BYTES)) {
-          throw new IOException("the transfer stalled", e);
-        }
+      if (thread.endsWithin(finishing ? FINISH_TIMEOUT : STALL_TIMEOUT)) {
+        return thread.await();
+      } else if (finishing || (!ended && progress.getAndSet(0) < MIN_PROGRESS_BYTES)) {
+        throw new IOException("the transfer stalled", new TimeoutException());
       }
     }
   }

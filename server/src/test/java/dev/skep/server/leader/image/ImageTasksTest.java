@@ -14,6 +14,7 @@ import dev.skep.api.value.Kind;
 import dev.skep.api.value.PushedImage;
 import dev.skep.api.wire.rest.ImageSpaceView;
 import dev.skep.api.wire.rest.LayerQuery;
+import dev.skep.server.cluster.data.InMemoryDataConnections;
 import dev.skep.server.leader.runtime.TestLeader;
 import java.io.InputStream;
 import java.nio.file.Path;
@@ -87,7 +88,7 @@ class ImageTasksTest {
 
   @Test
   void transfersAreLimitedForEachNodeAndInTotal() {
-    ImageTransferTask task = new ImageTransferTask(connector(this::connect));
+    ImageTransferTask task = new ImageTransferTask(connector(this::connect), () -> {});
     leader.run(task);
     List<String> results = new CopyOnWriteArrayList<>();
     for (int i = 0; i < 4 * ImageTransferTask.MAX_TRANSFERS; i++) {
@@ -103,7 +104,7 @@ class ImageTasksTest {
 
   @Test
   void oneStackCannotTakeAllTransfersOfTheLeaderOrOfANode() {
-    ImageTransferTask task = new ImageTransferTask(connector(this::connect));
+    ImageTransferTask task = new ImageTransferTask(connector(this::connect), () -> {});
     for (int i = 0; i < ImageTransferTask.MAX_TRANSFERS; i++) {
       assertThat(task.provide(Samples.node("n" + i), IMAGE, "big", _ -> {})).isEmpty();
     }
@@ -128,7 +129,7 @@ class ImageTasksTest {
 
   @Test
   void transferThatAnElectionInterruptsReportsNothingAndCanBeRequestedAgain() throws Exception {
-    ImageTransferTask task = new ImageTransferTask(connector(this::connect));
+    ImageTransferTask task = new ImageTransferTask(connector(this::connect), () -> {});
     leader.run(task);
     CompletableFuture<String> result = new CompletableFuture<>();
     task.provide(Samples.node("n"), IMAGE, "shop", result::complete);
@@ -150,7 +151,8 @@ class ImageTasksTest {
         new ImageTransferTask(
             connector(_ -> {
               throw new IllegalStateException("injected");
-            }));
+            }),
+            () -> {});
     leader.run(task);
     CompletableFuture<String> result = new CompletableFuture<>();
 
@@ -217,6 +219,20 @@ class ImageTasksTest {
   }
 
   @Test
+  void damagedCopyIsReplacedSoonAfterALoadRevealsIt(@TempDir Path directory) throws Exception {
+    TestNodes nodes = new TestNodes(directory, 2, 1).withDataConnections();
+    ImageReplicationTask task = replicate(nodes);
+    byte[] layer = TestImage.layer(1, 100);
+    nodes.host(1).corrupt(layer);
+
+    new ImageLoader(nodes.connector(), task::requestCheck)
+        .load(nodes.state(), nodes.host(2).node, TestImage.of("web", layer).reference());
+
+    awaitUnderReplicated(task, 0.0);
+    assertThat(nodes.host(1).fileOf(layer)).hasBinaryContent(layer);
+  }
+
+  @Test
   void copiesFollowDemotionsAndPromotions(@TempDir Path directory) throws Exception {
     TestNodes nodes = new TestNodes(directory, 3, 1);
     ImageReplicationTask task = replicate(nodes);
@@ -257,7 +273,9 @@ class ImageTasksTest {
     FileLayerStore store = new TestNodes(directory, 1, 0).host(0).open();
     ImageConnector local =
         new ImageConnector(
-            _ -> store, this::connect, Optional.of(new LocalLayers(store, _ -> true)));
+            _ -> TestLayers.node(store),
+            this::connect,
+            Optional.of(TestLayers.local(store, true, new InMemoryDataConnections())));
     leader.run(new ImageReplicationTask(local, InstantSource.system()));
     assertThat(leader.metric("active")).isZero();
 

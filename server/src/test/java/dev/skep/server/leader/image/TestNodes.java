@@ -2,12 +2,15 @@ package dev.skep.server.leader.image;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.skep.agent.data.DataConnection;
+import dev.skep.agent.data.DataTicket;
 import dev.skep.agent.runtime.ImageArchiveStore;
 import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.FeatureLevel;
 import dev.skep.api.state.LogEntry;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
@@ -18,12 +21,15 @@ import dev.skep.api.wire.rest.ImageCheckRequest;
 import dev.skep.api.wire.rest.ImageSpaceView;
 import dev.skep.api.wire.rest.LayerQuery;
 import dev.skep.api.wire.rest.PushedImageView;
+import dev.skep.server.cluster.data.InMemoryDataConnections;
 import dev.skep.server.cluster.tunnel.UnreachableException;
 import dev.skep.server.leader.image.LayerStore.Client;
 import java.io.ByteArrayInputStream;
 import java.io.File;
+import java.io.FilterOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
@@ -40,6 +46,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -55,6 +62,10 @@ final class TestNodes {
 
   final List<Host> hosts = new ArrayList<>();
   final AtomicLong nanos = new AtomicLong();
+  final InMemoryDataConnections data = new InMemoryDataConnections();
+  final AtomicInteger lostCopies = new AtomicInteger();
+  private boolean dataConnections;
+  private ImageLoader loader = new ImageLoader(connector(), lostCopies::incrementAndGet);
 
   /** Runs in a fake engine, and can make it fail. */
   interface EngineHook {
@@ -66,6 +77,19 @@ final class TestNodes {
     void run(String method, List<Object> arguments) throws IOException;
   }
 
+  private record ConnectionView(DataConnection real, InputStream input, OutputStream output)
+      implements DataConnection {
+    @Override
+    public void closeOutput() throws IOException {
+      real.closeOutput();
+    }
+
+    @Override
+    public void close() {
+      real.close();
+    }
+  }
+
   /** One node. */
   final class Host implements ImageArchiveStore {
     final Path directory;
@@ -74,6 +98,11 @@ final class TestNodes {
     /** The files of each archive that the engine has received. */
     final List<Map<String, byte[]>> archives = new CopyOnWriteArrayList<>();
 
+    /** The bytes that the node has written to data connections. */
+    final AtomicLong sentBytes = new AtomicLong();
+
+    final LocalLayers local;
+    volatile LayerTransfers transfers;
     volatile Node node;
     volatile LayerStore store;
     volatile boolean reachable = true;
@@ -86,7 +115,24 @@ final class TestNodes {
     Host(Node node, Path directory) {
       this.node = node;
       this.directory = directory;
-      this.store = open();
+      this.local =
+          new LocalLayers(open(), node.id()::equals, () -> Optional.of(this), this::openData, data);
+      this.store = local.store();
+      this.transfers = local.transfers();
+    }
+
+    private DataConnection openData(DataTicket ticket) throws IOException, InterruptedException {
+      DataConnection connection = data.open(ticket);
+      return new ConnectionView(
+          connection,
+          connection.input(),
+          new FilterOutputStream(connection.output()) {
+            @Override
+            public void write(byte[] bytes, int offset, int length) throws IOException {
+              sentBytes.addAndGet(length);
+              out.write(bytes, offset, length);
+            }
+          });
     }
 
     FileLayerStore open() {
@@ -238,6 +284,18 @@ final class TestNodes {
     }
   }
 
+  /** Raises the feature level, and runs all operations on the first node, which is the leader. */
+  TestNodes withDataConnections() {
+    dataConnections = true;
+    for (Host host : hosts) {
+      host.node =
+          host.node.withDescription(
+              host.node.description().withFeatureLevel(FeatureLevel.DATA_CONNECTIONS));
+    }
+    loader = new ImageLoader(connector(), lostCopies::incrementAndGet);
+    return this;
+  }
+
   Host host(int index) {
     return hosts.get(index);
   }
@@ -251,8 +309,13 @@ final class TestNodes {
   }
 
   ClusterState state() {
+    List<Mutation> mutations = new ArrayList<>(puts());
+    if (dataConnections) {
+      mutations.addFirst(new Mutation.RaiseFeatureLevel(FeatureLevel.DATA_CONNECTIONS));
+      mutations.addFirst(new Mutation.StartTerm(1, host(0).node.id(), false));
+    }
     return ClusterState.EMPTY
-        .apply(new LogEntry(Transaction.of(Samples.id("tx"), puts()), Instant.EPOCH))
+        .apply(new LogEntry(Transaction.of(Samples.id("tx"), mutations), Instant.EPOCH))
         .state();
   }
 
@@ -268,7 +331,10 @@ final class TestNodes {
   }
 
   ImageConnector connector() {
-    return new ImageConnector(id -> connect(id).store, this::connect, Optional.empty());
+    return new ImageConnector(
+        id -> new ImageNode(connect(id).store, connect(id).transfers),
+        this::connect,
+        dataConnections ? Optional.of(host(0).local) : Optional.empty());
   }
 
   private Host connect(Id id) {
@@ -312,6 +378,6 @@ final class TestNodes {
   }
 
   void load(int index, TestImage image) throws InterruptedException {
-    ImageLoader.load(state(), connector(), host(index).node, image.reference());
+    loader.load(state(), host(index).node, image.reference());
   }
 }

@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer.OrderAnnotation;
@@ -113,9 +114,13 @@ class PushedImagesIT {
 
   @BeforeAll
   static void writeProject() throws IOException {
+    // Only a large layer is copied over a data connection.
+    byte[] base = new byte[3 << 20];
+    new Random(1).nextBytes(base);
+    Files.write(files.resolve("base"), base);
     Files.writeString(
         files.resolve("Dockerfile"),
-        "FROM " + CLUSTER.get().image("skep/pause:1") + "\nCOPY version /version\n");
+        "FROM " + CLUSTER.get().image("skep/pause:1") + "\nCOPY base /\nCOPY version /version\n");
     Files.writeString(
         files.resolve("compose.yml"),
         """
@@ -145,6 +150,7 @@ class PushedImagesIT {
   @Test
   @Order(2)
   void rebuiltImageRollsOutAndRollbackFindsTheOldOne() throws IOException {
+    Files.writeString(files.resolve("version"), "one");
     assertThat(apply("--build", "--wait").orThrow().stderr()).doesNotContain("warning");
     awaitVersion("app_web", "one", 1, 2, 3);
     ExecResult again = apply("--build").orThrow();
@@ -165,7 +171,7 @@ class PushedImagesIT {
     for (int host : List.of(1, 2, 3)) {
       logs.append(Files.readString(CLUSTER.get().daemon(host(host)).log()));
     }
-    assertThat(logs).doesNotContain("loading all layers");
+    assertThat(logs).doesNotContain("loading all layers", "cannot copy");
     for (int host : List.of(1, 2, 3)) {
       assertThat(logs).containsPattern("on node " + host(host).name() + ", which had [1-9]");
     }

@@ -81,6 +81,9 @@ final class ClusterServer implements AutoCloseable {
   /** Maximum size of the request line, and of the headers. Docker builds put arguments in both. */
   private static final int MAX_HEADER_BYTES = 64 * 1024;
 
+  /** Maximum size of the pieces of a request body. The default would split each TLS record. */
+  private static final int MAX_CHUNK_BYTES = 64 * 1024;
+
   /** The paths for which a user's credential counts for nothing. */
   private static final Set<String> NODE_PATHS =
       Set.of(
@@ -177,6 +180,7 @@ final class ClusterServer implements AutoCloseable {
         new HttpServerOptions()
             .setMaxInitialLineLength(MAX_HEADER_BYTES)
             .setMaxHeaderSize(MAX_HEADER_BYTES)
+            .setMaxChunkSize(MAX_CHUNK_BYTES)
             .setIdleTimeout(IDLE_TIMEOUT_SECONDS)
             .setIdleTimeoutUnit(TimeUnit.SECONDS);
     this.server =

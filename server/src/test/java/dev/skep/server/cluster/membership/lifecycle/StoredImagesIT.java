@@ -17,8 +17,10 @@ import dev.skep.server.cluster.membership.RestoreRequest;
 import dev.skep.server.cluster.tunnel.UnreachableException;
 import dev.skep.server.leader.image.FileLayerStore;
 import dev.skep.server.leader.image.ImageConnector;
+import dev.skep.server.leader.image.ImageNode;
 import dev.skep.server.leader.image.LayerStore;
 import dev.skep.server.leader.image.TestImage;
+import dev.skep.server.leader.image.TestLayers;
 import dev.skep.server.ops.status.LostImageChecker;
 import dev.skep.store.atomix.transport.RejectionLogger;
 import io.vertx.core.Vertx;
@@ -78,11 +80,11 @@ class StoredImagesIT {
     return node;
   }
 
-  private LayerStore storeOf(Id node) {
+  private ImageNode storeOf(Id node) {
     connected.join();
     return stores.entrySet().stream()
         .filter(entry -> entry.getKey().info().node().equals(Optional.of(node)))
-        .map(Map.Entry::getValue)
+        .map(entry -> TestLayers.node(entry.getValue()))
         .findFirst()
         .orElseThrow(() -> new UnreachableException("the node has left"));
   }

@@ -24,7 +24,7 @@ import dev.skep.server.httpclient.HttpProxySettings;
 import dev.skep.server.leader.StandardLeaderTasks;
 import dev.skep.server.leader.alert.EmptyProblemSource;
 import dev.skep.server.leader.image.ImageConnector;
-import dev.skep.server.leader.image.LayerStore;
+import dev.skep.server.leader.image.ImageNode;
 import dev.skep.server.leader.volume.FakeStandbyCopies;
 import dev.skep.server.leader.volume.FakeVolumeCaptures;
 import dev.skep.server.leader.volume.FakeVolumeTransfer;
@@ -56,7 +56,7 @@ final class TestNode implements AutoCloseable {
   final HostPort listen;
   final HostPort raft;
   private final Path data;
-  private final Function<Id, LayerStore> layers;
+  private final Function<Id, ImageNode> layers;
   private final Vertx vertx;
 
   private final RejectionLogger rejections;
@@ -67,7 +67,7 @@ final class TestNode implements AutoCloseable {
       Path data,
       HostPort listen,
       HostPort raft,
-      Function<Id, LayerStore> layers)
+      Function<Id, ImageNode> layers)
       throws IOException {
     this.vertx = vertx;
     this.rejections = rejections;
@@ -147,7 +147,7 @@ final class TestNode implements AutoCloseable {
 
   /** Starts a node that finds the layer store of any node with the given function. */
   static TestNode start(
-      Vertx vertx, RejectionLogger rejections, Path data, Function<Id, LayerStore> layers)
+      Vertx vertx, RejectionLogger rejections, Path data, Function<Id, ImageNode> layers)
       throws IOException {
     return new TestNode(
         vertx,
