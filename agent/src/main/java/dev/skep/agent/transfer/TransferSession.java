@@ -159,13 +159,13 @@ final class TransferSession implements CopyWriter {
 
   private void connectToPeer(@Nullable DataTicket ticket) {
     if (ticket != null) {
-      peer = PeerConnection.open(server.connector(), ticket);
+      peer = PassConnection.open(server.connector(), ticket);
       lease = PassLease.start(link, this::abort);
     }
   }
 
   private TransferMessage failureOf(Exception e) {
-    if (e instanceof PeerConnection.LostException) {
+    if (e instanceof PassConnection.LostException) {
       return new PeerLost(String.valueOf(e.getMessage()));
     }
     return receivesRound && e instanceof DiskBudget.ExceededException exceeded

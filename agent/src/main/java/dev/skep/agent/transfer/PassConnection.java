@@ -15,7 +15,7 @@ import java.util.concurrent.CompletionException;
  * The data connection to the other node of a pass. It opens in the background while the node
  * prepares the pass, and the first read or write waits for it.
  */
-final class PeerConnection {
+final class PassConnection {
   private final CompletableFuture<DataConnection> connection = new CompletableFuture<>();
 
   /** Thrown if the connection cannot be opened or has ended. A later pass may succeed. */
@@ -27,11 +27,11 @@ final class PeerConnection {
     }
   }
 
-  private PeerConnection() {}
+  private PassConnection() {}
 
   /** Returns a link without blocking. Closing it also cancels the attempt to connect. */
   static TransferLink open(DataConnector connector, DataTicket ticket) {
-    PeerConnection peer = new PeerConnection();
+    PassConnection peer = new PassConnection();
     Thread opener =
         Thread.ofPlatform()
             .daemon()
