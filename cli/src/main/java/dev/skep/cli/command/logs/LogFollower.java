@@ -43,14 +43,14 @@ final class LogFollower {
   private final LogFormatter formatter;
   private final boolean separateStderr;
 
-  /** Timestamp of the last line received from each task. */
-  private final Map<String, Instant> lastLineTimes = new HashMap<>();
+  /** Timestamp of the last line received from each task. Only a reconnection parses it. */
+  private final Map<String, String> lastLineTimes = new HashMap<>();
 
   /**
    * Timestamp of the last line printed for each task before the connection was lost. Used to skip
    * duplicates.
    */
-  private Map<String, Instant> printedBeforeReconnect = Map.of();
+  private Map<String, String> printedBeforeReconnect = Map.of();
 
   private final Instant started;
 
@@ -125,8 +125,10 @@ final class LogFollower {
    * the others.
    */
   private Instant resumePoint() {
-    Instant oldest = lastLineTimes.values().stream().min(Instant::compareTo).orElse(started);
-    Instant newest = lastLineTimes.values().stream().max(Instant::compareTo).orElse(started);
+    Instant oldest =
+        lastLineTimes.values().stream().map(Instant::parse).min(Instant::compareTo).orElse(started);
+    Instant newest =
+        lastLineTimes.values().stream().map(Instant::parse).max(Instant::compareTo).orElse(started);
     Instant limit = newest.minus(MAX_RESUME_LAG);
     return oldest.isBefore(limit) ? limit : oldest;
   }
@@ -167,12 +169,11 @@ final class LogFollower {
   }
 
   private void show(TaskLogLine line) {
-    Instant time = Instant.parse(line.time());
-    Instant lastPrinted = printedBeforeReconnect.get(line.task());
-    if (lastPrinted != null && !time.isAfter(lastPrinted)) {
+    String lastPrinted = printedBeforeReconnect.get(line.task());
+    if (lastPrinted != null && !Instant.parse(line.time()).isAfter(Instant.parse(lastPrinted))) {
       return;
     }
-    lastLineTimes.put(line.task(), time);
+    lastLineTimes.put(line.task(), line.time());
     PrintStream out = separateStderr && line.isError() ? invocation.err() : invocation.out();
     formatter.separator(line).ifPresent(text -> out.print(forDisplay(text, false)));
     out.writeBytes(forDisplay(formatter.format(line), line.partial()).getBytes(UTF_8));

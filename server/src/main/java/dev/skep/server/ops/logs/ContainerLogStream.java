@@ -30,6 +30,12 @@ final class ContainerLogStream {
   /** The number of bytes that the reader may still pass to the event loop. */
   private final Semaphore window = new Semaphore(HIGH_WATERMARK_BYTES);
 
+  /**
+   * Bytes that the event loop has not taken yet, guarded by this object. The engine sends each line
+   * as a chunk, and one task for each would cost more than decoding it.
+   */
+  private Buffer received = Buffer.buffer(0);
+
   /** Bytes that arrived during a pause. They are returned to the window when the pause ends. */
   private int withheldBytes;
 
@@ -110,7 +116,20 @@ final class ContainerLogStream {
     } catch (InterruptedException e) {
       throw new UncheckedIOException(new InterruptedIOException("the log was closed"));
     }
-    loop.runOnContext(_ -> onChunk(Buffer.buffer(chunk)));
+    if (append(chunk)) {
+      loop.runOnContext(_ -> onChunk(takeReceived()));
+    }
+  }
+
+  /** Returns whether the chunk is the first since {@link #takeReceived}. */
+  private synchronized boolean append(byte[] chunk) {
+    return received.appendBytes(chunk).length() == chunk.length;
+  }
+
+  private synchronized Buffer takeReceived() {
+    Buffer bytes = received;
+    received = Buffer.buffer(0);
+    return bytes;
   }
 
   private void onChunk(Buffer chunk) {

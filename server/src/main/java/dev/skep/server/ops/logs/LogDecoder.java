@@ -2,9 +2,9 @@ package dev.skep.server.ops.logs;
 
 import dev.skep.api.model.ProxyService;
 import io.vertx.core.buffer.Buffer;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
-import java.util.Arrays;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Queue;
@@ -156,8 +156,7 @@ final class LogDecoder {
     if (bufferedBytes() < HEADER_BYTES) {
       return false;
     }
-    int length =
-        Buffer.buffer(Arrays.copyOfRange(data, readIndex + 4, readIndex + HEADER_BYTES)).getInt(0);
+    int length = ByteBuffer.wrap(data).getInt(readIndex + 4);
     int stream = Byte.toUnsignedInt(data[readIndex]);
     if (length < 0 || length > MAX_FRAME_BYTES || stream > ENGINE_ERROR) {
       throw new InvalidLogStreamException("the engine sent an invalid log stream");
@@ -234,7 +233,8 @@ final class LogDecoder {
 
   /** Consumes the data up to the given offset as a complete or partial line. */
   private void consumePart(boolean error, LinePrefix prefix, int end) {
-    Buffer text = Buffer.buffer(Arrays.copyOfRange(data, prefix.end(), end));
+    int length = end - prefix.end();
+    Buffer text = Buffer.buffer(length).appendBytes(data, prefix.end(), length);
     boolean continues = text.length() >= PART_BYTES && !endsWithNewline(text);
     readIndex = end;
     lastTimestamp = prefix.nanos();

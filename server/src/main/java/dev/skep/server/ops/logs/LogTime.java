@@ -4,22 +4,19 @@ import java.nio.charset.StandardCharsets;
 import java.time.DateTimeException;
 import java.time.Instant;
 import java.time.LocalDate;
+import java.time.LocalDateTime;
 import java.time.OffsetDateTime;
 import java.time.ZoneOffset;
-import java.time.format.DateTimeFormatter;
-import java.util.Locale;
 import java.util.OptionalLong;
 
 /**
  * Parses and formats the timestamps that the engine puts before each log line: RFC 3339 with nine
- * fractional digits. Because every line has one, the common UTC format is parsed by hand for speed.
+ * fractional digits. Because every line has one, the common UTC format is handled directly for
+ * speed.
  */
 public final class LogTime {
   private static final long NANOS_PER_SECOND = 1_000_000_000;
   private static final String UTC_TEMPLATE = "dddd-dd-ddTdd:dd:dd.dddddddddZ";
-  private static final DateTimeFormatter FORMATTER =
-      DateTimeFormatter.ofPattern("uuuu-MM-dd'T'HH:mm:ss.SSSSSSSSSXXX", Locale.ROOT)
-          .withZone(ZoneOffset.UTC);
 
   /** The length of a UTC timestamp. */
   static final int LENGTH = UTC_TEMPLATE.length();
@@ -35,7 +32,26 @@ public final class LogTime {
 
   /** Formats a timestamp in the engine's format. */
   public static String format(long nanos) {
-    return FORMATTER.format(toInstant(nanos));
+    LocalDateTime time =
+        LocalDateTime.ofEpochSecond(
+            Math.floorDiv(nanos, NANOS_PER_SECOND),
+            (int) Math.floorMod(nanos, NANOS_PER_SECOND),
+            ZoneOffset.UTC);
+    byte[] text = UTC_TEMPLATE.getBytes(StandardCharsets.ISO_8859_1);
+    putNumber(text, 0, 4, time.getYear());
+    putNumber(text, 5, 2, time.getMonthValue());
+    putNumber(text, 8, 2, time.getDayOfMonth());
+    putNumber(text, 11, 2, time.getHour());
+    putNumber(text, 14, 2, time.getMinute());
+    putNumber(text, 17, 2, time.getSecond());
+    putNumber(text, 20, 9, time.getNano());
+    return new String(text, StandardCharsets.ISO_8859_1);
+  }
+
+  private static void putNumber(byte[] text, int from, int digits, int number) {
+    for (int i = from + digits - 1, rest = number; i >= from; i--, rest /= 10) {
+      text[i] = (byte) ('0' + rest % 10);
+    }
   }
 
   /**

@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests decoding of log streams as Docker Engine 20.10 and 28.5 send them. */
@@ -56,6 +57,16 @@ class LogDecoderTest {
     assertThat(texts(lines)).containsExactly("out\n", "err\n", "\n");
     assertThat(lines.stream().map(LogLine::error)).containsExactly(false, true, false);
     assertThat(LogTime.format(lines.getFirst().nanos()) + " ").isEqualTo(TIME);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "0, 1970-01-01T00:00:00.000000000Z",
+    "-1, 1969-12-31T23:59:59.999999999Z",
+    "9223372036854775807, 2262-04-11T23:47:16.854775807Z"
+  })
+  void formatsTimestampsWithAFixedWidth(long nanos, String text) {
+    assertThat(LogTime.format(nanos)).isEqualTo(text);
   }
 
   @Test
