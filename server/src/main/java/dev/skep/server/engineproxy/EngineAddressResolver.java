@@ -15,4 +15,12 @@ public interface EngineAddressResolver {
    *     the engine's error format.
    */
   CompletionStage<EngineAddress> addressOf(Id node);
+
+  /**
+   * Like {@link #addressOf}, for a request or response that may be large. Connections to this
+   * address take longer to open, but their encryption does not occupy an event loop.
+   */
+  default CompletionStage<EngineAddress> bulkAddressOf(Id node) {
+    return addressOf(node);
+  }
 }

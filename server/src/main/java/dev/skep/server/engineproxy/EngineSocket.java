@@ -22,6 +22,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -40,14 +41,27 @@ final class EngineSocket implements AutoCloseable {
   private final Path path;
   private final String nodeName;
   private final Supplier<CompletionStage<PendingTunnel>> tunnels;
+  private final Joiner joiner;
   private final CompletableFuture<EngineAddress> address = new CompletableFuture<>();
   private final ChannelGroup channels = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE);
 
+  /** Joins a client to its tunnel. */
+  @FunctionalInterface
+  interface Joiner {
+    /**
+     * Starts relaying the bytes, without blocking.
+     *
+     * @param reject responds to the client with a reason, and closes its connection
+     */
+    void join(PendingTunnel tunnel, Channel client, Consumer<String> reject);
+  }
+
   private EngineSocket(
-      Path path, String nodeName, Supplier<CompletionStage<PendingTunnel>> tunnels) {
+      Path path, String nodeName, Supplier<CompletionStage<PendingTunnel>> tunnels, Joiner joiner) {
     this.path = path;
     this.nodeName = nodeName;
     this.tunnels = tunnels;
+    this.joiner = joiner;
   }
 
   /**
@@ -60,12 +74,13 @@ final class EngineSocket implements AutoCloseable {
       Path path,
       String nodeName,
       Supplier<CompletionStage<PendingTunnel>> tunnels,
+      Joiner joiner,
       EventLoopGroup loops)
       throws IOException {
     Files.createDirectories(path.getParent());
     Files.setPosixFilePermissions(path.getParent(), DIRECTORY_PERMISSIONS);
     Files.deleteIfExists(path);
-    EngineSocket socket = new EngineSocket(path, nodeName, tunnels);
+    EngineSocket socket = new EngineSocket(path, nodeName, tunnels, joiner);
     socket.listen(loops);
     return socket;
   }
@@ -114,14 +129,16 @@ final class EngineSocket implements AutoCloseable {
         .get()
         .whenComplete((tunnel, failure) -> {
           if (failure == null) {
-            tunnel.join(client);
+            joiner.join(tunnel, client, reason -> reject(client, reason));
           } else {
-            client
-                .pipeline()
-                .addLast(new UnavailableHandler("node " + nodeName + ": " + failure.getMessage()));
-            client.config().setAutoRead(true);
+            reject(client, String.valueOf(failure.getMessage()));
           }
         });
+  }
+
+  private void reject(Channel client, String reason) {
+    client.pipeline().addLast(new UnavailableHandler("node " + nodeName + ": " + reason));
+    client.config().setAutoRead(true);
   }
 
   /** Closes all connections and deletes the socket file. */

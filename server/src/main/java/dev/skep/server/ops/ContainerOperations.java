@@ -70,7 +70,7 @@ public final class ContainerOperations {
   /** Locates a task's container, to read or write the files at a path. */
   public Location copy(String task, String path, boolean write) {
     TaskContainer container = audited(task, (write ? "write " : "read ") + path);
-    return new Location(container.id(), engineOf(container));
+    return new Location(container.id(), endpoints.engines().bulkAddressOf(container.node()));
   }
 
   /**

@@ -201,9 +201,11 @@ final class ContainerRoutes {
             ? containers.locate(context.ref())
             : containers.copy(
                 context.ref(), request.getParam("path", ""), request.method().equals(PUT));
-    relayToEngine(
+    relay(
         context,
         location.engine(),
+        // This small request needs no data connection.
+        containers.locate(context.ref()).engine().thenCompose(EngineExecClient::versionPrefix),
         "/containers/" + location.container() + "/archive?" + request.query());
   }
 

@@ -3,6 +3,7 @@ package dev.skep.server.engineproxy;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.skep.agent.data.DataConnector;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node.Role;
 import dev.skep.api.state.Samples;
@@ -10,6 +11,7 @@ import dev.skep.api.wire.agent.SessionMessage.ConnectEngine;
 import dev.skep.api.wire.agent.SessionMessage.ManagerAddress;
 import dev.skep.api.wire.agent.SessionMessage.TunnelRejected;
 import dev.skep.api.wire.agent.SessionMessage.TunnelRequest;
+import dev.skep.server.cluster.data.InMemoryDataConnections;
 import dev.skep.server.cluster.membership.InitRequest;
 import dev.skep.server.cluster.pki.ClusterTls;
 import dev.skep.server.cluster.pki.TestCertificateAuthority;
@@ -35,15 +37,20 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.function.Consumer;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests tunnels between a manager and another node over loopback with real TLS. The test acts as
@@ -60,6 +67,8 @@ class NodeSocketsTest {
   private final NodeTunnels tunnels =
       new NodeTunnels(this::requestTunnel, new SecureRandom(), Duration.ofSeconds(60));
   private final InMemoryManager manager = new InMemoryManager(tunnels);
+  private final InMemoryDataConnections data = manager.dataTickets();
+  private volatile DataConnector nodeData = data;
 
   /** Simulates how the leader handles a tunnel request. */
   private volatile Consumer<TunnelRequest> leader = tunnelRequest -> {};
@@ -88,7 +97,8 @@ class NodeSocketsTest {
         new HostTunnelTarget(
             engine,
             EngineAddress.parse("unix:///nonexistent"),
-            EngineAddress.parse("unix:///nonexistent")));
+            EngineAddress.parse("unix:///nonexistent")),
+        ticket -> nodeData.open(ticket));
   }
 
   private boolean requestTunnel(TunnelRequest tunnelRequest) {
@@ -129,13 +139,22 @@ class NodeSocketsTest {
   }
 
   private Path socket() {
-    EngineAddress found = engines.addressOf(InMemoryManager.OTHER).toCompletableFuture().join();
+    return socket(false);
+  }
+
+  private Path socket(boolean bulk) {
+    Id other = InMemoryManager.OTHER;
+    EngineAddress found =
+        (bulk ? engines.bulkAddressOf(other) : engines.addressOf(other))
+            .toCompletableFuture()
+            .join();
     return ((UnixDomainSocketAddress) found.socket()).getPath();
   }
 
-  @Test
-  void forwardsSocketTrafficToRemoteEngine() throws IOException {
-    try (RawConnection client = RawConnection.connect(socket())) {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void forwardsSocketTrafficToRemoteEngine(boolean bulk) throws IOException {
+    try (RawConnection client = RawConnection.connect(socket(bulk))) {
       client.send("GET /_ping HTTP/1.1\r\n\r\n");
       RawConnection engineSide = engine.next();
       assertThat(engineSide.readHead()).isEqualTo("get /_ping http/1.1\r\n\r\n");
@@ -144,9 +163,10 @@ class NodeSocketsTest {
     }
   }
 
-  @Test
-  void clientReceivesFullResponseAfterHalfClose() throws IOException {
-    try (RawConnection client = RawConnection.connect(socket())) {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void clientReceivesFullResponseAfterHalfClose(boolean bulk) throws IOException {
+    try (RawConnection client = RawConnection.connect(socket(bulk))) {
       client.send("hi").shutdownOutput();
       RawConnection engineSide = engine.next();
       assertThat(engineSide.readToEnd()).isEqualTo("hi");
@@ -155,6 +175,104 @@ class NodeSocketsTest {
           .isEqualTo(LARGE_RESPONSE_BYTES);
       assertThat(response.isAlive()).isFalse();
     }
+  }
+
+  @Test
+  void bulkTunnelNeedsNoEventLoopAndEndsWhenTheClientCancels() throws IOException {
+    CompletableFuture<Boolean> done = new CompletableFuture<>();
+    Thread source;
+    try (RawConnection client = RawConnection.connect(socket(true))) {
+      RawConnection engineSide = engine.next();
+      source = Thread.startVirtualThread(() -> sendUntilClosed(engineSide));
+      assertThat(client.in().read()).isZero();
+      loops.forEach(loop -> loop.execute(done::join));
+
+      client.in().skipNBytes(LARGE_RESPONSE_BYTES);
+    } finally {
+      done.complete(true);
+    }
+
+    until(() -> !source.isAlive() && data.openEnds() == 0);
+    assertThat(data.bytes())
+        .as("bytes that the engine could send despite backpressure")
+        .isBetween((long) LARGE_RESPONSE_BYTES, 2L * LARGE_RESPONSE_BYTES);
+  }
+
+  @Test
+  void rejectedBulkUploadReceivesTheResponse() throws IOException {
+    try (RawConnection client = RawConnection.connect(socket(true))) {
+      Thread upload = Thread.startVirtualThread(() -> sendUntilClosed(client));
+      RawConnection engineSide = engine.next();
+      assertThat(engineSide.in().read()).isZero();
+
+      engineSide.send("no").close();
+
+      until(() -> !upload.isAlive() && data.openEnds() == 0);
+      assertThat(client.readString(2)).isEqualTo("no");
+    }
+  }
+
+  @Test
+  void lossOfTheDataConnectionClosesBothEnds() throws IOException {
+    try (RawConnection client = RawConnection.connect(socket(true))) {
+      RawConnection engineSide = exchangeByte(client);
+
+      data.disconnect();
+
+      assertThat(client.readToEnd()).isEmpty();
+      assertThat(engineSide.readToEnd()).isEmpty();
+    }
+  }
+
+  @Test
+  void returns503WhenTheNodeCannotOpenItsTicket() throws IOException {
+    nodeData =
+        _ -> {
+          throw new IOException("the ticket was already used");
+        };
+
+    try (RawConnection client = RawConnection.connect(socket(true))) {
+      assertThat(client.send("GET /_ping HTTP/1.1\r\n\r\n").readToEnd())
+          .startsWith("HTTP/1.1 503 ")
+          .contains("node node-2: cannot open a data connection");
+      assertThat(engine.next().readToEnd()).isEmpty();
+    }
+  }
+
+  @Test
+  void usesOrdinaryTunnelsWhileTheBulkLimitIsReached() throws IOException {
+    List<RawConnection> ends = new ArrayList<>();
+    try {
+      for (int i = 0; i <= NodeSockets.MAX_BULK_TUNNELS; i++) {
+        ends.add(RawConnection.connect(socket(true)));
+        ends.add(exchangeByte(ends.getLast()));
+      }
+      assertThat(data.bytes()).isEqualTo(NodeSockets.MAX_BULK_TUNNELS);
+    } finally {
+      for (RawConnection end : ends) {
+        end.close();
+      }
+    }
+    until(() ->
+        Thread.getAllStackTraces().keySet().stream()
+            .noneMatch(thread -> thread.getName().equals("skep-bulk-tunnel")));
+
+    try (RawConnection client = RawConnection.connect(socket(true))) {
+      exchangeByte(client);
+      assertThat(data.bytes()).isEqualTo(NodeSockets.MAX_BULK_TUNNELS + 1);
+    }
+  }
+
+  /** Sends a byte to the engine, and returns the engine's side of the connection. */
+  private RawConnection exchangeByte(RawConnection client) throws IOException {
+    client.send("x");
+    RawConnection engineSide = engine.next();
+    assertThat(engineSide.readString(1)).isEqualTo("x");
+    return engineSide;
+  }
+
+  private static void until(Callable<Boolean> condition) {
+    Awaitility.await().atMost(Duration.ofMinutes(1)).until(condition);
   }
 
   /** Sessions share these event loops. */
@@ -270,9 +388,10 @@ class NodeSocketsTest {
     assertThatThrownBy(pendingTunnel::join).hasMessageContaining("sent a malformed error message");
   }
 
-  @Test
-  void closesTunnelsOfFormerManager() throws IOException {
-    try (RawConnection client = RawConnection.connect(socket())) {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void closesTunnelsOfFormerManager(boolean bulk) throws IOException {
+    try (RawConnection client = RawConnection.connect(socket(bulk))) {
       client.send("hi");
       RawConnection engineSide = engine.next();
       assertThat(engineSide.readString(2)).isEqualTo("hi");

@@ -10,6 +10,7 @@ import dev.skep.cli.command.base.Invocation;
 import dev.skep.server.cluster.membership.InitRequest;
 import dev.skep.server.cluster.tunnel.UnreachableException;
 import dev.skep.server.engineproxy.EngineAddress;
+import dev.skep.server.engineproxy.EngineAddressResolver;
 import dev.skep.server.http.UnixListener;
 import dev.skep.server.ops.images.ImageLookup;
 import dev.skep.server.ops.logs.ClusterLogs;
@@ -28,12 +29,14 @@ import java.time.InstantSource;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /** Runs the CLI in a given working directory against an in-memory manager behind a real socket. */
 final class CliFixture implements AutoCloseable {
   private final Path directory;
   private final Vertx vertx = Vertx.vertx(new VertxOptions().setEventLoopPoolSize(1));
   private final InMemoryManager manager;
+  private final AtomicInteger bulkLogs = new AtomicInteger();
   private final Router router;
   private final FakeLogsEngine containers = new FakeLogsEngine();
 
@@ -66,7 +69,18 @@ final class CliFixture implements AutoCloseable {
     ClusterLogs logs =
         new ClusterLogs(
             vertx,
-            _ -> CompletableFuture.completedStage(EngineAddress.parse("unix://" + address)),
+            new EngineAddressResolver() {
+              @Override
+              public CompletionStage<EngineAddress> addressOf(Id node) {
+                return CompletableFuture.completedStage(EngineAddress.parse("unix://" + address));
+              }
+
+              @Override
+              public CompletionStage<EngineAddress> bulkAddressOf(Id node) {
+                bulkLogs.incrementAndGet();
+                return addressOf(node);
+              }
+            },
             // This daemon serves the logs of all nodes.
             _ -> daemon(InMemoryManager.SELF),
             InstantSource.system());
@@ -85,6 +99,11 @@ final class CliFixture implements AutoCloseable {
   /** Returns the fake engine that serves the container logs of all nodes. */
   FakeLogsEngine containers() {
     return containers;
+  }
+
+  /** Returns the number of logs for which a bulk tunnel to an engine was requested. */
+  int bulkLogs() {
+    return bulkLogs.get();
   }
 
   InMemoryManager manager() {

@@ -77,6 +77,17 @@ class CliLogsTest {
   }
 
   @Test
+  void onlyAFewLogsThatMayBeLargeUseBulkTunnels() {
+    cli.runOk("service", "scale", "shop_web=5");
+
+    cli.skep("logs", "--tail=100", "shop");
+    assertThat(cli.bulkLogs()).isZero();
+
+    cli.skep("logs", "shop");
+    assertThat(cli.bulkLogs()).isEqualTo(4);
+  }
+
+  @Test
   void serviceLogsKeepStdoutAndStderrSeparate() {
     CliResult result = cli.skep("service", "logs", "--raw", "--since=10m", "--tail=3", "shop_web");
     assertThat(result.code()).isZero();

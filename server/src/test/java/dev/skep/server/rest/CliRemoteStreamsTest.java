@@ -19,6 +19,7 @@ import dev.skep.cli.command.RootCommand;
 import dev.skep.cli.command.base.Invocation;
 import dev.skep.server.InProcessCli;
 import dev.skep.server.RawHttp;
+import dev.skep.server.cluster.data.InMemoryDataConnections;
 import dev.skep.server.cluster.pki.ClusterTls;
 import dev.skep.server.cluster.pki.TestCertificateAuthority;
 import dev.skep.server.cluster.tunnel.NodeTunnels;
@@ -91,7 +92,8 @@ class CliRemoteStreamsTest {
         new ReverseTunnelConnector(
             ((VertxInternal) cli.vertx()).nettyEventLoopGroup(),
             AUTHORITY.tls(InMemoryManager.OTHER, Role.WORKER),
-            (_, loop) -> container.connect(loop));
+            (_, loop) -> container.connect(loop),
+            new InMemoryDataConnections());
     String hosts = "https://" + addressOf(first) + ",https://" + addressOf(second);
     environment =
         Map.of("SKEP_HOST", hosts, "SKEP_TOKEN", token.text(), "HOME", directory.toString());

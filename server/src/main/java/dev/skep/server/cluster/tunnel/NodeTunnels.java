@@ -46,6 +46,9 @@ public final class NodeTunnels implements AutoCloseable {
    */
   static final String PROBLEM_HEADER = "Skep-Error";
 
+  /** Response header with the node's URL-encoded ticket, which requests a {@link BulkTunnel}. */
+  static final String TICKET_HEADER = "Skep-Ticket";
+
   private static final int TOKEN_BYTES = 32;
 
   /**

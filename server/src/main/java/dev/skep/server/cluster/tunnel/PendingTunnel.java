@@ -1,17 +1,22 @@
 package dev.skep.server.cluster.tunnel;
 
+import dev.skep.agent.data.DataConnector;
+import dev.skep.agent.data.DataTicket;
+import dev.skep.api.wire.codec.ApiCodec;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.http.impl.HttpServerConnection;
+import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
+import java.util.function.Consumer;
 
 /** A tunnel connection from a node to this manager that is not yet connected to a client. */
 public final class PendingTunnel {
   private static final String UPGRADE_RESPONSE =
-      "HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: %s\r\n\r\n"
+      "HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: %s\r\n"
           .formatted(NodeTunnels.PROTOCOL);
 
   private final ChannelHandlerContext node;
@@ -54,7 +59,32 @@ public final class PendingTunnel {
     Tunnel.join(connection(client), node, PendingTunnel::upgradeResponse);
   }
 
+  /**
+   * Like {@link #join(Channel)}, but the bytes travel on a data connection.
+   *
+   * @param onOpenFailed receives the reason if the data connection cannot be opened, and must then
+   *     close the other channel, which is still unused
+   */
+  public void joinBulk(
+      Channel other,
+      DataConnector connector,
+      DataTicket ownTicket,
+      DataTicket nodeTicket,
+      Consumer<String> onOpenFailed) {
+    String ticket = URLEncoder.encode(ApiCodec.encode(nodeTicket), StandardCharsets.UTF_8);
+    node.executor()
+        .execute(() -> {
+          BulkTunnel.join(node, other, connector, ownTicket, onOpenFailed);
+          channel()
+              .writeAndFlush(upgradeResponse(NodeTunnels.TICKET_HEADER + ": " + ticket + "\r\n"));
+        });
+  }
+
   private static ByteBuf upgradeResponse() {
-    return Unpooled.copiedBuffer(UPGRADE_RESPONSE, StandardCharsets.US_ASCII);
+    return upgradeResponse("");
+  }
+
+  private static ByteBuf upgradeResponse(String headers) {
+    return Unpooled.copiedBuffer(UPGRADE_RESPONSE + headers + "\r\n", StandardCharsets.US_ASCII);
   }
 }

@@ -1,5 +1,6 @@
 package dev.skep.server.cluster.tunnel;
 
+import dev.skep.agent.data.DataConnector;
 import dev.skep.api.Id;
 import dev.skep.api.wire.agent.SessionMessage.ManagerAddress;
 import dev.skep.api.wire.agent.SessionMessage.TunnelCommand;
@@ -51,6 +52,7 @@ public final class ReverseTunnelConnector implements AutoCloseable {
   private final EventLoopGroup loops;
   private final ClusterTls tls;
   private final TunnelTarget host;
+  private final DataConnector data;
   private final ChannelGroup channels = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE);
 
   /**
@@ -58,11 +60,14 @@ public final class ReverseTunnelConnector implements AutoCloseable {
    *
    * @param tls this node's TLS credentials
    * @param host connects to the tunnel targets on this host
+   * @param data opens the data connections of bulk tunnels
    */
-  public ReverseTunnelConnector(EventLoopGroup loops, ClusterTls tls, TunnelTarget host) {
+  public ReverseTunnelConnector(
+      EventLoopGroup loops, ClusterTls tls, TunnelTarget host, DataConnector data) {
     this.loops = loops;
     this.tls = tls;
     this.host = host;
+    this.data = data;
   }
 
   /** Opens a tunnel that the leader has requested. */
@@ -77,7 +82,7 @@ public final class ReverseTunnelConnector implements AutoCloseable {
     connectToTarget(order, loop)
         .whenComplete((channel, failure) -> {
           ReverseTunnelHandshake handshake =
-              new ReverseTunnelHandshake(order.token(), channel, failure);
+              new ReverseTunnelHandshake(order.token(), channel, failure, data);
           // Use a separate thread because the DNS lookup may block.
           Thread.startVirtualThread(() -> dial(loop, manager, handshake));
         });

@@ -1,5 +1,8 @@
 package dev.skep.server.cluster.tunnel;
 
+import dev.skep.agent.data.DataConnector;
+import dev.skep.agent.data.DataTicket;
+import dev.skep.api.wire.codec.ApiCodec;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.SimpleChannelInboundHandler;
@@ -14,6 +17,7 @@ import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.codec.http.LastHttpContent;
 import io.netty.handler.ssl.SslHandshakeCompletionEvent;
+import java.net.URLDecoder;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
@@ -30,6 +34,8 @@ final class ReverseTunnelHandshake extends SimpleChannelInboundHandler<HttpObjec
   private final String token;
   private final @Nullable Channel target;
   private final @Nullable Throwable targetFailure;
+  private final DataConnector data;
+  private @Nullable DataTicket ticket;
   private boolean accepted;
   private boolean joined;
 
@@ -40,10 +46,14 @@ final class ReverseTunnelHandshake extends SimpleChannelInboundHandler<HttpObjec
    * @param targetFailure the reason why the target is unreachable, or null
    */
   ReverseTunnelHandshake(
-      String token, @Nullable Channel target, @Nullable Throwable targetFailure) {
+      String token,
+      @Nullable Channel target,
+      @Nullable Throwable targetFailure,
+      DataConnector data) {
     this.token = token;
     this.target = target;
     this.targetFailure = targetFailure;
+    this.data = data;
   }
 
   /** Closes the connection to the local target. */
@@ -84,16 +94,31 @@ final class ReverseTunnelHandshake extends SimpleChannelInboundHandler<HttpObjec
   @Override
   protected void channelRead0(ChannelHandlerContext manager, HttpObject message) {
     if (message instanceof HttpResponse response) {
+      @Nullable String header = response.headers().get(NodeTunnels.TICKET_HEADER);
+      if (header != null) {
+        ticket =
+            ApiCodec.decodeUntrusted(
+                URLDecoder.decode(header, StandardCharsets.UTF_8), DataTicket.class);
+      }
       accepted = response.status().equals(HttpResponseStatus.SWITCHING_PROTOCOLS);
     }
     if (message instanceof LastHttpContent) {
       if (accepted && target != null) {
         joined = true;
-        Tunnel.join(manager, target);
+        if (ticket == null) {
+          Tunnel.join(manager, target);
+        } else {
+          BulkTunnel.join(manager, target, data, ticket, this::onOpenFailed);
+        }
       } else {
         manager.close();
       }
     }
+  }
+
+  private void onOpenFailed(String reason) {
+    LOG.info("cannot open a tunnel to the manager: {}", reason);
+    close();
   }
 
   @Override

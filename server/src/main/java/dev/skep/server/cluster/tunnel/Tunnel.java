@@ -4,6 +4,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
@@ -55,7 +56,7 @@ public final class Tunnel {
     Direction fromUpstream = tunnel.new Direction(upstream, client.channel());
     upstream.pipeline().forEach(handler -> upstream.pipeline().remove(handler.getValue()));
     upstream.pipeline().addLast(fromUpstream);
-    fromClient.install(client);
+    install(fromClient, client);
     client.channel().writeAndFlush(preamble);
     fromClient.start();
     fromUpstream.start();
@@ -77,7 +78,7 @@ public final class Tunnel {
           if (closeIfEitherInactive(first.channel(), second.channel())) {
             return;
           }
-          fromFirst.install(first);
+          install(fromFirst, first);
           first.channel().writeAndFlush(preamble.get());
           second
               .executor()
@@ -85,7 +86,7 @@ public final class Tunnel {
                 if (closeIfEitherInactive(second.channel(), first.channel())) {
                   return;
                 }
-                fromSecond.install(second);
+                install(fromSecond, second);
                 second.channel().writeAndFlush(preamble.get());
                 fromFirst.start();
                 fromSecond.start();
@@ -98,13 +99,27 @@ public final class Tunnel {
    * closed while the other was still connecting, before a handler was installed to propagate the
    * close.
    */
-  private static boolean closeIfEitherInactive(Channel first, Channel second) {
+  static boolean closeIfEitherInactive(Channel first, Channel second) {
     if (first.isActive() && second.isActive()) {
       return false;
     }
     first.close();
     second.close();
     return true;
+  }
+
+  /** Inserts a handler before the last one and removes all other handlers except for TLS. */
+  @SuppressWarnings("ReferenceEquality") // Compares instances, not values.
+  static void install(ChannelHandler relay, ChannelHandlerContext last) {
+    last.pipeline().addBefore(last.name(), null, relay);
+    // Removing the HTTP decoder releases any bytes that it has buffered beyond the request.
+    last.pipeline()
+        .toMap()
+        .forEach((name, handler) -> {
+          if (handler != relay && handler != last.handler() && !(handler instanceof SslHandler)) {
+            last.pipeline().remove(name);
+          }
+        });
   }
 
   private final class Direction extends ChannelInboundHandlerAdapter {
@@ -115,20 +130,6 @@ public final class Tunnel {
     Direction(Channel from, Channel to) {
       this.from = from;
       this.to = to;
-    }
-
-    /** Inserts this handler before the last one and removes all other handlers except for TLS. */
-    @SuppressWarnings("ReferenceEquality") // Compares instances, not values.
-    void install(ChannelHandlerContext last) {
-      last.pipeline().addBefore(last.name(), null, this);
-      // Removing the HTTP decoder releases any bytes that it has buffered beyond the request.
-      last.pipeline()
-          .toMap()
-          .forEach((name, handler) -> {
-            if (handler != this && handler != last.handler() && !(handler instanceof SslHandler)) {
-              last.pipeline().remove(name);
-            }
-          });
     }
 
     void start() {

@@ -27,6 +27,9 @@ public record LogQuery(
     boolean details,
     Optional<LogPattern> grep) {
 
+  /** About a megabyte of typical lines. */
+  private static final int MAX_SMALL_TAIL = 10_000;
+
   /** Creates a query without a search pattern. */
   public LogQuery(
       boolean stdout,
@@ -43,6 +46,11 @@ public record LogQuery(
   public boolean isPlainTail() {
     return tail.isPresent()
         && (tail.getAsLong() == 0 || (since.isEmpty() && until.isEmpty() && grep.isEmpty()));
+  }
+
+  /** Returns whether a node may send many lines, in a response that ends without waiting. */
+  boolean mayBeLarge() {
+    return !follow && grep.isEmpty() && tail.orElse(Long.MAX_VALUE) > MAX_SMALL_TAIL;
   }
 
   /** Returns a copy for a log that does not grow. */

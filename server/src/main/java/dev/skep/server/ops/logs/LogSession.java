@@ -52,6 +52,12 @@ public final class LogSession implements AutoCloseable {
    */
   private static final int READ_AHEAD_LOGS = 8;
 
+  /**
+   * Maximum number of logs per session that get a data connection. The size of a log is unknown in
+   * advance, and the additional handshakes would slow down a request for many small logs.
+   */
+  private static final int MAX_BULK_LOGS = 4;
+
   private static final long RECONCILE_INTERVAL_MILLIS = 1_000;
 
   private static final Comparator<Task> NEWEST_FIRST =
@@ -97,6 +103,7 @@ public final class LogSession implements AutoCloseable {
   private final CoalescingTask delayedDrainTask;
   private boolean firstPass = true;
   private boolean limitReported;
+  private int bulkLogs;
 
   private boolean closed;
   private long reconcileTimerId;
@@ -228,14 +235,23 @@ public final class LogSession implements AutoCloseable {
     TaskLog log = newLog(loggedTask, !terminal, taskQuery, firstPass, this::gap);
     logs.put(task.id(), log);
     // A node can remove a container before its task is deleted, for example to free disk space.
-    log.open(loop, engines, container, () -> openOnDaemon(loggedTask, taskQuery, container, true));
+    log.open(
+        loop,
+        selectTransport(engines),
+        container,
+        () -> openOnDaemon(loggedTask, taskQuery, container, true));
   }
 
   private void openOnDaemon(
       LoggedTask task, LogQuery taskQuery, ContainerId container, boolean archived) {
     TaskLog log = newLog(task, true, taskQuery, firstPass, this::gap);
     logs.put(task.id(), log);
-    log.openOnDaemon(loop, daemons, container.toString(), archived, () -> reportDeleted(task));
+    log.openOnDaemon(
+        loop, selectTransport(daemons), container.toString(), archived, () -> reportDeleted(task));
+  }
+
+  private EngineAddressResolver selectTransport(EngineAddressResolver nodes) {
+    return query.mayBeLarge() && bulkLogs++ < MAX_BULK_LOGS ? nodes::bulkAddressOf : nodes;
   }
 
   /** Reports a missing log, unless its task is being removed or has no lines in the time range. */
@@ -288,7 +304,8 @@ public final class LogSession implements AutoCloseable {
                 true,
                 archived ? this::archiveGap : this::gap);
         listedLogs.add(log);
-        log.openOnDaemon(loop, daemons, entry.log().container(), archived, () -> {});
+        log.openOnDaemon(
+            loop, selectTransport(daemons), entry.log().container(), archived, () -> {});
       }
     }
   }

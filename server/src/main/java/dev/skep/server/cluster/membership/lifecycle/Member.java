@@ -143,14 +143,15 @@ public final class Member implements AutoCloseable {
         new KnownManagers(record.get().managers(), this::onManagersChanged, environment.random());
     this.renewalClient = new RenewalClient(environment, record, managers, tls, this::route);
     this.tunnels = new NodeTunnels(this::sendToLeader, environment.random());
+    this.dataMetrics = new DataMetrics(environment.metrics());
+    this.dataEndpoint =
+        new DataEndpoint(tls, () -> manager().map(RunningManager::rendezvous), dataMetrics);
     this.reverseTunnels =
         new ReverseTunnelConnector(
             ((VertxInternal) environment.vertx()).nettyEventLoopGroup(),
             tls,
-            environment.tunnelTarget());
-    this.dataMetrics = new DataMetrics(environment.metrics());
-    this.dataEndpoint =
-        new DataEndpoint(tls, () -> manager().map(RunningManager::rendezvous), dataMetrics);
+            environment.tunnelTarget(),
+            dataEndpoint);
     this.role =
         new ManagerRole(
             environment, files, record, tls, tunnels, dataMetrics, this::onRemovedFromRaft);
