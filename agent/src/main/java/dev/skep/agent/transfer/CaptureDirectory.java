@@ -38,6 +38,11 @@ record CaptureDirectory(Path path) {
     return path.resolve("mirror");
   }
 
+  /** Returns the file of the {@link ChangeHistory}, which only a standby's capture has. */
+  Path history() {
+    return mirrorState().resolve("changes");
+  }
+
   private Path idFile() {
     return path.resolve("id");
   }

@@ -57,19 +57,30 @@ final class Checkpoint implements Closeable {
 
   static void writeEntry(OutputStream output, ListedFile original, ListedFile copy)
       throws IOException {
-    NulLines.write(output, entry(original, copy));
+    NulLines.write(output, original.version() + suffix(copy));
   }
 
-  private static String entry(ListedFile original, ListedFile copy) {
-    return original.version() + "," + copy.version() + " " + original.path();
+  private static String suffix(ListedFile copy) {
+    return "," + copy.version() + " " + copy.path();
   }
 
   /** Returns whether neither file has changed. Calls must be in the order of the paths. */
   boolean contains(ListedFile original, ListedFile copy) throws IOException {
-    while (next != null && next.substring(next.indexOf(' ') + 1).compareTo(original.path()) < 0) {
+    return original.version().equals(originalOf(copy));
+  }
+
+  /**
+   * Returns the version of the original that a copy equals, or null if the copy has changed. Calls
+   * must be in the order of the paths.
+   */
+  @Nullable String originalOf(ListedFile copy) throws IOException {
+    while (next != null && next.substring(next.indexOf(' ') + 1).compareTo(copy.path()) < 0) {
       next = lines.next();
     }
-    return entry(original, copy).equals(next);
+    int comma = next == null ? -1 : next.indexOf(',');
+    return next != null && comma >= 0 && next.substring(comma).equals(suffix(copy))
+        ? next.substring(0, comma)
+        : null;
   }
 
   @Override

@@ -12,6 +12,11 @@ import java.nio.file.Path;
  * @param limit the usage in percent at which disk pressure begins, or 0 if it is disabled
  */
 record DiskBudget(Path directory, int limit) {
+  /** A meter checks the usage after this many bytes. Each step counts as at least 64 KiB. */
+  private static final long CHECK_BYTES = 16 << 20;
+
+  private static final long MIN_METERED_BYTES = 64 << 10;
+
   /** Without a disk limit, a copy still leaves some space to the node's other users. */
   private static final int MAX_PERCENT = 99;
 
@@ -48,6 +53,23 @@ record DiskBudget(Path directory, int limit) {
               .formatted(resource, percent(), sizes),
           "not enough %s below the limit of %d%%%s".formatted(resource, percent(), sizes));
     }
+  }
+
+  /** Returns a meter that ends a copy if it is canceled, or if the disk reaches its limit. */
+  FileCopier.Meter meter(LocalMirror.Cancellation cancellation) {
+    return new FileCopier.Meter() {
+      private long uncheckedBytes;
+
+      @Override
+      public void add(long bytes) throws IOException {
+        cancellation.check();
+        uncheckedBytes += Math.clamp(bytes, MIN_METERED_BYTES, CHECK_BYTES);
+        if (uncheckedBytes >= CHECK_BYTES) {
+          uncheckedBytes = 0;
+          require(0);
+        }
+      }
+    };
   }
 
   /** Thrown if a copy does not fit. */

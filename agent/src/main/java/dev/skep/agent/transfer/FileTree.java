@@ -2,6 +2,7 @@ package dev.skep.agent.transfer;
 
 import dev.skep.net.netlink.FileHandle;
 import java.nio.file.Path;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -57,6 +58,23 @@ final class FileTree implements AutoCloseable {
       }
     }
     return directory;
+  }
+
+  /**
+   * Renames an existing regular file, in two steps. Returns false without a change if the new path
+   * exists or has no directory.
+   */
+  boolean rename(String from, String to) {
+    try (FileHandle existing = find(to);
+        FileHandle destination = find(parentOf(to))) {
+      if (existing != null || destination == null || !destination.status().isDirectory()) {
+        return false;
+      }
+      FileHandle origin = Objects.requireNonNull(parent(from));
+      destination.link(nameOf(to), origin, nameOf(from));
+      origin.unlink(nameOf(from));
+      return true;
+    }
   }
 
   /** Forgets the last directory, which may have been replaced. */

@@ -114,6 +114,17 @@ record ListedFile(
     return inode + "@" + changed;
   }
 
+  /** Returns the {@link #version} that a list would have. find(1) prints ten decimal places. */
+  static String versionOf(FileHandle.Status status) {
+    String nanos = Integer.toString(1_000_000_000 + status.changed().nanos()).substring(1);
+    return Long.toUnsignedString(status.inode())
+        + "@"
+        + status.changed().seconds()
+        + "."
+        + nanos
+        + "0";
+  }
+
   /** Returns whether the ctime is before an epoch second. */
   boolean changedBefore(long seconds) {
     try {

@@ -12,6 +12,7 @@ import java.nio.file.StandardCopyOption;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -20,9 +21,9 @@ import org.jspecify.annotations.Nullable;
  * move keeps. It reads only the files that have changed on either side since its checkpoint. It
  * uses reflinks if possible, and otherwise writes the blocks that differ.
  *
- * <p>{@link #copy} does all steps for a source without writers. A capture calls them separately, in
- * the order of their declaration. A failure at any point leaves a state from which the next mirror
- * continues. Only the platform thread that created a mirror may use it.
+ * <p>{@link #copy} does all steps for the round of a standby copy. A capture calls them separately,
+ * in the order of their declaration. A failure at any point leaves a state from which the next
+ * mirror continues. Only the platform thread that created a mirror may use it.
  */
 final class LocalMirror implements AutoCloseable {
   private static final String ORIGINALS = "originals";
@@ -36,11 +37,6 @@ final class LocalMirror implements AutoCloseable {
   /** The result of the live pass. Its files are not on disk yet, so no later mirror reads it. */
   private static final String LIVE_CHECKPOINT = "checkpoint.live";
 
-  /** The disk's usage is checked after this many bytes. A file counts as at least 64 KiB. */
-  private static final long DISK_CHECK_BYTES = 16 << 20;
-
-  private static final long MIN_METERED_BYTES = 64 << 10;
-
   private final Path sourcePath;
   private final Path state;
   private final DiskBudget disk;
@@ -51,13 +47,14 @@ final class LocalMirror implements AutoCloseable {
   private final Sandbox writableTarget;
   private final FileTree source;
   private final FileTree target;
+  private final ChangeTracker tracker;
 
   private Path checkpoint;
   private @Nullable Listing listing;
   private @Nullable PassPlan plan;
   private PassPlan.Totals totals = new PassPlan.Totals(0, 0, 0);
   private boolean copiesListed;
-  private long uncheckedBytes;
+  private Map<String, String> patched = Map.of();
 
   /** Ends a mirror from another thread. It is called for each file and each part of a file. */
   interface Cancellation {
@@ -80,6 +77,7 @@ final class LocalMirror implements AutoCloseable {
     this.checkpoint = state.resolve(CHECKPOINT);
     this.disk = server.budget(state);
     this.cancellation = cancellation;
+    this.tracker = new ChangeTracker(state);
     AtomicFile.directory(target);
     MirrorPass.deleteLinks(state.resolve(LINKS));
     try {
@@ -100,8 +98,9 @@ final class LocalMirror implements AutoCloseable {
   }
 
   /**
-   * Mirrors a source that has no writers. Afterward, the target is verified and on disk. See the
-   * constructor for the parameters.
+   * Mirrors a source that is on disk and has no writers, using any {@link RedoLog} in the state
+   * directory. Afterward, the target is verified and on disk. See the constructor for the
+   * parameters.
    *
    * @throws DiskBudget.ExceededException if the target would cause disk pressure
    */
@@ -109,7 +108,8 @@ final class LocalMirror implements AutoCloseable {
       TransferServer server, Path source, Path target, Path state, Cancellation cancellation)
       throws IOException, InterruptedException {
     try (LocalMirror mirror = new LocalMirror(server, source, target, state, cancellation)) {
-      mirror.flush(List.of());
+      mirror.listing = VolumeSender.settledListing(source);
+      mirror.replay(new RedoLog(state));
       mirror.copyQuiet(cancellation);
       if (!mirror.isConsistent(cancellation)) {
         throw new IOException("another process has changed " + source + " during a local copy");
@@ -118,10 +118,23 @@ final class LocalMirror implements AutoCloseable {
     }
   }
 
+  private void replay(RedoLog log) throws IOException, InterruptedException {
+    if (log.size() > 0) {
+      PassPlan before = select(quietSource, Objects.requireNonNull(listing));
+      copiesListed = false;
+      patched = log.replay(before.findBases(_ -> false), target, disk.meter(cancellation));
+    }
+  }
+
   /** Returns whether neither directory has changed since the checkpoint. Writers may run. */
   boolean isCurrent() throws IOException, InterruptedException {
     select(liveSource, VolumeSender.listing(sourcePath, false, List.of()));
     return totals.files() == 0 && Files.size(state.resolve(DELETIONS)) == 0;
+  }
+
+  /** Makes this mirror add the blocks that it changes to the {@link ChangeHistory} in a file. */
+  void trackChanges(Path history, int maxBytes) throws IOException {
+    tracker.start(history, maxBytes);
   }
 
   /** Flushes the source, so that the later passes can recognize its unchanged files. */
@@ -183,12 +196,14 @@ final class LocalMirror implements AutoCloseable {
     quiet.verify(results, PassPlan.ALL_KEYS);
     writeCheckpoint(quiet, results);
     commit(state.resolve(NEXT_CHECKPOINT));
+    tracker.save(target, true, _ -> cancellation.check());
   }
 
   /** Saves the progress of {@link #copyLive}, instead of {@link #finish}. */
   void saveProgress() throws IOException {
     if (checkpoint.endsWith(LIVE_CHECKPOINT)) {
       commit(checkpoint);
+      tracker.save(target, false, _ -> cancellation.check());
     }
   }
 
@@ -214,7 +229,7 @@ final class LocalMirror implements AutoCloseable {
       copiesListed = true;
     }
     PassPlan selected =
-        new PassPlan(times, list(sandbox, ORIGINALS), state.resolve(COPIES), checkpoint);
+        new PassPlan(times, list(sandbox, ORIGINALS), state.resolve(COPIES), checkpoint, patched);
     try (OutputStream deletions = NulLines.create(state.resolve(DELETIONS))) {
       totals = selected.select(deletions, OutputStream.nullOutputStream());
     }
@@ -227,23 +242,23 @@ final class LocalMirror implements AutoCloseable {
     disk.require(totals.neededBytes());
     copiesListed = false;
     FileCopier.Meter meter =
-        bytes -> {
+        disk.meter(() -> {
           cancellation.check();
           deadline.check();
-          uncheckedBytes += Math.max(MIN_METERED_BYTES, bytes);
-          if (uncheckedBytes >= DISK_CHECK_BYTES) {
-            uncheckedBytes = 0;
-            disk.require(0);
-          }
-        };
+        });
     try (MirrorPass pass =
         new MirrorPass(
             selected,
             source,
             target,
             state.resolve(LINKS),
+            tracker,
             meter,
             file -> live && !file.changedBefore(settledSeconds))) {
+      // The search would prolong a pause.
+      if (live && Files.size(state.resolve(DELETIONS)) > 0) {
+        pass.followRenames();
+      }
       pass.delete(state.resolve(DELETIONS), writableTarget);
       pass.copy();
     }
@@ -276,6 +291,7 @@ final class LocalMirror implements AutoCloseable {
   @Override
   public void close() throws IOException {
     cleanups.forEach(Runnable::run);
+    tracker.close();
     for (String name :
         List.of(ORIGINALS, COPIES, RESULTS, DELETIONS, NEXT_CHECKPOINT, LIVE_CHECKPOINT)) {
       Files.deleteIfExists(state.resolve(name));

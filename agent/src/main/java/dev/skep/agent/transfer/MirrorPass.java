@@ -23,6 +23,7 @@ final class MirrorPass implements AutoCloseable {
   private final FileTree source;
   private final FileTree target;
   private final FileCopier copier;
+  private final ChangeTracker tracker;
   private final FileCopier.Meter meter;
   private final Predicate<ListedFile> isTemporary;
 
@@ -46,15 +47,37 @@ final class MirrorPass implements AutoCloseable {
       FileTree source,
       FileTree target,
       Path links,
+      ChangeTracker tracker,
       FileCopier.Meter meter,
       Predicate<ListedFile> isTemporary) {
     this.plan = plan;
     this.source = source;
     this.target = target;
     this.links = links;
+    this.tracker = tracker;
     this.meter = meter;
     this.isTemporary = isTemporary;
     this.copier = new FileCopier(meter);
+  }
+
+  /** Renames the copies of renamed originals, so that {@link #copy} writes only their changes. */
+  void followRenames() throws IOException {
+    target.reset();
+    for (PassPlan.Base base : plan.findBases(_ -> false)) {
+      String from = base.copy().path();
+      String to = base.original().path();
+      try (FileHandle copy = base.isRenamed() ? target.find(from) : null) {
+        if (copy != null) {
+          meter.add(0);
+          Status before = copy.status();
+          if (target.rename(from, to)) {
+            tracker.track(to, before, 0);
+            changeParent(from);
+            changeParent(to);
+          }
+        }
+      }
+    }
   }
 
   /** Deletes the target's files whose paths are the lines of a file. */
@@ -124,12 +147,17 @@ final class MirrorPass implements AutoCloseable {
         plan.reject(original.path());
       }
     } catch (KernelException e) {
-      if (e.errno() == Errno.ENOSPC || e.errno() == Errno.EDQUOT) {
-        throw new DiskBudget.ExceededException(
-            "no space is left for the copy of " + original.name(), "the disk or its quota is full");
-      }
-      throw new IOException("%s: %s".formatted(original.name(), e.getMessage()), e);
+      throw failure(original, e);
     }
+  }
+
+  /** Describes an error that occurred while a file was copied. */
+  static IOException failure(ListedFile original, KernelException e) {
+    if (e.errno() == Errno.ENOSPC || e.errno() == Errno.EDQUOT) {
+      return new DiskBudget.ExceededException(
+          "no space is left for the copy of " + original.name(), "the disk or its quota is full");
+    }
+    return new IOException("%s: %s".formatted(original.name(), e.getMessage()), e);
   }
 
   private boolean copyFile(ListedFile original, FileHandle from, FileHandle linked)
@@ -170,9 +198,10 @@ final class MirrorPass implements AutoCloseable {
         linked.link(key, Objects.requireNonNull(target.parent(path)), name);
       }
       if (wanted.isRegular()) {
-        copier.copyContent(from, to, original.size(), isTemporary.test(original));
+        ChangeTracker.Changes changes = tracker.track(path, to.status(), original.size());
+        copier.copyContent(from, to, original.size(), isTemporary.test(original), changes);
       }
-      FileCopier.copyMetadata(from, to);
+      FileMetadata.of(from).applyTo(to, true);
     }
     return true;
   }
@@ -202,7 +231,7 @@ final class MirrorPass implements AutoCloseable {
       if (to == null || !to.status().isDirectory()) {
         return false;
       }
-      FileCopier.copyMetadata(from, to);
+      FileMetadata.of(from).applyTo(to, true);
       return true;
     }
   }

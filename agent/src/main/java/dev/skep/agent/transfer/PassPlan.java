@@ -5,7 +5,12 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.net.ProtocolException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,10 +38,23 @@ final class PassPlan {
   /** With 2 MiB, a million changed inodes with hard links make 6% of the others be read again. */
   private static final int FILTER_BITS = 1 << 24;
 
+  /** A smaller file is compared about as fast as its changes are tracked. */
+  private static final long MIN_PATCHED_BYTES = 64 * 1024;
+
+  /** The minimum size doubles after this many files, which leaves room for the large ones. */
+  private static final int PATCHED_FILES_PER_SIZE = 2048;
+
+  /** Limits the memory for the files of a {@link RedoLog}. */
+  private static final int MAX_PATCHED_FILES = 12 * PATCHED_FILES_PER_SIZE;
+
+  /** Limits the path of such a file, and the other strings that the source has listed for it. */
+  private static final int MAX_PATCHED_TEXT_BYTES = 512;
+
   private final Listing listing;
   private final Path originals;
   private final Path copies;
   private final Path checkpoint;
+  private final Map<String, String> patched;
 
   /** The hashes of the source's inodes that have hard links, one of which must be copied. */
   private final BitSet changedInodes = new BitSet();
@@ -53,6 +71,17 @@ final class PassPlan {
    */
   record Totals(long files, long changedBytes, long neededBytes) {}
 
+  /**
+   * A copy that equals a known version of an original. Both are regular files with one name.
+   *
+   * @param version the {@link ListedFile#version} that the original had
+   */
+  record Base(ListedFile original, String version, ListedFile copy) {
+    boolean isRenamed() {
+      return !original.path().equals(copy.path());
+    }
+  }
+
   interface Visitor {
     void visit(ListedFile original, @Nullable ListedFile copy, boolean unchanged)
         throws IOException;
@@ -66,8 +95,12 @@ final class PassPlan {
    *
    * @param originals the list of the source's files
    * @param copies the list of the target's files before the pass
+   * @param patched the version of each copy that a {@link RedoLog} has made equal to its original,
+   *     by path
    */
-  PassPlan(Listing listing, Path originals, Path copies, Path checkpoint) {
+  PassPlan(
+      Listing listing, Path originals, Path copies, Path checkpoint, Map<String, String> patched) {
+    this.patched = patched;
     this.listing = listing;
     this.originals = originals;
     this.copies = copies;
@@ -140,6 +173,60 @@ final class PassPlan {
   void visit(Visitor visitor) throws IOException {
     merge((original, copy, unchanged) ->
         visitor.visit(original, copy, unchanged && !isLinkedToChange(original)));
+  }
+
+  /** Returns whether to track the blocks of a file, in addition to a number of other files. */
+  static boolean isWorthPatching(String path, long size, int others) {
+    return others < MAX_PATCHED_FILES
+        && path.length() <= MAX_PATCHED_TEXT_BYTES
+        && size >= MIN_PATCHED_BYTES << (others / PATCHED_FILES_PER_SIZE);
+  }
+
+  /**
+   * Returns the bases of the originals that were changed or renamed.
+   *
+   * @param include selects unchanged originals in addition
+   */
+  List<Base> findBases(Predicate<ListedFile> include) throws IOException {
+    record Known(String version, ListedFile copy) {}
+    Map<String, Known> byInode = new HashMap<>();
+    try (FileCursor source = new FileCursor(originals);
+        FileCursor target = new FileCursor(copies);
+        Checkpoint copied = Checkpoint.open(checkpoint, listing)) {
+      for (ListedFile copy = target.take(); copy != null; copy = target.take()) {
+        String version =
+            canPatch(copy, copy.size(), byInode.size()) ? copied.originalOf(copy) : null;
+        if (version != null && version.length() <= MAX_PATCHED_TEXT_BYTES) {
+          ListedFile original = source.seek(copy.path());
+          String inode = version.split("@", 2)[0];
+          // A copy whose path now belongs to another original keeps that path.
+          if (original == null
+              || (original.inode().equals(inode)
+                  && (!original.version().equals(version) || include.test(original)))) {
+            byInode.put(inode, new Known(version, copy));
+          }
+        }
+      }
+    }
+    List<Base> bases = new ArrayList<>();
+    try (FileCursor source = new FileCursor(originals)) {
+      for (ListedFile file = source.take();
+          file != null && !byInode.isEmpty();
+          file = source.take()) {
+        Known known = byInode.remove(file.inode());
+        if (known != null && canPatch(file, known.copy().size(), 0)) {
+          bases.add(new Base(file, known.version(), known.copy()));
+        }
+      }
+    }
+    return bases;
+  }
+
+  private static boolean canPatch(ListedFile file, long size, int others) {
+    return file.isRegular()
+        && !file.isLinked()
+        && isWorthPatching(file.path(), size, others)
+        && file.version().length() + file.attributes().length() <= MAX_PATCHED_TEXT_BYTES;
   }
 
   /** Returns whether an original with hard links must be copied. */
@@ -248,6 +335,10 @@ final class PassPlan {
         + original.inode();
   }
 
+  private boolean isPatched(ListedFile copy) {
+    return !patched.isEmpty() && copy.version().equals(patched.get(copy.path()));
+  }
+
   private void merge(Visitor visitor) throws IOException {
     try (FileCursor source = new FileCursor(originals);
         FileCursor target = new FileCursor(copies);
@@ -259,7 +350,8 @@ final class PassPlan {
           visitor.visitExtra(extra);
         }
         ListedFile copy = target.seek(original.path());
-        visitor.visit(original, copy, copy != null && copied.contains(original, copy));
+        visitor.visit(
+            original, copy, copy != null && (copied.contains(original, copy) || isPatched(copy)));
       }
       for (ListedFile extra = target.take(); extra != null; extra = target.take()) {
         visitor.visitExtra(extra);

@@ -6,11 +6,15 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReference;
 
-/** Reads and mirrors the directories of a standby copy with the host's programs. */
+/**
+ * Reads and mirrors the directories of a standby copy with the host's programs.
+ *
+ * @param disk the budget of the directory that contains them
+ */
 record RoundDirectories(
     TransferServer server, DiskBudget disk, LocalMirror.Cancellation cancellation)
     implements RoundStore.Directories {
-  /** The directory next to the data that has the checkpoint of the mirror. */
+  /** The directory next to the data that has the checkpoint of the mirror, and the redo log. */
   static final String MIRROR_STATE = "skep-round-mirror";
 
   @Override
@@ -37,6 +41,7 @@ record RoundDirectories(
 
   @Override
   public void clear(Path directory) throws IOException, InterruptedException {
+    RedoLog.of(disk.directory()).delete();
     try (Sandbox sandbox = server.sandbox(directory, true, true)) {
       sandbox.deleteAll();
     }
@@ -44,6 +49,9 @@ record RoundDirectories(
 
   @Override
   public void requireSpace(long bytes) throws IOException {
+    if (disk.availableBytes() < bytes) {
+      RedoLog.of(disk.directory()).delete();
+    }
     disk.require(bytes);
   }
 }

@@ -136,11 +136,14 @@ final class RoundStore {
    * @param listing a file that lists the data directory
    * @param growth the number of bytes by which the pass makes the data directory grow
    * @param isRound whether the result is a round, which the sibling must be able to hold later
+   * @return whether the data directory had an intact round. Otherwise, a crash may have kept a
+   *     write to a file and lost its ctime.
    */
-  void prepareForPass(@Nullable Id keep, Path listing, long growth, boolean isRound)
+  boolean prepareForPass(@Nullable Id keep, Path listing, long growth, boolean isRound)
       throws IOException, InterruptedException {
-    freeData(keep, listing, growth, isRound);
+    boolean intact = freeData(keep, listing, growth, isRound);
     Files.write(data.resolveSibling(UNFINISHED), new byte[0]);
+    return intact;
   }
 
   /** Records durably that the data directory is no longer spare. */
@@ -151,17 +154,17 @@ final class RoundStore {
     }
   }
 
-  private void freeData(@Nullable Id keep, Path listing, long growth, boolean isRound)
+  private boolean freeData(@Nullable Id keep, Path listing, long growth, boolean isRound)
       throws IOException, InterruptedException {
     List<Labeled> labeled = labeled();
     if (!isRound && labeled.stream().noneMatch(state -> state.directory().equals(data))) {
       directories.requireSpace(growth);
-      return;
+      return false;
     }
     TreeFingerprint current = TreeFingerprint.of(listing);
     TreeFingerprint other =
         Files.exists(sibling) ? directories.fingerprint(sibling) : new TreeFingerprint("", 0);
-    Optional<Labeled> kept =
+    List<Labeled> intact =
         labeled.stream()
             .filter(state ->
                 state
@@ -169,7 +172,8 @@ final class RoundStore {
                     .fingerprint()
                     .equals((state.directory().equals(data) ? current : other).digest()))
             .sorted(Comparator.comparing(state -> !state.is(keep)))
-            .findFirst();
+            .toList();
+    Optional<Labeled> kept = intact.stream().findFirst();
     boolean mirrors = kept.filter(state -> state.directory().equals(data)).isPresent();
     long mirrored = mirrors ? current.usedBytes() - other.usedBytes() : 0;
     long later = isRound ? current.usedBytes() + growth - other.usedBytes() : 0;
@@ -179,6 +183,7 @@ final class RoundStore {
     } else if (!labeled.isEmpty()) {
       write(kept.map(Labeled::label).stream().toList());
     }
+    return intact.stream().anyMatch(state -> state.directory().equals(data));
   }
 
   private void setAside(Label label) throws IOException, InterruptedException {

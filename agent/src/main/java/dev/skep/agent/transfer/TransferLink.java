@@ -72,7 +72,8 @@ public final class TransferLink implements AutoCloseable {
           TransferMessage.Marked.class,
           TransferMessage.RoundCommitted.class,
           TransferMessage.CheckUnchanged.class,
-          TransferMessage.PeerLost.class);
+          TransferMessage.PeerLost.class,
+          TransferMessage.RequestChanges.class);
 
   private final DataInputStream input;
   private final OutputStream output;
@@ -245,6 +246,46 @@ public final class TransferLink implements AutoCloseable {
       length = Math.max(0, stream.read(sendBuffer, HEADER_BYTES, PART_BYTES));
       write(STREAM, frame, length);
     } while (length > 0);
+  }
+
+  /** Writes the content of a stream. */
+  interface StreamWriter {
+    void writeTo(OutputStream output) throws IOException;
+  }
+
+  /** Sends the output of a writer as a stream, which does not end if the writer fails. */
+  void writeStream(StreamWriter writer) throws IOException {
+    ByteBuffer frame = ByteBuffer.allocate(HEADER_BYTES + PART_BYTES).position(HEADER_BYTES);
+    OutputStream parts =
+        new OutputStream() {
+          @Override
+          public void write(int value) throws IOException {
+            write(new byte[] {(byte) value});
+          }
+
+          @Override
+          public void write(byte[] bytes, int offset, int length) throws IOException {
+            for (int done = 0; done < length; ) {
+              int count = Math.min(length - done, frame.remaining());
+              frame.put(bytes, offset + done, count);
+              done += count;
+              if (!frame.hasRemaining()) {
+                flush();
+              }
+            }
+          }
+
+          @Override
+          public void flush() throws IOException {
+            if (frame.position() > HEADER_BYTES) {
+              TransferLink.this.write(STREAM, frame, frame.position() - HEADER_BYTES);
+              frame.position(HEADER_BYTES);
+            }
+          }
+        };
+    writer.writeTo(parts);
+    parts.flush();
+    write(STREAM, frame, 0);
   }
 
   /** Fills in the header of a frame whose payload is in place, and sends both in one write. */

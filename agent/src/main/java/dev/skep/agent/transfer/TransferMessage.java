@@ -181,6 +181,14 @@ public sealed interface TransferMessage {
    */
   record ComparePages(String path, long offset, int pages) implements TransferMessage {}
 
+  /**
+   * Sent by the target of a round before a stream of {@link RedoWriter#request} lines. The source
+   * responds with a stream that has the {@link RedoLog}. Only data connections carry this message.
+   *
+   * @param maxBytes the largest log that the target accepts
+   */
+  record RequestChanges(long maxBytes) implements TransferMessage {}
+
   /** A complete state of a standby copy, with the ID, time, and mark of its capture. */
   record HeldRound(Id capture, Instant capturedAt, @Nullable VolumeMark mark) {
     /** Creates a round whose primary was not marked. */

@@ -78,7 +78,7 @@ final class TransferSession implements CopyWriter {
   private volatile long token;
   private volatile boolean aborted;
   private boolean cancelled;
-  private long mirrorSteps;
+  private long steps;
 
   /**
    * Leads to the other node of a pass, and is the control connection if the manager relays the
@@ -300,9 +300,11 @@ final class TransferSession implements CopyWriter {
         }
       });
     }
+    Path data = Path.of(volume.get().mountpoint());
+    // A pass deletes the redo log if it needs the space.
     return new Usage(
         used.get(),
-        server.budget(Path.of(volume.get().mountpoint())).availableBytes(),
+        server.budget(data).availableBytes() + RedoLog.of(data.resolveSibling("")).size(),
         rootOwner(root));
   }
 
@@ -327,7 +329,8 @@ final class TransferSession implements CopyWriter {
       Send request, Path directory, boolean lowPriority, List<VolumeWriter> writers)
       throws IOException, InterruptedException {
     try (Sandbox opened = open(directory, false, lowPriority)) {
-      new VolumeSender(peer, opened, request, this::setProgress).run(directory, writers);
+      new VolumeSender(peer, opened, request, this::setProgress, this::reportStep)
+          .run(directory, writers);
     }
     return Objects.requireNonNull(status.get());
   }
@@ -345,7 +348,7 @@ final class TransferSession implements CopyWriter {
       Path data = acquire(request.volume(), request.copy());
       DiskBudget disk = server.budget(data.resolveSibling(""));
       disk.require(0);
-      RoundStore rounds = takeOver(data, request.copy(), this::reportMirrorProgress);
+      RoundStore rounds = takeOver(data, request.copy(), this::reportStep);
       Thread.startVirtualThread(() -> watchDisk(disk));
       try (Sandbox opened = open(data, true, request.live() || receivesRound)) {
         requireNotRestored(data.resolveSibling(""));
@@ -355,8 +358,9 @@ final class TransferSession implements CopyWriter {
         }
         Path state = data.resolveSibling(STATE_DIRECTORY);
         long changedBytes =
-            new VolumeReceiver(peer, opened, state, disk, rounds, request, this::setProgress)
-                .run(this::stopPrograms);
+            new VolumeReceiver(
+                    peer, opened, state, disk, rounds, request, this::setProgress, this::reportStep)
+                .run(() -> hasWriters(request.volume()), this::stopPrograms);
         return new PassDone(changedBytes, peer.receivedBytes());
       }
     } finally {
@@ -364,10 +368,16 @@ final class TransferSession implements CopyWriter {
     }
   }
 
-  /** Shows the manager that a long mirror has not stalled. Only the change of the number counts. */
-  private void reportMirrorProgress() throws IOException {
+  /**
+   * Shows the manager that long local work has not stalled. Only the change of the number counts.
+   */
+  private void reportStep() throws IOException {
     requireNotCancelled();
-    setProgress(new Copied(0, 0, ++mirrorSteps));
+    setProgress(new Copied(0, 0, ++steps));
+  }
+
+  private boolean hasWriters(String volume) throws RuntimeFailure {
+    return !server.volumes().writers(server.volumes().find(volume).stream().toList()).isEmpty();
   }
 
   private Rounds listRounds(ListRounds request)

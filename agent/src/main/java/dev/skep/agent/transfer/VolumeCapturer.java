@@ -10,6 +10,7 @@ import dev.skep.agent.transfer.TransferMessage.CheckCapture;
 import dev.skep.agent.transfer.TransferMessage.Succeeded;
 import dev.skep.api.Id;
 import dev.skep.api.model.VolumeStamp;
+import dev.skep.api.value.CapturePurpose;
 import dev.skep.api.value.StoredVolume;
 import java.io.Closeable;
 import java.io.IOException;
@@ -222,6 +223,10 @@ final class VolumeCapturer implements Closeable {
     List<VolumeWriter> writers = findWriters();
     for (Part part : parts) {
       part.capture().invalidate();
+      if (request.purpose() == CapturePurpose.STANDBY) {
+        part.mirror()
+            .trackChanges(part.capture().history(), ChangeHistory.MAX_BYTES / parts.size());
+      }
       part.mirror().flush(writers);
     }
     // Otherwise, each round could copy one volume, only to find that the next one does not fit.

@@ -1,11 +1,13 @@
 package dev.skep.agent.transfer;
 
+import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.agent.transfer.TransferMessage.Batch;
 import dev.skep.agent.transfer.TransferMessage.BatchDone;
 import dev.skep.agent.transfer.TransferMessage.Copied;
 import dev.skep.agent.transfer.TransferMessage.HeldRound;
 import dev.skep.agent.transfer.TransferMessage.Listing;
 import dev.skep.agent.transfer.TransferMessage.Receive;
+import dev.skep.agent.transfer.TransferMessage.RequestChanges;
 import dev.skep.api.util.AtomicFile;
 import dev.skep.net.netlink.Libc;
 import java.io.IOException;
@@ -14,6 +16,9 @@ import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.nio.file.attribute.FileTime;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -23,6 +28,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
+import java.util.function.Predicate;
 
 /** The target's side of a pass. It decides which files are copied, and keeps the checkpoint. */
 final class VolumeReceiver {
@@ -34,6 +40,9 @@ final class VolumeReceiver {
   /** Limits the files that are read again after an interruption. */
   private static final long MAX_BATCH_BYTES = 1L << 30;
 
+  /** How often the rounds read each file that a redo log can change, to verify its copies. */
+  private static final Duration VERIFICATION_PERIOD = Duration.ofDays(7);
+
   private static final String ORIGINALS = "originals";
   private static final String COPIES = "copies";
   private static final String RESULTS = "results";
@@ -44,6 +53,9 @@ final class VolumeReceiver {
   private static final String NEXT_CHECKPOINT = "checkpoint.next";
   private static final String CHECKPOINT = "checkpoint";
 
+  /** The files that were due for verification until this file's modification time are verified. */
+  private static final String VERIFIED = "verified";
+
   private final TransferLink link;
   private final Sandbox sandbox;
   private final Path state;
@@ -53,12 +65,18 @@ final class VolumeReceiver {
   private final boolean live;
   private final LongConsumer onChecked;
   private final Checksums checksums;
+  private final LocalMirror.Cancellation cancellation;
 
   /** The highest key of the batches that have succeeded. */
   private String lastKey = PassPlan.NO_KEY;
 
   /** The sum of the hashes of the versions that the copies had when their checksums were read. */
   private long checkedVersions;
+
+  /** The running containers that can write to the copy. */
+  interface Writers {
+    boolean exist() throws RuntimeFailure;
+  }
 
   /**
    * Creates the receiver.
@@ -72,7 +90,9 @@ final class VolumeReceiver {
       DiskBudget disk,
       RoundStore rounds,
       Receive request,
-      Consumer<Copied> onProgress) {
+      Consumer<Copied> onProgress,
+      LocalMirror.Cancellation cancellation) {
+    this.cancellation = cancellation;
     this.link = link;
     this.sandbox = sandbox;
     this.state = state;
@@ -85,11 +105,12 @@ final class VolumeReceiver {
   }
 
   /**
-   * Runs the pass, and returns the size of the files that it had to read.
+   * Runs the pass, and returns the size of the files that have changed.
    *
    * @param onFailure ends the pass, before the progress of a failed pass is saved
    */
-  long run(Runnable onFailure) throws IOException, InterruptedException {
+  long run(Writers writers, Runnable onFailure)
+      throws IOException, RuntimeFailure, InterruptedException {
     try {
       // The source lists its files at the same time.
       list(COPIES);
@@ -98,7 +119,7 @@ final class VolumeReceiver {
         link.receiveStream(originals);
       }
       link.receive(BatchDone.class);
-      return run(listing, onFailure);
+      return run(listing, writers, onFailure);
     } finally {
       for (String name :
           List.of(
@@ -108,18 +129,28 @@ final class VolumeReceiver {
     }
   }
 
-  private long run(Listing listing, Runnable onFailure) throws IOException, InterruptedException {
-    PassPlan plan =
-        new PassPlan(
-            listing, state.resolve(ORIGINALS), state.resolve(COPIES), state.resolve(CHECKPOINT));
-    PassPlan.Totals totals;
-    try (OutputStream deletions = NulLines.create(state.resolve(DELETIONS));
-        OutputStream queue = NulLines.create(state.resolve(QUEUE))) {
-      totals = plan.select(deletions, queue);
-    }
+  private long run(Listing listing, Writers writers, Runnable onFailure)
+      throws IOException, RuntimeFailure, InterruptedException {
+    PassPlan plan = plan(listing, Map.of());
+    PassPlan.Totals totals = select(plan);
+    long changedBytes = totals.changedBytes();
     HeldRound round = request.round();
-    rounds.prepareForPass(
-        request.keep(), state.resolve(COPIES), totals.neededBytes(), round != null);
+    boolean intact =
+        rounds.prepareForPass(
+            request.keep(), state.resolve(COPIES), totals.neededBytes(), round != null);
+    if (intact && round != null && request.ticket() != null && !request.limited()) {
+      Instant start = Instant.now();
+      Predicate<ListedFile> verify = dueForVerification(start);
+      List<PassPlan.Base> bases = plan.findBases(verify);
+      // Only a comparison would notice a container's write to a file while the log changes it.
+      if (!bases.isEmpty() && !writers.exist()) {
+        Map<String, String> patched = receiveChanges(bases, verify, totals.neededBytes());
+        Files.setLastModifiedTime(state.resolve(VERIFIED), FileTime.from(start));
+        plan = plan(listing, writers.exist() ? Map.of() : patched);
+        list(COPIES);
+        totals = select(plan);
+      }
+    }
     boolean deletes = Files.size(state.resolve(DELETIONS)) > 0;
     if (deletes) {
       sandbox.delete(state.resolve(DELETIONS));
@@ -153,7 +184,58 @@ final class VolumeReceiver {
       Libc.syncFileSystem(state.toString());
       rounds.finishPass();
     }
-    return totals.changedBytes();
+    return changedBytes;
+  }
+
+  private PassPlan plan(Listing listing, Map<String, String> patched) {
+    return new PassPlan(
+        listing,
+        state.resolve(ORIGINALS),
+        state.resolve(COPIES),
+        state.resolve(CHECKPOINT),
+        patched);
+  }
+
+  private PassPlan.Totals select(PassPlan plan) throws IOException {
+    try (OutputStream deletions = NulLines.create(state.resolve(DELETIONS));
+        OutputStream queue = NulLines.create(state.resolve(QUEUE))) {
+      return plan.select(deletions, queue);
+    }
+  }
+
+  /**
+   * Selects the files whose period has ended since the previous redo log. The periods begin at
+   * different times, so that no single round reads the whole volume.
+   */
+  private Predicate<ListedFile> dueForVerification(Instant start) throws IOException {
+    if (Files.notExists(state.resolve(VERIFIED))) {
+      Files.createFile(state.resolve(VERIFIED));
+    }
+    long previous = Files.getLastModifiedTime(state.resolve(VERIFIED)).toInstant().getEpochSecond();
+    long now = start.getEpochSecond();
+    long period = VERIFICATION_PERIOD.toSeconds();
+    return file -> {
+      long shift = PassPlan.hash(file.inode());
+      return (previous + shift) / period != (now + shift) / period;
+    };
+  }
+
+  /** Returns the new version of each copy that the redo log has updated, by path. */
+  private Map<String, String> receiveChanges(
+      List<PassPlan.Base> bases, Predicate<ListedFile> verify, long growth) throws IOException {
+    // Both directories grow, and applying the log can need its size before any file is deleted.
+    long maxBytes =
+        Math.max(RedoRecord.OVERHEAD_BYTES, disk.availableBytes() / 2 - Math.max(0, growth));
+    link.send(new RequestChanges(maxBytes));
+    link.writeStream(lines -> {
+      for (PassPlan.Base base : bases) {
+        NulLines.write(lines, RedoWriter.request(base, verify.test(base.original())));
+      }
+    });
+    try (FileTree data = new FileTree(sandbox.volume())) {
+      return RedoLog.of(state.resolveSibling(""))
+          .receive(link::receiveStream, maxBytes, bases, data, disk.meter(cancellation));
+    }
   }
 
   /** A label covers the changes after the listing. This covers those since the checksums. */

@@ -5,6 +5,7 @@ import dev.skep.agent.transfer.TransferMessage.BatchDone;
 import dev.skep.agent.transfer.TransferMessage.ComparePages;
 import dev.skep.agent.transfer.TransferMessage.Copied;
 import dev.skep.agent.transfer.TransferMessage.Listing;
+import dev.skep.agent.transfer.TransferMessage.RequestChanges;
 import dev.skep.agent.transfer.TransferMessage.Send;
 import dev.skep.net.netlink.Libc;
 import java.io.ByteArrayInputStream;
@@ -16,6 +17,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -45,9 +47,16 @@ final class VolumeSender {
   private final Sandbox sandbox;
   private final Send request;
   private final Consumer<Copied> onProgress;
+  private final LocalMirror.Cancellation cancellation;
   private volatile long doneBytes;
 
-  VolumeSender(TransferLink link, Sandbox sandbox, Send request, Consumer<Copied> onProgress) {
+  VolumeSender(
+      TransferLink link,
+      Sandbox sandbox,
+      Send request,
+      Consumer<Copied> onProgress,
+      LocalMirror.Cancellation cancellation) {
+    this.cancellation = cancellation;
     this.link = link;
     this.sandbox = sandbox;
     this.request = request;
@@ -56,20 +65,17 @@ final class VolumeSender {
 
   /** Lists the files, and then sends batches until the manager closes the connection. */
   void run(Path volume, List<VolumeWriter> writers) throws IOException, InterruptedException {
-    Listing listing = listing(volume, request.live(), writers);
-    if (request.capture() != null) {
-      // Only the next capture changes these files, and it gives them a later ctime.
-      listing =
-          new Listing(
-              listing.bootId(), listing.clockOffsetMillis(), Instant.now().getEpochSecond() + 1);
-    }
+    Listing listing =
+        request.capture() == null
+            ? listing(volume, request.live(), writers)
+            : settledListing(volume);
     sendList(listing);
     // The stream ends before the exit codes are known.
     link.send(BatchDone.SUCCESS);
     // The shell opens this file for a background command.
     Files.createFile(Files.createDirectory(sandbox.root().resolve("dev")).resolve("null"));
     while (true) {
-      Batch batch = nextBatch();
+      Batch batch = nextBatch(volume);
       send(batch);
       sendChecksums(batch, listing);
     }
@@ -103,9 +109,35 @@ final class VolumeSender {
     return new Listing(bootId, offset, settled);
   }
 
-  /** Answers the requests for pages that precede a batch. */
-  private Batch nextBatch() throws IOException {
+  /** Describes a capture or a round. Only the next one changes its files, with a later ctime. */
+  static Listing settledListing(Path directory) throws IOException {
+    Listing now = listing(directory, false, List.of());
+    return new Listing(now.bootId(), now.clockOffsetMillis(), Instant.now().getEpochSecond() + 1);
+  }
+
+  private void sendChanges(CaptureDirectory capture, long maxBytes) throws IOException {
+    Path requests = sandbox.root().resolve(Rsync.NAMES);
+    try (OutputStream lines = Files.newOutputStream(requests)) {
+      link.receiveStream(lines);
+    }
+    ChangeHistory history =
+        Objects.requireNonNullElseGet(ChangeHistory.read(capture.history()), ChangeHistory::new);
+    link.writeStream(log -> {
+      try (NulLines lines = new NulLines(requests);
+          RedoWriter writer =
+              new RedoWriter(sandbox.volume(), history, log, _ -> cancellation.check())) {
+        writer.write(lines, maxBytes);
+      }
+    });
+  }
+
+  /** Answers the requests for changes and pages that precede a batch. */
+  private Batch nextBatch(Path volume) throws IOException {
     TransferMessage message = link.read().message();
+    if (message instanceof RequestChanges(long maxBytes) && request.capture() != null) {
+      sendChanges(new CaptureDirectory(volume.resolveSibling("")), maxBytes);
+      message = link.read().message();
+    }
     if (message instanceof ComparePages) {
       try (PagePatcher patcher = new PagePatcher(link, sandbox.volume(), _ -> {})) {
         for (; message instanceof ComparePages pages; message = link.read().message()) {

@@ -294,8 +294,7 @@ class LocalMirrorIT {
         .atMost(Duration.ofMinutes(1))
         .pollInterval(Duration.ofMillis(500))
         .until(() -> {
-          LocalMirror.copy(
-              server, disk.resolve("a"), disk.resolve("b"), disk.resolve("state"), () -> {});
+          mirror();
           try (LocalMirror mirror = open(() -> {})) {
             return mirror.isCurrent();
           }

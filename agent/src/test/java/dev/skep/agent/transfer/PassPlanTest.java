@@ -12,6 +12,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -51,7 +52,8 @@ class PassPlanTest {
             source,
             list("originals", originals),
             list("copies", copies),
-            directory.resolve("checkpoint"));
+            directory.resolve("checkpoint"),
+            Map.of());
     plan.select(deletions, queue);
     return plan;
   }
@@ -172,7 +174,8 @@ class PassPlanTest {
   @Test
   void emptyListDoesNotDeleteTheCopy() throws IOException {
     Path empty = Files.createFile(directory.resolve("empty"));
-    PassPlan plan = new PassPlan(SOURCE, empty, list("copies", List.of()), directory.resolve("no"));
+    PassPlan plan =
+        new PassPlan(SOURCE, empty, list("copies", List.of()), directory.resolve("no"), Map.of());
 
     assertThatThrownBy(() -> plan.select(deletions, OutputStream.nullOutputStream()))
         .hasMessageContaining("did not list the volume's directory");

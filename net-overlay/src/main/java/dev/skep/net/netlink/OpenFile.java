@@ -7,6 +7,10 @@ import static java.lang.foreign.ValueLayout.JAVA_LONG;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.invoke.MethodHandle;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.Iterator;
+import java.util.NoSuchElementException;
 
 /**
  * An open regular file, with the operations on holes and shared blocks that the JDK does not
@@ -20,6 +24,17 @@ public final class OpenFile implements AutoCloseable {
 
   private static final long FS_IOC_FIEMAP = 0xc020660bL;
   private static final int FM_MAPPED_EXTENTS_OFFSET = 20;
+  private static final int FM_FLAGS_OFFSET = 16;
+  private static final int FM_EXTENT_COUNT_OFFSET = 24;
+  private static final int FE_FLAGS_OFFSET = 40;
+  private static final long FIEMAP_BYTES = 32;
+  private static final long FIEMAP_EXTENT_BYTES = 56;
+  private static final int FIEMAP_FLAG_SYNC = 1;
+  private static final int FIEMAP_EXTENT_LAST = 1;
+  private static final int FIEMAP_EXTENT_SHARED = 0x2000;
+
+  /** Limits the memory for the extents of a fragmented file. */
+  private static final int EXTENTS_PER_CALL = 256;
 
   private static final MethodHandle PREAD =
       Libc.downcall("pread", JAVA_LONG, JAVA_INT, ADDRESS, JAVA_LONG, JAVA_LONG);
@@ -148,6 +163,71 @@ public final class OpenFile implements AutoCloseable {
       return Integer.toUnsignedLong(map.get(JAVA_INT, FM_MAPPED_EXTENTS_OFFSET));
     } catch (KernelException _) {
       return 0;
+    }
+  }
+
+  /**
+   * A range of a file that is contiguous on disk.
+   *
+   * @param physical the position of its first byte in the file system
+   */
+  public record Extent(long start, long end, long physical) {}
+
+  /**
+   * Flushes the file, and returns the extents that it shares with other files, in order. It omits
+   * those whose position does not identify their content, such as compressed ones. The iterator is
+   * valid until the file is closed.
+   */
+  public Iterator<Extent> sharedExtents() {
+    return new Iterator<>() {
+      private final Deque<Extent> extents = new ArrayDeque<>();
+      private long offset;
+
+      @Override
+      public boolean hasNext() {
+        while (extents.isEmpty() && offset >= 0) {
+          offset = readSharedExtents(offset, extents);
+        }
+        return !extents.isEmpty();
+      }
+
+      @Override
+      public Extent next() {
+        if (!hasNext()) {
+          throw new NoSuchElementException();
+        }
+        return extents.remove();
+      }
+    };
+  }
+
+  /** Returns the offset at which to continue, or -1 after the last extent. */
+  private long readSharedExtents(long offset, Deque<Extent> extents) {
+    try (Arena arena = Arena.ofConfined()) {
+      MemorySegment map =
+          arena.allocate(FIEMAP_BYTES + EXTENTS_PER_CALL * FIEMAP_EXTENT_BYTES, Long.BYTES);
+      map.setAtIndex(JAVA_LONG, 0, offset);
+      map.setAtIndex(JAVA_LONG, 1, Long.MAX_VALUE - offset);
+      map.set(JAVA_INT, FM_FLAGS_OFFSET, FIEMAP_FLAG_SYNC);
+      map.set(JAVA_INT, FM_EXTENT_COUNT_OFFSET, EXTENTS_PER_CALL);
+      Libc.call(
+          "list the extents of the file",
+          errno -> (int) IOCTL.invokeExact(errno, descriptor, FS_IOC_FIEMAP, map));
+      int count = map.get(JAVA_INT, FM_MAPPED_EXTENTS_OFFSET);
+      long end = -1;
+      for (int index = 0; index < count; index++) {
+        // A struct fiemap_extent begins with the logical offset, the physical one, and the length.
+        MemorySegment extent = map.asSlice(FIEMAP_BYTES + index * FIEMAP_EXTENT_BYTES);
+        long start = extent.getAtIndex(JAVA_LONG, 0);
+        end = start + extent.getAtIndex(JAVA_LONG, 2);
+        if ((extent.get(JAVA_INT, FE_FLAGS_OFFSET) & ~FIEMAP_EXTENT_LAST) == FIEMAP_EXTENT_SHARED) {
+          extents.add(new Extent(start, end, extent.getAtIndex(JAVA_LONG, 1)));
+        }
+      }
+      return count < EXTENTS_PER_CALL ? -1 : end;
+    } catch (KernelException _) {
+      // The caller then reads the file, which reports any problem of the disk.
+      return -1;
     }
   }
 

@@ -11,8 +11,10 @@ import static org.awaitility.Awaitility.await;
 
 import dev.skep.agent.transfer.TransferServer;
 import dev.skep.agent.transfer.VolumeLocator;
+import dev.skep.agent.transfer.VolumeWriter;
 import dev.skep.api.Id;
 import dev.skep.api.model.ReasonCode;
+import dev.skep.api.value.CapturePurpose;
 import dev.skep.api.value.StoredVolume;
 import dev.skep.server.cluster.data.InMemoryDataConnections;
 import dev.skep.server.leader.volume.StandbyCopies.Round;
@@ -24,6 +26,7 @@ import dev.skep.testbed.process.Prerequisites;
 import java.io.IOException;
 import java.net.SocketAddress;
 import java.net.UnixDomainSocketAddress;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -47,6 +50,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Sends rounds between two transfer servers with the host's rsync, and promotes them. */
@@ -57,6 +61,24 @@ class StandbyCopiesIT {
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
   private static final long MIB = 1 << 20;
 
+  /** Changes a page of the file {@code table}. The placeholder is its number. */
+  private static final String WRITE_PAGE =
+      "dd if=/dev/urandom of=table bs=8k count=1 conv=notrunc seek=%d";
+
+  /** Changes large files in the ways that a redo log expresses. The placeholder is the seed. */
+  private static final String MUTATE_BLOCKS =
+      """
+      import ctypes, os, random
+      r = random.Random(%d)
+      def size(): return r.choice([1, 4096, 8192, 9000, 200000])
+      def at(): return r.randrange(100) * r.choice([4096, 5001])
+      def allocate(mode): ctypes.CDLL(None).fallocate(f, mode, ctypes.c_long(at()), ctypes.c_long(size()))
+      for _ in range(20):
+          f = os.open('large' + r.choice('123'), os.O_RDWR | os.O_CREAT)
+          r.choice(3 * [lambda: os.pwrite(f, r.randbytes(size()), at())] + [
+              lambda: os.ftruncate(f, at()), lambda: allocate(0), lambda: allocate(3)])()
+      """;
+
   @TempDir private Path directory;
   private final List<AutoCloseable> resources = new ArrayList<>();
   private final InMemoryDataConnections connections = new InMemoryDataConnections();
@@ -66,8 +88,8 @@ class StandbyCopiesIT {
   /** The description of the files of each capture. */
   private final Map<Round, String> contents = new HashMap<>();
 
+  private volatile List<VolumeWriter> copyWriters = List.of();
   private Path original;
-  private Path capture;
   private Path copy;
   private RsyncTransfer transfer;
   private StandbyCopies copies;
@@ -81,7 +103,6 @@ class StandbyCopiesIT {
   @BeforeEach
   void startServers() throws IOException {
     original = Files.createDirectories(directory.resolve("source/data/_data"));
-    capture = Files.createDirectories(original.resolveSibling("skep-capture-standby/data"));
     copy = Files.createDirectories(directory.resolve("target/data/_data"));
     Map<Id, SocketAddress> addresses =
         Map.of(SOURCE, listen("a", original, ""), TARGET.node(), listen("b", copy, TARGET.copy()));
@@ -103,6 +124,11 @@ class StandbyCopiesIT {
             return Optional.of(
                 new StoredVolume(
                     name, Map.of(), Map.of(), true, id, !id.isEmpty(), data.toString()));
+          }
+
+          @Override
+          public List<VolumeWriter> writers(List<StoredVolume> volumes) {
+            return id.isEmpty() ? List.of() : copyWriters;
           }
 
           @Override
@@ -128,7 +154,7 @@ class StandbyCopiesIT {
     Round kept = capture("touch first");
     send(kept, kept);
     for (int seed = 0; seed < 8; seed++) {
-      python(capture, MUTATE.formatted(seed));
+      python(original, MUTATE.formatted(seed));
       Round next = capture("true");
       send(next, kept);
 
@@ -182,23 +208,140 @@ class StandbyCopiesIT {
     await().atMost(TIMEOUT).until(() -> !target.spareFiles().delete(() -> true));
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"ext4", "xfs"})
+  void bothDirectoriesEqualTheirCapturesThroughRandomChanges(String fileSystem) throws Exception {
+    mountSource(fileSystem);
+    Round kept = roundWithLog("head -c 1M /dev/urandom | tee large1 large2 large3 > table");
+    int logs = 0;
+    int rounds = Integer.getInteger("skep.standby.rounds", 9);
+    for (int seed = 0; seed < rounds; seed++) {
+      python(original, MUTATE_BLOCKS.formatted(seed));
+      switch (seed % 3) {
+        case 0 -> capture("true");
+        case 1 -> new NodeCaptures(transfer).prepare(captureRequest());
+        default -> python(original, MUTATE.formatted(seed));
+      }
+      python(original, MUTATE_BLOCKS.formatted(rounds + seed));
+      kept = round("true", kept);
+      logs += redoLog().toFile().length() > 8192 ? 1 : 0;
+    }
+    assertThat(logs).isGreaterThan(rounds / 3);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"ext4, 300", "xfs, 12"})
+  void roundReadsAndSendsOnlyWhatHasChanged(String fileSystem, int scannedMib) throws Exception {
+    mountSource(fileSystem);
+    shell(original, "for n in table wal index; do head -c 16M /dev/urandom > $n; done; touch old");
+    // A capture recognizes a renamed file only if its ctime was settled.
+    Instant settled = Instant.now().plusSeconds(2);
+    await().atMost(TIMEOUT).until(() -> Instant.now().isAfter(settled));
+    Round kept = roundWithLog("true");
+    capture(WRITE_PAGE.formatted(500));
+
+    for (String script :
+        List.of(
+            "mv wal recycled; rm old; echo 1 > new; seq 9999 >> table; truncate -s -1000001 index",
+            "chmod 600 index; fallocate -p -l 1M recycled; " + WRITE_PAGE.formatted(900))) {
+      shell(original, script);
+      long start = readBytes();
+      new NodeCaptures(transfer).capture(captureRequest());
+      assertThat(readBytes() - start).isLessThan(scannedMib * MIB);
+      Round next = capture("true");
+      start = readBytes();
+
+      assertThat(send(next, kept).sentBytes()).isLessThan(100_000);
+
+      assertThat(readBytes() - start).isLessThan(8 * MIB);
+      assertHolds(next, kept);
+      kept = next;
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "truncate -s 5000 target/data/skep-round-mirror/redo",
+        "echo wrong | dd of=target/data/skep-round-mirror/redo bs=1 seek=5000 conv=notrunc",
+        "truncate -s 20 target/data/skep-round-mirror/redo.index",
+        "echo changed 1<> target/data/skep-round/table",
+        "echo changed 1<> source/data/skep-capture-standby/data/table",
+        "rm source/data/skep-capture-standby/mirror/changes target/data/skep-round-mirror/redo*"
+      })
+  void filesAreComparedIfTheirRecordedChangesAreUnusable(String damage) throws Exception {
+    Round kept = roundWithLog("head -c 2M /dev/urandom > table");
+
+    shell(directory, damage);
+    Round next = capture("echo changed 1<> table; " + WRITE_PAGE.formatted(9));
+
+    assertThat(send(next, kept).sentBytes()).isLessThan(64 * 1024);
+    assertHolds(next, kept);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void wrongOrTruncatedBlockFailsOnlyItsRound(boolean truncated) throws Exception {
+    Round kept = roundWithLog("head -c 1M /dev/urandom > table");
+    Round next = capture(WRITE_PAGE.formatted(9));
+    connector.intercept((frame, to) -> {
+      int length = frame.length;
+      if (length > 8192 && truncated) {
+        length = 5000;
+        ByteBuffer.wrap(frame).putInt(1, length - 5);
+      } else if (length > 8192) {
+        frame[5000] ^= 1;
+      }
+      to.output().write(frame, 0, length);
+    });
+
+    assertThatThrownBy(() -> send(next, kept)).hasMessageContaining("the redo log is damaged");
+
+    assertThat(copies.rounds(TARGET)).containsExactly(kept);
+    connector.reset();
+    send(next, kept);
+    assertHolds(next, kept);
+  }
+
   @Test
-  void roundReadsOnlyChangedFilesAndSendsOnlyChangedPages() throws Exception {
-    Round first = capture("head -c 32M /dev/urandom > table; head -c 8M /dev/urandom > idle");
-    send(first, first);
-    Round second =
-        capture(
-            "for n in $(seq 0 32 4095); do echo x | dd of=table bs=8k seek=$n conv=notrunc; done");
+  void weeklyVerificationRepairsADifferenceInBothDirectories() throws Exception {
+    Round kept = roundWithLog("head -c 1M /dev/urandom > table");
+    // The checkpoint hides this change of the capture, so both directories are wrong.
+    String version = "find ../skep-capture-standby/data/table -printf %i@%C@";
+    String before = shell(original, version);
+    Round wrong = capture("touch -r table ../time; echo new 1<> table; touch -r ../time table");
+    shell(
+        copy,
+        "sed -zi s/%s/%s/ ../skep-transfer/checkpoint".formatted(before, shell(original, version)));
+    send(wrong, kept);
+    assertThat(python(copy, DESCRIBE)).isNotEqualTo(contents.get(wrong));
 
-    Result result = send(second, first);
+    shell(copy, "touch -d '7 days ago' ../skep-transfer/verified");
+    Round repaired = capture("touch other");
+    send(repaired, wrong);
 
-    assertThat(result.changedBytes()).isEqualTo(32 * MIB);
-    assertThat(result.sentBytes()).isLessThan(128 * 4096 + 64 * 1024);
-    assertPromotes(second);
-    Round resized = capture("head -c 3000001 /dev/urandom >> table; truncate -s 2000001 idle");
-    assertThat(send(resized, second).sentBytes()).isLessThan(3_100_000);
-    assertPromotes(resized);
-    assertPromotes(second);
+    round(WRITE_PAGE.formatted(9), repaired);
+  }
+
+  @Test
+  void copyThatAContainerCanWriteToIsCompared() throws Exception {
+    Round kept = roundWithLog("head -c 1M /dev/urandom > table");
+    copyWriters = List.of(new VolumeWriter("id", "writer", 1, Instant.EPOCH, Optional.empty()));
+
+    round(WRITE_PAGE.formatted(9), kept);
+
+    assertThat(redoLog()).doesNotExist();
+  }
+
+  @Test
+  void redoLogNeedsNoSpaceBeyondTwoCopies() throws Exception {
+    mount("-t tmpfs -o size=16m tmpfs");
+    Round kept = roundWithLog("head -c 6M /dev/urandom > table");
+
+    kept = round("head -c 6M /dev/urandom 1<> table", kept);
+    kept = round("head -c 1500k /dev/urandom 1<> table", kept);
+    assertThat(Files.size(redoLog())).isGreaterThan(MIB);
+    round("head -c 1500k /dev/urandom >> table", kept);
   }
 
   @Test
@@ -353,8 +496,12 @@ class StandbyCopiesIT {
     long nanos = send(second, kept).duration().toNanos();
     kept = second;
 
-    for (int loss = 0; loss < Integer.getInteger("skep.power.rounds", 15); loss++) {
-      python(capture, MUTATE.formatted(random.nextInt(1_000)));
+    for (int loss = 0; loss < Integer.getInteger("skep.power.rounds", 12); loss++) {
+      // After two complete rounds, the next one replays a redo log and receives another.
+      for (int complete = 0; complete < 2 && loss % 2 == 0; complete++) {
+        kept = round(rewrite, kept);
+      }
+      python(original, MUTATE.formatted(random.nextInt(1_000)));
       Round next = capture(rewrite);
       Round keep = kept;
       FutureTask<Result> round = new FutureTask<>(() -> send(next, keep));
@@ -389,13 +536,63 @@ class StandbyCopiesIT {
     resources.add(() -> shell(directory, "umount -l target"));
   }
 
-  /** Changes the captured files with a script, and gives them a new ID. */
+  /** Changes the volume with a script, and captures it. */
   private Round capture(String script) throws Exception {
-    shell(capture, script);
-    Round round = new Round(new Id(1, contents.size()), Instant.ofEpochSecond(contents.size()));
-    Files.writeString(capture.resolveSibling("id"), round.capture().toString());
-    contents.put(round, python(capture, DESCRIBE));
+    shell(original, script);
+    Id id = new NodeCaptures(transfer).capture(captureRequest()).id();
+    Round round = new Round(id, Instant.ofEpochSecond(id.low()));
+    contents.put(round, python(original, DESCRIBE));
     return round;
+  }
+
+  private VolumeCaptures.Request captureRequest() {
+    return new VolumeCaptures.Request(
+        SOURCE,
+        Map.of("data", VolumeCaptures.ANY_STAMP),
+        CapturePurpose.STANDBY,
+        new Id(1, contents.size()),
+        1,
+        TIMEOUT);
+  }
+
+  /** Runs a round after a script, and checks both directories without exchanging them. */
+  private Round round(String script, Round keep) throws Exception {
+    Round next = capture(script);
+    send(next, keep);
+    assertHolds(next, keep);
+    return next;
+  }
+
+  private void assertHolds(Round next, Round kept) throws Exception {
+    assertThat(copies.rounds(TARGET)).containsExactly(next, kept);
+    assertThat(python(copy, DESCRIBE)).isEqualTo(contents.get(next));
+    assertThat(python(copy.resolveSibling("skep-round"), DESCRIBE)).isEqualTo(contents.get(kept));
+  }
+
+  /** Returns a round that has a sibling, and a redo log for the file {@code table}. */
+  private Round roundWithLog(String script) throws Exception {
+    Round first = capture(script);
+    send(first, first);
+    Round second = round(WRITE_PAGE.formatted(1), first);
+    assertThat(Files.size(redoLog())).isBetween(8192L, 9000L);
+    return second;
+  }
+
+  private Path redoLog() {
+    return copy.resolveSibling("skep-round-mirror/redo");
+  }
+
+  /** Returns the bytes that both nodes and their programs have read (proc_pid_io(5)). */
+  private static long readBytes() throws IOException {
+    return Long.parseLong(Files.readAllLines(Path.of("/proc/self/io")).getFirst().split(" ", 2)[1]);
+  }
+
+  private void mountSource(String fileSystem) throws Exception {
+    shell(
+        directory,
+        "truncate -s 400M disk; mkfs.%s -q disk; mount disk source; mkdir -p source/data/_data"
+            .formatted(fileSystem));
+    resources.add(() -> shell(directory, "umount -l source"));
   }
 
   private Result send(Round round, Round keep) throws InterruptedException {
