@@ -15,7 +15,8 @@ import org.jspecify.annotations.Nullable;
  * json-file} driver is unlimited by default. This class is thread-safe.
  *
  * <p>The engine does not report its default log options, but it adds them to each container that it
- * creates. The first container therefore shows whether the engine has a limit.
+ * creates. Unless the engine's configuration rules out a limit, the first container therefore shows
+ * whether it has one.
  */
 final class DefaultLogLimit {
   private static final String JSON_FILE = "json-file";
@@ -41,6 +42,22 @@ final class DefaultLogLimit {
 
   DefaultLogLimit(DockerEngine engine) {
     this.engine = engine;
+  }
+
+  /**
+   * Records that the engine has no limit if its configuration shows that, so that the first
+   * containers are created only once. A limit in the file may not have been applied yet.
+   *
+   * @param driver the default log driver that the engine reports
+   */
+  void readDefaults(String driver, EngineConfig config) {
+    if (config.error().isEmpty()
+        && config.values("log-opts", "--log-opt").stream().noneMatch(it -> it.contains(MAX_SIZE))) {
+      unlimited.putIfAbsent(JSON_FILE, true);
+      if (driver.equals(JSON_FILE)) {
+        unlimited.putIfAbsent(UNSPECIFIED.name(), true);
+      }
+    }
   }
 
   /** Returns the task with the default limit if it is known to need one, or else the same task. */

@@ -191,6 +191,7 @@ public final class DockerRuntime implements ContainerRuntime {
       nameServerListener.accept(current.nameServers());
     }
     engineSettings = current;
+    logLimit.readDefaults(orEmpty(info.getLoggingDriver()), current.config());
     Node.Description found =
         EngineInfo.describe(info, settings.skepVersion()).withPlugins(current.plugins());
     host = found;

@@ -77,6 +77,27 @@ class ContainerLogsTest {
     assertThat(fake.takePaths()).isEmpty();
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "json-file, --debug, tag, '', true",
+    "json-file, --debug, max-size, '', false",
+    "json-file, --log-opt=max-size=1m, tag, '', false",
+    "json-file, --debug, tag, unreadable, false",
+    "journald, --debug, tag, '', false"
+  })
+  void firstContainerGetsTheLimitIfTheConfigurationHasNone(
+      String driver, String flag, String option, String error, boolean applies) {
+    DefaultLogLimit limit = new DefaultLogLimit(engine);
+    Map<String, ?> file = Map.of("log-opts", Map.of(option, "1"));
+
+    limit.readDefaults(
+        driver,
+        new EngineConfig(
+            Optional.empty(), List.of(flag), EngineModel.MAPPER.valueToTree(file), error));
+
+    assertThat(limit.apply(TASK)).isEqualTo(applies ? DefaultLogLimit.withLimit(TASK) : TASK);
+  }
+
   @Test
   void settingsOfTheServiceTakePrecedence() throws Exception {
     stubContainer("json-file", Map.of());
