@@ -120,6 +120,18 @@ record Cluster(String name, Host host, Path socket) {
                 == nodes);
   }
 
+  /** Makes a node a manager unless it is one, and waits until it is reachable. */
+  void promote(Host node) {
+    docker("node", "promote", node.name());
+    await(
+        node.name() + " to be a manager of " + name,
+        () ->
+            host.docker(
+                    socket, "node", "inspect", "-f", "{{.ManagerStatus.Reachability}}", node.name())
+                .stdout()
+                .startsWith("reachable"));
+  }
+
   /** Polls until the condition holds, and throws an exception on timeout. */
   static void await(String description, BooleanSupplier condition) {
     if (!Wait.until(TIMEOUT, condition)) {

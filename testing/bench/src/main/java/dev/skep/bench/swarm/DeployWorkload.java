@@ -52,7 +52,17 @@ final class DeployWorkload {
         timed(cluster, 1, "update --update-order stop-first --env-add A=2 " + SERVICE));
     awaitUpdate(cluster);
     sink.accept("outage, 100 MB image", outageWithLargeImage(cluster));
+    remove(cluster);
+  }
 
+  /** Measures only the creation of the service, and removes it again. */
+  Cost deploy(Cluster cluster) throws IOException {
+    Cost cost = timed(cluster, REPLICAS, createCommand());
+    remove(cluster);
+    return cost;
+  }
+
+  private void remove(Cluster cluster) throws IOException {
     cluster.docker("service", "rm", SERVICE);
     try (ContainerEventCounter counter = new ContainerEventCounter(engines, SERVICE)) {
       Cluster.await("the containers to be removed", () -> counter.countListed() == 0);

@@ -143,12 +143,35 @@ public final class SwarmBenchmark {
       }
       daemons.measureIdle(skep, swarm);
     }
-    // This runs last, so that its load does not affect the memory of the idle daemons.
+    // This runs late, so that its load does not affect the memory of the idle daemons.
     if (options.parts().contains(Scenario.LOGS)) {
       // A restarted daemon may still be reconnecting.
       skep.awaitReady(bed.hosts().size());
       new LogSearch(swarm, skep, options.distribution(), image).print(options.rounds());
     }
+    // This runs last, because the restarts can change the leader.
+    if (options.parts().contains(Scenario.FIRST)) {
+      measureFirstDeployments(deploys, swarm, skep);
+    }
+  }
+
+  /** Restarts all of skep's daemons before each round. They are idle during Swarm's turn. */
+  private void measureFirstDeployments(DeployWorkload deploys, Cluster swarm, Cluster skep)
+      throws IOException {
+    List<Cluster> clusters = List.of(swarm, skep);
+    // The measurement of idle daemons demotes this node.
+    clusters.forEach(cluster -> cluster.promote(bed.host(3)));
+    Measurements times = new Measurements();
+    for (int round = 0; round < options.rounds(); round++) {
+      bed.hosts().forEach(host -> host.process(Cluster.DAEMON).orElseThrow().kill());
+      bed.hosts().forEach(host -> Cluster.startDaemon(host, options.distribution()));
+      for (Cluster cluster : clusters) {
+        skep.awaitReady(bed.hosts().size());
+        times.add("first deployment", cluster.name(), deploys.deploy(cluster).millis());
+      }
+    }
+    print(times, "Median of all rounds, each with restarted daemons");
+    times.recordRatios(SKEP, SWARM);
   }
 
   private static void print(Measurements measurements, String title) {

@@ -24,6 +24,8 @@ record Workload(List<EngineSocket> engines, String image, Set<Scenario> parts) {
     REMOVE,
     NETWORK,
     DEPLOY,
+    /** The first deployment after a start of skep's daemons. */
+    FIRST,
     FLOOR,
     COMMANDS,
     LOGS,
