@@ -183,7 +183,10 @@ final class Daemon implements AutoCloseable {
                   engineMonitor,
                   runtime.agents(),
                   new HostTunnelTarget(runtime.engineAddress(), daemonAddress, transferAddress),
-                  tasks,
+                  (id, cluster, clock, backups) -> {
+                    WarmUp.schedule(SampleDeployment::run);
+                    return tasks.start(id, cluster, clock, backups);
+                  },
                   this::serve,
                   (id, listen, secrets) ->
                       new DashboardServer(

@@ -3,6 +3,7 @@ package dev.skep.server.daemon;
 import dev.skep.agent.Agent;
 import dev.skep.agent.docker.DockerImageResolver;
 import dev.skep.agent.docker.DockerRuntime;
+import dev.skep.agent.docker.EngineSerializers;
 import dev.skep.agent.fencing.BootClock;
 import dev.skep.agent.fencing.LeaseManager;
 import dev.skep.agent.logs.LogArchive;
@@ -111,6 +112,7 @@ record HostRuntime(
           evictionPending.set(agent::isEvictionPending);
           volumes.set(agent::assignedVolumes);
           agent.setSpareFiles(Objects.requireNonNull(spareFiles.get()));
+          WarmUp.schedule(EngineSerializers::prepare);
           return agent;
         };
     return new HostRuntime(
