@@ -15,7 +15,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.UUID;
 import org.apache.commons.compress.archivers.tar.TarArchiveEntry;
-import org.apache.commons.compress.archivers.zip.ZipEncodingHelper;
+import org.apache.commons.compress.archivers.tar.TarArchiveOutputStream;
 
 /**
  * Writes an image as an archive that both image stores load. The classic store reads {@code
@@ -127,10 +127,10 @@ final class ImageArchive {
   private void startEntry(String name, long size) throws IOException {
     TarArchiveEntry entry = new TarArchiveEntry(name);
     entry.setSize(size);
-    byte[] header = new byte[BLOCK_BYTES];
-    // The binary number format allows sizes above 8 GiB.
-    entry.writeEntryHeader(header, ZipEncodingHelper.getZipEncoding(UTF_8), true);
-    output.write(header);
+    // This stream writes only the header, and is not closed because it expects the content.
+    TarArchiveOutputStream header = new TarArchiveOutputStream(output);
+    header.setBigNumberMode(TarArchiveOutputStream.BIGNUMBER_STAR);
+    header.putArchiveEntry(entry);
   }
 
   private void endEntry(long size) throws IOException {

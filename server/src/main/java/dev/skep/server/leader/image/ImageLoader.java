@@ -155,12 +155,16 @@ final class ImageLoader {
       if (!stores.hasDataConnections()) {
         return survey;
       }
-      Set<Id> likely = new HashSet<>(recentHolders);
+      Set<Id> likely = new HashSet<>(Set.of(target.id()));
+      // A node that stores the image needs no other holder.
+      if (!recentHolders.contains(target.id())) {
+        likely.addAll(recentHolders);
+      }
       survey =
           stores.extend(
               survey,
               query,
-              likely.add(target.id()) ? likely : Set.of(target.id()),
+              likely,
               found ->
                   holders(found).contains(target.id())
                       || (holders(found).size() >= stores.requiredCopies()
@@ -207,9 +211,11 @@ final class ImageLoader {
 
     LoadResult loadOnNode(Load plan) throws IOException, InterruptedException {
       try (LayerSenders senders = new LayerSenders(stores)) {
-        return stores
-            .transfers(target)
-            .load(plan.withTickets(senders.start(plan.layers(), target)));
+        Load request = plan.withTickets(senders.start(plan.layers(), target));
+        return senders.await(() -> stores.transfers(target).load(request));
+      } catch (LayerSenders.HolderException e) {
+        return new LoadResult(
+            LoadResult.Outcome.HOLDER_FAILED, 0, e.layer, String.valueOf(e.getMessage()));
       }
     }
 

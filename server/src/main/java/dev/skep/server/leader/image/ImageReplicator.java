@@ -215,7 +215,10 @@ final class ImageReplicator {
     if (stores.usesDataConnection(layer.blob().unpackedBytes())) {
       try (LayerSenders senders = new LayerSenders(stores)) {
         DataTicket ticket = senders.start(List.of(layer), target).getFirst();
-        stores.transfers(target).receive(new Receive(ticket, client, layer));
+        senders.await(() -> {
+          stores.transfers(target).receive(new Receive(ticket, client, layer));
+          return true;
+        });
       }
     } else {
       try (InputStream content = stores.read(layer)) {

@@ -11,6 +11,7 @@ import static org.awaitility.Awaitility.await;
 import dev.skep.api.Id;
 import dev.skep.api.wire.rest.LayerStoreView.Blob;
 import dev.skep.server.cluster.data.DataTickets;
+import dev.skep.server.cluster.tunnel.UnreachableException;
 import dev.skep.server.leader.image.LayerTransfers.Layer;
 import dev.skep.server.leader.image.LayerTransfers.LoadResult;
 import dev.skep.server.leader.image.LayerTransfers.Receive;
@@ -204,6 +205,21 @@ class LayerTransfersTest {
 
     assertThat(host(3).archives).hasSize(1);
     assertThat(nodes.lostCopies).hasValue(1);
+  }
+
+  @Test
+  void nodeDoesNotWaitForAHolderThatTheLeaderCannotReach() throws Exception {
+    store(IMAGE, 1);
+    host(1).transfers =
+        new FaultyTransfers(host(1)) {
+          @Override
+          public void send(Send request) throws IOException {
+            throw new IOException("no tunnel", new UnreachableException("restarting"));
+          }
+        };
+
+    // The node's own error would be a timeout.
+    assertThatThrownBy(() -> nodes.load(3, IMAGE)).hasMessageContaining("no tunnel");
   }
 
   @Test
