@@ -1,0 +1,4 @@
+@NullMarked
+package dev.skep.server.cluster.data;
+
+import org.jspecify.annotations.NullMarked;
