@@ -1,22 +1,20 @@
 package dev.skep.agent.transfer;
 
-import dev.skep.agent.data.DataConnection;
 import dev.skep.agent.data.DataConnector;
 import dev.skep.agent.data.DataTicket;
+import dev.skep.agent.data.PendingDataConnection;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.util.Objects;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 
 /**
  * The data connection to the other node of a pass. It opens in the background while the node
  * prepares the pass, and the first read or write waits for it.
  */
 final class PassConnection {
-  private final CompletableFuture<DataConnection> connection = new CompletableFuture<>();
+  private final PendingDataConnection connection;
 
   /** Thrown if the connection cannot be opened or has ended. A later pass may succeed. */
   static final class LostException extends IOException {
@@ -27,44 +25,14 @@ final class PassConnection {
     }
   }
 
-  private PassConnection() {}
+  private PassConnection(PendingDataConnection connection) {
+    this.connection = connection;
+  }
 
   /** Returns a link without blocking. Closing it also cancels the attempt to connect. */
   static TransferLink open(DataConnector connector, DataTicket ticket) {
-    PassConnection peer = new PassConnection();
-    Thread opener =
-        Thread.ofPlatform()
-            .daemon()
-            .name("skep-transfer-connect")
-            .start(() -> peer.connect(connector, ticket));
-    return new TransferLink(peer.new Input(), peer.new Output(), () -> peer.close(opener));
-  }
-
-  private void connect(DataConnector connector, DataTicket ticket) {
-    try {
-      DataConnection opened = connector.open(ticket);
-      if (!connection.complete(opened)) {
-        opened.close();
-      }
-    } catch (IOException | InterruptedException | RuntimeException e) {
-      connection.completeExceptionally(e);
-    }
-  }
-
-  private void close(Thread opener) {
-    if (connection.completeExceptionally(new IOException("the pass was canceled"))) {
-      opener.interrupt();
-    } else if (!connection.isCompletedExceptionally()) {
-      connection.join().close();
-    }
-  }
-
-  private DataConnection await() throws LostException {
-    try {
-      return connection.join();
-    } catch (CompletionException _) {
-      throw new LostException(connection.exceptionNow());
-    }
+    PassConnection peer = new PassConnection(new PendingDataConnection(connector, ticket));
+    return new TransferLink(peer.new Input(), peer.new Output(), peer.connection::close);
   }
 
   /** Has no regular end, because the connection lasts until the manager ends the pass. */
@@ -78,9 +46,8 @@ final class PassConnection {
 
     @Override
     public int read(byte[] bytes, int offset, int length) throws IOException {
-      InputStream input = await().input();
       try {
-        int count = input.read(bytes, offset, length);
+        int count = connection.await().input().read(bytes, offset, length);
         if (count < 0) {
           throw new EOFException("the data is truncated");
         }
@@ -99,9 +66,8 @@ final class PassConnection {
 
     @Override
     public void write(byte[] bytes, int offset, int length) throws IOException {
-      OutputStream output = await().output();
       try {
-        output.write(bytes, offset, length);
+        connection.await().output().write(bytes, offset, length);
       } catch (IOException e) {
         throw new LostException(e);
       }

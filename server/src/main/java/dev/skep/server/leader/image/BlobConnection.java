@@ -3,16 +3,14 @@ package dev.skep.server.leader.image;
 import dev.skep.agent.data.DataConnection;
 import dev.skep.agent.data.DataConnector;
 import dev.skep.agent.data.DataTicket;
+import dev.skep.agent.data.PendingDataConnection;
 import dev.skep.api.model.Task;
-import dev.skep.api.util.Futures;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InterruptedIOException;
 import java.nio.ByteBuffer;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
 
 /**
  * One end of a data connection that carries blobs. It connects in the background, and the first use
@@ -26,36 +24,19 @@ final class BlobConnection implements AutoCloseable {
   /** Fits four TLS records, together with the framing of the data connection. */
   private static final int CHUNK_BYTES = 65_000;
 
-  private final CompletableFuture<DataConnection> connection = new CompletableFuture<>();
-  private final Thread opener;
+  private final PendingDataConnection connection;
 
   BlobConnection(DataConnector connector, DataTicket ticket) {
-    opener =
-        Thread.ofPlatform()
-            .daemon()
-            .name("skep-image-connect")
-            .start(() -> open(connector, ticket));
-  }
-
-  private void open(DataConnector connector, DataTicket ticket) {
-    try {
-      DataConnection opened = connector.open(ticket);
-      if (!connection.complete(opened)) {
-        opened.close();
-      }
-    } catch (IOException | InterruptedException | RuntimeException e) {
-      connection.completeExceptionally(e);
-    }
+    connection = new PendingDataConnection(connector, ticket);
   }
 
   private DataConnection await() throws IOException {
     try {
-      return connection.get();
-    } catch (ExecutionException e) {
-      throw new LayerTransfers.ConnectionLostException(Futures.unwrap(e));
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new InterruptedIOException("the transfer was canceled");
+      return connection.await();
+    } catch (InterruptedIOException e) {
+      throw e;
+    } catch (IOException e) {
+      throw new LayerTransfers.ConnectionLostException(e);
     }
   }
 
@@ -92,11 +73,7 @@ final class BlobConnection implements AutoCloseable {
 
   @Override
   public void close() {
-    if (connection.completeExceptionally(new IOException("the transfer was canceled"))) {
-      opener.interrupt();
-    } else if (!connection.isCompletedExceptionally()) {
-      connection.join().close();
-    }
+    connection.close();
   }
 
   /** Collects the content of one blob into full chunks. */

@@ -491,7 +491,7 @@ class DataConnectionTest {
     }
   }
 
-  /** A node. Of two ends, the one with the lower number is the TLS client. */
+  /** A node. The end with the lower number is the TLS client. */
   private final class Peer {
     final Id id;
     final ClusterTls tls;
