@@ -8,6 +8,7 @@ import dev.skep.api.pki.CaPin;
 import dev.skep.api.value.AccessToken;
 import dev.skep.server.InProcessCli;
 import dev.skep.testbed.process.ExecResult;
+import io.vertx.core.Context;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpServerOptions;
 import io.vertx.core.http.HttpServerRequest;
@@ -17,8 +18,8 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -111,11 +112,21 @@ class CliLostConnectionTest {
   @Test
   @Tag("slow")
   void streamsEndWhenTheManagerFreezes() {
+    List<String> commands = List.of("exec web sh", "cp web:/file -", "cp large web:/");
+    // The managers can share an event loop, so none may freeze before all streams have started.
+    List<Context> started = new CopyOnWriteArrayList<>();
+    Runnable freeze =
+        () -> {
+          started.add(vertx.getOrCreateContext());
+          if (started.size() == commands.size()) {
+            started.forEach(context -> context.runOnContext(_ -> testEnded.join()));
+          }
+        };
     List<CompletableFuture<ExecResult>> results =
-        Stream.of("exec web sh", "cp web:/file -", "cp large web:/")
+        commands.stream()
             .map(command ->
                 CompletableFuture.supplyAsync(
-                    () -> run(command, request -> startResponse(request, testEnded::join)),
+                    () -> run(command, request -> startResponse(request.pause(), freeze)),
                     task -> Thread.ofPlatform().daemon().start(task)))
             .toList();
 
