@@ -89,6 +89,7 @@ class StandbyCopiesIT {
   private final Map<Round, String> contents = new HashMap<>();
 
   private volatile List<VolumeWriter> copyWriters = List.of();
+  private boolean relayed;
   private Path original;
   private Path copy;
   private RsyncTransfer transfer;
@@ -111,7 +112,7 @@ class StandbyCopiesIT {
             node -> CompletableFuture.completedStage(addresses.get(node)),
             node -> node.equals(SOURCE) ? "a" : "b",
             (term, _) -> term,
-            connections);
+            (first, second) -> relayed ? Optional.empty() : connections.issue(first, second));
     copies = new RsyncStandbyCopies(transfer);
   }
 
@@ -331,6 +332,19 @@ class StandbyCopiesIT {
     round(WRITE_PAGE.formatted(9), kept);
 
     assertThat(redoLog()).doesNotExist();
+  }
+
+  @Test
+  void roundThroughTheLeaderComparesTheFilesAsEarlierVersionsDo() throws Exception {
+    Round kept = roundWithLog("head -c 1M /dev/urandom > table");
+
+    relayed = true;
+    kept = round(WRITE_PAGE.formatted(2), kept);
+    assertThat(redoLog()).doesNotExist();
+
+    relayed = false;
+    round(WRITE_PAGE.formatted(3), kept);
+    assertThat(Files.size(redoLog())).isBetween(8192L, 9000L);
   }
 
   @Test
