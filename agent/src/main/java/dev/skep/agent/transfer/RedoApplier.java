@@ -16,6 +16,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.LongFunction;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,21 +29,25 @@ final class RedoApplier implements AutoCloseable {
   private final FileTree files;
   private final FileCopier.Meter meter;
   private final Consumer<ListedFile> onDifference;
+  private final Predicate<ListedFile> mayVerify;
   private final RedoRecord record = new RedoRecord();
 
   /**
    * Creates an applier, which takes over no resource.
    *
+   * @param mayVerify selects the originals whose copies the log may make this node read in full
    * @param onDifference receives each original whose copy has the wrong checksum afterward
    */
   RedoApplier(
       InputStream input,
       FileTree files,
       FileCopier.Meter meter,
+      Predicate<ListedFile> mayVerify,
       Consumer<ListedFile> onDifference) {
     this.input = input;
     this.files = files;
     this.meter = meter;
+    this.mayVerify = mayVerify;
     this.onDifference = onDifference;
   }
 
@@ -113,11 +118,16 @@ final class RedoApplier implements AutoCloseable {
         return false;
       }
     }
+    if (end > 0) {
+      // A flush of the file system can miss a write error, and no later log repeats these blocks.
+      content.flush();
+    }
     return true;
   }
 
   private boolean verify(OpenFile content, ListedFile original) throws IOException {
     if (record.type() == RedoRecord.CHECKSUM) {
+      require(mayVerify.test(original), "it has a checksum that was not requested");
       if (record.number() != record.checksumOf(content, meter)) {
         onDifference.accept(original);
         return false;

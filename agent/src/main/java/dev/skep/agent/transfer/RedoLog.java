@@ -15,6 +15,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.LongFunction;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -53,11 +54,17 @@ record RedoLog(Path directory) {
    * Replaces the log, flushes it, and applies it to the data directory.
    *
    * @param bases the requested files, in order
+   * @param verify selects the originals whose checksums were requested
    * @return the new version of each copy that now equals its original, by path
    * @throws ProtocolException if the log is damaged or exceeds {@code maxBytes}
    */
   Map<String, String> receive(
-      StreamWriter source, long maxBytes, List<Base> bases, FileTree data, FileCopier.Meter meter)
+      StreamWriter source,
+      long maxBytes,
+      List<Base> bases,
+      Predicate<ListedFile> verify,
+      FileTree data,
+      FileCopier.Meter meter)
       throws IOException {
     delete();
     // A crash must not combine the previous index with the new records.
@@ -65,7 +72,7 @@ record RedoLog(Path directory) {
     try {
       store(source, maxBytes, meter);
       Map<String, String> versions =
-          apply(index -> index < bases.size() ? bases.get((int) index) : null, data, meter);
+          apply(index -> index < bases.size() ? bases.get((int) index) : null, verify, data, meter);
       try (OutputStream lines = NulLines.create(index())) {
         for (int index = 0; index < bases.size(); index++) {
           Base base = bases.get(index);
@@ -114,7 +121,9 @@ record RedoLog(Path directory) {
   Map<String, String> replay(List<Base> bases, FileTree sibling, FileCopier.Meter meter)
       throws IOException {
     try {
-      return Files.exists(index()) ? apply(byIndex(bases)::get, sibling, meter) : Map.of();
+      return Files.exists(index())
+          ? apply(byIndex(bases)::get, _ -> true, sibling, meter)
+          : Map.of();
     } catch (ProtocolException e) {
       LOG.warn("comparing the files instead of replaying {}: {}", records(), e.getMessage());
       return Map.of();
@@ -142,11 +151,15 @@ record RedoLog(Path directory) {
   }
 
   private Map<String, String> apply(
-      LongFunction<@Nullable Base> bases, FileTree files, FileCopier.Meter meter)
+      LongFunction<@Nullable Base> bases,
+      Predicate<ListedFile> verify,
+      FileTree files,
+      FileCopier.Meter meter)
       throws IOException {
     try (InputStream input =
             new BufferedInputStream(Files.newInputStream(records()), BUFFER_BYTES);
-        RedoApplier applier = new RedoApplier(input, files, meter, this::reportDifference)) {
+        RedoApplier applier =
+            new RedoApplier(input, files, meter, verify, this::reportDifference)) {
       return applier.apply(bases);
     }
   }

@@ -234,7 +234,7 @@ final class VolumeReceiver {
     });
     try (FileTree data = new FileTree(sandbox.volume())) {
       return RedoLog.of(state.resolveSibling(""))
-          .receive(link::receiveStream, maxBytes, bases, data, disk.meter(cancellation));
+          .receive(link::receiveStream, maxBytes, bases, verify, data, disk.meter(cancellation));
     }
   }
 

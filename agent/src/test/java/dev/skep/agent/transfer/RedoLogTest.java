@@ -40,6 +40,7 @@ class RedoLogTest {
   private Path copy;
   private Path history;
   private byte[] log;
+  private boolean verify = true;
 
   @BeforeEach
   void writeLog() throws IOException {
@@ -151,7 +152,12 @@ class RedoLogTest {
     try (FileTree data = new FileTree(directory.resolve("data"))) {
       assertThatThrownBy(() ->
               stored.receive(
-                  it -> it.write(log), log.length - 1, List.of(base(PATH)), data, _ -> {}))
+                  it -> it.write(log),
+                  log.length - 1,
+                  List.of(base(PATH)),
+                  _ -> true,
+                  data,
+                  _ -> {}))
           .hasMessageContaining("exceeds the requested size");
     }
     assertThat(stored.size()).isZero();
@@ -162,6 +168,13 @@ class RedoLogTest {
   void checksumOfTheFileRevealsABlockThatTheLogLacks() throws IOException {
     assertThatThrownBy(() -> apply(write("true second " + PATH, Long.MAX_VALUE)))
         .hasMessage("./table differs");
+  }
+
+  @Test
+  void checksumThatWasNotRequestedIsRejected() {
+    verify = false;
+
+    assertThatThrownBy(() -> apply(log)).hasMessageContaining("not requested");
   }
 
   @Test
@@ -223,6 +236,7 @@ class RedoLogTest {
                 new ByteArrayInputStream(records),
                 data,
                 meter,
+                _ -> verify,
                 file -> {
                   throw new IllegalStateException(file.name() + " differs");
                 })) {

@@ -44,6 +44,7 @@ public final class OpenFile implements AutoCloseable {
       Libc.downcall("lseek", JAVA_LONG, JAVA_INT, JAVA_LONG, JAVA_INT);
   private static final MethodHandle FTRUNCATE =
       Libc.downcall("ftruncate", JAVA_INT, JAVA_INT, JAVA_LONG);
+  private static final MethodHandle FDATASYNC = Libc.downcall("fdatasync", JAVA_INT, JAVA_INT);
   private static final MethodHandle FALLOCATE =
       Libc.downcall("fallocate", JAVA_INT, JAVA_INT, JAVA_INT, JAVA_LONG, JAVA_LONG);
   private static final MethodHandle IOCTL =
@@ -108,6 +109,11 @@ public final class OpenFile implements AutoCloseable {
       }
       throw e;
     }
+  }
+
+  /** Writes the content to disk, and fails if any write has been lost since the file was opened. */
+  public void flush() {
+    Libc.call("flush the file", errno -> (int) FDATASYNC.invokeExact(errno, descriptor));
   }
 
   /** Shortens the file, or extends it with a hole. */
