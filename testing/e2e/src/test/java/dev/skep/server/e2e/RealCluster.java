@@ -3,6 +3,7 @@ package dev.skep.server.e2e;
 import dev.skep.agent.runtime.ImageStore.DiskUsage;
 import dev.skep.server.InProcessCli;
 import dev.skep.server.SkepdCommand;
+import dev.skep.server.UnixSocketHttp;
 import dev.skep.testbed.Engines;
 import dev.skep.testbed.Host;
 import dev.skep.testbed.HostProcess;
@@ -376,5 +377,14 @@ public final class RealCluster implements AutoCloseable {
   @Override
   public void close() {
     bed.close();
+  }
+
+  /** Returns the number of bytes that a daemon has received on data connections. */
+  public static double receivedDataBytes(Host host) throws IOException {
+    return UnixSocketHttp.get(socket(host), "/metrics")
+        .lines()
+        .filter(line -> line.startsWith("skep_data_received_bytes_total"))
+        .mapToDouble(line -> Double.parseDouble(line.substring(line.lastIndexOf(' '))))
+        .sum();
   }
 }

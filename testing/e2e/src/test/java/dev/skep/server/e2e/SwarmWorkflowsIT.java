@@ -550,25 +550,17 @@ class SwarmWorkflowsIT {
 
   private static void assertCopiesFiles(String task, Host host) throws IOException {
     Path file = Files.writeString(files.resolve("note"), task.repeat(1 << 20));
-    double before = receivedDataBytes(host);
+    double before = RealCluster.receivedDataBytes(host);
 
     runSkep("cp", file.toString(), task + ":/tmp/kept");
     runSkep("cp", task + ":/tmp/kept", files.resolve("back").toString());
 
     assertThat(Files.mismatch(file, files.resolve("back"))).isEqualTo(-1);
     if (!host.equals(managerHost())) {
-      assertThat(receivedDataBytes(host)).isGreaterThan(before + Files.size(file));
+      assertThat(RealCluster.receivedDataBytes(host)).isGreaterThan(before + Files.size(file));
     }
     assertThat(skep(managerHost(), "cp", file.toString(), task + ":/missing/kept").stderr())
         .contains("/missing");
-  }
-
-  private static double receivedDataBytes(Host host) throws IOException {
-    return UnixSocketHttp.get(RealCluster.socket(host), "/metrics")
-        .lines()
-        .filter(line -> line.startsWith("skep_data_received_bytes_total"))
-        .mapToDouble(line -> Double.parseDouble(line.substring(line.lastIndexOf(' '))))
-        .sum();
   }
 
   /** Returns the CPU, memory and other resource usage of all nodes, as reported by the managers. */

@@ -9,6 +9,7 @@ import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.api.value.StoredVolume;
 import dev.skep.testbed.Host;
 import dev.skep.testbed.process.ExecResult;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -61,7 +62,7 @@ class VolumeMoveIT {
   }
 
   @Test
-  void movePreservesOwnersModesLinksAndTimestamps() {
+  void movePreservesOwnersModesLinksAndTimestamps() throws IOException {
     Host first = cluster.host(1);
     Host second = cluster.host(2);
     first.docker("volume", "create", "--label=owner=test", "files").orThrow();
@@ -82,8 +83,10 @@ class VolumeMoveIT {
         "the first write",
         () -> first.docker("exec", container, "test", "-s", "/data/hot/log").succeeded());
 
+    double received = RealCluster.receivedDataBytes(second);
     assertThat(volume("move --bwlimit=2m files node-2"))
         .contains("Copying while the tasks run", "The pause lasted");
+    assertThat(RealCluster.receivedDataBytes(second) - received).isGreaterThan(3_000_000);
 
     String original =
         first.docker("volume", "inspect", "--format={{.Mountpoint}}", "files").orThrow().text();
