@@ -173,7 +173,7 @@ final class BankWithStandby implements AutoCloseable {
   }
 
   /**
-   * Kills the standby's daemon at the first write of a step. A power cut alone takes longer than
+   * Kills the standby's daemon early in a step. A power cut alone takes longer than
    * the step, but one that follows the kill still discards the step's unflushed data.
    */
   void killStandbyDaemon(RoundStep step, Database database)
@@ -186,11 +186,13 @@ final class BankWithStandby implements AutoCloseable {
         directory.register(watcher, StandardWatchEventKinds.ENTRY_MODIFY);
       }
       long deadline = System.nanoTime() + RealCluster.TIMEOUT.toNanos();
+      // The first change only sets the size of a file.
+      int changes = 0;
       WatchKey key;
       while ((key = watcher.poll(deadline - System.nanoTime(), TimeUnit.NANOSECONDS)) != null) {
         for (WatchEvent<?> event : key.pollEvents()) {
           if (event.context() instanceof Path name
-              && step.writes(((Path) key.watchable()).resolve(name))) {
+              && step.writes(((Path) key.watchable()).resolve(name)) && ++changes > 1) {
             daemon.destroyForcibly();
             System.out.printf("killed the standby of %s in %s, at %s%n", database, step, name);
             return;
