@@ -15,10 +15,10 @@ final class HeapTrimmer {
   static final Duration CHECK_INTERVAL = Duration.ofSeconds(10);
 
   /**
-   * CPU time per interval at or above which the daemon counts as busy. An idle leader uses about a
-   * third of this.
+   * CPU time per interval at or above which the daemon counts as busy. An idle leader of real hosts
+   * uses about half of this.
    */
-  private static final Duration BUSY_THRESHOLD = Duration.ofMillis(400);
+  private static final Duration BUSY_THRESHOLD = Duration.ofMillis(800);
 
   /**
    * Limits the garbage collection overhead. The daemon must use this many times the CPU time of the
@@ -27,7 +27,7 @@ final class HeapTrimmer {
   private static final int WORK_PER_COLLECTION = 10;
 
   /** The factor by which the heap of a busy daemon may grow between two collections. */
-  private static final double MAX_GROWTH = 1.5;
+  private static final double MAX_GROWTH = 1.2;
 
   private final Supplier<Duration> cpuTime;
   private final LongSupplier heapBytes;

@@ -42,15 +42,20 @@ class HeapTrimmerTest {
   }
 
   @Test
+  void heartbeatsOfALeaderDoNotCountAsWork() {
+    assertThat(collections(50, 2000, 500, 500, 500)).containsExactly(1);
+  }
+
+  @Test
   void collectsWhenTheHeapGrowsWithoutAnIdlePeriod() {
-    growthPerPeriod = 20;
+    growthPerPeriod = 8;
 
     assertThat(collections(50, 900, 900, 900, 900, 900, 900, 900)).containsExactly(2, 5);
   }
 
   @Test
   void collectsWhenTheHeapGrowsUnderConstantLightLoad() {
-    growthPerPeriod = 20;
+    growthPerPeriod = 8;
 
     assertThat(collections(20, 300, 300, 300, 300, 300, 300, 300)).containsExactly(2, 5);
   }

@@ -173,8 +173,8 @@ final class BankWithStandby implements AutoCloseable {
   }
 
   /**
-   * Kills the standby's daemon early in a step. A power cut alone takes longer than
-   * the step, but one that follows the kill still discards the step's unflushed data.
+   * Kills the standby's daemon early in a step. A power cut alone takes longer than the step, but
+   * one that follows the kill still discards the step's unflushed data.
    */
   void killStandbyDaemon(RoundStep step, Database database)
       throws IOException, InterruptedException {
@@ -192,7 +192,8 @@ final class BankWithStandby implements AutoCloseable {
       while ((key = watcher.poll(deadline - System.nanoTime(), TimeUnit.NANOSECONDS)) != null) {
         for (WatchEvent<?> event : key.pollEvents()) {
           if (event.context() instanceof Path name
-              && step.writes(((Path) key.watchable()).resolve(name)) && ++changes > 1) {
+              && step.writes(((Path) key.watchable()).resolve(name))
+              && ++changes > 1) {
             daemon.destroyForcibly();
             System.out.printf("killed the standby of %s in %s, at %s%n", database, step, name);
             return;
