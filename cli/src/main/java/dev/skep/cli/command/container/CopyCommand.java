@@ -1,6 +1,9 @@
 package dev.skep.cli.command.container;
 
+import dev.skep.api.wire.rest.ErrorResponse;
+import dev.skep.api.wire.rest.TaskView;
 import dev.skep.cli.client.DaemonClient;
+import dev.skep.cli.client.DaemonException;
 import dev.skep.cli.command.base.CliException;
 import dev.skep.cli.command.base.ClientCommand;
 import dev.skep.cli.platform.ClientPlatform;
@@ -46,10 +49,8 @@ public final class CopyCommand extends ClientCommand {
     }
     DaemonClient daemon = daemon();
     CopyLocation containerLocation = source.isInContainer() ? source : target;
-    String archive =
-        "/tasks/"
-            + RunningTaskResolver.find(daemon, containerLocation.task(), invocation().err()).id()
-            + "/archive?path=";
+    TaskView task = RunningTaskResolver.find(daemon, containerLocation.task(), invocation().err());
+    String archive = "/tasks/" + task.id() + "/archive?path=";
     try {
       if (source.isInContainer()) {
         copyFromContainer(daemon, archive + DaemonClient.encode(source.path()), source, target);
@@ -58,6 +59,18 @@ public final class CopyCommand extends ClientCommand {
       }
     } catch (IOException e) {
       throw CliException.failed("failed to copy %s to %s: %s".formatted(from, to, e.getMessage()));
+    } catch (DaemonException e) {
+      if (!e.isTransient()) {
+        throw e;
+      }
+      // A manager can only report a node's failure during a transfer by closing the connection.
+      throw e.withMessage(
+          "the copy %s %s on %s was interrupted; check that node and the manager: %s"
+              .formatted(
+                  source.isInContainer() ? "from" : "to",
+                  task.name(),
+                  task.node(),
+                  e.getMessage()));
     }
     return ok();
   }
@@ -77,13 +90,40 @@ public final class CopyCommand extends ClientCommand {
     try (InputStream content = daemon.read(archive)) {
       if (target.isStream()) {
         content.transferTo(invocation().out());
-      } else if (intoDirectory) {
-        TarProcess.unpack(content, path, source.name());
-      } else if (platform == ClientPlatform.LINUX) {
-        TarProcess.unpackAs(content, directory, target.name());
-      } else {
-        PortableTar.unpackAs(content, directory, source.name(), target.name());
+        return;
       }
+      Path destination =
+          intoDirectory
+              ? path.toRealPath().resolve(TarProcess.selectsAll(source.name()) ? "" : source.name())
+              : path;
+      try (StagedCopy copy = new StagedCopy(destination);
+          var _ = invocation().interrupts().register(copy::close)) {
+        if (!intoDirectory && platform == ClientPlatform.LINUX) {
+          TarProcess.unpackAs(content, copy.directory(), target.name());
+          copy.commit(target.name());
+        } else {
+          TarProcess.unpack(content, copy.directory(), source.name());
+          copy.commit(source.name());
+        }
+      }
+    }
+  }
+
+  /** The Docker Engine overwrites files as they arrive, and has no operation to rename them. */
+  private void upload(DaemonClient daemon, String path, InputStream content) throws IOException {
+    Runnable warn =
+        () ->
+            invocation()
+                .printNotice(
+                    "warning: " + to + " may be incomplete; copy it again before you use it");
+    try (var _ = invocation().interrupts().register(warn)) {
+      daemon.write(path + NO_OVERWRITE_DIR_NON_DIR, content);
+    } catch (IOException | DaemonException e) {
+      if (!(e instanceof DaemonException refusal
+          && refusal.hasCode(ErrorResponse.NOT_FOUND, ErrorResponse.NODE_UNREACHABLE))) {
+        warn.run();
+      }
+      throw e;
     }
   }
 
@@ -91,9 +131,7 @@ public final class CopyCommand extends ClientCommand {
       DaemonClient daemon, String archive, CopyLocation source, CopyLocation target)
       throws IOException {
     if (source.isStream()) {
-      daemon.write(
-          archive + DaemonClient.encode(target.path()) + NO_OVERWRITE_DIR_NON_DIR,
-          invocation().in());
+      upload(daemon, archive + DaemonClient.encode(target.path()), invocation().in());
       return;
     }
     Path file = invocation().directory().resolve(source.path());
@@ -105,9 +143,7 @@ public final class CopyCommand extends ClientCommand {
     String directory = intoDirectory ? target.path() : target.parent();
     String name = intoDirectory ? source.name() : target.name();
     TarProcess.ArchiveConsumer upload =
-        packed ->
-            daemon.write(
-                archive + DaemonClient.encode(directory) + NO_OVERWRITE_DIR_NON_DIR, packed);
+        packed -> upload(daemon, archive + DaemonClient.encode(directory), packed);
     if (platform == ClientPlatform.LINUX) {
       TarProcess.pack(file, name, upload);
     } else {

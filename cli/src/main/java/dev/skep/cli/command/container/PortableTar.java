@@ -1,6 +1,5 @@
 package dev.skep.cli.command.container;
 
-import dev.skep.api.util.AtomicFile;
 import dev.skep.cli.platform.PrivateFiles;
 import dev.skep.manifests.input.ClientPaths;
 import java.io.BufferedOutputStream;
@@ -10,7 +9,6 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.util.List;
 import java.util.stream.Stream;
@@ -82,19 +80,5 @@ final class PortableTar {
       Files.copy(path, tar);
     }
     tar.closeArchiveEntry();
-  }
-
-  /** Works like {@link TarProcess#unpackAs}, but renames the entry after it is extracted. */
-  static void unpackAs(InputStream archive, Path directory, String sourceName, String entryName)
-      throws IOException {
-    Path staging = Files.createTempDirectory(directory, ".skep-");
-    try {
-      Path content = Files.createDirectory(staging.resolve("content"));
-      TarProcess.unpack(archive, content, sourceName);
-      Path extracted = TarProcess.selectsAll(sourceName) ? content : content.resolve(sourceName);
-      Files.move(extracted, directory.resolve(entryName), StandardCopyOption.REPLACE_EXISTING);
-    } finally {
-      AtomicFile.deleteTree(staging);
-    }
   }
 }

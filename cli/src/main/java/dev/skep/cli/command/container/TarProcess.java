@@ -79,12 +79,15 @@ final class TarProcess {
     arguments.addAll(extraArguments);
     Process tar = start(directory, arguments.toArray(String[]::new));
     try (OutputStream in = tar.getOutputStream()) {
-      archive.transferTo(in);
+      try {
+        archive.transferTo(in);
+      } catch (DaemonException e) {
+        // Otherwise, tar would report a truncated archive when its input is closed.
+        tar.destroyForcibly().onExit().join();
+        throw e;
+      }
     } catch (IOException e) {
       awaitExit(tar); // If tar has failed, that is the cause.
-      throw e;
-    } catch (DaemonException e) {
-      tar.onExit().join(); // It exits because its input is closed, and reports a truncated archive.
       throw e;
     }
     awaitExit(tar);
@@ -120,6 +123,7 @@ final class TarProcess {
     } catch (InterruptedException e) {
       tar.destroy();
       Thread.currentThread().interrupt();
+      throw CliException.failed("interrupted");
     }
   }
 }

@@ -133,6 +133,20 @@ class ContainerArgumentsTest {
   }
 
   @Test
+  void downloadMergesDirectoriesAndDoesNotFollowLinks(@TempDir Path target) throws IOException {
+    Path site = Files.createDirectory(target.resolve("site"));
+    Files.writeString(site.resolve("kept"), "old");
+    Path link = Files.createSymbolicLink(target.resolve("link"), site);
+    try (StagedCopy copy = new StagedCopy(target)) {
+      Files.createDirectories(copy.directory().resolve("site/new"));
+      copy.commit(".");
+      Files.createDirectories(copy.directory().resolve("link/other"));
+      assertThatThrownBy(() -> copy.commit(".")).hasMessage(link + " is not a directory");
+    }
+    assertThat(site.toFile().list()).containsExactlyInAnyOrder("kept", "new");
+  }
+
+  @Test
   void closesContainerConnectionWhenClientResets() {
     AtomicBoolean closed = new AtomicBoolean();
     @SuppressWarnings("InputStreamSlowMultibyteRead") // The first read fails.

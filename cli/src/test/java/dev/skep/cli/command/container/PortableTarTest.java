@@ -45,8 +45,11 @@ class PortableTarTest {
     Files.createSymbolicLink(source.resolve("link"), Path.of("run"));
 
     for (String name : List.of("site", ".")) {
-      PortableTar.pack(
-          source, name, archive -> PortableTar.unpackAs(archive, target, name, "copy"));
+      try (StagedCopy copy = new StagedCopy(target.resolve("copy"))) {
+        PortableTar.pack(
+            source, name, archive -> TarProcess.unpack(archive, copy.directory(), name));
+        copy.commit(name);
+      }
 
       assertThat(target.toFile().list()).containsExactly("copy");
       assertThat(target.resolve("copy/link")).isSymbolicLink().hasContent("x");

@@ -10,10 +10,12 @@ import dev.skep.server.InProcessCli;
 import dev.skep.testbed.process.ExecResult;
 import io.vertx.core.Context;
 import io.vertx.core.Vertx;
+import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpServerOptions;
 import io.vertx.core.http.HttpServerRequest;
 import java.io.IOException;
 import java.io.RandomAccessFile;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -45,6 +47,7 @@ class CliLostConnectionTest {
   private final Vertx vertx = Vertx.vertx();
   private final CompletableFuture<Void> testEnded = new CompletableFuture<>();
   private final Path directory;
+  private volatile boolean revoked = true;
 
   CliLostConnectionTest(@TempDir Path directory) throws IOException {
     this.directory = directory;
@@ -75,9 +78,10 @@ class CliLostConnectionTest {
         .run(command.split(" "));
   }
 
-  private static void respond(HttpServerRequest request, Consumer<HttpServerRequest> stream) {
+  private void respond(HttpServerRequest request, Consumer<HttpServerRequest> stream) {
     switch (request.method() + " " + request.path().replace("/skep/v1", "")) {
-      case "GET /whoami" -> request.response().setStatusCode(401).end(REVOKED);
+      case "GET /whoami" ->
+          request.response().setStatusCode(revoked ? 401 : 200).end(revoked ? REVOKED : "{}");
       case "GET /services/web/tasks" -> request.response().end(TASKS);
       case "POST /tasks/t/exec" -> request.response().end("{\"id\":\"e\"}");
       case "HEAD /tasks/t/archive" -> request.response().end();
@@ -106,6 +110,41 @@ class CliLostConnectionTest {
 
     assertThat(result.stderr()).contains("the token was revoked");
     assertThat(result.exitCode()).isEqualTo(4);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"cp web:/file .", "cp web:/file file", "cp web:/. ."})
+  void downloadReplacesAFileOnlyWhenItIsComplete(String command) throws IOException {
+    revoked = false;
+    Path file = Files.write(directory.resolve("file"), new byte[100_000]);
+    Process tar = new ProcessBuilder("tar", "-cf-", "-C", directory.toString(), "file").start();
+    Buffer archive = Buffer.buffer(tar.getInputStream().readAllBytes());
+    Files.writeString(file, "old");
+
+    ExecResult result =
+        run(
+            command,
+            request ->
+                request
+                    .response()
+                    .setChunked(true)
+                    .write(archive.getBuffer(0, 90_000))
+                    .onComplete(_ -> request.connection().close()));
+
+    assertThat(result.stderr()).contains("the copy from web.1 on n was interrupted");
+    assertThat(result.exitCode()).isEqualTo(4);
+    assertThat(file).hasContent("old");
+
+    run(command, request -> request.response().end(archive)).orThrow();
+    assertThat(file).hasSize(100_000);
+    assertThat(directory.toFile().list()).containsExactlyInAnyOrder("file", "large");
+  }
+
+  @Test
+  void interruptedUploadWarnsAboutTheDestination() {
+    revoked = false;
+    assertThat(run("cp large web:/in", request -> request.connection().close()).stderr())
+        .contains("web:/in may be incomplete", "the copy to web.1 on n was interrupted");
   }
 
   /** The kernel still acknowledges packets, so TCP keepalive cannot detect this failure. */
