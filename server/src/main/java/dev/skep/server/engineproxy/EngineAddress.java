@@ -30,6 +30,8 @@ public record EngineAddress(String text, SocketAddress socket) {
   /** Docker's default port for unencrypted connections. */
   private static final int DEFAULT_PORT = 2375;
 
+  private static final String TUNNEL_PREFIX = "node ";
+
   /**
    * Parses an engine address.
    *
@@ -50,6 +52,25 @@ public record EngineAddress(String text, SocketAddress socket) {
           throw new IllegalArgumentException(
               "invalid engine address '" + text + "': use unix://PATH or tcp://HOST:PORT");
     };
+  }
+
+  /** Returns the address of a local socket that is tunneled to another node. */
+  public static EngineAddress ofTunnel(String node, Path socket) {
+    return new EngineAddress(TUNNEL_PREFIX + node, UnixDomainSocketAddress.of(socket));
+  }
+
+  /** Returns whether connections are tunneled to another node. */
+  public boolean isTunnel() {
+    return text.startsWith(TUNNEL_PREFIX);
+  }
+
+  /** Returns the error message for a request that got no response. */
+  public String noResponseMessage() {
+    return isTunnel()
+        ? "no response from "
+            + text
+            + ": check that its skepd and Docker Engine are running and that it can reach this manager, or use another manager"
+        : "no response from the Docker Engine at " + text + ": check its log and try again";
   }
 
   /** Returns this address as a {@code unix} or {@code tcp} URI, with an explicit port. */

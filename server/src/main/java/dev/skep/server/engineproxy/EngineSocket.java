@@ -106,7 +106,7 @@ final class EngineSocket implements AutoCloseable {
           throw new IOException(bound.cause());
         }
         Files.setPosixFilePermissions(path, SOCKET_PERMISSIONS);
-        address.complete(new EngineAddress("node " + nodeName, UnixDomainSocketAddress.of(path)));
+        address.complete(EngineAddress.ofTunnel(nodeName, path));
       } catch (IOException e) {
         address.completeExceptionally(
             new UnreachableException("cannot listen on " + path + ": " + e.getMessage()));

@@ -109,12 +109,7 @@ final class ResponseForwarder extends SimpleChannelInboundHandler<HttpObject> {
   @Override
   public void channelInactive(ChannelHandlerContext engine) {
     switch (stage) {
-      case WAITING, INTERIM ->
-          UnavailableResponse.send(
-              request,
-              "no response from the Docker Engine at "
-                  + address.text()
-                  + ": check its log and try again");
+      case WAITING, INTERIM -> UnavailableResponse.send(request, address.noResponseMessage());
       case STREAMING -> response.reset();
       case COMPLETE -> {}
     }

@@ -121,6 +121,9 @@ public final class EngineExecClient {
           } catch (RuntimeFailure e) {
             String message = EngineApiException.messageOf(e);
             int status = EngineApiException.statusOf(e);
+            if (status == 0 && address.isTunnel() && e instanceof RuntimeFailure.Unavailable) {
+              message = address.noResponseMessage();
+            }
             throw status == 0 || status == HTTP_UNAVAILABLE
                 ? new UnreachableException(message)
                 : new RejectedException(new Rejection.FailedPrecondition(message));

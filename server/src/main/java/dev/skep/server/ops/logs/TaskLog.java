@@ -227,7 +227,7 @@ final class TaskLog implements ContainerLogStream.Listener {
                   0,
                   responded,
                   unreachableReason.orElse(
-                      "the engine is not responding, or a file copy is blocking the container"))));
+                      "the engine is not responding, the node cannot reach this manager, or a file copy is blocking the container"))));
     } else if (open
         && responded
         && query.follow()
