@@ -6460,7 +6460,7 @@ components:
     TaskLogLineMissingLogsNotice:
       description: A notice that some of the requested logs are unavailable or incomplete.
       type: object
-      required: [message, unread, archiveError]
+      required: [message, unread, archiveError, readError]
       properties:
         message:
           type: string
@@ -6473,6 +6473,9 @@ components:
         archiveError:
           type: boolean
           description: Whether a node failed to read an archived log, such as a damaged file.
+        readError:
+          type: boolean
+          description: Whether a log that is known to exist was not read completely.
     TaskView:
       description: A task, which is one instance of a service that runs in a container.
       type: object

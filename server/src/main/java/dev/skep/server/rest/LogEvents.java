@@ -143,7 +143,8 @@ final class LogEvents implements LogSink {
         new TaskLogLine.MissingLogsNotice(
             gap.message(),
             !(gap instanceof LogGap.NotScheduled || gap instanceof LogGap.Truncated),
-            gap instanceof LogGap.Unreadable unreadable && unreadable.archived()));
+            gap instanceof LogGap.Unreadable unreadable && unreadable.archived(),
+            gap.isReadError()));
   }
 
   private void appendEvent(String type, Record data) {

@@ -256,6 +256,7 @@ class CliArchivedLogsTest {
     CliResult result = logs("--raw", "shop", "mon");
 
     assertThat(result.out().lines()).as(result.err()).hasSize(20);
-    assertThat(result.err()).contains("the engine is down");
+    assertThat(result.err()).contains("the engine is down", "the output is incomplete");
+    assertThat(result.code()).isEqualTo(1);
   }
 }

@@ -27,8 +27,10 @@ public record TaskLogLine(
    * @param unread whether lines may exist that were not read; false if a task has no log yet, or if
    *     a size limit has discarded the lines
    * @param archiveError whether a node failed to read an archived log, such as a damaged file
+   * @param readError whether a log that is known to exist was not read completely
    */
-  public record MissingLogsNotice(String message, boolean unread, boolean archiveError) {}
+  public record MissingLogsNotice(
+      String message, boolean unread, boolean archiveError, boolean readError) {}
 
   /** Returns whether the line was written to standard error. */
   public boolean isError() {

@@ -134,9 +134,9 @@ abstract class LogCommand extends ClientCommand {
     if (filter.isPresent() && follower.hasUnreadLogs()) {
       throw CliException.failed(
           "the search is incomplete, because some logs were not read; see the warnings above");
-    } else if (follower.hasArchiveErrors()) {
+    } else if (follower.hasArchiveErrors() || (!follow && follower.hasReadErrors())) {
       throw CliException.failed(
-          "the output is incomplete, because an archived log cannot be read; see the warnings above");
+          "the output is incomplete, because some logs were not read; see the warnings above");
     }
     return ok();
   }

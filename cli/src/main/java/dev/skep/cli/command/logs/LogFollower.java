@@ -57,6 +57,7 @@ final class LogFollower {
   private final Reconnector reconnector;
   private boolean hasUnreadLogs;
   private boolean hasArchiveErrors;
+  private boolean hasReadErrors;
 
   /**
    * Creates a follower.
@@ -106,6 +107,11 @@ final class LogFollower {
   /** Returns whether a node has failed to read an archived log. */
   boolean hasArchiveErrors() {
     return hasArchiveErrors;
+  }
+
+  /** Returns whether a log that is known to exist was not read completely. */
+  boolean hasReadErrors() {
+    return hasReadErrors;
   }
 
   private boolean tryRead(String path, BooleanSupplier complete) {
@@ -158,6 +164,7 @@ final class LogFollower {
           var notice = RecordMapper.read(event.get().data(), TaskLogLine.MissingLogsNotice.class);
           hasUnreadLogs |= notice.unread();
           hasArchiveErrors |= notice.archiveError();
+          hasReadErrors |= notice.readError();
           warn(notice.message());
         }
         default -> {

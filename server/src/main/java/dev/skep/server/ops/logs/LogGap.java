@@ -10,6 +10,14 @@ public sealed interface LogGap {
   /** Returns a user-facing message that explains what is missing and why. */
   String message();
 
+  /** Returns whether a log that is known to exist was not read completely. */
+  default boolean isReadError() {
+    return switch (this) {
+      case NodeUnreachable _, Interrupted _, Unreadable _, TooManyListed _, TooManyLogs _ -> true;
+      case NotScheduled _, Unlisted _, Deleted _, Truncated _ -> false;
+    };
+  }
+
   /** The task has not been assigned to a node yet. */
   record NotScheduled(Id task, String name) implements LogGap {
     @Override
