@@ -72,8 +72,7 @@ record StandbyVolume(RealCluster cluster, Host manager, String name) {
   /** Returns the time of the promoted copy, which the status has until the old primary returns. */
   Instant awaitPromotedTime() {
     Matcher warning =
-        Pattern.compile(
-                name + "\\s+failed\\s+over\\s[^;]*lacks\\s+the\\s+writes\\s+after\\s+(\\S+Z)")
+        Pattern.compile(name + "\\s+failed\\s+over[^;]*lacks\\s+any\\s+writes\\s+after\\s+(\\S+Z)")
             .matcher("");
     cluster.await(
         "the failover of %s to be reported".formatted(name),
