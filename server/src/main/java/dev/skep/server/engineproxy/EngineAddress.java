@@ -25,12 +25,11 @@ import java.util.concurrent.CompletionStage;
  * The address of a Docker Engine API endpoint.
  *
  * @param text the address as configured, for use in messages
+ * @param isTunnel whether connections are tunneled to another node
  */
-public record EngineAddress(String text, SocketAddress socket) {
+public record EngineAddress(String text, SocketAddress socket, boolean isTunnel) {
   /** Docker's default port for unencrypted connections. */
   private static final int DEFAULT_PORT = 2375;
-
-  private static final String TUNNEL_PREFIX = "node ";
 
   /**
    * Parses an engine address.
@@ -42,12 +41,13 @@ public record EngineAddress(String text, SocketAddress socket) {
   public static EngineAddress parse(String text) {
     URI uri = URI.create(text);
     return switch (uri.isOpaque() ? null : uri.getScheme()) {
-      case "unix" -> new EngineAddress(text, UnixDomainSocketAddress.of(uri.getPath()));
+      case "unix" -> new EngineAddress(text, UnixDomainSocketAddress.of(uri.getPath()), false);
       case "tcp" ->
           new EngineAddress(
               text,
               InetSocketAddress.createUnresolved(
-                  uri.getHost(), uri.getPort() < 0 ? DEFAULT_PORT : uri.getPort()));
+                  uri.getHost(), uri.getPort() < 0 ? DEFAULT_PORT : uri.getPort()),
+              false);
       case null, default ->
           throw new IllegalArgumentException(
               "invalid engine address '" + text + "': use unix://PATH or tcp://HOST:PORT");
@@ -56,12 +56,7 @@ public record EngineAddress(String text, SocketAddress socket) {
 
   /** Returns the address of a local socket that is tunneled to another node. */
   public static EngineAddress ofTunnel(String node, Path socket) {
-    return new EngineAddress(TUNNEL_PREFIX + node, UnixDomainSocketAddress.of(socket));
-  }
-
-  /** Returns whether connections are tunneled to another node. */
-  public boolean isTunnel() {
-    return text.startsWith(TUNNEL_PREFIX);
+    return new EngineAddress("node " + node, UnixDomainSocketAddress.of(socket), true);
   }
 
   /** Returns the error message for a request that got no response. */

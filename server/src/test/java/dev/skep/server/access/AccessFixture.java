@@ -112,7 +112,7 @@ final class AccessFixture implements AutoCloseable {
               request.response().setStatusCode(502).end();
             })
         .await();
-    EngineAddress daemon = new EngineAddress("peer", UnixDomainSocketAddress.of(peer));
+    EngineAddress daemon = new EngineAddress("peer", UnixDomainSocketAddress.of(peer), false);
     EngineAddressResolver toPeer = _ -> CompletableFuture.completedStage(daemon);
     ImageLookup images =
         (client, names, mode, logins) -> {
