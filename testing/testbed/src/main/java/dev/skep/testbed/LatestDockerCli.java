@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
@@ -62,15 +63,22 @@ public final class LatestDockerCli {
   public ExecResult runProgram(
       Path program, Path socket, Map<String, String> environment, String... arguments) {
     List<String> command = new ArrayList<>(List.of("env"));
-    command.add(
-        Stream.concat(Stream.of(directory.resolve("bin")), Command.searchPath().stream())
-            .map(Path::toString)
-            .collect(Collectors.joining(":", "PATH=", "")));
-    environment.forEach((name, value) -> command.add(name + "=" + value));
-    command.add("DOCKER_HOST=unix://" + socket);
-    command.add("DOCKER_CONFIG=" + host.directory().resolve("newest-cli"));
+    environment(socket, environment).forEach((name, value) -> command.add(name + "=" + value));
     command.add(program.toString());
     command.addAll(List.of(arguments));
     return host.exec(command, TIMEOUT);
+  }
+
+  /** Adds the variables with which a program finds this CLI, its plugins, and the given API. */
+  public Map<String, String> environment(Path socket, Map<String, String> others) {
+    Map<String, String> variables = new HashMap<>(others);
+    variables.putIfAbsent(
+        "PATH",
+        Stream.concat(Stream.of(directory.resolve("bin")), Command.searchPath().stream())
+            .map(Path::toString)
+            .collect(Collectors.joining(":")));
+    variables.put("DOCKER_HOST", "unix://" + socket);
+    variables.put("DOCKER_CONFIG", host.directory().resolve("newest-cli").toString());
+    return variables;
   }
 }

@@ -65,16 +65,19 @@ public final class ImagePushBenchmark {
     docker = LatestDockerCli.forHost(client, cluster.bed());
     started = Files.createDirectory(client.directory().resolve("started"));
     Host manager = nodes.getFirst();
+    // skep exports the image with the CLI that has built it, which has Buildx.
     environment =
-        Map.of(
-            "DOCKER_HOST",
-            "unix://" + client.dockerSocket(),
-            "STARTED",
-            started.toString(),
-            "SKEP_HOST",
-            "https://%s:2377".formatted(manager.address()),
-            "SKEP_TOKEN",
-            RealCluster.skep(manager, "token", "create", "bench", "--role=admin").orThrow().text());
+        docker.environment(
+            client.dockerSocket(),
+            Map.of(
+                "STARTED",
+                started.toString(),
+                "SKEP_HOST",
+                "https://%s:2377".formatted(manager.address()),
+                "SKEP_TOKEN",
+                RealCluster.skep(manager, "token", "create", "bench", "--role=admin")
+                    .orThrow()
+                    .text()));
   }
 
   /**
