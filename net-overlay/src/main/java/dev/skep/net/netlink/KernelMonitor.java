@@ -20,6 +20,7 @@ public final class KernelMonitor implements AutoCloseable {
   private static final int NFNLGRP_NFTABLES = 7;
   private static final int RTM_NEWLINK = 16;
   private static final int RTM_DELLINK = 17;
+  private static final int RTM_NEWADDR = 20;
   private static final int RTM_NEWNEIGH = 28;
   private static final int RTM_GETNEIGH = 30;
   private static final int BUFFER_BYTES = 64 << 10;
@@ -87,6 +88,11 @@ public final class KernelMonitor implements AutoCloseable {
     return switch (message.type()) {
       case RTM_NEWLINK, RTM_DELLINK ->
           Links.parse(message.body()).map(link -> new KernelEvent.LinkChanged(link.name()));
+      // The lifetime of a floating address is renewed every second.
+      case RTM_NEWADDR ->
+          HostAddress.parse(message.body())
+              .filter(address -> !address.floating() || address.permanent())
+              .map(_ -> new KernelEvent.ConfigChanged());
       default ->
           message.type() >= RTM_NEWNEIGH && message.type() <= RTM_GETNEIGH
               ? Neighbors.parseEvent(message)

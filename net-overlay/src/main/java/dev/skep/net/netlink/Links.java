@@ -32,6 +32,7 @@ public final class Links {
   private static final int IFLA_VXLAN_LOCAL6 = 17;
 
   private static final int IFF_UP = 1;
+  private static final int IFF_LOWER_UP = 0x10000;
 
   /** Size of struct ifinfomsg, and the offsets of its index and flags fields. */
   private static final int HEADER_BYTES = 16;
@@ -44,6 +45,24 @@ public final class Links {
   /** Returns a query for all devices in the namespace. */
   public static NetlinkQuery<Link> list() {
     return NetlinkQuery.of("list network devices", RTM_GETLINK, header(0, 0), Links::parse);
+  }
+
+  /**
+   * A device and its operational state.
+   *
+   * @param running whether the device is up and has a carrier
+   */
+  public record LinkState(Link link, boolean running) {}
+
+  /** Returns a query for all devices in the namespace and their states. */
+  public static NetlinkQuery<LinkState> listStates() {
+    return NetlinkQuery.of(
+        "list network devices",
+        RTM_GETLINK,
+        header(0, 0),
+        body ->
+            parse(body)
+                .map(link -> new LinkState(link, (body.getInt(FLAGS_OFFSET) & IFF_LOWER_UP) != 0)));
   }
 
   static Optional<Link> parse(ByteBuffer body) {

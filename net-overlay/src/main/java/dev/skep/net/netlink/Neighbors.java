@@ -5,6 +5,7 @@ import java.net.InetAddress;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * Builds netlink requests for neighbor (ARP) and forwarding database (FDB) entries
@@ -72,6 +73,23 @@ public final class Neighbors {
                           body.getInt(INDEX_OFFSET),
                           InterfaceAddresses.ipv4(attributes.bytes(NDA_DST).orElseThrow()),
                           MacAddress.of(macAddress)));
+        });
+  }
+
+  /** Returns a query for the cached MAC addresses of IPv4 or IPv6 neighbors on a device. */
+  public static NetlinkQuery<MacAddress> macAddresses(int link, Set<InetAddress> neighbors) {
+    return NetlinkQuery.of(
+        "list neighbor entries",
+        RTM_GETNEIGH,
+        header(0, 0, 0, 0),
+        body -> {
+          Attributes attributes = new Attributes(body, HEADER_BYTES);
+          return attributes
+              .bytes(NDA_DST)
+              .filter(_ -> Routes.isIpFamily(body.get(0)) && body.getInt(INDEX_OFFSET) == link)
+              .filter(address -> neighbors.contains(Links.address(address)))
+              .flatMap(_ -> attributes.bytes(NDA_LLADDR))
+              .map(MacAddress::of);
         });
   }
 

@@ -3,7 +3,9 @@ package dev.skep.net.netlink;
 import dev.skep.api.value.Cidr;
 import java.net.Inet4Address;
 import java.net.InetAddress;
+import java.nio.ByteBuffer;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /** Builds netlink requests for the routing tables (linux/rtnetlink.h). */
 public final class Routes {
@@ -11,6 +13,7 @@ public final class Routes {
   private static final int RTM_GETROUTE = 26;
   private static final int RTA_DST = 1;
   private static final int RTA_OIF = 4;
+  private static final int RTA_GATEWAY = 5;
   private static final int RT_TABLE_MAIN = 254;
   private static final int RTPROT_KERNEL = 2;
   private static final int RT_SCOPE_LINK = 253;
@@ -47,6 +50,38 @@ public final class Routes {
                   bytes -> Cidr.containing(InterfaceAddresses.ipv4(bytes), body.get(PREFIX_OFFSET)))
               .map(range -> new Route(range, attributes.integer(RTA_OIF)));
         });
+  }
+
+  /**
+   * An IPv4 or IPv6 route.
+   *
+   * @param link the index of the outgoing device, or 0 if the route has several
+   * @param gateway the next hop, or null if the destination is on the link
+   */
+  public record HostRoute(
+      InetAddress destination, int prefix, int link, @Nullable InetAddress gateway) {}
+
+  /** Returns a query for the unicast routes of both families in all tables. */
+  public static NetlinkQuery<HostRoute> listAll() {
+    return NetlinkQuery.of("list routes", RTM_GETROUTE, header(0, 0), Routes::parseHostRoute);
+  }
+
+  private static Optional<HostRoute> parseHostRoute(ByteBuffer body) {
+    if (!isIpFamily(body.get(0)) || body.get(TYPE_OFFSET) != RTN_UNICAST) {
+      return Optional.empty();
+    }
+    Attributes attributes = new Attributes(body, HEADER_BYTES);
+    byte[] any = new byte[body.get(0) == AF_INET6 ? 16 : 4];
+    return Optional.of(
+        new HostRoute(
+            Links.address(attributes.bytes(RTA_DST).orElse(any)),
+            Byte.toUnsignedInt(body.get(PREFIX_OFFSET)),
+            attributes.integer(RTA_OIF),
+            attributes.bytes(RTA_GATEWAY).map(Links::address).orElse(null)));
+  }
+
+  static boolean isIpFamily(int family) {
+    return family == InterfaceAddresses.AF_INET || family == AF_INET6;
   }
 
   /**

@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  * A simulated LAN in which each host is a network namespace. Plain bridges replace the Docker
  * Engine's bridges, and small servers act as tasks.
  */
-final class Lan implements AutoCloseable {
+public final class Lan implements AutoCloseable {
   static final int PORT = 80;
   private static final int TIMEOUT_MILLIS = 3000;
 
@@ -60,7 +60,7 @@ final class Lan implements AutoCloseable {
   }
 
   /** Runs a shell command in a namespace, as an administrator would, and returns its output. */
-  static String shell(NetworkNamespace namespace, String command)
+  public static String shell(NetworkNamespace namespace, String command)
       throws IOException, InterruptedException {
     Process process =
         new ProcessBuilder("nsenter", "--net=" + namespace.path(), "sh", "-ec", command)
