@@ -16,13 +16,14 @@ import java.util.Queue;
 
 /**
  * One line in the flattened representation of a node's networks, which allows changes to be sent as
- * line-based diffs. The members come first. Each network line is followed by the network's
- * endpoints, its standalone containers, and its services. Each service line is followed by the
- * service's tasks.
+ * line-based diffs. The members come first, and then the floating addresses. Each network line is
+ * followed by the network's endpoints, its standalone containers, and its services. Each service
+ * line is followed by the service's tasks.
  */
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "line")
 @JsonSubTypes({
   @Type(value = Member.class, name = "member"),
+  @Type(value = AssignedAddress.class, name = "floatingAddress"),
   @Type(value = StandaloneContainer.class, name = "container"),
   @Type(value = Overlay.class, name = "network"),
   @Type(value = Endpoint.class, name = "endpoint"),
@@ -30,10 +31,11 @@ import java.util.Queue;
   @Type(value = Backend.class, name = "task")
 })
 public sealed interface NetworkStateLine
-    permits Member, StandaloneContainer, Overlay, Endpoint, Service, Backend {
+    permits Member, AssignedAddress, StandaloneContainer, Overlay, Endpoint, Service, Backend {
   /** Flattens networks into a list of lines. */
   static List<NetworkStateLine> of(NodeNetworks networks) {
     List<NetworkStateLine> lines = new ArrayList<>(networks.members());
+    lines.addAll(networks.floatingAddresses());
     for (Overlay overlay : networks.overlays()) {
       lines.add(overlay.withEndpoints(List.of()).withContainers(List.of()).withServices(List.of()));
       lines.addAll(overlay.endpoints());
@@ -55,6 +57,7 @@ public sealed interface NetworkStateLine
       long revision, int port, int encryptionPort, List<NetworkStateLine> lines) {
     Queue<NetworkStateLine> remaining = new ArrayDeque<>(lines);
     List<Member> members = takeAll(remaining, Member.class);
+    List<AssignedAddress> addresses = takeAll(remaining, AssignedAddress.class);
     List<Overlay> overlays = new ArrayList<>();
     while (remaining.peek() instanceof Overlay overlay) {
       remaining.remove();
@@ -71,7 +74,7 @@ public sealed interface NetworkStateLine
     if (!remaining.isEmpty()) {
       throw new IllegalArgumentException("unexpected line in network state: " + remaining.peek());
     }
-    return new NodeNetworks(revision, port, encryptionPort, members, overlays);
+    return new NodeNetworks(revision, port, encryptionPort, members, overlays, addresses);
   }
 
   /** Removes the leading lines of the given type and returns them. */

@@ -27,14 +27,27 @@ import org.jspecify.annotations.Nullable;
  * @param members all nodes of the cluster that have an address, including this one, sorted by ID
  * @param overlays the networks that have a task on the node or that standalone containers can
  *     attach to, sorted by ID
+ * @param floatingAddresses the addresses whose constraints the node meets, or that it still holds
  */
 @Withers
 public record NodeNetworks(
-    long revision, int port, int encryptionPort, List<Member> members, List<Overlay> overlays)
+    long revision,
+    int port,
+    int encryptionPort,
+    List<Member> members,
+    List<Overlay> overlays,
+    List<AssignedAddress> floatingAddresses)
     implements NodeNetworksBuilder.With {
   public NodeNetworks {
     members = List.copyOf(members);
     overlays = List.copyOf(overlays);
+    floatingAddresses = List.copyOf(floatingAddresses);
+  }
+
+  /** Creates the state of a node that has no floating addresses. */
+  public NodeNetworks(
+      long revision, int port, int encryptionPort, List<Member> members, List<Overlay> overlays) {
+    this(revision, port, encryptionPort, members, overlays, List.of());
   }
 
   /** Creates the state of a node that knows no members. */

@@ -14,8 +14,8 @@ import tools.jackson.databind.ObjectWriter;
 
 /**
  * Splits a node's network state into segments and identifies each by a digest of its content. The
- * members form one segment, and each network forms another. A node that reconnects lists its
- * digests, so that the leader sends only the segments that differ.
+ * members and floating addresses form one segment, and each network forms another. A node that
+ * reconnects lists its digests, so that the leader sends only the segments that differ.
  *
  * <p>An instance remembers the hash of every line that it has seen, because most lines are shared
  * by many nodes. Discard it together with those lines. Not thread-safe.
