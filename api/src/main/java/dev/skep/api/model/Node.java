@@ -1,6 +1,7 @@
 package dev.skep.api.model;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
+import dev.skep.api.Id;
 import dev.skep.api.SinceLevel;
 import dev.skep.api.Withers;
 import dev.skep.api.value.Cidr;
@@ -12,6 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -89,6 +91,15 @@ public record Node(
   /** Returns the node's network problems, or none if it is down, because they are then stale. */
   public List<NodeNetworkStatus.Condition> networkConditions() {
     return isDown() ? List.of() : description.networkConditions();
+  }
+
+  /** Returns the node's last report about a floating address, even if the node is down. */
+  public Optional<FloatingAddressStatus> floatingAddress(Id address) {
+    return description.network == null
+        ? Optional.empty()
+        : description.network.floatingAddresses().stream()
+            .filter(status -> status.id().equals(address))
+            .findFirst();
   }
 
   /** Returns whether the node last reported a nearly full disk. */

@@ -25,6 +25,7 @@ import java.util.Objects;
  *     #MAX_CLOSED_PORTS}
  * @param invalidRoutes the {@linkplain Route#name names} of the routes for which the node's proxy
  *     has received only invalid responses; at most {@link #MAX_INVALID_ROUTES}
+ * @param floatingAddresses the status of each floating address that is assigned to the node
  */
 @Withers
 public record NodeNetworkStatus(
@@ -35,7 +36,8 @@ public record NodeNetworkStatus(
     List<Condition> conditions,
     List<Attachment> attachments,
     List<ClosedPort> closedPorts,
-    List<String> invalidRoutes)
+    List<String> invalidRoutes,
+    @SinceLevel(2) List<FloatingAddressStatus> floatingAddresses)
     implements NodeNetworkStatusBuilder.With {
   /** Maximum number of routes that a node reports. The widest ranges are kept. */
   public static final int MAX_ROUTES = 256;
@@ -62,6 +64,7 @@ public record NodeNetworkStatus(
     conditions = limit(conditions, MAX_CONDITIONS);
     attachments = limit(attachments, MAX_ATTACHMENTS);
     closedPorts = limit(closedPorts, MAX_CLOSED_PORTS);
+    floatingAddresses = limit(floatingAddresses, FloatingAddress.MAX_ADDRESSES);
     invalidRoutes =
         limit(invalidRoutes, MAX_INVALID_ROUTES).stream()
             .filter(name -> name.length() <= MAX_ROUTE_LENGTH)
@@ -76,7 +79,7 @@ public record NodeNetworkStatus(
   /** Returns the status of a node that has the given MTU, in bytes, and nothing else to report. */
   public static NodeNetworkStatus healthy(int mtu) {
     return new NodeNetworkStatus(
-        mtu, List.of(), "", "", List.of(), List.of(), List.of(), List.of());
+        mtu, List.of(), "", "", List.of(), List.of(), List.of(), List.of(), List.of());
   }
 
   /**

@@ -34,6 +34,12 @@ public record Reason(String code, Map<String, String> arguments, List<Reason> ca
   /** Maximum number of reasons in one value, including itself and all indirect causes. */
   public static final int MAX_SIZE = 16;
 
+  /** Maximum length of a reported code or parameter name. It exceeds all in the catalog. */
+  private static final int MAX_NAME_LENGTH = 64;
+
+  /** Maximum number of reported arguments. No code that a node reports has more. */
+  private static final int MAX_REPORTED_ARGUMENTS = 4;
+
   public Reason {
     Map<String, String> bounded = new HashMap<>();
     Immutable.map(arguments)
@@ -63,6 +69,19 @@ public record Reason(String code, Map<String, String> arguments, List<Reason> ca
   /** Returns a copy that has the given causes instead of the current ones. */
   public Reason causedBy(List<Reason> newCauses) {
     return new Reason(code, arguments, newCauses);
+  }
+
+  /**
+   * Returns a copy of limited size, for a reason that a worker has reported. It has no causes. The
+   * result does not depend on the catalog, because managers of all releases must store the same.
+   */
+  Reason bounded() {
+    Map<String, String> kept = new HashMap<>();
+    arguments.keySet().stream()
+        .filter(name -> name.length() <= MAX_NAME_LENGTH)
+        .limit(MAX_REPORTED_ARGUMENTS)
+        .forEach(name -> kept.put(Strings.oneLine(name), argument(name)));
+    return new Reason(Strings.storedLine(Immutable.string(code), MAX_NAME_LENGTH), kept, List.of());
   }
 
   /** Returns whether this reason itself has the given code. */

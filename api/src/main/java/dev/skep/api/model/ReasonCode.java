@@ -923,6 +923,60 @@ public enum ReasonCode {
       "node, service, error",
       "node {node} cannot get the image of service {service}: {error}"),
 
+  // ---- problems of a node with a floating address
+  ADDRESS_INTERFACE_MISSING(
+      "The node does not have the interface that a floating address names.",
+      "interface",
+      "interface {interface} does not exist"),
+  ADDRESS_NOT_ON_NETWORK(
+      "A floating address is in no subnet of the node, so its neighbors would not send to it.",
+      "address",
+      "{address} is not on a network of the node"),
+  ADDRESS_LINK_DOWN(
+      "The interface for a floating address is down or has no carrier.",
+      "interface",
+      "the link of interface {interface} is down"),
+  ADDRESS_CONFIGURED_ON_HOST(
+      "The host has a floating address in its own configuration, which skep never changes.",
+      "address, interface",
+      "{address} is already configured on the host[ (interface {interface})]; remove it there, or choose another address"),
+  ADDRESS_IN_USE(
+      "A machine that is not a candidate answers for a floating address. skep never takes it from that machine.",
+      "address, hardwareAddress",
+      "another machine[ ({hardwareAddress})] uses {address}; remove it there, or choose another address"),
+  ADDRESS_PROBING(
+      "The node has not finished checking that a floating address is unused.",
+      "",
+      "checking that no other machine uses the address"),
+  KEEPALIVED_MISSING(
+      "The node needs keepalived to hold a floating address.",
+      "",
+      "keepalived is not installed; install the keepalived package on the node"),
+  KEEPALIVED_FAILED(
+      "The node cannot take part in the election of a floating address's holder.",
+      "error",
+      "keepalived has failed[: {error}]"),
+  ADDRESS_PROXY_UNAVAILABLE(
+      "The node's proxy does not serve routes, so a floating address prefers other nodes.",
+      "",
+      "the proxy is not serving"),
+  ADDRESS_ENGINE_UNAVAILABLE(
+      "The node's engine does not respond, so a floating address prefers other nodes.",
+      "",
+      "the Docker Engine is unavailable"),
+  ADDRESS_NETWORK_FAILED(
+      "The node cannot inspect or configure its networking, so a floating address prefers other nodes.",
+      "error",
+      "the node's networking has failed[: {error}]"),
+  MOVE_HOOK_UNAVAILABLE(
+      "The node lacks the image or the secrets of a floating address's `onMove` hook.",
+      "error",
+      "the onMove hook cannot run[: {error}]"),
+  MOVE_HOOK_FAILED(
+      "The `onMove` hook of a floating address has failed or timed out. The holder retries it.",
+      "error",
+      "the onMove hook has failed[: {error}]"),
+
   // ---- update states, in Swarm's wording
 
   UPDATE_IN_PROGRESS("The update is running.", "", "update in progress[: {causes}]"),

@@ -37,7 +37,8 @@ import java.util.Set;
   @Type(value = RouteCertificate.class, name = "certificate"),
   @Type(value = AcmeAccount.class, name = "acme-account"),
   @Type(value = ScheduledBackup.class, name = "backup"),
-  @Type(value = VolumeCleanup.class, name = "volume-cleanup")
+  @Type(value = VolumeCleanup.class, name = "volume-cleanup"),
+  @Type(value = FloatingAddress.class, name = "floating-address")
 })
 public sealed interface Resource
     permits Cluster,
@@ -61,7 +62,8 @@ public sealed interface Resource
         RouteCertificate,
         AcmeAccount,
         ScheduledBackup,
-        VolumeCleanup {
+        VolumeCleanup,
+        FloatingAddress {
   /** The resource kinds for which {@link #contents} can be non-empty. */
   Set<Kind> KINDS_WITH_CONTENTS =
       Set.of(Kind.SECRET, Kind.CONFIG, Kind.SERVICE, Kind.CLUSTER, Kind.REMOVED_STACK);
@@ -100,6 +102,7 @@ public sealed interface Resource
       case AcmeAccount ignored -> Kind.ACME_ACCOUNT;
       case ScheduledBackup ignored -> Kind.BACKUP;
       case VolumeCleanup ignored -> Kind.VOLUME_CLEANUP;
+      case FloatingAddress ignored -> Kind.FLOATINGADDRESS;
     };
   }
 
@@ -142,6 +145,7 @@ public sealed interface Resource
       case AcmeAccount account -> account.withMeta(newMeta);
       case ScheduledBackup backup -> backup.withMeta(newMeta);
       case VolumeCleanup cleanup -> cleanup.withMeta(newMeta);
+      case FloatingAddress address -> address.withMeta(newMeta);
     };
   }
 }

@@ -7,6 +7,7 @@ import dev.skep.api.model.Cluster;
 import dev.skep.api.model.Config;
 import dev.skep.api.model.DisruptionSpec;
 import dev.skep.api.model.Event;
+import dev.skep.api.model.FloatingAddress;
 import dev.skep.api.model.GitSource;
 import dev.skep.api.model.Ingress;
 import dev.skep.api.model.Network;
@@ -36,6 +37,7 @@ import dev.skep.api.value.Protocol;
 import dev.skep.api.value.SlotKey;
 import io.vavr.collection.Map;
 import java.time.Instant;
+import java.util.Comparator;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
@@ -366,6 +368,16 @@ public final class ClusterState {
         .findAny()
         .map(Ingress::spec)
         .orElse(Ingress.Spec.DEFAULTS);
+  }
+
+  public Optional<FloatingAddress> floatingAddress(Id id) {
+    return find(Kind.FLOATINGADDRESS, id, FloatingAddress.class);
+  }
+
+  /** Returns the floating addresses, sorted by name. */
+  public Stream<FloatingAddress> floatingAddresses() {
+    return findAll(Kind.FLOATINGADDRESS, FloatingAddress.class)
+        .sorted(Comparator.comparing(address -> address.meta().name()));
   }
 
   /** Returns the hosts that have a route. Services that are being removed have no routes. */

@@ -1,5 +1,6 @@
 package dev.skep.api.value;
 
+import dev.skep.api.SinceLevel;
 import java.util.Set;
 import java.util.stream.Stream;
 
@@ -27,7 +28,9 @@ public enum Kind {
   CERTIFICATE,
   ACME_ACCOUNT,
   BACKUP,
-  VOLUME_CLEANUP;
+  VOLUME_CLEANUP,
+  @SinceLevel(2)
+  FLOATINGADDRESS;
 
   /** Returns the lowercase name shown to users, for example {@code service}. */
   public String displayName() {

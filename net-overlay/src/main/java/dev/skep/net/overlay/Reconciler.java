@@ -284,6 +284,7 @@ final class Reconciler {
         conditions,
         List.of(),
         List.of(),
+        List.of(),
         List.of());
   }
 
