@@ -4,6 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Cluster;
+import dev.skep.api.model.FloatingAddress;
+import dev.skep.api.model.FloatingAddressStatus;
+import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.NodeNetworkStatus;
 import dev.skep.api.model.Resource;
@@ -11,6 +14,7 @@ import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceRevision;
 import dev.skep.api.model.ServiceSpec;
 import dev.skep.api.model.Task;
+import dev.skep.api.state.AddressReports;
 import dev.skep.api.state.ApplyResult;
 import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.FeatureLevel;
@@ -20,6 +24,7 @@ import dev.skep.api.state.Samples;
 import dev.skep.api.state.SpecModifier;
 import dev.skep.api.state.Transaction;
 import dev.skep.api.state.TransactionOutcome;
+import dev.skep.api.value.Kind;
 import dev.skep.api.value.SlotKey;
 import dev.skep.api.value.TaskState;
 import dev.skep.api.wire.agent.SessionMessage.PullResult;
@@ -406,5 +411,27 @@ public final class ClusterFixture {
         .forEach(it ->
             apply(new Mutation.DescribeNode(it.id(), it.description().withFeatureLevel(level))));
     apply(new Mutation.RaiseFeatureLevel(level));
+  }
+
+  /** Creates or replaces a floating address, and raises the feature level for it. */
+  public ClusterFixture floatingAddress(String name, UnaryOperator<FloatingAddress.Spec> change) {
+    if (state.featureLevel() < FeatureLevel.supported()) {
+      finalizeUpgrade();
+    }
+    int number = state.count(Kind.FLOATINGADDRESS) + 1;
+    FloatingAddress.Spec spec = new FloatingAddress.Spec("10.9.0." + number, "", List.of(), null);
+    return put(
+        new FloatingAddress(
+            Metadata.of(Samples.id(name), name, Map.of()), change.apply(spec), number));
+  }
+
+  /** Replaces a node's network status with a modified report that it is ready for an address. */
+  public ClusterFixture reportAddress(
+      String node, String name, UnaryOperator<FloatingAddressStatus> change) {
+    FloatingAddress address =
+        (FloatingAddress) state.resource(Kind.FLOATINGADDRESS, Samples.id(name)).orElseThrow();
+    FloatingAddressStatus ready =
+        FloatingAddressStatus.ready(address.id(), AddressReports.versionOf(state, address));
+    return reportNetwork(node, it -> it.withFloatingAddresses(List.of(change.apply(ready))));
   }
 }

@@ -2,16 +2,22 @@ package dev.skep.controllers.network;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Cluster;
+import dev.skep.api.model.FloatingAddress;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.Secret;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.value.Kind;
 import dev.skep.api.volume.VolumeMoves;
+import dev.skep.api.wire.agent.AssignedAddress;
 import dev.skep.api.wire.agent.NodeNetworks;
 import dev.skep.api.wire.agent.NodeNetworks.Overlay;
+import dev.skep.controllers.placement.AddressCandidates;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 
 /**
@@ -29,6 +35,7 @@ public final class ClusterNetworks {
   private final int encryptionPort;
   private final MemberList members;
   private final List<OverlayPlan> overlays;
+  private final Map<Id, List<AssignedAddress>> addresses;
   private final LineInterner interner;
 
   private ClusterNetworks(ClusterState state, LineInterner interner) {
@@ -38,6 +45,7 @@ public final class ClusterNetworks {
     this.encryptionPort = settings.encryptionPort();
     this.members = MemberList.of(state, interner);
     this.overlays = new NetworkCollector(state, interner).overlays();
+    this.addresses = AddressAssignments.of(state);
     this.interner = interner;
   }
 
@@ -68,10 +76,28 @@ public final class ClusterNetworks {
   public NodeNetworks forNode(Id node) {
     List<Overlay> needed =
         overlays.stream().flatMap(overlay -> overlay.forNode(node).stream()).toList();
-    return new NodeNetworks(revision, port, encryptionPort, members.forNode(node), needed);
+    return new NodeNetworks(
+        revision,
+        port,
+        encryptionPort,
+        members.forNode(node),
+        needed,
+        addresses.getOrDefault(node, List.of()));
   }
 
-  /** Returns whether a state change can affect the network configuration of any node. */
+  /** Returns whether the changes that led to a state can affect the configuration of any node. */
+  public static boolean isAffectedBy(List<Change> changes, ClusterState state) {
+    boolean hasAddresses = state.count(Kind.FLOATINGADDRESS) > 0;
+    return changes.stream()
+        .anyMatch(change ->
+            isAffectedBy(change)
+                || change.resource() instanceof FloatingAddress
+                || (hasAddresses
+                    && (change.resource() instanceof Secret
+                        || AddressCandidates.isAffectedBy(change))));
+  }
+
+  /** Returns whether a state change can affect the members or the overlays of any node. */
   public static boolean isAffectedBy(Change change) {
     return switch (change) {
       case Change.Created(Task task) -> task.holdsAddresses();

@@ -2,9 +2,13 @@ package dev.skep.controllers.nodeavailability;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.EventReason;
+import dev.skep.api.model.FloatingAddress;
+import dev.skep.api.model.FloatingAddressStatus;
+import dev.skep.api.model.FloatingAddressStatus.Readiness;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Node.Departure;
 import dev.skep.api.model.NodeNetworkStatus;
+import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.Task;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
@@ -16,6 +20,7 @@ import dev.skep.controllers.Observations.EngineOutage;
 import dev.skep.controllers.Observations.HostProbe;
 import dev.skep.controllers.Observations.NodeObservation;
 import dev.skep.controllers.Plan;
+import dev.skep.controllers.placement.AddressCandidates;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -133,6 +138,7 @@ public final class NodeAvailabilityController
         observations
             .node(key)
             .map(seen -> forFeatureLevel(seen, state))
+            .map(seen -> withoutForeignAddresses(seen, state, key))
             .map(seen -> withoutForeignKey(endLeaseIfUnreachable(seen, probe, lease), state, key));
     return state
         .node(key)
@@ -152,6 +158,28 @@ public final class NodeAvailabilityController
     return state.featureLevel() >= FeatureLevel.NAMED_RESOURCES
         ? observation
         : observation.withDescription(observation.description().withNamedResources(Map.of()));
+  }
+
+  /** Ignores reports about floating addresses that the node was never assigned. */
+  private static NodeObservation withoutForeignAddresses(
+      NodeObservation observation, ClusterState state, Id id) {
+    @Nullable NodeNetworkStatus status = observation.description().network();
+    @Nullable Node node = state.node(id).orElse(null);
+    if (node == null || status == null || status.floatingAddresses().isEmpty()) {
+      return observation;
+    }
+    List<Id> assigned =
+        state
+            .floatingAddresses()
+            .filter(it ->
+                node.floatingAddress(it.id()).isPresent()
+                    || AddressCandidates.of(state, it).matches(node))
+            .map(FloatingAddress::id)
+            .toList();
+    List<FloatingAddressStatus> accepted =
+        status.floatingAddresses().stream().filter(it -> assigned.contains(it.id())).toList();
+    return observation.withDescription(
+        observation.description().withNetwork(status.withFloatingAddresses(accepted)));
   }
 
   /**
@@ -236,7 +264,7 @@ public final class NodeAvailabilityController
     Node node = view.node();
     if (node.isShuttingDown()) {
       return node.isDown() || view.stoppingTasks()
-          ? Plan.empty()
+          ? Plan.of(describeAddresses(node, observation))
           : transition(node, Node.State.DOWN, EventReason.NODE_DOWN, SHUT_DOWN);
     }
     Node.Status status =
@@ -251,6 +279,21 @@ public final class NodeAvailabilityController
                     .withDeparture(departure(node, observation, now))
                     .withReconnectBy(node.status().reconnectBy())),
             event(node, EventReason.NODE_SHUTTING_DOWN, SHUTTING_DOWN)));
+  }
+
+  /**
+   * Stores only the reports about floating addresses, which also move off a node that is not ready.
+   */
+  private static List<Mutation> describeAddresses(Node node, NodeObservation observation) {
+    @Nullable NodeNetworkStatus stored = node.description().network();
+    @Nullable NodeNetworkStatus observed = observation.description().network();
+    if (stored == null
+        || observed == null
+        || stored.floatingAddresses().equals(observed.floatingAddresses())) {
+      return List.of();
+    }
+    NodeNetworkStatus updated = stored.withFloatingAddresses(observed.floatingAddresses());
+    return List.of(new Mutation.DescribeNode(node.id(), node.description().withNetwork(updated)));
   }
 
   /** Returns the departure that the node's session has announced, or null if there is none. */
@@ -293,7 +336,7 @@ public final class NodeAvailabilityController
                     List.of())
                 .withDeparture(departure(node, observation, now));
     status = status.withReconnectBy(node.status().reconnectBy());
-    List<Mutation> mutations = new ArrayList<>();
+    List<Mutation> mutations = new ArrayList<>(describeAddresses(node, observation));
     if (!node.status().equalsIgnoringHistory(status)) {
       mutations.add(new Mutation.ReportNode(node.id(), status));
     }
@@ -365,7 +408,25 @@ public final class NodeAvailabilityController
     return observed
         .withHostname(stored.hostname())
         .withVolumes(observed.volumes() == null ? stored.volumes() : observed.volumes())
-        .withNetwork(observed.network() == null ? stored.network() : observed.network());
+        .withNetwork(observed.network() == null ? lastKnownNetwork(node) : observed.network());
+  }
+
+  /** A node that returns neither holds a floating address nor is ready until it reports that. */
+  private static @Nullable NodeNetworkStatus lastKnownNetwork(Node node) {
+    @Nullable NodeNetworkStatus stored = node.description().network();
+    if (stored == null || !(node.isDown() || node.isShuttingDown() || node.isAwaited())) {
+      return stored;
+    }
+    return stored.withFloatingAddresses(
+        stored.floatingAddresses().stream()
+            .map(it ->
+                it.readiness() == Readiness.UNABLE
+                    ? it
+                    : FloatingAddressStatus.ready(it.id(), it.version())
+                        .withHardwareAddresses(it.hardwareAddresses())
+                        .withReadiness(Readiness.DEGRADED)
+                        .withProblem(ReasonCode.ADDRESS_PROBING.of()))
+            .toList());
   }
 
   /**

@@ -235,7 +235,7 @@ public final class Dispatcher implements AutoCloseable {
       sendTask.request();
     }
     commit.changes().forEach(change -> onChange(change, commit.state()));
-    if (commit.changes().stream().anyMatch(ClusterNetworks::isAffectedBy)) {
+    if (ClusterNetworks.isAffectedBy(commit.changes(), commit.state())) {
       sessions.markNetworks(commit.state().revision());
       sendTask.request();
     }
