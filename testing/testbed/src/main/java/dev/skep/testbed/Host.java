@@ -241,6 +241,15 @@ public final class Host {
     return bed.bridge().isUp(name);
   }
 
+  /** Returns whether the host is up, and one of its interfaces has an IP address. */
+  public boolean hasAddress(String ip) {
+    return files
+        .init()
+        .map(init -> Command.of(init.nsenterPrefix("net"), "ip", "address", "show", "to", ip).run())
+        .filter(result -> !result.stdout().isBlank())
+        .isPresent();
+  }
+
   /** Kills the engine with SIGKILL. Its containers keep running. */
   public void killEngine() {
     new Engine(this).kill();
@@ -413,6 +422,23 @@ public final class Host {
     return ProcessHandle.allProcesses()
         .filter(process -> namespace.isPresent() && pidNamespace(process.pid()).equals(namespace))
         .toList();
+  }
+
+  /** Returns the processes of a program, such as "keepalived", except those in containers. */
+  public List<ProcessHandle> runningProcesses(String program) {
+    return runningProcesses().stream()
+        .filter(process -> process.info().command().orElse("").endsWith("/" + program))
+        .toList();
+  }
+
+  /** Sends a signal, such as "STOP", to all processes of a program. There may be none. */
+  public void signal(String program, String signal) {
+    String[] ids =
+        runningProcesses(program).stream()
+            .map(it -> Long.toString(it.pid()))
+            .toArray(String[]::new);
+    // A process can exit at any time, so the command may fail.
+    Command.of(List.of("kill", "-s", signal), ids).run();
   }
 
   private static Optional<Path> pidNamespace(long pid) {

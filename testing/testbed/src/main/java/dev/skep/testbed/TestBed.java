@@ -142,6 +142,20 @@ public final class TestBed implements AutoCloseable {
     return addresses.gateway();
   }
 
+  /**
+   * Returns an IPv4 address in the test bed's subnet that no host has, such as "10.87.0.201".
+   *
+   * @param number the number of the address, from 1 to 39
+   */
+  public String spareAddress(int number) {
+    return addresses.spare(number);
+  }
+
+  /** Returns the running hosts on which an IP address is configured, even if their link is cut. */
+  public List<Host> holders(String address) {
+    return hosts.stream().filter(host -> host.hasAddress(address)).toList();
+  }
+
   /** Returns the hosts in numerical order, excluding the registry host. */
   public List<Host> hosts() {
     return hosts;

@@ -16,6 +16,7 @@ import java.util.Objects;
  */
 record TestBedAddresses(int number) {
   static final int MAX_NUMBER = 255;
+  private static final int LAST_HOST = 200;
   private static final int GUEST = 240;
   private static final int HYPERVISOR = 241;
   private static final int REGISTRY = 250;
@@ -32,6 +33,10 @@ record TestBedAddresses(int number) {
 
   String host(int index) {
     return address(index);
+  }
+
+  String spare(int index) {
+    return address(LAST_HOST + 1 + Objects.checkIndex(index - 1, GUEST - LAST_HOST - 1));
   }
 
   String guest() {

@@ -45,13 +45,18 @@ public final class RouteClient implements AutoCloseable {
       MultiMap trailers,
       X509Certificate certificate) {}
 
-  private final Host node;
+  private final String address;
   private final HttpClientAgent http;
   private final Queue<HttpConnection> connections = new ConcurrentLinkedQueue<>();
 
   /** Creates a client that trusts the given PEM certificates. */
   public RouteClient(Vertx vertx, Host node, HttpVersion version, String roots) {
-    this.node = node;
+    this(vertx, node.address(), version, roots);
+  }
+
+  /** Creates a client for the node that has an IP address. */
+  public RouteClient(Vertx vertx, String address, HttpVersion version, String roots) {
+    this.address = address;
     PemTrustOptions trust = new PemTrustOptions().addCertValue(Buffer.buffer(roots));
     this.http =
         vertx
@@ -147,7 +152,7 @@ public final class RouteClient implements AutoCloseable {
 
   private SocketAddress server(String url) {
     int port = URI.create(url).getPort();
-    return SocketAddress.inetSocketAddress(port < 0 ? HTTPS_PORT : port, node.address());
+    return SocketAddress.inetSocketAddress(port < 0 ? HTTPS_PORT : port, address);
   }
 
   private static X509Certificate certificate(HttpClientResponse response) {
@@ -167,6 +172,6 @@ public final class RouteClient implements AutoCloseable {
 
   @Override
   public String toString() {
-    return node.name();
+    return address;
   }
 }

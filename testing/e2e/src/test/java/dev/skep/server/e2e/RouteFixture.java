@@ -50,10 +50,16 @@ final class RouteFixture implements AutoCloseable {
    * @param lifetime the lifetime of the ACME server's certificates
    */
   RouteFixture(RealCluster cluster, Path packages, Duration lifetime) throws IOException {
+    this(cluster, packages, lifetime, cluster.bed().hosts().getLast().address());
+  }
+
+  /** Creates a fixture whose public names resolve to the given IP address. */
+  RouteFixture(RealCluster cluster, Path packages, Duration lifetime, String address)
+      throws IOException {
     this.cluster = cluster;
     this.images = ExampleImages.ROUTES.publish(cluster.bed(), packages);
     Host outside = cluster.bed().registry().orElseThrow().host();
-    String names = nodes().getLast().address() + " shop.example.com late.example.com";
+    String names = address + " shop.example.com late.example.com";
     for (Host host : nodes()) {
       host.exec("sh", "-c", "echo $0 >>/etc/hosts", names).orThrow();
     }

@@ -261,6 +261,13 @@ public final class Prerequisites {
     ensure("the chaos test", () -> findMissing(List.of(new Tool("curl", "curl"))));
   }
 
+  /** Installs keepalived, which nodes need to hold a floating address. */
+  public static void ensureForFloatingAddresses() {
+    ensure(
+        "the floating address test",
+        () -> findMissing(List.of(new Tool("keepalived", "keepalived"))));
+  }
+
   /** Installs Pebble, which is an ACME server for tests, and the tools for setting it up. */
   public static void ensureForAcmeServer() {
     ensure(

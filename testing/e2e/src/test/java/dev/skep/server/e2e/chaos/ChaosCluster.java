@@ -1,6 +1,7 @@
 package dev.skep.server.e2e.chaos;
 
 import dev.skep.server.e2e.RealCluster;
+import dev.skep.server.e2e.SimulatedSystemd;
 import dev.skep.server.e2e.chaos.Operation.Resource;
 import dev.skep.testbed.Host;
 import dev.skep.testbed.HostProcess;
@@ -64,13 +65,11 @@ final class ChaosCluster implements AutoCloseable {
   /** More than a host receives between two polls without a transfer. */
   private static final int BULK_BYTES = 200_000;
 
-  /** The file in a host's /run directory that the substitute for systemctl prints. */
-  private static final String SYSTEMD_JOBS = "systemd-jobs";
-
   private final TestBed bed;
   private final Path distribution;
   private final Recorder recorder;
   private final Path tools;
+  private final Map<String, String> systemd;
   private final Map<String, Lock> locks = new ConcurrentHashMap<>();
   private final Vertx vertx = Vertx.vertx(new VertxOptions().setEventLoopPoolSize(1));
   private final HttpClientAgent api =
@@ -82,15 +81,11 @@ final class ChaosCluster implements AutoCloseable {
     this.distribution = distribution;
     this.recorder = recorder;
     this.tools = bed.directory().resolve("tools");
+    this.systemd = SimulatedSystemd.install(bed);
   }
 
   /** Starts the daemons, and waits until every host has joined. */
   void form() {
-    Path systemctl =
-        write(
-            tools.resolve("systemctl"),
-            "#!/bin/sh\ncat /run/%s 2>/dev/null || true\n".formatted(SYSTEMD_JOBS));
-    Command.of("chmod", "+x", systemctl.toString()).run().orThrow();
     hosts().parallelStream().forEach(Host::moveEngineToDisk);
     hosts().parallelStream().forEach(this::startDaemon);
     Host first = bed.host(1);
@@ -174,22 +169,14 @@ final class ChaosCluster implements AutoCloseable {
 
   /** Starts skepd as its systemd unit does, and waits until it accepts requests. */
   void startDaemon(Host host) {
+    List<String> command =
+        List.of(
+            distribution.resolve("bin/skepd").toString(),
+            "--data-dir=" + host.disk().resolve("skep"),
+            "--socket=" + RealCluster.socket(host),
+            "--engine=unix://" + host.dockerSocket());
     HostProcess daemon =
-        host.start(
-            ProcessSpec.of(
-                    "skepd",
-                    distribution.resolve("bin/skepd").toString(),
-                    "--data-dir=" + host.disk().resolve("skep"),
-                    "--socket=" + RealCluster.socket(host),
-                    "--engine=unix://" + host.dockerSocket())
-                .env("NOTIFY_SOCKET", "/run/systemd-notify")
-                .env(
-                    "PATH",
-                    tools
-                        + ":"
-                        + Command.searchPath().stream()
-                            .map(Path::toString)
-                            .collect(Collectors.joining(":"))));
+        host.start(new ProcessSpec("skepd", command, systemd, Path.of("skepd.log")));
     await("skepd on " + host, () -> !daemon.isAlive() || get(host, "/info").isPresent());
     requireDaemon(host);
   }
@@ -200,21 +187,6 @@ final class ChaosCluster implements AutoCloseable {
     if (!daemon.isAlive()) {
       throw new AssertionError("skepd on %s exited:%n%s".formatted(host, daemon.logTail(20)));
     }
-  }
-
-  /**
-   * Stops a host in systemd's order: skepd, the engine with its containers, and then the rest.
-   *
-   * @param announced whether skepd finds the shutdown in systemd's job queue
-   */
-  void shutDown(Host host, boolean announced) {
-    if (announced) {
-      write(host.runDirectory().resolve(SYSTEMD_JOBS), "1 shutdown.target start waiting\n");
-    }
-    daemon(host).terminate();
-    daemon(host).waitFor(TIMEOUT);
-    host.stopEngine();
-    host.killHard();
   }
 
   /** Boots a host. Its /run directory is empty, which is how the agent detects the boot. */

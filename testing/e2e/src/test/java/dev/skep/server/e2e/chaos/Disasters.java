@@ -4,6 +4,7 @@ import static dev.skep.server.e2e.chaos.ChaosCluster.await;
 import static dev.skep.server.e2e.chaos.ChaosCluster.retryLater;
 import static dev.skep.server.e2e.chaos.ChaosCluster.sleep;
 
+import dev.skep.server.e2e.SimulatedSystemd;
 import dev.skep.server.e2e.chaos.Event.RecoveryWait;
 import dev.skep.server.e2e.chaos.Event.Rewind;
 import dev.skep.server.e2e.chaos.Event.Status;
@@ -71,7 +72,7 @@ final class Disasters {
     boolean announced = step.choose(List.of(true, true, true, false));
     recorder.note("%s %s".formatted(primary, announced ? "shuts down" : "loses its power"));
     if (announced) {
-      cluster.shutDown(primary, true);
+      SimulatedSystemd.shutDown(primary, true);
     } else {
       primary.killHard();
     }

@@ -4,6 +4,7 @@ import static dev.skep.server.e2e.chaos.ChaosCluster.docker;
 import static dev.skep.server.e2e.chaos.ChaosCluster.sleep;
 
 import com.google.common.base.Splitter;
+import dev.skep.server.e2e.SimulatedSystemd;
 import dev.skep.server.e2e.chaos.Event.Prune;
 import dev.skep.server.e2e.chaos.Event.VolumeDeleted;
 import dev.skep.server.e2e.chaos.Operation.Resource;
@@ -128,7 +129,7 @@ final class Faults {
         .note(
             "the shutdown of %s is %s".formatted(host, announced ? "announced" : "not announced"));
     Instant start = Instant.now();
-    workload.cluster().shutDown(host, announced);
+    SimulatedSystemd.shutDown(host, announced);
     sleep(step.duration());
     workload.cluster().boot(host);
     workload.recorder().effect(step, start);
