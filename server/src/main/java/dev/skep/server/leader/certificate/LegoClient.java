@@ -6,6 +6,7 @@ import dev.skep.api.Bytes;
 import dev.skep.api.Id;
 import dev.skep.api.model.Ingress;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.util.SecretRedactor;
 import dev.skep.api.value.RegistryLogin;
 import dev.skep.controllers.certificate.CertificateProblem.Reason;
 import dev.skep.server.cluster.pki.Pem;
@@ -161,7 +162,7 @@ final class LegoClient {
       engine.run(store -> store.containers().pullIfMissing(dns.image(), logins));
       return engine.get(store -> store.containers().run(request));
     } catch (VolumeException e) {
-      String detail = LegoOutput.redact(String.valueOf(e.getMessage()), secrets.values());
+      String detail = SecretRedactor.redact(String.valueOf(e.getMessage()), secrets.values());
       throw unavailable("cannot run lego from image %s: %s".formatted(dns.image(), detail));
     }
   }

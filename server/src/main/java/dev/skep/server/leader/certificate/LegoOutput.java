@@ -2,13 +2,10 @@ package dev.skep.server.leader.certificate;
 
 import dev.skep.agent.runtime.ContainerRunner;
 import dev.skep.api.model.Ingress;
+import dev.skep.api.util.SecretRedactor;
 import dev.skep.controllers.certificate.CertificateProblem.Reason;
 import dev.skep.server.httpclient.HttpProxy;
-import java.net.URLEncoder;
-import java.nio.charset.StandardCharsets;
-import java.util.BitSet;
 import java.util.Collection;
-import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -25,20 +22,6 @@ final class LegoOutput {
       Pattern.compile("\\[(INFO|WARN)\\].*|Could not obtain certificates:|.* had a problem:|");
 
   private static final Pattern TIMESTAMP = Pattern.compile("^[0-9/]{10} [0-9:]{8} ");
-
-  /** Maximum number of characters that are searched for secrets and then quoted. */
-  private static final int MAX_EXCERPT_LENGTH = 2_000;
-
-  /** The length from which a part of a secret is hidden, for example if an error truncates it. */
-  private static final int MIN_FRAGMENT_LENGTH = 8;
-
-  /**
-   * Matches where an encoded or derived credential can be: the query or user of a URL, or a long
-   * word that is not the name of a variable.
-   */
-  private static final Pattern OPAQUE =
-      Pattern.compile(
-          "(?<=\\?)[^\\s\"]+|(?<=://)[^\\s/]+(?=@)|(?![A-Z0-9]+_[A-Z0-9_]+\\b)(?<![\\w+=-])[\\w+=-]{24,}");
 
   private LegoOutput() {}
 
@@ -62,7 +45,8 @@ final class LegoOutput {
             .map(line -> TIMESTAMP.matcher(line).replaceFirst("").strip())
             .filter(NOISE.asMatchPredicate().negate())
             .collect(Collectors.joining("; "));
-    String excerpt = error.isEmpty() ? "exit code " + exit.code() : redact(error, secrets);
+    String excerpt =
+        error.isEmpty() ? "exit code " + exit.code() : SecretRedactor.redact(error, secrets);
     Optional<String> notForwarded = HttpProxy.explainOutput(error);
     if (notForwarded.isPresent()) {
       return new IssuanceException(Reason.ACME_UNAVAILABLE, notForwarded.get() + ": " + excerpt);
@@ -82,29 +66,5 @@ final class LegoOutput {
         Reason.DNS_PROVIDER_FAILED,
         "DNS provider %s failed; check acme.dns in the Ingress, and the credentials in its secrets: %s"
             .formatted(dns.provider(), excerpt));
-  }
-
-  /**
-   * Returns the start of an error without credentials. A provider's errors can quote its requests.
-   */
-  static String redact(String output, Collection<String> secrets) {
-    String text = output.substring(0, Math.min(output.length(), MAX_EXCERPT_LENGTH));
-    BitSet hidden = new BitSet();
-    OPAQUE.matcher(text).results().forEach(match -> hidden.set(match.start(), match.end()));
-    for (String secret : secrets) {
-      for (String form : List.of(secret, URLEncoder.encode(secret, StandardCharsets.UTF_8))) {
-        int length = Math.min(form.length(), MIN_FRAGMENT_LENGTH);
-        for (int i = 0; i + length <= text.length(); i++) {
-          if (form.contains(text.substring(i, i + length))) {
-            hidden.set(i, i + length);
-          }
-        }
-      }
-    }
-    StringBuilder result = new StringBuilder();
-    for (int i = 0; i < text.length(); i = hidden.get(i) ? hidden.nextClearBit(i) : i + 1) {
-      result.append(hidden.get(i) ? "(hidden)" : text.substring(i, i + 1));
-    }
-    return result.toString();
   }
 }

@@ -12,6 +12,7 @@ import dev.skep.api.model.RouteCertificate;
 import dev.skep.api.model.RouteCertificate.Failure;
 import dev.skep.api.model.RouteCertificate.Issued;
 import dev.skep.api.state.CertificateNames;
+import dev.skep.api.util.SecretRedactor;
 import dev.skep.server.cluster.pki.ClusterCa;
 import dev.skep.server.cluster.pki.EcKeys;
 import dev.skep.server.cluster.pki.Pem;
@@ -162,7 +163,7 @@ class DnsChallengeTest implements ContainerRunner {
         "https://u:abc@dns.test"
       })
   void credentialsAreHiddenInAnyForm(String quoted) {
-    assertThat(LegoOutput.redact("CLOUDFLARE_DNS_API_TOKEN_FILE " + quoted, List.of(TOKEN)))
+    assertThat(SecretRedactor.redact("CLOUDFLARE_DNS_API_TOKEN_FILE " + quoted, List.of(TOKEN)))
         .matches("CLOUDFLARE_DNS_API_TOKEN_FILE (dns.test/\\?|https://)?\\(hidden\\)(@dns.test)?");
   }
 
