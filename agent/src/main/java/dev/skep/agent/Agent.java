@@ -4,6 +4,7 @@ import dev.skep.agent.AssignmentCache.CachedState;
 import dev.skep.agent.fencing.LeaseManager;
 import dev.skep.agent.proxy.ProxyManager;
 import dev.skep.agent.runtime.ContainerRuntime;
+import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.agent.runtime.SpareFiles;
 import dev.skep.api.Id;
 import dev.skep.api.model.Node;
@@ -566,6 +567,11 @@ public final class Agent implements AutoCloseable {
   /** Sets the listener for each kill for lack of memory in a task. It must return quickly. */
   public void setOomListener(Consumer<AssignedTask> listener) {
     oomListener = listener;
+  }
+
+  /** Requests a pushed image that no task uses, and blocks until the engine has it. */
+  public void fetchImage(String image) throws RuntimeFailure, InterruptedException {
+    taskExecutor.download(image, () -> fetcher.fetch(image, _ -> {}));
   }
 
   /** Returns the pending requests for pushed images. The caller must send them immediately. */

@@ -291,8 +291,8 @@ final class TaskExecutor {
     }
   }
 
-  private void download(String image, Download download)
-      throws RuntimeFailure, InterruptedException {
+  /** Runs a download within the disk limit. */
+  void download(String image, Download download) throws RuntimeFailure, InterruptedException {
     if (downloader.isPresent()) {
       downloader.get().download(image, download);
     } else {

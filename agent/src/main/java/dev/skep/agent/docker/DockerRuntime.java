@@ -23,6 +23,7 @@ import dev.skep.agent.runtime.ContainerSummary;
 import dev.skep.agent.runtime.IdMapping;
 import dev.skep.agent.runtime.ImageStore;
 import dev.skep.agent.runtime.LogStore;
+import dev.skep.agent.runtime.MoveHookHost;
 import dev.skep.agent.runtime.NodeStorage;
 import dev.skep.agent.runtime.ProxyHost;
 import dev.skep.agent.runtime.RegistryCredentials;
@@ -176,6 +177,11 @@ public final class DockerRuntime implements ContainerRuntime {
    */
   public static int defaultMtu(Overlay network) {
     return network.mtu() == 0 ? DEFAULT_MTU : network.mtu();
+  }
+
+  @Override
+  public Optional<MoveHookHost> moveHookHost() {
+    return Optional.of(new DockerMoveHookHost(engine, files));
   }
 
   @Override

@@ -109,6 +109,11 @@ public final class TaskFiles {
     return root.resolve("proxy");
   }
 
+  /** Returns the file for the hooks of floating addresses, which contain secrets. */
+  public Path moveHookFile() {
+    return root.resolve("hooks");
+  }
+
   /** Removes a task's files, if it has any. */
   public void remove(Id task) throws IOException {
     AtomicFile.deleteTree(directory(task));

@@ -259,6 +259,11 @@ public interface ContainerRuntime extends AutoCloseable {
     return Optional.empty();
   }
 
+  /** Returns the host for the hooks of floating addresses, or empty if it cannot run them. */
+  default Optional<MoveHookHost> moveHookHost() {
+    return Optional.empty();
+  }
+
   /** Sends the stop signal to the container if it is running. */
   void signal(ContainerHandle handle) throws RuntimeFailure;
 

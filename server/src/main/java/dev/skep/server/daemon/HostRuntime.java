@@ -107,6 +107,7 @@ record HostRuntime(
                   LeaseManager.withWatchdogIn(watchdogDirectory(settings)),
                   network,
                   dataPath,
+                  settings.httpProxy().environment(),
                   new AgentMetrics(metrics),
                   reportsAvailable);
           evictionPending.set(agent::isEvictionPending);
@@ -170,6 +171,7 @@ record HostRuntime(
                 LeaseManager.withoutWatchdog(BootClock.system()),
                 HostNetwork.simulated(),
                 dataPath,
+                Map.of(),
                 new AgentMetrics(metrics),
                 reportsAvailable);
     return new HostRuntime(

@@ -6,6 +6,8 @@ import dev.skep.agent.EngineProbe;
 import dev.skep.agent.StatusOutbox;
 import dev.skep.agent.Timers;
 import dev.skep.agent.fencing.LeaseManager;
+import dev.skep.agent.floating.HookExecutor;
+import dev.skep.agent.floating.MoveHookManager;
 import dev.skep.agent.history.DiskSampler;
 import dev.skep.agent.history.HistoryRecorder;
 import dev.skep.agent.history.MetricHistory;
@@ -16,6 +18,7 @@ import dev.skep.agent.proxy.ProxyManager;
 import dev.skep.agent.proxy.ProxyTraffic;
 import dev.skep.agent.proxy.RoutedPortMonitor;
 import dev.skep.agent.runtime.ContainerRuntime;
+import dev.skep.agent.runtime.RuntimeFailure;
 import dev.skep.agent.runtime.SpareFiles;
 import dev.skep.agent.usage.NodeUsage;
 import dev.skep.agent.usage.UsageMeter;
@@ -102,6 +105,7 @@ final class LocalAgent implements NodeAgent {
   private final PeerProbingDataPlane dataPlane;
 
   private final Optional<ProxyManager> proxy;
+  private final Optional<MoveHookManager> hooks;
   private final RoutedPortMonitor routedPorts;
   private final DataPath dataPath;
   private final StatusOutbox outbox;
@@ -127,6 +131,7 @@ final class LocalAgent implements NodeAgent {
    * @param leases the lease manager for singleton tasks
    * @param network the host's kernel networking; closed together with the agent
    * @param dataPath the address to which other nodes send traffic for this node's containers
+   * @param httpProxy the variables for this node's HTTP proxy, which hooks get
    * @param metrics the agent's metrics; closed together with the agent
    */
   LocalAgent(
@@ -138,6 +143,7 @@ final class LocalAgent implements NodeAgent {
       LeaseManager leases,
       HostNetwork network,
       DataPath dataPath,
+      Map<String, String> httpProxy,
       AgentMetrics metrics,
       Runnable reportsAvailable) {
     this.metrics = metrics;
@@ -147,6 +153,12 @@ final class LocalAgent implements NodeAgent {
             .proxyHost()
             .map(host ->
                 new ProxyManager(host, assignments.resolveSibling("proxy"), reportsAvailable));
+    this.hooks =
+        runtime
+            .moveHookHost()
+            .map(
+                host -> new HookExecutor(host, this::fetchImage, this::isDiskFull, () -> httpProxy))
+            .map(hookExecutor -> new MoveHookManager(hookExecutor, System::nanoTime));
     InstantSource clock = InstantSource.system();
     Agent.ExecutionContext context =
         new Agent.ExecutionContext(clock, Timers.backedBy(timers, clock), executor);
@@ -292,6 +304,14 @@ final class LocalAgent implements NodeAgent {
   @Override
   public CompletionStage<NetworkProbeView> probePeers() {
     return dataPlane.check();
+  }
+
+  private void fetchImage(String image) throws RuntimeFailure, InterruptedException {
+    agent.fetchImage(image);
+  }
+
+  private boolean isDiskFull() {
+    return imageSpace().filter(space -> space.maxBytes() == 0).isPresent();
   }
 
   private Map<Id, Task.Status> taskStatuses() {
@@ -508,6 +528,7 @@ final class LocalAgent implements NodeAgent {
       case RequestedPulls requests -> agent.onRequestedPulls(requests);
       case SessionMessage.LaggingNodes(var nodes) -> dataPlane.setLaggingNodes(nodes);
       case SessionMessage.AssignedVolumes(var volumes) -> agent.assignVolumes(volumes);
+      case SessionMessage.AssignedHooks(var assigned) -> hooks.ifPresent(it -> it.assign(assigned));
       case UnusedImages images -> agent.onUnusedImages(images);
       case SessionMessage.ImageFetchResult result -> agent.onImageFetched(result);
       case SessionMessage.ImageFetchStatus status -> agent.onImageFetchStatus(status);
@@ -526,6 +547,7 @@ final class LocalAgent implements NodeAgent {
     agent.onRequestedPulls(new RequestedPulls(List.of(), List.of()));
     agent.assign(new Assignments(1, true, List.of(), List.of(), List.of()));
     boolean idle = waitFor(agent::isIdle, timeout);
+    hooks.ifPresent(it -> it.assign(List.of()));
     agent.releaseVolumes();
     // Leftover networks would cause conflicts when this node joins a cluster again.
     agent.leaveNetworks();
@@ -566,6 +588,7 @@ final class LocalAgent implements NodeAgent {
     metrics.close();
     agent.close();
     proxy.ifPresent(ProxyManager::close);
+    hooks.ifPresent(MoveHookManager::close);
     timers.shutdownNow();
     executor.shutdownNow();
     diskProbe.interrupt();

@@ -25,6 +25,7 @@ import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -95,6 +96,7 @@ class LocalAgentTest {
                 Optional::empty,
                 _ -> {}),
             new DataPath("10.0.0.1", false),
+            Map.of(),
             new AgentMetrics(new PrometheusRegistry()),
             () -> {});
     List<NetworkStateLine> lines = NetworkStateLine.of(new NodeNetworks(0, 0, List.of(front())));

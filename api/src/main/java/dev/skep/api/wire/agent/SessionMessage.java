@@ -41,6 +41,7 @@ import org.jspecify.annotations.Nullable;
   @Type(value = SessionMessage.Networks.class, name = "networks"),
   @Type(value = SessionMessage.LaggingNodes.class, name = "lagging-nodes"),
   @Type(value = SessionMessage.ProxyUpdate.class, name = "proxy-update"),
+  @Type(value = SessionMessage.AssignedHooks.class, name = "assigned-hooks"),
   @Type(value = SessionMessage.ImageUsageRequest.class, name = "image-usage-request"),
   @Type(value = SessionMessage.UnusedImages.class, name = "unused-images"),
   @Type(value = SessionMessage.ImageFetchRequest.class, name = "image-fetch-request"),
@@ -481,6 +482,16 @@ public sealed interface SessionMessage {
 
     public ProxyUpdate {
       certificates = List.copyOf(certificates);
+    }
+  }
+
+  /**
+   * Sent by the leader at the start of a session and after each change, with the hooks of the
+   * floating addresses for which the node is a candidate. It replaces the previous message.
+   */
+  record AssignedHooks(List<AssignedHook> hooks) implements SessionMessage {
+    public AssignedHooks {
+      hooks = Immutable.list(hooks);
     }
   }
 

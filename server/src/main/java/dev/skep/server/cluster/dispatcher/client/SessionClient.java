@@ -486,6 +486,7 @@ public final class SessionClient implements AutoCloseable {
             SessionMessage.ImageFetchStatus _,
             RequestedPulls _,
             SessionMessage.AssignedVolumes _,
+            SessionMessage.AssignedHooks _,
             SessionMessage.LaggingNodes _,
             SessionMessage.ProxyUpdate _ ->
             agent.onResponse(message);
