@@ -17,6 +17,9 @@ public final class DeviceNames {
   /** The prefix of the names of all devices that skep creates on a host. */
   public static final String PREFIX = "skep";
 
+  /** The VXLAN device that carries the VRRP advertisements for floating addresses. */
+  public static final String VRRP = "skep-vrrp";
+
   private DeviceNames() {}
 
   /** Returns the VNI of the network that a bridge belongs to, or empty for any other device. */

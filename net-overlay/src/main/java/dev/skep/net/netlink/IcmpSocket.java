@@ -75,7 +75,8 @@ public final class IcmpSocket implements AutoCloseable {
    * @throws KernelException if the namespace does not exist or the process lacks CAP_NET_RAW
    */
   public static IcmpSocket open(NetworkNamespace namespace) {
-    IcmpSocket socket = new IcmpSocket(namespace.call(IcmpSocket::openDescriptor));
+    IcmpSocket socket =
+        new IcmpSocket(namespace.call(() -> openRaw("open an ICMP socket", IPPROTO_ICMP)));
     try {
       socket.setOption(SOL_IP, IP_MTU_DISCOVER, IP_PMTUDISC_PROBE);
       socket.setOption(SOL_RAW, ICMP_FILTER, ~(1 << ECHO_REPLY));
@@ -88,10 +89,10 @@ public final class IcmpSocket implements AutoCloseable {
     }
   }
 
-  private static int openDescriptor() {
+  /** Opens a non-blocking raw socket for an IP protocol in the calling thread's namespace. */
+  static int openRaw(String operation, int protocol) {
     return Libc.call(
-        "open an ICMP socket",
-        errno -> (int) SOCKET.invokeExact(errno, (int) AF_INET, SOCKET_TYPE, IPPROTO_ICMP));
+        operation, errno -> (int) SOCKET.invokeExact(errno, (int) AF_INET, SOCKET_TYPE, protocol));
   }
 
   private void enlargeBuffer(int privilegedOption, int option) {
@@ -119,17 +120,24 @@ public final class IcmpSocket implements AutoCloseable {
       // The remaining bytes are zero, so they do not affect the checksum.
       short checksum = (short) ~(ECHO_REQUEST + IDENTIFIER);
       request.asByteBuffer().putShort(ECHO_REQUEST).putShort(checksum).putShort(IDENTIFIER);
+      sendRaw(fd, target, request);
+    }
+  }
+
+  /** Sends a packet on a raw socket. A packet that the kernel rejects is lost. */
+  static void sendRaw(int fd, Ipv4 target, MemorySegment request) {
+    try (Arena scope = Arena.ofConfined()) {
       MemorySegment address = scope.allocate(SOCKADDR_BYTES, Integer.BYTES);
       address.set(JAVA_SHORT, 0, AF_INET);
       address.asByteBuffer().putInt(Integer.BYTES, target.bits());
       Libc.call(
-          "send an echo request",
+          "send a packet",
           errno ->
               (long)
                   SENDTO.invokeExact(
                       errno, fd, request, request.byteSize(), 0, address, SOCKADDR_BYTES));
     } catch (KernelException e) {
-      // The caller notices the missing reply.
+      // Callers repeat their packets.
     }
   }
 

@@ -14,6 +14,7 @@ public final class InterfaceAddresses {
 
   private static final int IFA_ADDRESS = 1;
   private static final int IFA_LOCAL = 2;
+  private static final int IFA_LABEL = 3;
   private static final int IFA_TARGET_NETNSID = 10;
   private static final int RT_SCOPE_HOST = 254;
   private static final int RTA_GATEWAY = 5;
@@ -77,6 +78,18 @@ public final class InterfaceAddresses {
             .int32(0)
             .attribute(IFA_TARGET_NETNSID, namespace),
         InterfaceAddresses::parse);
+  }
+
+  /** Returns a query for the IPv4 addresses of a device, which does not have to exist. */
+  public static NetlinkQuery<InterfaceAddress> listOf(String device) {
+    return NetlinkQuery.of(
+        "list the IP addresses of " + device,
+        RTM_GETADDR,
+        new NetlinkBody().int8(AF_INET).int8(0).int16(0).int32(0),
+        body ->
+            device.equals(new Attributes(body, ADDRESS_HEADER_BYTES).string(IFA_LABEL))
+                ? parse(body)
+                : Optional.empty());
   }
 
   private static Optional<InterfaceAddress> parse(ByteBuffer body) {

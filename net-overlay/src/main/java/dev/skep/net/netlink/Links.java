@@ -150,7 +150,7 @@ public final class Links {
    * with {@link Neighbors}, and answers ARP requests from those entries. The request is atomic: if
    * it fails, no device is created.
    *
-   * @param bridgeIndex the index of the bridge
+   * @param bridgeIndex the index of the bridge, or 0 for none
    */
   public static NetlinkRequest createVxlan(
       String name, Link.Tunnel tunnel, int mtuBytes, int bridgeIndex) {

@@ -10,6 +10,7 @@ import org.jspecify.annotations.Nullable;
 /** Builds netlink requests for the routing tables (linux/rtnetlink.h). */
 public final class Routes {
   private static final int RTM_NEWROUTE = 24;
+  private static final int RTM_DELROUTE = 25;
   private static final int RTM_GETROUTE = 26;
   private static final int RTA_DST = 1;
   private static final int RTA_OIF = 4;
@@ -102,6 +103,18 @@ public final class Routes {
    * Returns a request that adds the route to a device's own subnet, unless there is another one.
    */
   public static NetlinkRequest add(Route route) {
+    return NetlinkRequest.create(
+            "add the route to " + route.destination(), RTM_NEWROUTE, body(route))
+        .ignoreExisting();
+  }
+
+  /** Returns a request that removes a route that {@link #add} has added. */
+  public static NetlinkRequest remove(Route route) {
+    return NetlinkRequest.delete(
+        "remove the route to " + route.destination(), RTM_DELROUTE, body(route));
+  }
+
+  private static NetlinkBody body(Route route) {
     NetlinkBody body =
         new NetlinkBody()
             .int8(InterfaceAddresses.AF_INET)
@@ -110,8 +123,7 @@ public final class Routes {
     body.int8(RT_TABLE_MAIN).int8(RTPROT_KERNEL).int8(RT_SCOPE_LINK).int8(RTN_UNICAST).int32(0);
     body.attribute(RTA_DST, InterfaceAddresses.bytes(route.destination().first()))
         .attribute(RTA_OIF, route.link());
-    return NetlinkRequest.create("add the route to " + route.destination(), RTM_NEWROUTE, body)
-        .ignoreExisting();
+    return body;
   }
 
   private static NetlinkBody header(int family, int prefix) {

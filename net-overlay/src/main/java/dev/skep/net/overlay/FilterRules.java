@@ -7,6 +7,7 @@ import dev.skep.api.wire.agent.NodeNetworks.Overlay;
 import dev.skep.net.DeviceNames;
 import dev.skep.net.dns.DnsEndpoint;
 import dev.skep.net.netlink.Link;
+import dev.skep.net.netlink.VrrpFlows;
 import dev.skep.net.nftables.Table;
 import dev.skep.net.nftables.Table.Chain;
 import java.net.Inet4Address;
@@ -43,7 +44,9 @@ record FilterRules(
 
   /** Returns whether the node has a network or a tunnel to protect. */
   boolean isNeeded() {
-    return !bridges(_ -> true).isEmpty() || !networks.peers().isEmpty();
+    return !bridges(_ -> true).isEmpty()
+        || !networks.peers().isEmpty()
+        || VrrpNetwork.isNeeded(networks);
   }
 
   Table toTable() {
@@ -52,7 +55,12 @@ record FilterRules(
 
   private Chain input() {
     List<Integer> vnis =
-        Stream.concat(Stream.of(ProbeNetwork.VNI), segments.stream().map(Segment::vni)).toList();
+        Stream.concat(
+                VrrpNetwork.isNeeded(networks)
+                    ? Stream.of(ProbeNetwork.VNI, VrrpNetwork.VNI)
+                    : Stream.of(ProbeNetwork.VNI),
+                segments.stream().map(Segment::vni))
+            .toList();
     int port = networks.port();
     ChainBuilder chain =
         new ChainBuilder()
@@ -61,6 +69,7 @@ record FilterRules(
             .add("udp dport %s ip6 saddr %s accept", port, members(Inet6Address.class))
             // Other software can share the port with its own VNIs.
             .add("udp dport %s %s %s drop", port, VNI, vnis)
+            .add("iifname %s meta l4proto != %s drop", vrrpDevices(), VrrpFlows.PROTOCOL)
             .add("ct direction reply accept")
             .add("ct state related accept")
             .add("iifname \"lo\" accept")
@@ -90,6 +99,8 @@ record FilterRules(
             .toList();
     ChainBuilder chain =
         new ChainBuilder()
+            .add("iifname %s drop", vrrpDevices())
+            .add("oifname %s drop", vrrpDevices())
             .add("ct direction reply accept")
             // Before version 28, the engine also translates the packets that other hosts send to a
             // host-mode port on a loopback address.
@@ -125,6 +136,12 @@ record FilterRules(
         .add(
             "iifname %s tcp dport %s %s daddr %s drop",
             containerBridges(), raftPorts(networks.members().stream()), family, members);
+  }
+
+  private List<String> vrrpDevices() {
+    return VrrpNetwork.isNeeded(networks)
+        ? List.of(ChainBuilder.quote(DeviceNames.VRRP))
+        : List.of();
   }
 
   private List<Integer> tunnelPorts() {

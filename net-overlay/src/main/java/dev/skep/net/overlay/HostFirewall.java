@@ -1,5 +1,6 @@
 package dev.skep.net.overlay;
 
+import dev.skep.net.DeviceNames;
 import dev.skep.net.dns.DnsEndpoint;
 import dev.skep.net.nftables.KernelTable;
 import dev.skep.net.nftables.KernelTable.Rule;
@@ -109,8 +110,9 @@ record HostFirewall(
    * Returns the commands that add, move or remove skep's rules.
    *
    * @param needed whether the node has any networks
+   * @param vrrp whether the node is a candidate for a floating address
    */
-  List<String> commands(boolean needed) {
+  List<String> commands(boolean needed, boolean vrrp) {
     List<String> commands = new ArrayList<>();
     for (HostChain chain : chains) {
       if (needed
@@ -122,23 +124,31 @@ record HostFirewall(
         commands.add(chain.command("insert", "counter jump " + USER_CHAIN));
       }
       List<Placement> desired =
-          !needed ? List.of() : chain.forward() ? forwardRules(chain) : inputRules(chain);
+          !chain.forward()
+              ? inputRules(chain, needed, vrrp)
+              : needed ? forwardRules(chain) : List.of();
       addCommands(commands, chain, desired);
     }
     return commands;
   }
 
-  /** Accepts DNS queries from containers. They never reach any other service of the host. */
-  private static List<Placement> inputRules(HostChain chain) {
+  /** Accepts DNS queries from containers, and VRRP. Neither reaches another service of the host. */
+  private static List<Placement> inputRules(HostChain chain, boolean dns, boolean vrrp) {
     List<Rule> rules = chain.foreignRules();
     int end = catchAllIndex(rules);
     boolean filters =
         chain.dropsByDefault()
             || end < rules.size()
             || (chain.table().equals(IPTABLES) && !rules.isEmpty());
-    return filters
-        ? List.of(new Placement("DNS", "ip daddr " + DnsEndpoint.ADDRESS, 0, end, 0))
-        : List.of();
+    List<Placement> placements = new ArrayList<>();
+    if (filters && dns) {
+      placements.add(new Placement("DNS", "ip daddr " + DnsEndpoint.ADDRESS, 0, end, 0));
+    }
+    if (filters && vrrp) {
+      placements.add(
+          new Placement("VRRP", "iifname " + ChainBuilder.quote(DeviceNames.VRRP), 0, end, 0));
+    }
+    return placements;
   }
 
   /**

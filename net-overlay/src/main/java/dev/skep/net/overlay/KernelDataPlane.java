@@ -142,7 +142,7 @@ public final class KernelDataPlane implements DataPlane, Bridges {
       // A tunnel loses its neighbor entries when it goes down.
       case KernelEvent.LinkChanged link ->
           scheduleRepair(
-              DeviceNames.parseVni(link.name()).isPresent()
+              DeviceNames.parseVni(link.name()).isPresent() || link.name().equals(DeviceNames.VRRP)
                   ? Scope.EVERYTHING
                   : Scope.CONFIGURATION);
       case KernelEvent.ConfigChanged _ -> scheduleRepair(Scope.CONFIGURATION);

@@ -61,13 +61,7 @@ final class ProbeNetwork {
     NetworkNamespace namespace =
         directory.find(NAMESPACE).orElseGet(() -> directory.create(NAMESPACE));
     Link.Tunnel tunnel = underlay.tunnel(VNI, desired.port());
-    Map<Ipv4, InetAddress> peers = new HashMap<>();
-    desired
-        .peers()
-        .forEach(peer ->
-            underlay
-                .parsePeer(peer.host())
-                .ifPresent(host -> peers.put(peer.tunnelAddress(), host)));
+    Map<Ipv4, InetAddress> peers = peerHosts(desired, underlay);
     int mtu = underlay.vxlanMtu();
     Ipv4 address = self.get().tunnelAddress();
     if (!namespace.call(() -> configure(tunnel, mtu, address, peers, report))) {
@@ -81,6 +75,18 @@ final class ProbeNetwork {
     }
     return Optional.of(
         new TunnelPath(namespace, false, desired.port(), mtu, underlay.pathMtu() - mtu));
+  }
+
+  /** Returns the data path addresses of the other nodes, by tunnel address. */
+  static Map<Ipv4, InetAddress> peerHosts(NodeNetworks desired, Underlay underlay) {
+    Map<Ipv4, InetAddress> peers = new HashMap<>();
+    desired
+        .peers()
+        .forEach(peer ->
+            underlay
+                .parsePeer(peer.host())
+                .ifPresent(host -> peers.put(peer.tunnelAddress(), host)));
+    return peers;
   }
 
   /** Configures the device, and returns false if it must be created first. */

@@ -72,6 +72,7 @@ final class Reconciler {
   private boolean inSync;
 
   private List<Member> members = List.of();
+  private boolean vrrp;
   private List<Routes.Route> routes = List.of();
   private Set<Integer> peerDevices = Set.of();
   private HostFirewall firewall = new HostFirewall(List.of(), Set.of(), false);
@@ -158,11 +159,15 @@ final class Reconciler {
           tunnels(desired.overlays().stream())
               .equals(tunnels(segments.stream().map(Segment::overlay)));
       Scope scope =
-          inSync && sameNetworks && desired.members().equals(members)
+          inSync
+                  && sameNetworks
+                  && desired.members().equals(members)
+                  && VrrpNetwork.isNeeded(desired) == vrrp
               ? suspected
               : Scope.EVERYTHING;
       inSync = false;
       members = desired.members();
+      vrrp = VrrpNetwork.isNeeded(desired);
       RepairReport report = new RepairReport();
       node.run(() -> runPass(desired, scope, report));
       repaired = repaired.plus(report.repaired());
@@ -237,13 +242,22 @@ final class Reconciler {
     segments.forEach(segment -> report.attempt(segment, kernel, () -> plan.operations(segment)));
     report.attempt(RepairReport.FIREWALL, kernel, () -> rules.nat(host.nameServers()));
     report.attempt(RepairReport.FIREWALL, kernel, this::planHostFirewall);
+    if (scope != Scope.DESIRED_STATE) {
+      VrrpNetwork network = new VrrpNetwork(desired, underlay, plan.node(), routes);
+      report.attempt(
+          "tunnel for floating addresses",
+          kernel,
+          () -> network.operations(scope == Scope.EVERYTHING));
+    }
   }
 
   private void reconcilePaths(NodeNetworks desired, RepairReport report) {
     List<TunnelPath> found = new ArrayList<>();
-    // If all networks are encrypted, the VXLAN port does not have to be open.
+    // If all networks are encrypted, only VRRP needs an open VXLAN port.
     boolean usesVxlanPort =
-        segments.isEmpty() || segments.stream().anyMatch(segment -> !segment.overlay().encrypted());
+        vrrp
+            || segments.isEmpty()
+            || segments.stream().anyMatch(segment -> !segment.overlay().encrypted());
     try {
       probes.reconcile(desired, underlay, report).filter(_ -> usesVxlanPort).ifPresent(found::add);
     } catch (RuntimeException e) {
@@ -266,7 +280,7 @@ final class Reconciler {
       firewallGeneration = generation;
     }
     engineRulesLost = engineRules.check(firewall);
-    List<String> commands = firewall.commands(!segments.isEmpty());
+    List<String> commands = firewall.commands(!segments.isEmpty(), vrrp);
     return commands.isEmpty()
         ? List.of()
         : List.of(new KernelOperation.UpdateHostFirewall(commands));

@@ -37,23 +37,23 @@ class HostFirewallTest {
 
   @Test
   void surroundsTheEnginesRulesAfterTheOwnersRules() {
-    assertThat(iptables(USER, ENGINE, UFW).commands(true))
+    assertThat(iptables(USER, ENGINE, UFW).commands(true, false))
         .containsExactly(
             "insert rule ip filter C position 2 " + TO,
             "insert rule ip filter C position 3 " + FROM);
-    assertThat(iptables(USER, TO, ENGINE, FROM, UFW).commands(true)).isEmpty();
+    assertThat(iptables(USER, TO, ENGINE, FROM, UFW).commands(true, false)).isEmpty();
   }
 
   @Test
   void movesOnlyARuleThatIsOutOfPlace() {
-    assertThat(iptables(TO, USER, ENGINE, "ip saddr 10.1.1.1 drop", FROM).commands(true))
+    assertThat(iptables(TO, USER, ENGINE, "ip saddr 10.1.1.1 drop", FROM).commands(true, false))
         .containsExactly(
             "delete rule ip filter C handle 1", "insert rule ip filter C position 3 " + TO);
   }
 
   @Test
   void restoresTheJumpToTheOwnersChainAfterAFlush() {
-    assertThat(iptables().commands(true))
+    assertThat(iptables().commands(true, false))
         .containsExactly(
             "insert rule ip filter C counter jump DOCKER-USER",
             "add rule ip filter C " + TO,
@@ -67,17 +67,20 @@ class HostFirewallTest {
   void treatsAFinalUnconditionalRuleAsThePolicy(String last) {
     assertThat(
             firewall("inet own", "forward", "accept", "ip saddr 10.1.1.1 drop", last)
-                .commands(true))
+                .commands(true, false))
         .containsExactly(
             "insert rule inet own C position 2 " + TO, "insert rule inet own C position 2 " + FROM);
   }
 
   @Test
   void leavesOpenChainsAndFirewalldAlone() {
-    assertThat(firewall("inet own", "forward", "accept", "ip saddr 10.1.1.1 drop").commands(true))
+    assertThat(
+            firewall("inet own", "forward", "accept", "ip saddr 10.1.1.1 drop")
+                .commands(true, false))
         .isEmpty();
-    assertThat(firewall("inet firewalld", "input", "accept", "reject").commands(true)).isEmpty();
-    assertThat(firewall("ip6 filter", "input", "drop").commands(true)).isEmpty();
+    assertThat(firewall("inet firewalld", "input", "accept", "reject").commands(true, false))
+        .isEmpty();
+    assertThat(firewall("ip6 filter", "input", "drop").commands(true, false)).isEmpty();
   }
 
   @Test
@@ -86,12 +89,12 @@ class HostFirewallTest {
         firewall("ip docker-bridges", "forward", "accept", "oifname vmap @filter-forward-in-jumps");
 
     assertThat(firewall.hasEngineRules()).isTrue();
-    assertThat(firewall.commands(true)).isEmpty();
+    assertThat(firewall.commands(true, false)).isEmpty();
   }
 
   @Test
   void removesItsRulesWithTheLastNetwork() {
-    assertThat(iptables(USER, TO, ENGINE, FROM).commands(false))
+    assertThat(iptables(USER, TO, ENGINE, FROM).commands(false, false))
         .containsExactly("delete rule ip filter C handle 2", "delete rule ip filter C handle 4");
   }
 }

@@ -43,7 +43,7 @@ public final class Lan implements AutoCloseable {
 
   private final Path directory;
   private final NamespaceDirectory namespaces;
-  private final NetworkNamespace switchNamespace;
+  final NetworkNamespace switchNamespace;
   private final List<Closeable> resources = new ArrayList<>();
 
   Lan(Path directory) {

@@ -1,0 +1,16 @@
+/**
+ * Elects the holders of floating addresses with keepalived. See
+ * docs/internals/floating-addresses.md.
+ *
+ * <p>Invariants:
+ *
+ * <ul>
+ *   <li>A failover needs neither a manager nor a running skepd.
+ *   <li>Only keepalived's script renews an address, so the address expires without keepalived.
+ *   <li>keepalived's configuration contains only addresses that this node may hold.
+ * </ul>
+ */
+@NullMarked
+package dev.skep.net.vrrp;
+
+import org.jspecify.annotations.NullMarked;
