@@ -1961,6 +1961,39 @@ paths:
             application/json:
               schema: { $ref: "#/components/schemas/PolicyView" }
         default: { $ref: "#/components/responses/Error" }
+  /floatingaddresses:
+    get:
+      tags: [ingress]
+      operationId: listFloatingAddresses
+      summary: List floating addresses
+      parameters:
+        - $ref: "#/components/parameters/Fresh"
+      responses:
+        "200":
+          description: The list of floating addresses and their holders.
+          content:
+            application/json:
+              schema: { type: array, items: { $ref: "#/components/schemas/FloatingAddressView" } }
+        default: { $ref: "#/components/responses/Error" }
+  /floatingaddresses/{ref}:
+    get:
+      tags: [ingress]
+      operationId: inspectFloatingAddress
+      summary: Inspect a floating address
+      parameters:
+        - name: ref
+          in: path
+          required: true
+          description: The ID, unique ID prefix, or name of the floating address.
+          schema: { type: string }
+        - $ref: "#/components/parameters/Fresh"
+      responses:
+        "200":
+          description: The floating address and its holder.
+          content:
+            application/json:
+              schema: { $ref: "#/components/schemas/FloatingAddressView" }
+        default: { $ref: "#/components/responses/Error" }
   /notifications:
     get:
       tags: [notifications]
@@ -4034,6 +4067,24 @@ components:
           type: integer
           format: int32
           description: The number of nodes that did not report their disks and certificates.
+        floatingAddresses:
+          type: array
+          items: { $ref: "#/components/schemas/StatusViewAddress" }
+          description: The floating addresses, sorted by name.
+    StatusViewAddress:
+      description: The location of a floating address.
+      type: object
+      required: [name, address, holder]
+      properties:
+        name:
+          type: string
+          description: The name of the floating address.
+        address:
+          type: string
+          description: The IP address, or empty if the holder only runs a hook.
+        holder:
+          type: string
+          description: The name of the node that holds the address, or empty if there is none or the cluster has no quorum.
     StatusViewWarning:
       description: A risk in a cluster that otherwise works.
       type: object
@@ -7083,6 +7134,65 @@ components:
           type: string
           format: date-time
           description: The commit time of the last update.
+    FloatingAddressView:
+      description: A floating address and its holder.
+      type: object
+      required: [id, name, labels, spec, createdAt, address, holder, hook, nodes, health]
+      properties:
+        id:
+          type: string
+          description: The ID of the floating address.
+        name:
+          type: string
+          description: The name of the floating address.
+        labels:
+          type: object
+          additionalProperties: { type: string }
+          description: The labels of the floating address.
+        spec:
+          type: object
+          description: The spec of the manifest. Only administrators see the hook's command and variable values.
+        createdAt:
+          type: string
+          format: date-time
+          description: The commit time of the creation.
+        address:
+          type: string
+          description: The IP address, or empty if the holder only runs a hook.
+        holder:
+          type: string
+          description: The name of the node that holds the address, or empty if there is none or the cluster has no quorum.
+        heldSince:
+          type: string
+          format: date-time
+          description: The time since which the holder has reported the address, if there is a holder.
+        hook:
+          type: string
+          description: The state of the holder's hook, which is `none`, `pending`, `succeeded`, or `failed`.
+        nodes:
+          type: array
+          items: { $ref: "#/components/schemas/FloatingAddressViewCandidate" }
+          description: The state on each node by name, or empty without a quorum.
+        health:
+          $ref: "#/components/schemas/HealthView"
+          description: The health condition.
+    FloatingAddressViewCandidate:
+      description: The state of a floating address on one node.
+      type: object
+      required: [name, state, interfaceName, message]
+      properties:
+        name:
+          type: string
+          description: The name of the node.
+        state:
+          type: string
+          description: One of `holding`, `ready`, `leaving`, `degraded`, `unable`, `excluded`, `down`, and `unknown`.
+        interfaceName:
+          type: string
+          description: The interface that has or would get the address, or empty.
+        message:
+          type: string
+          description: Why the node can or cannot hold the address.
     IngressView:
       description: The settings of the proxy that serves all routes.
       type: object

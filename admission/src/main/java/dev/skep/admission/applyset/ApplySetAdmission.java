@@ -22,6 +22,7 @@ import dev.skep.admission.stack.StackAdmission;
 import dev.skep.admission.stack.StackTransition;
 import dev.skep.api.intent.DesiredBackup;
 import dev.skep.api.intent.DesiredCluster;
+import dev.skep.api.intent.DesiredFloatingAddress;
 import dev.skep.api.intent.DesiredGitSource;
 import dev.skep.api.intent.DesiredIngress;
 import dev.skep.api.intent.DesiredNetwork;
@@ -103,6 +104,7 @@ public final class ApplySetAdmission {
         .forEach(
             message -> tx.warn(new AdmissionWarning(ChangeRisk.VOLUME_ABANDONED, message, true)));
     SourceRules.check(state, tx);
+    FloatingAddressRules.check(state, tx);
     BackupRules.checkCount(state, tx);
     BackupPasswords.warnIfLost(state, tx);
     BackupRules.warnAboutOmissions(state, tx);
@@ -153,6 +155,8 @@ public final class ApplySetAdmission {
       case DesiredGitSource source -> objects.apply(source);
       case DesiredBackup backup -> members.claim(BackupRules.apply(state, tx, backup));
       case DesiredIngress ingress -> objects.apply(ingress);
+      case DesiredFloatingAddress address ->
+          members.claim(FloatingAddressRules.apply(state, tx, address));
       case DesiredStack _ -> {
         // The caller applies the stacks, because they do not require an apply set.
       }
@@ -184,6 +188,7 @@ public final class ApplySetAdmission {
     List<Resource> pruned = obsolete.stream().filter(it -> !outlivesPruning(it)).toList();
     members.warnIfNothingRemains(pruned);
     removeAll(pruned);
+    FloatingAddressRules.warnAboutPruning(state, tx);
   }
 
   /** A source that pruned itself would stop the cluster from following its repository. */
@@ -204,8 +209,8 @@ public final class ApplySetAdmission {
   }
 
   /**
-   * Removes members of the set. Stacks, backups and the Ingress are removed first, because they use
-   * the other objects.
+   * Removes members of the set. Stacks, backups, the Ingress and floating addresses are removed
+   * first, because they use the other objects.
    */
   private void removeAll(List<Resource> toRemove) {
     List<Resource> ordered = new ArrayList<>(toRemove);
@@ -213,6 +218,7 @@ public final class ApplySetAdmission {
         Comparator.comparing((Resource resource) -> resource.kind() != Kind.STACK)
             .thenComparing(resource -> resource.kind() != Kind.BACKUP)
             .thenComparing(resource -> resource.kind() != Kind.INGRESS)
+            .thenComparing(resource -> resource.kind() != Kind.FLOATINGADDRESS)
             .thenComparing(Resource::kind)
             .thenComparing(resource -> resource.meta().name()));
     for (Resource resource : ordered) {

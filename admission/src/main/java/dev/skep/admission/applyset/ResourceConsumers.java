@@ -34,6 +34,7 @@ final class ResourceConsumers {
                 .or(() -> state.service(id)),
         state::tasksOfService,
         () -> tx.backupsAfter(state),
+        () -> tx.floatingAddressesAfter(state),
         () -> tx.ingressAfter(state),
         () -> tx.settingsAfter(state));
   }

@@ -7,6 +7,7 @@ import dev.skep.api.model.Cluster;
 import dev.skep.api.model.ContainerSpec.FileReference;
 import dev.skep.api.model.Event;
 import dev.skep.api.model.EventReason;
+import dev.skep.api.model.FloatingAddress;
 import dev.skep.api.model.Ingress;
 import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Reason;
@@ -285,9 +286,17 @@ public final class TransactionBuilder {
 
   /** Returns the backups that exist after the transaction. */
   public Stream<ScheduledBackup> backupsAfter(ClusterState state) {
+    return after(ScheduledBackup.class, state.backups());
+  }
+
+  /** Returns the floating addresses that exist after the transaction. */
+  public Stream<FloatingAddress> floatingAddressesAfter(ClusterState state) {
+    return after(FloatingAddress.class, state.floatingAddresses());
+  }
+
+  private <T extends Resource> Stream<T> after(Class<T> type, Stream<T> stored) {
     return Stream.concat(
-            written(ScheduledBackup.class),
-            state.backups().filter(it -> written(Kind.BACKUP, it.meta().name()).isEmpty()))
+            written(type), stored.filter(it -> written(it.kind(), it.meta().name()).isEmpty()))
         .filter(it -> !deletes(it));
   }
 

@@ -10,6 +10,7 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.index.AddressBlock;
 import dev.skep.api.validation.rules.NetworkRules;
 import dev.skep.api.value.Cidr;
+import dev.skep.api.value.Ipv4;
 import dev.skep.api.value.Kind;
 import java.util.List;
 import java.util.stream.Stream;
@@ -18,7 +19,7 @@ import java.util.stream.Stream;
  * Validates the subnets of a new network, both on their own and against other networks. Swarm
  * accepts overlapping subnets and fails later, whereas skep rejects them immediately.
  */
-final class SubnetRules {
+public final class SubnetRules {
   private SubnetRules() {}
 
   /**
@@ -39,7 +40,19 @@ final class SubnetRules {
                     .filter(other -> other.range().overlaps(block))
                     .map(other -> AddressBlock.overlapMessage(network, block, other)))
             .findFirst());
+    blocks.forEach(block -> checkFloatingAddresses(state, tx, network, block));
     blocks.forEach(block -> warnAboutRoutes(state, tx, network, block));
+  }
+
+  private static void checkFloatingAddresses(
+      ClusterState state, TransactionBuilder tx, String network, Cidr subnet) {
+    Rejection.check(
+        tx.floatingAddressesAfter(state)
+            .filter(it -> Ipv4.tryParse(it.spec().address()).filter(subnet::contains).isPresent())
+            .map(it ->
+                "subnet %s of network %s contains floating address %s (%s); choose a different subnet"
+                    .formatted(subnet, network, it.meta().name(), it.spec().address()))
+            .findFirst());
   }
 
   private static void warnAboutRoutes(
@@ -74,12 +87,16 @@ final class SubnetRules {
         state.idByName(Kind.NETWORK, Network.INGRESS).isPresent()
             ? Stream.of()
             : Stream.of(new AddressBlock(state.settings().ingressSubnet(), Network.INGRESS));
-    Stream<AddressBlock> written =
+    return Stream.concat(subnets(state, tx), reserved)
+        .filter(block -> !block.network().equals(network));
+  }
+
+  /** Returns the subnets of the existing networks and of those that the transaction creates. */
+  public static Stream<AddressBlock> subnets(ClusterState state, TransactionBuilder tx) {
+    return Stream.concat(
+        state.addressBlocks(),
         tx.written(Network.class)
             .flatMap(other ->
-                other.cidrs().stream().map(block -> new AddressBlock(block, other.meta().name())));
-    return Stream.of(state.addressBlocks(), written, reserved)
-        .flatMap(blocks -> blocks)
-        .filter(block -> !block.network().equals(network));
+                other.cidrs().stream().map(block -> new AddressBlock(block, other.meta().name()))));
   }
 }

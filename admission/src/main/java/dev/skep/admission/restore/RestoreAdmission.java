@@ -14,6 +14,7 @@ import dev.skep.api.Id;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.Event;
 import dev.skep.api.model.EventReason;
+import dev.skep.api.model.FloatingAddress;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
@@ -121,6 +122,7 @@ public final class RestoreAdmission {
         new RestoreAdmission(afterLoss(backup.state(), request, loss), request);
     List<Node> previous =
         backup.state().nodesById().stream().filter(node -> isSameHost(node, manager)).toList();
+    restore.restrictFloatingAddresses();
     restore.apply((state, step) -> NodeAdmission.admit(state, step, manager));
     restore.awaitManager(loss.deadline(), manager.id());
     if (previous.size() == 1) {
@@ -283,6 +285,18 @@ public final class RestoreAdmission {
           .forEach(it -> tx.update(it, it.withFormer(null)));
       return tx.build();
     });
+  }
+
+  /** The original cluster may still run; see {@link FloatingAddress#admits}. */
+  private void restrictFloatingAddresses() {
+    for (FloatingAddress address :
+        state.floatingAddresses().filter(it -> it.restoredAt() == null).toList()) {
+      apply((current, step) -> {
+        TransactionBuilder tx = new TransactionBuilder(step, OPERATION);
+        tx.update(address, address.withRestoredAt(current.time()));
+        return tx.build();
+      });
+    }
   }
 
   private void awaitNodes(Loss loss) {

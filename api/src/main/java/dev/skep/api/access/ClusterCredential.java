@@ -1,6 +1,7 @@
 package dev.skep.api.access;
 
 import dev.skep.api.model.Cluster;
+import dev.skep.api.model.FloatingAddress;
 import dev.skep.api.model.GitSource;
 import dev.skep.api.model.Ingress;
 import dev.skep.api.model.Notification;
@@ -27,7 +28,13 @@ public record ClusterCredential(String user, String secret) {
 
   /** Returns the objects that can refer to secrets by name. */
   public static Stream<Resource> users(ClusterState state) {
-    return Stream.of(Kind.CLUSTER, Kind.INGRESS, Kind.BACKUP, Kind.GITSOURCE, Kind.NOTIFICATION)
+    return Stream.of(
+            Kind.CLUSTER,
+            Kind.INGRESS,
+            Kind.BACKUP,
+            Kind.GITSOURCE,
+            Kind.NOTIFICATION,
+            Kind.FLOATINGADDRESS)
         .flatMap(state::resources);
   }
 
@@ -40,6 +47,7 @@ public record ClusterCredential(String user, String secret) {
       case ScheduledBackup it -> of("backup " + name, it.spec().repository().secrets().values());
       case GitSource it -> of("Git source " + name, it.spec().secrets());
       case Notification it -> of("notification " + name, it.spec().secrets());
+      case FloatingAddress it -> of("floating address " + name, it.spec().secrets());
       default -> Stream.empty();
     };
   }

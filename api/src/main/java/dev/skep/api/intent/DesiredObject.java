@@ -11,6 +11,7 @@ public sealed interface DesiredObject
         DesiredGitSource,
         DesiredBackup,
         DesiredIngress,
+        DesiredFloatingAddress,
         DesiredStack {
   /** Returns the kind of the manifest. */
   ManifestKind kind();

@@ -24,6 +24,7 @@ public enum ManifestKind {
   GITSOURCE("GitSource", Kind.GITSOURCE, Trait.HEALTH),
   BACKUP("Backup", Kind.BACKUP, Trait.HEALTH),
   INGRESS("Ingress", Kind.INGRESS, Trait.SINGLETON),
+  FLOATINGADDRESS("FloatingAddress", Kind.FLOATINGADDRESS, Trait.HEALTH, Trait.CONFIDENTIAL),
   STACK("Stack", Kind.STACK, Trait.HEALTH, Trait.CONFIDENTIAL);
 
   /** The properties that distinguish kinds in shared code. */

@@ -32,6 +32,7 @@ public enum HealthReason {
   SUPERSEDED,
   STANDBY_CURRENT,
   SERVING,
+  HELD,
 
   // ---- progressing objects and pending routes
 
@@ -59,6 +60,8 @@ public enum HealthReason {
   DRIFTED,
   RESTORING,
   STANDBY_COPYING,
+  ELECTING,
+  HOOK_RUNNING,
   ROOT_ROTATION_PENDING,
   UNKNOWN,
 
@@ -149,6 +152,15 @@ public enum HealthReason {
   STANDBY_UNAVAILABLE,
   NO_STANDBY,
 
+  // ---- degraded floating addresses
+  NO_HOLDER,
+  MULTIPLE_HOLDERS("skep network check", "test the connections and clocks of the nodes"),
+  HOLDER_DEGRADED,
+  ADDRESS_CONFLICT,
+  HOOK_FAILED,
+  FAILOVER_UNAVAILABLE,
+  RESTORE_UNCONFIRMED,
+
   // ---- a degraded cluster
 
   NO_QUORUM("systemctl status skepd", "check the daemon on the host of each manager"),
@@ -193,6 +205,8 @@ public enum HealthReason {
       // A replica is missing, so clients may be affected.
       case STARTING, RESTARTING, SCALING, RESCHEDULING, WAITING_FOR_DEPENDENCY ->
           Optional.of(Duration.ofMinutes(5));
+      // An election takes seconds.
+      case ELECTING -> Optional.of(Duration.ofMinutes(5));
       // This exceeds the timeouts of single steps, such as an update's image pull.
       default -> Optional.of(Duration.ofMinutes(15));
     };

@@ -4,6 +4,7 @@ import dev.skep.api.Id;
 import dev.skep.api.model.Blob;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.Config;
+import dev.skep.api.model.FloatingAddress;
 import dev.skep.api.model.Ingress;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.Node;
@@ -83,6 +84,7 @@ record DeleteRules(StateDraft draft) {
         draft::findService,
         draft::tasksOfService,
         () -> draft.all(Kind.BACKUP).map(ScheduledBackup.class::cast),
+        () -> draft.all(Kind.FLOATINGADDRESS).map(FloatingAddress.class::cast),
         () ->
             draft
                 .all(Kind.INGRESS)

@@ -2,6 +2,7 @@ package dev.skep.api.state;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Cluster;
+import dev.skep.api.model.FloatingAddress;
 import dev.skep.api.model.Ingress;
 import dev.skep.api.model.Resource;
 import dev.skep.api.model.ScheduledBackup;
@@ -22,9 +23,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the services that refer to a network, secret, or config, and the backups, the Ingress, and
- * the dashboard settings that refer to a secret. The state machine, garbage collection, and
- * admission all use this class to decide whether such an object can be deleted.
+ * Finds the services that refer to a network, secret, or config, and the cluster-level objects that
+ * refer to a secret. The state machine, garbage collection, and admission all use this class to
+ * decide whether such an object can be deleted.
  *
  * <p>It scans all retained service revisions. The query is rare, and an index would slow down every
  * commit.
@@ -33,6 +34,7 @@ import org.jspecify.annotations.Nullable;
  * @param services looks up a service by ID
  * @param tasks returns the tasks of a service
  * @param backups supplies all backups
+ * @param addresses supplies all floating addresses
  * @param ingress supplies the settings of the Ingress
  * @param settings supplies the cluster's settings
  */
@@ -41,6 +43,7 @@ public record ResourceReferences(
     Function<Id, Optional<Service>> services,
     Function<Id, Stream<Task>> tasks,
     Supplier<Stream<ScheduledBackup>> backups,
+    Supplier<Stream<FloatingAddress>> addresses,
     Supplier<Ingress.Spec> ingress,
     Supplier<Cluster.Spec> settings) {
 
@@ -75,6 +78,7 @@ public record ResourceReferences(
         state::service,
         state::tasksOfService,
         state::backups,
+        state::floatingAddresses,
         state::ingress,
         state::settings);
   }
@@ -205,7 +209,19 @@ public record ResourceReferences(
         .min(Comparator.naturalOrder())
         .map(backup ->
             "secret '%s' is in use by backup %s, which cannot read its snapshots without it; change or delete the backup first"
-                .formatted(name, backup));
+                .formatted(name, backup))
+        .or(() -> checkHooks(name));
+  }
+
+  private Optional<String> checkHooks(String secret) {
+    return addresses
+        .get()
+        .filter(address -> address.spec().secrets().contains(secret))
+        .map(address -> address.meta().name())
+        .min(Comparator.naturalOrder())
+        .map(address ->
+            "secret '%s' is in use by floating address %s, which cannot move without it; remove it from onMove.secrets first"
+                .formatted(secret, address));
   }
 
   private Optional<String> checkServices(Resource resource) {

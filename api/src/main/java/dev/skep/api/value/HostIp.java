@@ -54,6 +54,18 @@ public final class HostIp {
         .orElse(text);
   }
 
+  /** Formats an address without a zone. IPv6 has the shortest form (RFC 5952, section 4). */
+  public static String format(InetAddress address) {
+    String text = address.getHostAddress();
+    for (int groups = 8; groups > 1; groups--) {
+      String shortened = text.replaceFirst("(^|:)0" + ":0".repeat(groups - 1) + "(:|$)", "::");
+      if (!shortened.equals(text)) {
+        return shortened;
+      }
+    }
+    return text;
+  }
+
   /** Returns whether a string is a loopback address in canonical form that accepts connections. */
   public static boolean isLoopback(String text) {
     return parse(text).filter(InetAddress::isLoopbackAddress).isPresent()

@@ -8,6 +8,7 @@ import dev.skep.api.wire.rest.AutoscaleView;
 import dev.skep.api.wire.rest.BackupView;
 import dev.skep.api.wire.rest.ClusterView;
 import dev.skep.api.wire.rest.DiskUsageView;
+import dev.skep.api.wire.rest.FloatingAddressView;
 import dev.skep.api.wire.rest.GitSourceView;
 import dev.skep.api.wire.rest.HealthView;
 import dev.skep.api.wire.rest.IngressView;
@@ -96,6 +97,11 @@ public final class DescribeFormatter {
       case "backup" -> {
         manifest(object);
         BackupFormatter.describeStatus(RecordMapper.read(object, BackupView.class), now, out);
+      }
+      case "floatingaddress" -> {
+        manifest(object);
+        FloatingAddressFormatter.describeNodes(
+            RecordMapper.read(object, FloatingAddressView.class), out);
       }
       case "ingress" ->
           IngressFormatter.describe(RecordMapper.read(object, IngressView.class), out);

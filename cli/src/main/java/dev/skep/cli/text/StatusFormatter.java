@@ -35,6 +35,9 @@ public final class StatusFormatter {
     out.add("Nodes:          " + counts(status.nodes()));
     out.add("Stacks:         " + counts(status.stacks()));
     out.add("Services:       " + counts(status.services()));
+    status
+        .floatingAddresses()
+        .forEach(it -> out.add("Address:        " + address(it, status.quorum())));
     NodeStatusView.@Nullable Certificate first = status.certificate();
     NodeStatusView.@Nullable Disk fullest = status.disk();
     String unchecked =
@@ -109,6 +112,15 @@ public final class StatusFormatter {
             pluralize(quorum.managers(), "manager"),
             quorum.margin() == 0 ? "none" : quorum.margin(),
             quorum.leader());
+  }
+
+  private static String address(StatusView.Address address, StatusView.Quorum quorum) {
+    String name =
+        address.name() + (address.address().isEmpty() ? "" : " (" + address.address() + ")");
+    if (!quorum.available()) {
+      return name + " has an unknown holder";
+    }
+    return name + (address.holder().isEmpty() ? " has no holder" : " is on " + address.holder());
   }
 
   private static String counts(StatusView.Counts counts) {

@@ -2,6 +2,7 @@ package dev.skep.controllers.alert;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Cluster;
+import dev.skep.api.model.FloatingAddress;
 import dev.skep.api.model.HealthReason;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.ScheduledBackup;
@@ -146,6 +147,10 @@ final class NodeOutage {
               && BackupTargets.of(state, backup.spec()).stream()
                   .flatMap(target -> BackupTargets.locate(state, target).stream())
                   .anyMatch(it -> it.id().equals(node.id()));
+      // An address without a holder is an outage of its own, which maintenance must not delay.
+      case FloatingAddress address ->
+          health.is(HealthReason.FAILOVER_UNAVAILABLE)
+              && node.floatingAddress(address.id()).isPresent();
       case null, default -> false;
     };
   }

@@ -4,6 +4,7 @@ import dev.skep.api.Id;
 import dev.skep.api.model.ApplySet;
 import dev.skep.api.model.ApplySet.Member;
 import dev.skep.api.model.EventReason;
+import dev.skep.api.model.FloatingAddress;
 import dev.skep.api.model.Ingress;
 import dev.skep.api.model.Resource;
 import dev.skep.api.model.ScheduledBackup;
@@ -65,6 +66,8 @@ public final class ApplySetGcController implements Controller<Id, ApplySetGcCont
       case Change.Deleted(Service _),
           Change.Deleted(ScheduledBackup _),
           Change.Deleted(Ingress _),
+          Change.Deleted(FloatingAddress _),
+          Change.Updated(FloatingAddress _, FloatingAddress _),
           Change.Updated(Ingress _, Ingress _),
           Change.Updated(Service _, Service _),
           Change.Deleted(ServiceRevision _) ->

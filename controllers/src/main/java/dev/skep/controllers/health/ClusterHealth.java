@@ -2,6 +2,7 @@ package dev.skep.controllers.health;
 
 import dev.skep.api.Id;
 import dev.skep.api.intent.ManifestKind;
+import dev.skep.api.model.FloatingAddress;
 import dev.skep.api.model.GitSource;
 import dev.skep.api.model.HealthReason;
 import dev.skep.api.model.Node;
@@ -134,6 +135,11 @@ public final class ClusterHealth {
     return complete(backup, BackupHealth.of(state, backup));
   }
 
+  /** Returns the condition of a floating address. It is valid only if the cluster has a quorum. */
+  public HealthView of(FloatingAddress address) {
+    return complete(address, new FloatingAddressHealth(state, address).at(now));
+  }
+
   /** Applies the rules that all kinds share. */
   private HealthView complete(Resource object, HealthView health) {
     return new ProgressDeadline(this)
@@ -154,6 +160,7 @@ public final class ClusterHealth {
       case Node node -> of(node, List.of());
       case GitSource source -> of(source);
       case ScheduledBackup backup -> of(backup);
+      case FloatingAddress address -> of(address);
       default -> throw new IllegalArgumentException(object.kind() + " has no health condition");
     };
   }

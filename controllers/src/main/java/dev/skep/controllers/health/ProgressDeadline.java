@@ -2,6 +2,7 @@ package dev.skep.controllers.health;
 
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.Event;
+import dev.skep.api.model.FloatingAddress;
 import dev.skep.api.model.HealthReason;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Reason;
@@ -66,7 +67,7 @@ public final class ProgressDeadline {
         .orElse(health);
   }
 
-  /** Applies the deadline to the condition of a service, node, Git source or backup. */
+  /** Applies the deadline to the condition of a stored object. */
   HealthView apply(Resource object, HealthView health) {
     if (missed(health, object.meta().updatedAt(), now).isEmpty()) {
       return health;
@@ -75,6 +76,7 @@ public final class ProgressDeadline {
         switch (object) {
           case Service service -> ofService(service, health);
           case Node node -> ofDrain(node);
+          case FloatingAddress _ -> Stream.of(health.since());
           // Only the last phase of a restore has no timeout.
           case ScheduledBackup backup ->
               busyIf(backup.activeRestores().allMatch(VolumeRestore::isCancelable));

@@ -3,6 +3,7 @@ package dev.skep.controllers.network;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.Network.Subnet;
+import dev.skep.api.model.Node;
 import dev.skep.api.model.Reason;
 import dev.skep.api.model.ReasonCode;
 import dev.skep.api.state.ClusterState;
@@ -13,13 +14,14 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Allocates subnets from the default address pools during a reconciliation pass. A pool is used
  * only when all earlier pools are full. Within a pool, subnets are allocated in ascending order,
- * and the search eventually wraps around to the start. Subnets that contain a node's address are
- * skipped, because they overlap the host network. So are subnets that overlap a node's routes,
- * unless no other subnet is free.
+ * and the search eventually wraps around to the start. Subnets that contain a node's address or a
+ * floating address are skipped, because they overlap the host network. So are subnets that overlap
+ * a node's routes, unless no other subnet is free.
  */
 final class SubnetPool {
   /**
@@ -59,9 +61,10 @@ final class SubnetPool {
             .map(Cluster.NetworkAllocation::subnet)
             .orElse(ingressSubnet);
     state.addressBlocks().map(AddressBlock::range).forEach(inUse::addIfFree);
-    state
-        .nodes()
-        .flatMap(node -> Cidr.tryParse(node.dataPathAddress() + "/32").stream())
+    Stream.concat(
+            state.nodes().map(Node::dataPathAddress),
+            state.floatingAddresses().map(it -> it.spec().address()))
+        .flatMap(address -> Cidr.tryParse(address + "/32").stream())
         .map(address -> Cidr.containing(address.first(), prefix))
         .forEach(inUse::addIfFree);
     List<Cidr> routes =

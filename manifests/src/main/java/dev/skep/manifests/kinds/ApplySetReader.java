@@ -339,6 +339,7 @@ public final class ApplySetReader {
       case GITSOURCE -> Optional.of(GitSourceDocument.read(document));
       case BACKUP -> Optional.of(BackupDocument.read(document));
       case INGRESS -> Optional.of(IngressDocument.read(document));
+      case FLOATINGADDRESS -> Optional.of(FloatingAddressDocument.read(document));
       case STACK -> {
         stacks.read(document);
         yield Optional.empty();

@@ -42,7 +42,7 @@ record IngressDocument(Fields spec) {
     }
     return new Ingress.Spec(
         image(spec, DEFAULTS.image()),
-        constraints(),
+        constraints(spec),
         httpPort,
         httpsPort,
         addressRanges("trustedProxies"),
@@ -65,7 +65,8 @@ record IngressDocument(Fields spec) {
     }
   }
 
-  private List<String> constraints() {
+  /** Returns {@code placement.constraints}, and reports the invalid ones. */
+  static List<String> constraints(Fields spec) {
     Fields placement = spec.within("placement");
     for (Tree item : placement.items("constraints")) {
       if (ConstraintSyntax.parse(item.text()).isEmpty()) {

@@ -18,6 +18,7 @@ import dev.skep.server.ops.status.LostImageChecker;
 import dev.skep.server.ops.status.NodeChecker;
 import dev.skep.server.ops.status.NodeChecks;
 import dev.skep.server.ops.status.StatusViews;
+import dev.skep.server.ops.view.FloatingAddressViews;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -107,6 +108,19 @@ public final class StatusOperations implements ProblemSource {
   /** Returns the current health conditions of a state that the caller has read. */
   public ClusterHealth conditions(ClusterState state) {
     return new ClusterHealth(state, clock.instant());
+  }
+
+  /** Returns the views of the floating addresses, from the local state if there is no quorum. */
+  public CompletionStage<FloatingAddressViews> ofFloatingAddresses() {
+    Store store = authorizer.cluster(Permission.CLUSTER_READ).store();
+    return store
+        .latest()
+        .thenApply(state -> new FloatingAddressViews(conditions(state), true))
+        .exceptionallyCompose(failure ->
+            Futures.unwrap(failure) instanceof StoreException.NoQuorum
+                ? CompletableFuture.completedStage(
+                    new FloatingAddressViews(conditions(store.state()), false))
+                : CompletableFuture.failedStage(failure));
   }
 
   /** Returns the status of the dashboard on each manager, or an empty list if it is off. */

@@ -7,6 +7,7 @@ import static io.vertx.core.http.HttpMethod.POST;
 import dev.skep.admission.decision.ObjectLookup;
 import dev.skep.api.intent.DesiredNetwork;
 import dev.skep.api.model.Cluster;
+import dev.skep.api.model.FloatingAddress;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.Notification;
 import dev.skep.api.model.Payload;
@@ -19,14 +20,15 @@ import dev.skep.api.wire.rest.RegistryView;
 import dev.skep.server.ops.ClusterReader;
 import dev.skep.server.ops.view.ObjectViews;
 import dev.skep.server.ops.view.PayloadUsers;
+import dev.skep.server.ops.view.Redaction;
 import dev.skep.server.rest.ApiRoute.Command;
 import dev.skep.server.rest.ApiRoute.Read;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 
 /**
- * API routes for networks, secrets, configs, policies, notifications, the Ingress and the cluster
- * settings.
+ * API routes for networks, secrets, configs, policies, notifications, the Ingress, floating
+ * addresses and the cluster settings.
  */
 final class ObjectRoutes {
   /** Maximum request body size, which fits a base64-encoded config of the maximum size. */
@@ -88,6 +90,8 @@ final class ObjectRoutes {
             "/notifications/{ref}/test",
             context -> context.ops().notifications().test(context.ref(), context.isSet("local"))),
         new Read("/ingress", (state, context) -> ObjectViews.ingress(state)),
+        new Read("/floatingaddresses", ObjectRoutes::floatingAddresses),
+        new Read("/floatingaddresses/{ref}", ObjectRoutes::floatingAddress),
         new Read("/registries", (state, context) -> ObjectViews.logins(state)),
         new Command(
             POST,
@@ -162,6 +166,29 @@ final class ObjectRoutes {
             body.ranges());
     DesiredNetwork desired = new DesiredNetwork(body.name(), body.labels(), false, spec);
     return context.ops().resources().createNetwork(desired);
+  }
+
+  private static Object floatingAddresses(ClusterState state, RequestContext context) {
+    Redaction redaction = context.redaction();
+    return state.count(Kind.FLOATINGADDRESS) == 0
+        ? List.of()
+        : context
+            .ops()
+            .status()
+            .ofFloatingAddresses()
+            .thenApplyAsync(views -> views.all(redaction));
+  }
+
+  private static Object floatingAddress(ClusterState state, RequestContext context) {
+    Redaction redaction = context.redaction();
+    FloatingAddress found =
+        ObjectLookup.named(state, Kind.FLOATINGADDRESS, FloatingAddress.class, context.ref());
+    return context
+        .ops()
+        .status()
+        .ofFloatingAddresses()
+        .thenApplyAsync(views ->
+            views.of(views.health().state().floatingAddress(found.id()).orElse(found), redaction));
   }
 
   private static Object policies(ClusterState state, RequestContext context) {

@@ -282,6 +282,7 @@ class DeployerLimitsTest {
         "kind: Node\nmetadata: {name: node-2}\nspec: {role: manager}",
         "kind: Cluster\nmetadata: {name: default}\nspec: {taskHistoryLimit: 1}",
         "kind: Network\nmetadata: {name: shop_net}",
+        "kind: FloatingAddress\nmetadata: {name: shop_a}\nspec: {address: 192.168.77.50}",
         "kind: Ingress\nmetadata: {name: default}",
         "kind: Policy\nmetadata: {name: shop_p}\nspec: {message: m, schema: {type: object}}",
         "kind: Notification\nmetadata: {name: shop_n}\nspec: {url: 'https://example.com'}"

@@ -105,6 +105,12 @@ class RouteAccessTest {
         email: {host: 127.0.0.1, username: canary-user, password: canary-name, from: a@b, to: [canary-to@b]}
       ---
       apiVersion: skep.dev/v1
+      kind: FloatingAddress
+      metadata: {name: front}
+      spec:
+        onMove: {image: 'dns:1', command: canary-command, environment: {KEY: canary-env}}
+      ---
+      apiVersion: skep.dev/v1
       kind: Policy
       metadata: {name: no-environment}
       spec:

@@ -226,6 +226,20 @@ spec:
       image: lego:4
 ---
 apiVersion: skep.dev/v1
+kind: FloatingAddress
+metadata: {name: front, labels: {team: a}}
+spec:
+  address: fd00::50
+  interface: eth1
+  placement: {constraints: [node.labels.edge == true]}
+  onMove:
+    image: dns-tools:1
+    command: [sh, -c, 'update "$ZONE" "${TOKEN}"']
+    environment: {ZONE: example.com, TTL: "5"}
+    secrets: {TOKEN: text}
+    timeout: 30s
+---
+apiVersion: skep.dev/v1
 kind: Stack
 metadata: {name: shop}
 spec:

@@ -3,6 +3,7 @@ package dev.skep.api.wire.compose;
 import dev.skep.api.intent.ManifestKind;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.DashboardSpec;
+import dev.skep.api.model.FloatingAddress;
 import dev.skep.api.model.GitSource;
 import dev.skep.api.model.Ingress;
 import dev.skep.api.model.Network;
@@ -53,6 +54,7 @@ public final class ManifestSpecs {
       case GITSOURCE -> GitSourceSpecs.toTree(((GitSource) object).spec());
       case BACKUP -> BackupSpecs.toTree(((ScheduledBackup) object).spec());
       case INGRESS -> IngressSpecs.toTree(((Ingress) object).spec());
+      case FLOATINGADDRESS -> floatingAddress(((FloatingAddress) object).spec());
       case STACK -> JsonReader.read(((Stack) object).manifest());
     };
   }
@@ -169,6 +171,32 @@ public final class ManifestSpecs {
         .put("url", Tree.of(heartbeat.url()))
         .put("interval", Tree.of(ComposeValues.duration(heartbeat.interval())))
         .putIfNotEmpty("ca", Tree.of(heartbeat.ca()))
+        .build();
+  }
+
+  private static Tree floatingAddress(FloatingAddress.Spec spec) {
+    JsonObjectBuilder fields =
+        new JsonObjectBuilder()
+            .putIfNotEmpty("address", Tree.of(spec.address()))
+            .putIfNotEmpty("interface", Tree.of(spec.interfaceName()))
+            .putIfNotEmpty(
+                "placement",
+                new JsonObjectBuilder()
+                    .putIfNotEmpty("constraints", Tree.ofStrings(spec.constraints()))
+                    .build());
+    if (spec.onMove() != null) {
+      fields.put("onMove", hook(spec.onMove()));
+    }
+    return fields.build();
+  }
+
+  private static Tree hook(FloatingAddress.Hook hook) {
+    return new JsonObjectBuilder()
+        .put("image", Tree.of(hook.image()))
+        .put("command", Tree.ofStrings(hook.command()))
+        .putIfNotEmpty("environment", Tree.ofSortedStringMap(hook.environment()))
+        .putIfNotEmpty("secrets", Tree.ofSortedStringMap(hook.secrets()))
+        .put("timeout", Tree.of(ComposeValues.duration(hook.timeout())))
         .build();
   }
 }

@@ -21,6 +21,7 @@ import org.jspecify.annotations.Nullable;
  * @param disk the fullest disk, or null if no node reported one
  * @param certificate the certificate that expires first, or null if no node reported one
  * @param uncheckedNodes the number of nodes that did not report their disks and certificates
+ * @param floatingAddresses the floating addresses, sorted by name
  */
 public record StatusView(
     String state,
@@ -33,7 +34,8 @@ public record StatusView(
     List<Warning> warnings,
     @Nullable Disk disk,
     @Nullable Certificate certificate,
-    int uncheckedNodes) {
+    int uncheckedNodes,
+    List<Address> floatingAddresses) {
 
   /** Maximum number of listed problems, which limits the response size during a large outage. */
   public static final int MAX_PROBLEMS = 200;
@@ -41,6 +43,7 @@ public record StatusView(
   public StatusView {
     problems = Immutable.list(problems);
     warnings = Immutable.list(warnings);
+    floatingAddresses = Immutable.list(floatingAddresses);
   }
 
   /**
@@ -86,4 +89,14 @@ public record StatusView(
       return reason.equals(expected.wireName());
     }
   }
+
+  /**
+   * The location of a floating address.
+   *
+   * @param name the name of the floating address
+   * @param address the IP address, or empty if the holder only runs a hook
+   * @param holder the name of the node that holds the address, or empty if there is none or the
+   *     cluster has no quorum
+   */
+  public record Address(String name, String address, String holder) {}
 }

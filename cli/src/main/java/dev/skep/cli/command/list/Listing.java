@@ -10,6 +10,7 @@ import dev.skep.api.wire.rest.BackupSnapshotView;
 import dev.skep.api.wire.rest.BackupView;
 import dev.skep.api.wire.rest.ClusterView;
 import dev.skep.api.wire.rest.DecryptionKeyView;
+import dev.skep.api.wire.rest.FloatingAddressView;
 import dev.skep.api.wire.rest.GitSourceView;
 import dev.skep.api.wire.rest.IngressView;
 import dev.skep.api.wire.rest.JobView;
@@ -29,6 +30,7 @@ import dev.skep.api.wire.rest.VolumeView;
 import dev.skep.cli.client.DaemonClient;
 import dev.skep.cli.text.BackupFormatter;
 import dev.skep.cli.text.ContextRow;
+import dev.skep.cli.text.FloatingAddressFormatter;
 import dev.skep.cli.text.GitSourceFormatter;
 import dev.skep.cli.text.HistoryTable;
 import dev.skep.cli.text.IngressFormatter;
@@ -189,6 +191,14 @@ public record Listing<T extends Record>(
           IngressView::name,
           IngressView::name);
 
+  public static final Listing<FloatingAddressView> FLOATING_ADDRESSES =
+      ofTable(
+          "floatingaddress",
+          FloatingAddressView.class,
+          (addresses, wide, now) -> FloatingAddressFormatter.table(addresses),
+          FloatingAddressView::name,
+          FloatingAddressView::name);
+
   public static final Listing<DecryptionKeyView> DECRYPTION_KEYS =
       ofTable(
           "decryption-key",
@@ -335,6 +345,7 @@ public record Listing<T extends Record>(
       case GITSOURCE -> GIT_SOURCES;
       case BACKUP -> BACKUPS;
       case INGRESS -> INGRESS;
+      case FLOATINGADDRESS -> FLOATING_ADDRESSES;
       case STACK -> STACKS;
     };
   }
@@ -411,7 +422,7 @@ public record Listing<T extends Record>(
   public String path() {
     return kind.endsWith("y") && !kind.endsWith("ey")
         ? "/" + kind.substring(0, kind.length() - 1) + "ies"
-        : "/" + kind + "s";
+        : "/" + kind + (kind.endsWith("s") ? "es" : "s");
   }
 
   /** Builds the table for a list of objects. */

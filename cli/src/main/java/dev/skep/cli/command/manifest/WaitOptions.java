@@ -1,8 +1,11 @@
 package dev.skep.cli.command.manifest;
 
 import dev.skep.api.model.ReasonCode;
+import dev.skep.api.value.Strings;
 import dev.skep.api.wire.rest.ChangeReport;
 import dev.skep.api.wire.rest.ErrorResponse;
+import dev.skep.api.wire.rest.FloatingAddressView;
+import dev.skep.api.wire.rest.HealthView;
 import dev.skep.api.wire.rest.ProgressView;
 import dev.skep.api.wire.rest.ReasonView;
 import dev.skep.cli.client.DaemonClient;
@@ -12,6 +15,7 @@ import dev.skep.cli.command.base.TimeoutOption;
 import dev.skep.cli.command.base.Waiter;
 import dev.skep.cli.progress.ConvergenceCheck;
 import dev.skep.cli.progress.DrainCheck;
+import dev.skep.cli.progress.FloatingAddressCheck;
 import dev.skep.cli.progress.ProgressDisplay;
 import dev.skep.cli.text.NaturalOrder;
 import java.util.LinkedHashMap;
@@ -140,12 +144,38 @@ public final class WaitOptions {
   }
 
   /**
-   * Waits until all services of the given stacks have converged. See {@link Waiter#await} for
-   * failures.
+   * Waits until all services of the given stacks, and the floating addresses of an apply set, have
+   * converged. See {@link Waiter#await} for failures.
    *
    * @param report the changes that were applied to the stacks
    */
   public void awaitStacks(ClientCommand command, List<String> stacks, ChangeReport report) {
+    awaitStackServices(command, stacks, report);
+    if (!report.set().isEmpty()) {
+      awaitAddresses(command, report);
+    }
+  }
+
+  private void awaitAddresses(ClientCommand command, ChangeReport report) {
+    FloatingAddressCheck check = new FloatingAddressCheck(command.clusterClient(), report);
+    try {
+      for (FloatingAddressView address :
+          waiter(command).await(continuation("The change", "skep get floatingaddresses"), check)) {
+        HealthView health = address.health();
+        String outcome = address.name() + " is " + Strings.oneLine(health.message());
+        if (!health.is(HealthView.HEALTHY)) {
+          warn(command, List.of("floating address " + outcome));
+        } else if (!quiet) {
+          command.println("Floating address " + outcome);
+        }
+        warn(command, health.warnings());
+      }
+    } finally {
+      failureOutcome = check.hasFailed() ? "failed" : "timed-out";
+    }
+  }
+
+  private void awaitStackServices(ClientCommand command, List<String> stacks, ChangeReport report) {
     // A changed secret or config also updates the services of other stacks.
     List<CommittedChange> others = CommittedChange.updatesOutside(stacks, report);
     if (stacks.isEmpty()) {

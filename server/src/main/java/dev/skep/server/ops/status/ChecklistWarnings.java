@@ -55,6 +55,7 @@ final class ChecklistWarnings {
             untestedBackups(state),
             unencryptedTraffic(state),
             spareMemory(state),
+            singleEntryPoint(state),
             outdatedSecrets(state),
             permanentAdminTokens(state))
         .flatMap(warnings -> warnings);
@@ -248,6 +249,22 @@ final class ChecklistWarnings {
         .filter(included)
         .mapToLong(spec -> spec.task().resources().reservations().memoryBytes())
         .sum();
+  }
+
+  /** An Ingress that names a load balancer shows that the cluster has another solution. */
+  private static Stream<Warning> singleEntryPoint(ClusterState state) {
+    boolean needed =
+        state.count(Kind.NODE) > 1
+            && state.count(Kind.FLOATINGADDRESS) == 0
+            && state.routedHosts().findAny().isPresent()
+            && state.ingress().trustedProxies().isEmpty()
+            && state.ingress().proxyProtocol().isEmpty();
+    return needed
+        ? Stream.of(
+            Warning.of(
+                WarningReason.NO_FLOATING_ADDRESS,
+                "routes are unreachable while the node in their DNS records is down; apply a FloatingAddress manifest, or use a load balancer"))
+        : Stream.empty();
   }
 
   private static Stream<Warning> unencryptedTraffic(ClusterState state) {

@@ -24,6 +24,7 @@ import dev.skep.controllers.health.ClusterHealth;
 import dev.skep.controllers.health.RouteCondition;
 import dev.skep.controllers.health.RouteHealth;
 import dev.skep.controllers.health.StandbyHealth;
+import dev.skep.server.ops.view.FloatingAddressViews;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -97,7 +98,8 @@ public final class StatusViews {
         StatusWarnings.of(health, checks),
         checks.fullestDisk().orElse(null),
         checks.firstToExpire().orElse(null),
-        Math.max(0, nodes.size() - checks.reports().size()));
+        Math.max(0, nodes.size() - checks.reports().size()),
+        new FloatingAddressViews(health, hasQuorum).summaries());
   }
 
   /**
@@ -118,6 +120,8 @@ public final class StatusViews {
             findings,
             RotationProblems.of(state, health.now()),
             OTHER_KINDS.stream()
+                // Without a quorum, an address may have moved since the last report.
+                .filter(kind -> hasQuorum || kind != Kind.FLOATINGADDRESS)
                 .flatMap(state::resources)
                 .map(object -> entry(object, health.ofObject(object)))
                 .toList(),

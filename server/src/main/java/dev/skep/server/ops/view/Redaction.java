@@ -5,6 +5,7 @@ import dev.skep.api.model.BackupHook;
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.ContainerSpec.HealthCheck;
 import dev.skep.api.model.ContainerSpec.LogDriver;
+import dev.skep.api.model.FloatingAddress;
 import dev.skep.api.model.LifecycleHook;
 import dev.skep.api.model.Notification;
 import dev.skep.api.model.ReadinessCheck;
@@ -51,6 +52,20 @@ public record Redaction(Access access) {
             .withHeartbeat(hide(spec.heartbeat()))
             .withHeaders(hide(spec.headers()))
             .withBody(spec.body().isEmpty() ? "" : JsonWriter.compact(Tree.of(HIDDEN)));
+  }
+
+  /** Returns a floating address's spec as the client may see it. */
+  FloatingAddress.Spec of(FloatingAddress.Spec spec) {
+    FloatingAddress.@Nullable Hook hook = spec.onMove();
+    return access.isAdmin() || hook == null
+        ? spec
+        : spec.withOnMove(
+            new FloatingAddress.Hook(
+                hook.image(),
+                hide(hook.command()),
+                hide(hook.environment()),
+                hook.secrets(),
+                hook.timeout()));
   }
 
   /** Hides the output of a failed health check, which often quotes the check's command. */
