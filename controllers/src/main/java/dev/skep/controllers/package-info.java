@@ -109,6 +109,8 @@
  * <tr><td>Network.status</td><td>unallocated</td><td>AllocateNetwork</td><td>AllocationController</td></tr>
  * <tr><td>Network.status</td><td>node set changed</td><td>AllocateLoadBalancers</td><td>AllocationController</td></tr>
  * <tr><td>Network.waitingOn</td><td>always</td><td>SetWaitReason</td><td>AllocationController</td></tr>
+ * <tr><td>FloatingAddress.lastHolder</td><td>always</td><td>Put</td><td>FloatingAddressController</td></tr>
+ * <tr><td>FloatingAddress.waitingOn</td><td>always</td><td>SetWaitReason</td><td>FloatingAddressController</td></tr>
  * <tr><td>Stack</td><td>a revision has an outcome</td><td>Put</td><td>StackRevisionController</td></tr>
  * <tr><td>Stack</td><td>expired</td><td>Put</td><td>StackExpiryController</td></tr>
  * <tr><td>Stack.expiry</td><td>the deadline was not observed</td><td>Put</td><td>StackExpiryController</td></tr>

@@ -21,6 +21,7 @@ import dev.skep.controllers.Observations.HostProbe;
 import dev.skep.controllers.Observations.NodeObservation;
 import dev.skep.controllers.Plan;
 import dev.skep.controllers.placement.AddressCandidates;
+import dev.skep.controllers.placement.AddressHandover;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -99,7 +100,8 @@ public final class NodeAvailabilityController
    *     session
    * @param lastArrival the last time any node opened its first session with this leader
    * @param lease how long a heartbeat remains valid
-   * @param stoppingTasks whether the node is shutting down and has tasks that have not terminated
+   * @param vacating whether the node is shutting down and has tasks that have not terminated or a
+   *     floating address that is moving
    */
   public record View(
       Node node,
@@ -109,7 +111,7 @@ public final class NodeAvailabilityController
       Instant confirmedUntil,
       Instant lastArrival,
       Duration lease,
-      boolean stoppingTasks) {}
+      boolean vacating) {}
 
   @Override
   public Stream<Id> allKeys(ClusterState state, Observations observations) {
@@ -151,7 +153,9 @@ public final class NodeAvailabilityController
                 observations.until(),
                 observations.lastArrival(),
                 lease,
-                node.isShuttingDown() && state.tasksOnNode(key).anyMatch(Task::occupiesNode)));
+                node.isShuttingDown()
+                    && (state.tasksOnNode(key).anyMatch(Task::occupiesNode)
+                        || AddressHandover.isInProgress(state, node))));
   }
 
   private static NodeObservation forFeatureLevel(NodeObservation observation, ClusterState state) {
@@ -263,7 +267,7 @@ public final class NodeAvailabilityController
   private Plan planShutdown(View view, NodeObservation observation, Instant now) {
     Node node = view.node();
     if (node.isShuttingDown()) {
-      return node.isDown() || view.stoppingTasks()
+      return node.isDown() || view.vacating()
           ? Plan.of(describeAddresses(node, observation))
           : transition(node, Node.State.DOWN, EventReason.NODE_DOWN, SHUT_DOWN);
     }

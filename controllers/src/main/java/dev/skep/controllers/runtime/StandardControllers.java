@@ -15,6 +15,7 @@ import dev.skep.controllers.gc.StackGcController;
 import dev.skep.controllers.gc.TaskGcController;
 import dev.skep.controllers.gc.VolumeCleanupGcController;
 import dev.skep.controllers.gitsync.GitSyncController;
+import dev.skep.controllers.ingress.FloatingAddressController;
 import dev.skep.controllers.ingress.ProxyController;
 import dev.skep.controllers.network.AllocationController;
 import dev.skep.controllers.nodeavailability.NodeAvailabilityController;
@@ -64,6 +65,7 @@ public final class StandardControllers {
         new StackExpiryController(),
         new GitSyncController(),
         new ProxyController(),
+        new FloatingAddressController(),
         new AllocationController(),
         new SchedulerController(),
         new ConstraintEnforcementController(),

@@ -2,11 +2,14 @@ package dev.skep.controllers.service;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.EventReason;
+import dev.skep.api.model.FloatingAddress;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.ProxyService;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.ServiceSpec.Mode;
 import dev.skep.api.state.Change;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.value.Kind;
 import dev.skep.api.value.SlotKey;
 import dev.skep.controllers.Controller;
 import dev.skep.controllers.Observations;
@@ -56,6 +59,9 @@ public final class GlobalServiceController implements Controller<Id, ServiceSlot
               NodeEligibility.isAffectedBy(before, after)
                   ? state.services().map(Service::id)
                   : Stream.empty();
+          case Change.Updated(FloatingAddress _, FloatingAddress _),
+              Change.Deleted(FloatingAddress _) ->
+              state.idByName(Kind.SERVICE, ProxyService.NAME).stream();
           default -> ServiceSlots.affectedBy(change).stream();
         };
     return affected.filter(id -> ServiceSlots.hasMode(state, id, mode)).collect(Collectors.toSet());
@@ -129,6 +135,7 @@ public final class GlobalServiceController implements Controller<Id, ServiceSlot
         // The restart controller stops one-time work, after it has had time to finish.
         // A task with a disruption budget is evicted from a drained node.
         if (slot.newestDesired().filter(PlacedTask::finishesFirst).isEmpty()
+            && slot.desiredTasks().stream().noneMatch(PlacedTask::awaitsHandover)
             && !(eligibility.matches(node)
                 && slot.desiredTasks().stream().anyMatch(PlacedTask::outlastsDrain))) {
           ineligible.computeIfAbsent(shutdownMessage(node), reason -> new ArrayList<>()).add(slot);

@@ -11,6 +11,7 @@ import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.OneTimeWork;
 import dev.skep.api.value.TaskState;
 import dev.skep.api.volume.Switchovers;
+import dev.skep.controllers.placement.AddressHandover;
 import java.time.Duration;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -23,8 +24,9 @@ import org.jspecify.annotations.Nullable;
  * @param outlastsDrain whether the task keeps running on its drained node until an eviction has
  *     replaced it. This applies to the running tasks of replicated {@code start-first} services
  *     that pin no volume, and to those with a {@link DisruptionBudget}.
- * @param awaitsSwitchover whether the task keeps running on its drained node until the switchover
- *     of its volumes stops it
+ * @param awaitsHandover whether the task keeps running on its drained node until the switchover of
+ *     its volumes stops it, or is a proxy that keeps running until the node's floating addresses
+ *     have moved
  * @param volume the binding that confines the task; empty if there is none, or if the task is
  *     unassigned or has terminated
  * @param finishesFirst whether the task performs {@linkplain OneTimeWork one-time work} that may
@@ -35,7 +37,7 @@ public record PlacedTask(
     Task task,
     Optional<Node> node,
     boolean outlastsDrain,
-    boolean awaitsSwitchover,
+    boolean awaitsHandover,
     Optional<VolumeStatus> volume,
     boolean finishesFirst) {
 
@@ -61,17 +63,18 @@ public record PlacedTask(
                 .filter(bound -> !bound.equals(task.node()))
                 .isEmpty()
             && OneTimeWork.isPerformedBy(state, task.service());
-    boolean awaitsSwitchover =
-        runsOnDrainedNode && Switchovers.keepsRunning(state, task, node.get());
+    boolean awaitsHandover =
+        (runsOnDrainedNode && Switchovers.keepsRunning(state, task, node.get()))
+            || (node.isPresent() && AddressHandover.keepsRunning(state, task, node.get()));
     // A shutdown cannot wait, and an operation on a volume has already claimed the budget.
     outlastsDrain |=
         runsOnDrainedNode
             && !node.get().isShuttingDown()
-            && !awaitsSwitchover
+            && !awaitsHandover
             && volume.filter(VolumeStatus::displaced).isEmpty()
             && DisruptionBudget.covers(state, task.service());
     return new PlacedTask(
-        task, node, outlastsDrain && !finishesFirst, awaitsSwitchover, volume, finishesFirst);
+        task, node, outlastsDrain && !finishesFirst, awaitsHandover, volume, finishesFirst);
   }
 
   /** Returns how long hooks can delay the stop signal of a task that is stopping, or else zero. */
@@ -168,7 +171,7 @@ public record PlacedTask(
         && !finishesFirst
         && (task.state().isTerminal()
             || canLeaveLostNode()
-            || (mustStopForDrain() && !awaitsSwitchover)
+            || (mustStopForDrain() && !awaitsHandover)
             || isDisplaced());
   }
 

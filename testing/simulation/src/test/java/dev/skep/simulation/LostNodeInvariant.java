@@ -120,7 +120,7 @@ final class LostNodeInvariant implements Invariant {
         .filter(task -> task.shouldRun() && !task.state().isTerminal())
         .filter(task -> !GlobalTaskInvariant.mustBeKept(state, task))
         .filter(task -> !PlacedTask.of(task, state).outlastsDrain())
-        .filter(task -> !PlacedTask.of(task, state).awaitsSwitchover())
+        .filter(task -> !PlacedTask.of(task, state).awaitsHandover())
         .filter(task ->
             PlacedTask.of(task, state).isOnDrainedNode()
                 || !VolumeInvariant.isPinnedToItsNode(task, state))

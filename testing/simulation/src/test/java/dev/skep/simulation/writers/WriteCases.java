@@ -2,6 +2,7 @@ package dev.skep.simulation.writers;
 
 import dev.skep.api.Id;
 import dev.skep.api.model.Config;
+import dev.skep.api.model.FloatingAddress;
 import dev.skep.api.model.GitSource;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.ProxyService;
@@ -104,6 +105,8 @@ final class WriteCases {
                   ? "its host joined again"
                   : "a running task uses it",
               mutation);
+      case Mutation.Put(FloatingAddress _) ->
+          writeCase("FloatingAddress.lastHolder", ALWAYS, mutation);
       case Mutation.Put(GitSource _) ->
           writeCase("GitSource", "an applied commit has an outcome", mutation);
       case Mutation.Put put -> writeCase(kindName(put.resource().kind()), ALWAYS, mutation);
@@ -145,6 +148,9 @@ final class WriteCases {
 
   /** Returns the name of a kind as it appears in the table, for example {@code ServiceRevision}. */
   private static String kindName(Kind kind) {
+    if (kind == Kind.FLOATINGADDRESS) {
+      return "FloatingAddress";
+    }
     return Arrays.stream(kind.displayName().split(" "))
         .map(part -> part.substring(0, 1).toUpperCase(Locale.ROOT) + part.substring(1))
         .collect(Collectors.joining());

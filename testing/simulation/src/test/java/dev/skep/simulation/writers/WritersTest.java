@@ -27,12 +27,15 @@ import dev.skep.api.model.ApplySet.Member;
 import dev.skep.api.model.Cluster;
 import dev.skep.api.model.ContainerSpec;
 import dev.skep.api.model.Failover;
+import dev.skep.api.model.FloatingAddress;
+import dev.skep.api.model.FloatingAddressStatus;
 import dev.skep.api.model.GitSync;
 import dev.skep.api.model.IsolationPolicy;
 import dev.skep.api.model.JobSpec;
 import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Network;
 import dev.skep.api.model.Node;
+import dev.skep.api.model.NodeNetworkStatus;
 import dev.skep.api.model.ReasonCode;
 import dev.skep.api.model.RemovedStack;
 import dev.skep.api.model.Resource;
@@ -55,6 +58,7 @@ import dev.skep.api.model.TaskSpec.RestartPolicy.Condition;
 import dev.skep.api.model.UpdateStatus;
 import dev.skep.api.model.Volume;
 import dev.skep.api.model.VolumeInventory;
+import dev.skep.api.state.AddressReports;
 import dev.skep.api.state.Mutation;
 import dev.skep.api.state.Samples;
 import dev.skep.api.state.SpecModifier;
@@ -152,7 +156,6 @@ class WritersTest {
           "FloatingAddress.spec",
           "FloatingAddress.routerId",
           "FloatingAddress.generation",
-          "FloatingAddress.lastHolder",
           "FloatingAddress.restoredAt",
           "RouteCertificate.issued",
           "RouteCertificate.order",
@@ -346,6 +349,7 @@ class WritersTest {
     assertThat(Stream.of(Kind.TASK, Kind.SERVICE, Kind.SERVICE_REVISION, Kind.STACK, Kind.BLOB))
         .allSatisfy(kind -> assertThat(cluster.count(kind)).isZero());
     switchOverDrainedVolume(cluster);
+    holdAddressDespiteConflict(cluster);
     return cluster;
   }
 
@@ -566,6 +570,29 @@ class WritersTest {
     Metadata meta = Metadata.of(Samples.id("certificate"), "site.test", Map.of());
     cluster.commit(List.of(new Mutation.Put(new RouteCertificate(meta, null, null, null))));
     cluster.request((state, request) -> ServiceAdmission.remove(state, request, "site"));
+    cluster.settle();
+  }
+
+  private static void holdAddressDespiteConflict(RecordingCluster cluster) {
+    Id id = Samples.id("front");
+    FloatingAddress address =
+        new FloatingAddress(
+            Metadata.of(id, "front", Map.of()),
+            new FloatingAddress.Spec("10.9.0.1", "", List.of(), null),
+            1);
+    Node node = Samples.node("holder");
+    cluster.commit(List.of(new Mutation.Put(node), new Mutation.Put(address)));
+    long version =
+        AddressReports.versionOf(
+            cluster.state(), cluster.state().floatingAddresses().findAny().orElseThrow());
+    FloatingAddressStatus status =
+        FloatingAddressStatus.ready(id, version)
+            .withHeldSince(Instant.EPOCH)
+            .withProblem(ReasonCode.ADDRESS_IN_USE.of("10.9.0.1", ""));
+    NodeNetworkStatus network =
+        NodeNetworkStatus.healthy(1500).withFloatingAddresses(List.of(status));
+    cluster.observeNode(
+        node.withDescription(node.description().withNetwork(network)), Duration.ofMinutes(1));
     cluster.settle();
   }
 
