@@ -6802,7 +6802,7 @@ components:
     NodeViewDetail:
       description: A node with the additional details returned by inspect.
       type: object
-      required: [node, trustRoot, issuer, removalBlockers, budgetMembers]
+      required: [node, trustRoot, issuer, removalBlockers, budgetMembers, floatingAddresses]
       properties:
         node:
           $ref: "#/components/schemas/NodeView"
@@ -6824,6 +6824,27 @@ components:
         drainObstacle:
           oneOf: [{ $ref: "#/components/schemas/ReasonView" }, { type: "null" }]
           description: Why a disruption budget blocks a drain until an operator acts, or null.
+        floatingAddresses:
+          type: array
+          items: { $ref: "#/components/schemas/NodeViewAddress" }
+          description: The node's part in each floating address.
+    NodeViewAddress:
+      description: A node's part in a floating address, for which drains and maintenance wait.
+      type: object
+      required: [name, state, message]
+      properties:
+        name:
+          type: string
+          description: The name of the floating address.
+        state:
+          type: string
+          description: >-
+            `serving` if the node receives the clients, `unready` for an active candidate that is not ready, or `idle`.
+            A leaving node that still receives clients is `moving`, `blocked` by a failed hook, or `stranded` without a
+            successor.
+        message:
+          type: string
+          description: A description of the state.
     NodeViewMember:
       description: A task that has a disruption budget.
       type: object

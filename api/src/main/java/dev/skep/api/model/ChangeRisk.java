@@ -18,7 +18,7 @@ public enum ChangeRisk {
   JOB_AFFECTED("A job runs again, or uses a volume that changes."),
   MANAGED_ELSEWHERE("A Git source or the next apply reverts the change."),
   NO_EFFECT("A part of the request has no effect."),
-  NO_ELIGIBLE_NODE("No node can run a service."),
+  NO_ELIGIBLE_NODE("No node can run a service or hold a floating address."),
   NODE_NAME_IN_USE("A constraint or mount depends on the name of a node."),
   OBJECTS_ADOPTED("An apply set takes over existing objects."),
   OBJECTS_REMOVED("The files omit objects, which may be a mistake."),

@@ -13,6 +13,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
@@ -20,8 +21,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks whether the tasks of a drained node have stopped and their replacements have started. Its
- * result is the node as it was last seen.
+ * Checks whether the tasks of a drained node have stopped and their replacements have started, and
+ * whether its floating addresses have moved. Its result is the node as it was last seen.
  */
 public final class DrainCheck implements WaitCheck<NodeView> {
   private final DaemonClient daemon;
@@ -36,6 +37,9 @@ public final class DrainCheck implements WaitCheck<NodeView> {
 
   /** The tasks with a disruption budget that have been seen on the node, by ID. */
   private final Map<String, NodeView.Member> members = new HashMap<>();
+
+  /** The floating addresses whose clients the node has received, as of the last poll. */
+  private List<NodeView.Address> addresses = List.of();
 
   private final SwitchoverProgress switchovers = new SwitchoverProgress();
   private List<DrainProgress> progress = List.of();
@@ -110,7 +114,12 @@ public final class DrainCheck implements WaitCheck<NodeView> {
     }
     if (idle && isBlocked()) {
       return new WaitStatus.Failed<>(
-          describe("cannot be drained until the replacements of its tasks are scheduled"), true);
+          describe(
+              "cannot be drained until "
+                  + (hasFailedHook()
+                      ? "its floating addresses have moved"
+                      : "the replacements of its tasks are scheduled")),
+          true);
     }
     return WaitStatus.pending(describe("is not drained yet"));
   }
@@ -128,10 +137,11 @@ public final class DrainCheck implements WaitCheck<NodeView> {
       finishedSince = now;
     }
     String problem =
-        ("the tasks of node %1$s have stopped, but some of their replacements have not started;"
+        ("the tasks of node %1$s have stopped, but %2$s;"
                 + " make a suitable node available, or run 'skep node update --availability active"
                 + " %1$s'. To accept this when you drain a node, add --force.")
-            .formatted(node);
+            .formatted(
+                node, strandedAddress().orElse("some of their replacements have not started"));
     return now.isBefore(finishedSince.plus(StabilityTracker.IDLE_TIMEOUT))
         ? WaitStatus.pending(problem)
         : WaitStatus.failed(problem);
@@ -151,6 +161,18 @@ public final class DrainCheck implements WaitCheck<NodeView> {
     return Stream.of(DrainProgress.State.STRANDED, DrainProgress.State.INTERRUPTED)
         .flatMap(state -> lines(state).stream())
         .toList();
+  }
+
+  /** Describes a floating address that could not leave the node, as of the last poll. */
+  public Optional<String> strandedAddress() {
+    return addresses.stream()
+        .filter(it -> it.state().equals(NodeView.Address.STRANDED))
+        .findFirst()
+        .map(it -> "no other node is ready to take floating address " + it.name());
+  }
+
+  private boolean hasFailedHook() {
+    return addresses.stream().anyMatch(it -> it.state().equals(NodeView.Address.BLOCKED));
   }
 
   /** Returns the tasks that the drain leaves stopped, and without which their application works. */
@@ -179,7 +201,7 @@ public final class DrainCheck implements WaitCheck<NodeView> {
     Map<String, List<TaskView>> byService = new HashMap<>();
     List<DrainProgress> current =
         Stream.concat(
-                volumes.stream(),
+                Stream.concat(addresses.stream().map(DrainProgress::ofAddress), volumes.stream()),
                 tasks.values().stream()
                     .map(task ->
                         DrainProgress.of(
@@ -196,11 +218,17 @@ public final class DrainCheck implements WaitCheck<NodeView> {
     progress = current;
   }
 
-  /** Fetches the node, and records its members. */
+  /** Fetches the node, and records its members and floating addresses. */
   private NodeView.Detail fetchNode(String query) {
     NodeView.Detail detail =
         daemon.get("/nodes/" + DaemonClient.encode(node) + query, NodeView.Detail.class);
     detail.budgetMembers().forEach(member -> members.putIfAbsent(member.taskId(), member));
+    List<String> followed = addresses.stream().map(NodeView.Address::name).toList();
+    Set<String> unused = Set.of(NodeView.Address.IDLE, NodeView.Address.UNREADY);
+    addresses =
+        detail.floatingAddresses().stream()
+            .filter(it -> followed.contains(it.name()) || !unused.contains(it.state()))
+            .toList();
     return detail;
   }
 
@@ -244,10 +272,12 @@ public final class DrainCheck implements WaitCheck<NodeView> {
             .map(task -> "\n  " + task.line())
             .collect(Collectors.joining());
     String hint =
-        isBlocked()
-            ? "\nMake a suitable node available, or allow the tasks to stop first with 'skep"
-                + " service update --update-order stop-first SERVICE'."
-            : "";
+        hasFailedHook()
+            ? "\nFix the onMove hook. The node keeps serving until the hook succeeds."
+            : isBlocked()
+                ? "\nMake a suitable node available, or allow the tasks to stop first with 'skep"
+                    + " service update --update-order stop-first SERVICE'."
+                : "";
     return "node " + node + " " + problem + remaining + hint;
   }
 }

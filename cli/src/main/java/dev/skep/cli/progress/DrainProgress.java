@@ -1,6 +1,7 @@
 package dev.skep.cli.progress;
 
 import dev.skep.api.model.ReasonCode;
+import dev.skep.api.wire.rest.NodeView;
 import dev.skep.api.wire.rest.TaskView;
 import java.util.Comparator;
 import java.util.List;
@@ -87,6 +88,18 @@ record DrainProgress(String task, State state, String detail) {
     }
     String outcome = wasFinishing ? "did not finish" : old.isPresent() ? "node is down" : "stopped";
     return afterStop(original.name(), outcome, next, failure);
+  }
+
+  /** Returns the progress of a floating address whose clients the node has received. */
+  static DrainProgress ofAddress(NodeView.Address address) {
+    State state =
+        switch (address.state()) {
+          case NodeView.Address.MOVING -> State.MOVING;
+          case NodeView.Address.BLOCKED -> State.BLOCKED;
+          case NodeView.Address.STRANDED -> State.STRANDED;
+          default -> State.DONE;
+        };
+    return new DrainProgress("floating address " + address.name(), state, address.message());
   }
 
   private static DrainProgress whileRunning(

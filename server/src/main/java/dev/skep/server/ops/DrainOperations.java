@@ -243,7 +243,10 @@ public final class DrainOperations {
             ignoreBudget));
   }
 
-  /** Returns a warning for each running service that the last step would leave without a node. */
+  /**
+   * Returns a warning for each running service or floating address that the last step would leave
+   * without a node.
+   */
   private static List<AdmissionWarning> harms(ClusterState state, Node node, DrainPlan plan) {
     Set<String> moved =
         plan.moves().stream().flatMap(it -> it.services().stream()).collect(Collectors.toSet());
@@ -253,9 +256,12 @@ public final class DrainOperations {
             .filter(finding -> finding.running() && !moved.contains(finding.service()))
             .map(ImpactReview::toWarning)
             .toList();
-    return harms.isEmpty() && plan.moves().isEmpty()
-        ? ImpactReview.strandedTasks(state, drain, state.time(), Set.of()).toList()
-        : harms;
+    Stream<AdmissionWarning> tasks =
+        harms.isEmpty() && plan.moves().isEmpty()
+            ? ImpactReview.strandedTasks(state, drain, state.time(), Set.of())
+            : harms.stream();
+    return Stream.concat(tasks, ImpactReview.strandedAddresses(state, drain, state.time()))
+        .toList();
   }
 
   private static List<String> previewWarnings(

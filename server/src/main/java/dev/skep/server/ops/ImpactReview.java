@@ -14,6 +14,7 @@ import dev.skep.api.state.Transaction;
 import dev.skep.api.wire.rest.ChangeReport;
 import dev.skep.controllers.placement.NodeEligibility;
 import dev.skep.controllers.preview.EligibilityCheck;
+import dev.skep.controllers.preview.StrandedAddressCheck;
 import dev.skep.controllers.preview.StrandedTaskCheck;
 import dev.skep.controllers.preview.TaskPreview;
 import dev.skep.server.cluster.store.AdmissionFunction;
@@ -96,6 +97,7 @@ final class ImpactReview {
                   PinnedTaskWarnings.adviseMoves(state, admitted.transaction(), stopped),
                   findings.stream().map(ImpactReview::toWarning),
                   strandedTasks(state, admitted.transaction(), request.receivedAt(), stopped),
+                  strandedAddresses(state, admitted.transaction(), request.receivedAt()),
                   localBuildWarnings(state, admitted))
               .flatMap(warnings -> warnings)
               .toList());
@@ -138,6 +140,18 @@ final class ImpactReview {
                     ChangeRisk.NO_ELIGIBLE_NODE,
                     "the check of the placement rules of running tasks timed out; run 'skep status' after the change",
                     false)));
+  }
+
+  /** Warns about each floating address that a transaction leaves without a node. */
+  static Stream<AdmissionWarning> strandedAddresses(
+      ClusterState state, Transaction transaction, Instant now) {
+    return StrandedAddressCheck.of(state, transaction, now).stream()
+        .map(name ->
+            new AdmissionWarning(
+                ChangeRisk.NO_ELIGIBLE_NODE,
+                "no other node is ready to take floating address %1$s; see 'skep describe floatingaddress %1$s'"
+                    .formatted(name),
+                true));
   }
 
   /** Returns an operation that also warns if a Git source will revert its changes. */

@@ -102,6 +102,7 @@ public record NodeView(
    *     therefore requires force
    * @param budgetMembers the node's desired tasks that have a disruption budget
    * @param drainObstacle why a disruption budget blocks a drain until an operator acts, or null
+   * @param floatingAddresses the node's part in each floating address
    */
   public record Detail(
       NodeView node,
@@ -109,11 +110,40 @@ public record NodeView(
       String issuer,
       List<String> removalBlockers,
       List<Member> budgetMembers,
-      @Nullable ReasonView drainObstacle) {
+      @Nullable ReasonView drainObstacle,
+      List<Address> floatingAddresses) {
     public Detail {
+      floatingAddresses = Immutable.list(floatingAddresses);
       removalBlockers = Immutable.list(removalBlockers);
       budgetMembers = Immutable.list(budgetMembers);
     }
+  }
+
+  /**
+   * A node's part in a floating address, for which drains and maintenance wait.
+   *
+   * @param name the name of the floating address
+   * @param state one of the constants of this record
+   * @param message a description of the state
+   */
+  public record Address(String name, String state, String message) {
+    /** The node receives the address's clients. */
+    public static final String SERVING = "serving";
+
+    /** The node is leaving, and serves until another node has taken over. */
+    public static final String MOVING = "moving";
+
+    /** The node is leaving, but the hook of the new holder has failed. */
+    public static final String BLOCKED = "blocked";
+
+    /** The node is leaving, but no other node can take the address. */
+    public static final String STRANDED = "stranded";
+
+    /** The node is an active candidate, but is not ready to serve the address. */
+    public static final String UNREADY = "unready";
+
+    /** The node does not receive the address's clients, and is ready if it has to be. */
+    public static final String IDLE = "idle";
   }
 
   /**

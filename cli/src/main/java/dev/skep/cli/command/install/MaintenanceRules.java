@@ -26,7 +26,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param allowDowntime whether a service may stop until its node is active again
  * @param allowQuorumLoss whether a manager may restart in a cluster with fewer than three
- * @param ignored the names of the services, volumes, backups and nodes whose state does not matter
+ * @param ignored the names of the services, volumes, backups, floating addresses and nodes whose
+ *     state does not matter
  */
 record MaintenanceRules(boolean allowDowntime, boolean allowQuorumLoss, Set<String> ignored) {
   /** The smallest number of managers that keeps its quorum while one restarts. */
@@ -144,6 +145,15 @@ record MaintenanceRules(boolean allowDowntime, boolean allowQuorumLoss, Set<Stri
                 // An owner may accept such a setting, and waiting does not change it.
                 .filter(_ -> !node.health().is(HealthReason.ENGINE_SETTING))
                 .findFirst());
+  }
+
+  /** Returns why a node that is back in service cannot hold one of its floating addresses. */
+  Optional<String> addressProblem(NodeView.Detail node) {
+    return node.floatingAddresses().stream()
+        .filter(it -> it.state().equals(NodeView.Address.UNREADY))
+        .flatMap(it ->
+            problem("floating address", it.name(), "cannot use this node yet: " + it.message()))
+        .findFirst();
   }
 
   /**

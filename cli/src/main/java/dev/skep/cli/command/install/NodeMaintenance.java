@@ -119,10 +119,7 @@ record NodeMaintenance(
 
   private ChangeReport previewDrain(NodeView node) {
     // The daemon's own rejection would advise a command that leaves the node drained.
-    @Nullable ReasonView obstacle =
-        steps
-            .fetch(() -> daemon().get(path(node) + "?fresh=true", NodeView.Detail.class))
-            .drainObstacle();
+    @Nullable ReasonView obstacle = steps.fetch(() -> detail(node)).drainObstacle();
     if (obstacle != null && !ignoreBudget.isSet()) {
       throw CliException.failed(
           obstacle.message()
@@ -221,6 +218,7 @@ record NodeMaintenance(
     advance(node, availability, label(Stage.CHANGED, "", boot));
     report(node, "availability is " + availability + " again; waiting for the services");
     settle(node);
+    steps.await("", Duration.ZERO, () -> rules.addressProblem(detail(node)));
     advance(node, null, label(Stage.FINISHED, "", ""));
     report(node, "done");
   }
@@ -246,6 +244,11 @@ record NodeMaintenance(
       });
       steps.await(tolerateBlockedTasks(check));
       check.warnings().forEach(line -> command.invocation().printNotice("warning: " + line));
+      requireNone(
+          check
+              .strandedAddress()
+              .filter(_ -> !rules.allowDowntime())
+              .map(it -> it + "; to accept that, add --allow-downtime"));
       List<String> tolerated =
           check.stoppedWithinBudget().stream().map(TaskView::serviceId).toList();
       requireNone(
@@ -493,6 +496,10 @@ record NodeMaintenance(
 
   private static String path(NodeView node) {
     return "/nodes/" + DaemonClient.encode(node.id());
+  }
+
+  private NodeView.Detail detail(NodeView node) {
+    return daemon().get(path(node) + "?fresh=true", NodeView.Detail.class);
   }
 
   private NodeView current(NodeView node) {

@@ -229,9 +229,11 @@ public final class NodeRemoveCommand extends ClientCommand {
     if (!force && !check.warnings().isEmpty()) {
       throw new CliException(
           ExitCode.NOT_CONVERGED,
-          ("node %1$s was not removed, because some of its tasks cannot run elsewhere; run"
+          ("node %1$s was not removed, because %2$s; run"
                   + " 'skep node update --availability active %1$s', or add --force to remove it anyway")
-              .formatted(node.hostname()));
+              .formatted(
+                  node.hostname(),
+                  check.strandedAddress().orElse("some of its tasks cannot run elsewhere")));
     }
   }
 

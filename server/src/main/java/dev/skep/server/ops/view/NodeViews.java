@@ -55,10 +55,11 @@ public final class NodeViews {
             .toList();
     @Nullable ReasonView obstacle =
         budgets.findDrainObstacle(node, false).map(ReasonView::of).orElse(null);
+    List<NodeView.Address> addresses = NodeAddressViews.of(state, node);
     Node.Tls tls = node.description().tls();
     if (tls == null || trust.isEmpty()) {
       String root = trust.map(Cluster.Trust::caCertificate).orElse("");
-      return new NodeView.Detail(view, root, root, blockers, members, obstacle);
+      return new NodeView.Detail(view, root, root, blockers, members, obstacle, addresses);
     }
     ClusterRoots roots = new ClusterRoots(trust.get());
     return new NodeView.Detail(
@@ -67,7 +68,8 @@ public final class NodeViews {
         roots.certificateOf(tls.issuer()).orElse(""),
         blockers,
         members,
-        obstacle);
+        obstacle,
+        addresses);
   }
 
   /**
