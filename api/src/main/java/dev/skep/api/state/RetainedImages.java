@@ -17,19 +17,24 @@ import java.util.stream.Stream;
 public final class RetainedImages {
   private RetainedImages() {}
 
-  /** Returns the distinct images that services use, or that a rollback can restore. */
+  /** Returns the distinct images that services or hooks use, or that a rollback can restore. */
   public static Stream<String> of(ClusterState state) {
-    return specs(state).map(spec -> spec.task().container().image()).distinct();
+    return allUses(state).map(Use::image).distinct();
   }
 
-  /** Returns the sorted names of the services that need each of those images. */
+  /** Returns the images of the hooks of floating addresses. */
+  public static Stream<String> ofHooks(ClusterState state) {
+    return hooks(state).map(Use::image);
+  }
+
+  /** Returns the sorted names of the services and floating addresses that need each image. */
   public static Map<String, List<String>> servicesByImage(ClusterState state) {
-    return specs(state)
+    return allUses(state)
         .collect(
             Collectors.groupingBy(
-                spec -> spec.task().container().image(),
+                Use::image,
                 Collectors.collectingAndThen(
-                    Collectors.mapping(ServiceSpec::name, Collectors.toList()),
+                    Collectors.mapping(Use::user, Collectors.toList()),
                     names -> names.stream().distinct().sorted().toList())));
   }
 
@@ -55,6 +60,22 @@ public final class RetainedImages {
 
   private static boolean uses(ServiceSpec spec, String image) {
     return spec.task().container().image().equals(image);
+  }
+
+  private record Use(String image, String user) {}
+
+  private static Stream<Use> allUses(ClusterState state) {
+    return Stream.concat(
+        specs(state).map(spec -> new Use(spec.task().container().image(), spec.name())),
+        hooks(state));
+  }
+
+  private static Stream<Use> hooks(ClusterState state) {
+    return state
+        .floatingAddresses()
+        .flatMap(address ->
+            Stream.ofNullable(address.spec().onMove())
+                .map(hook -> new Use(hook.image(), "floatingaddress/" + address.meta().name())));
   }
 
   private static Stream<ServiceSpec> specs(ClusterState state) {

@@ -178,6 +178,7 @@ public final class ImageOperations {
     List<String> stacks = RetainedImages.removedStacksWith(state, name);
     // For a stack that still has services, a purge would remove them too.
     if (RetainedImages.isNeededByActiveService(state, name)
+        || RetainedImages.ofHooks(state).anyMatch(name::equals)
         || stacks.stream().anyMatch(state.activeStackNames()::contains)) {
       return "image %s is in use by %s, or a rollback needs it; skep removes it when it is no longer needed"
           .formatted(image.displayName(), users);

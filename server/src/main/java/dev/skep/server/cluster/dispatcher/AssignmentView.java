@@ -279,12 +279,14 @@ final class AssignmentView {
    */
   static List<String> unusedImages(ClusterState state, List<String> images) {
     Set<String> needed =
-        Stream.concat(
+        Stream.of(
                 RetainedImages.of(state).filter(image -> !PushedImage.matches(image)),
+                RetainedImages.ofHooks(state),
                 state
                     .activeServices()
                     .flatMap(service -> state.spec(service.id()).stream())
                     .map(spec -> spec.task().container().image()))
+            .flatMap(names -> names)
             .map(AssignmentView::digestOf)
             .collect(Collectors.toSet());
     return images.stream().filter(image -> !needed.contains(digestOf(image))).toList();
@@ -328,12 +330,19 @@ final class AssignmentView {
                 .stream());
   }
 
-  /** Returns a task or an update for which a node needs an image, or empty if there is none. */
-  static Optional<AssignedTask> findImageUser(ClusterState state, Id node, String image) {
+  /**
+   * Returns the {@linkplain AssignedTask#queueOwner owner} of a task, an update or a hook for which
+   * a node needs an image, or empty if there is none.
+   */
+  static Optional<String> findImageOwner(ClusterState state, Id node, String image) {
+    if (HookAssignments.needsImage(state, node, image)) {
+      return Optional.of("");
+    }
     return Stream.concat(
             all(state, node).stream().filter(task -> needsPayloads(state, task)),
             requestedPulls(state, node).stream())
         .filter(task -> task.spec().container().image().equals(image))
+        .map(AssignedTask::queueOwner)
         .findFirst();
   }
 }

@@ -88,6 +88,7 @@ public final class Dispatcher implements AutoCloseable {
   private final Decryptor decryptor;
   private final ImageProvider images;
   private final ProxySnapshotCache proxy;
+  private final HookAssignments hooks;
   private final ScheduledExecutorService executor;
   private final InstantSource clock;
   private final ObservedNodes observed;
@@ -139,6 +140,7 @@ public final class Dispatcher implements AutoCloseable {
     this.decryptor = decryptor;
     this.images = images;
     this.proxy = new ProxySnapshotCache(decryptor);
+    this.hooks = new HookAssignments(decryptor);
     this.executor =
         Executors.newSingleThreadScheduledExecutor(
             Thread.ofPlatform().name("skep-dispatcher").daemon().factory());
@@ -232,6 +234,13 @@ public final class Dispatcher implements AutoCloseable {
       sessions
           .all()
           .forEach(connection -> sessions.mark(connection.node(), NodeSession::markVolumes));
+      sendTask.request();
+    }
+    if (commit.changes().stream()
+        .anyMatch(it -> HookAssignments.isAffectedBy(it, commit.state()))) {
+      sessions
+          .all()
+          .forEach(connection -> sessions.mark(connection.node(), NodeSession::markHooks));
       sendTask.request();
     }
     commit.changes().forEach(change -> onChange(change, commit.state()));
@@ -480,7 +489,8 @@ public final class Dispatcher implements AutoCloseable {
             hello.networkSegments(),
             this::effectiveAssignment,
             decryptor::decrypt,
-            proxy));
+            proxy,
+            hooks));
     welcome(connection, state);
     if (!announcedLagging.nodes().isEmpty()) {
       connection.channel().send(announcedLagging);
@@ -584,8 +594,8 @@ public final class Dispatcher implements AutoCloseable {
     }
     Consumer<String> respond =
         error -> channel.send(new SessionMessage.ImageFetchResult(request.image(), error));
-    AssignmentView.findImageUser(state, connection.node(), request.image())
-        .map(task -> images.provide(node.get(), image.get(), task.queueOwner(), respond))
+    AssignmentView.findImageOwner(state, connection.node(), request.image())
+        .map(owner -> images.provide(node.get(), image.get(), owner, respond))
         .ifPresent(
             owners -> channel.send(new SessionMessage.ImageFetchStatus(request.image(), owners)));
   }

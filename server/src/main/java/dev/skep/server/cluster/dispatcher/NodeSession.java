@@ -4,7 +4,9 @@ import dev.skep.api.Bytes;
 import dev.skep.api.Id;
 import dev.skep.api.model.ProxyService;
 import dev.skep.api.state.ClusterState;
+import dev.skep.api.state.FeatureLevel;
 import dev.skep.api.value.PayloadVersion;
+import dev.skep.api.wire.agent.AssignedHook;
 import dev.skep.api.wire.agent.AssignedTask;
 import dev.skep.api.wire.agent.AssignedVolume;
 import dev.skep.api.wire.agent.SessionMessage;
@@ -68,6 +70,9 @@ final class NodeSession {
   private boolean proxyPending;
   private boolean volumesPending;
   private @Nullable List<AssignedVolume> sentVolumes;
+  private boolean hooksPending = true;
+  private @Nullable List<AssignedHook> sentHooks;
+  private final HookAssignments hooks;
   private final NetworkFeed networks;
   private final ProxyFeed proxy;
   private final BiFunction<ClusterState, AssignedTask, AssignedTask> assignmentMapper;
@@ -84,7 +89,9 @@ final class NodeSession {
       List<String> networkSegments,
       BiFunction<ClusterState, AssignedTask, AssignedTask> assignmentMapper,
       Function<PayloadVersion, Bytes> decryptPayload,
-      ProxySnapshotCache proxySnapshots) {
+      ProxySnapshotCache proxySnapshots,
+      HookAssignments hooks) {
+    this.hooks = hooks;
     this.channel = channel;
     this.assignmentMapper = assignmentMapper;
     this.decryptPayload = decryptPayload;
@@ -112,6 +119,7 @@ final class NodeSession {
   synchronized void markFullSync() {
     fullSyncPending = true;
     pullsPending = true;
+    hooksPending = true;
     changedTasks.clear();
   }
 
@@ -128,6 +136,17 @@ final class NodeSession {
   /** Records that the instructions for the node's volumes may have changed. */
   synchronized void markVolumes() {
     volumesPending = true;
+  }
+
+  /** Records that the hooks of the node's floating addresses may have changed. */
+  synchronized void markHooks() {
+    hooksPending = true;
+  }
+
+  private synchronized boolean takeHooks() {
+    boolean due = hooksPending;
+    hooksPending = false;
+    return due;
   }
 
   private synchronized boolean takeVolumes() {
@@ -154,6 +173,7 @@ final class NodeSession {
         || pullsPending
         || proxyPending
         || volumesPending
+        || hooksPending
         || payloadsPending
         || !changedTasks.isEmpty();
   }
@@ -197,6 +217,9 @@ final class NodeSession {
     if (takeVolumes()) {
       sendVolumes(state.get());
     }
+    if (takeHooks()) {
+      sendHooks(state.get());
+    }
     if (takePulls()) {
       sendPulls(state.get());
     }
@@ -220,6 +243,15 @@ final class NodeSession {
     if (!volumes.equals(sentVolumes)) {
       sentVolumes = volumes;
       channel.send(new SessionMessage.AssignedVolumes(volumes));
+    }
+  }
+
+  /** An empty list is sent too, because the node can have secrets from an earlier session. */
+  private void sendHooks(ClusterState state) {
+    List<AssignedHook> assigned = hooks.forNode(state, node());
+    if (state.featureLevel() > FeatureLevel.INITIAL && !assigned.equals(sentHooks)) {
+      sentHooks = assigned;
+      channel.send(new SessionMessage.AssignedHooks(assigned));
     }
   }
 

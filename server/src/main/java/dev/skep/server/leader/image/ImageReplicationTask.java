@@ -1,6 +1,7 @@
 package dev.skep.server.leader.image;
 
 import dev.skep.api.Id;
+import dev.skep.api.model.FloatingAddress;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.RemovedStack;
 import dev.skep.api.model.ServiceRevision;
@@ -113,8 +114,9 @@ public final class ImageReplicationTask implements LeaderTask<ImageReplicationTa
           !NodeState.of(before).equals(NodeState.of(after));
       case Change.Deleted(Node _), Change.Deleted(RemovedStack _) -> true;
       default ->
-          change.resource() instanceof ServiceRevision revision
-              && PushedImage.matches(revision.spec().task().container().image());
+          change.resource() instanceof FloatingAddress
+              || (change.resource() instanceof ServiceRevision revision
+                  && PushedImage.matches(revision.spec().task().container().image()));
     };
   }
 

@@ -6,17 +6,21 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.skep.api.Bytes;
 import dev.skep.api.Id;
+import dev.skep.api.model.FloatingAddress;
 import dev.skep.api.model.Metadata;
 import dev.skep.api.model.Node;
 import dev.skep.api.model.Node.Role;
 import dev.skep.api.model.Route;
 import dev.skep.api.model.RouteCertificate;
+import dev.skep.api.model.Secret;
 import dev.skep.api.model.Service;
 import dev.skep.api.model.Task;
 import dev.skep.api.model.UpdateStatus;
 import dev.skep.api.model.UpdateStatus.ImagePull;
 import dev.skep.api.model.VolumeInventory;
+import dev.skep.api.state.ClusterState;
 import dev.skep.api.state.Mutation;
+import dev.skep.api.state.RetainedImages;
 import dev.skep.api.state.Samples;
 import dev.skep.api.store.Leadership;
 import dev.skep.api.value.Kind;
@@ -35,6 +39,7 @@ import dev.skep.api.wire.agent.NodeNetworks.Member;
 import dev.skep.api.wire.agent.NodeNetworks.Overlay;
 import dev.skep.api.wire.agent.ProxyConfig;
 import dev.skep.api.wire.agent.SessionMessage;
+import dev.skep.api.wire.agent.SessionMessage.AssignedHooks;
 import dev.skep.api.wire.agent.SessionMessage.Assignments;
 import dev.skep.api.wire.agent.SessionMessage.ConnectEngine;
 import dev.skep.api.wire.agent.SessionMessage.ConnectPort;
@@ -235,7 +240,8 @@ class DispatcherTest {
               List.of(),
               (state, task) -> task,
               this::open,
-              new ProxySnapshotCache(new FakeDecryptor(this::open))));
+              new ProxySnapshotCache(new FakeDecryptor(this::open)),
+              new HookAssignments(new FakeDecryptor(this::open))));
       sessions.open(connection);
       sessions.mark(connection);
     }
@@ -332,6 +338,77 @@ class DispatcherTest {
     connection.onMessage(new ImageUsageRequest(List.of("web:1")));
     channel.awaitMessage(UnusedImages.class, 0);
     assertThat(providedImages).isEmpty();
+  }
+
+  /** Creates a floating address whose only candidate is m2. */
+  private void createHook(String image) {
+    for (Node node : fixture.store.state().nodesById()) {
+      fixture.commit(new Mutation.DescribeNode(node.id(), node.description().withFeatureLevel(2)));
+    }
+    fixture.commit(new Mutation.RaiseFeatureLevel(2));
+    label(M2, Map.of("server-id", "7"));
+    FloatingAddress.Hook hook =
+        new FloatingAddress.Hook(
+            image, List.of("move"), Map.of(), Map.of("TOKEN", "cloud"), Duration.ofMinutes(1));
+    FloatingAddress address =
+        new FloatingAddress(
+            Metadata.of(Samples.id("public"), "public", Map.of()),
+            new FloatingAddress.Spec("10.9.0.1", "", List.of("node.labels.server-id==7"), hook),
+            1);
+    fixture.commit(new Mutation.Put(address));
+  }
+
+  private FakeChannel connectAtLevel2(Id node) {
+    FakeChannel channel = new FakeChannel(node, Role.MANAGER);
+    Node.Description description = Node.Description.unknown("host").withFeatureLevel(2);
+    dispatcher.onConnected(channel).onMessage(new Hello(node, description, null));
+    return channel;
+  }
+
+  private void label(Id id, Map<String, String> labels) {
+    Node node = fixture.store.state().node(id).orElseThrow();
+    fixture.commit(new Mutation.Put(node.withMeta(node.meta().withLabels(labels))));
+  }
+
+  @Test
+  void onlyCandidatesGetAHookAndItsSecrets() {
+    createHook("tool:1");
+    FakeChannel other = connectAtLevel2(M1);
+    FakeChannel channel = connectAtLevel2(M2);
+    assertThat(channel.awaitMessage(AssignedHooks.class, 0).hooks().getFirst().error())
+        .contains("onMove.secrets.TOKEN does not exist")
+        .doesNotContain("cloud");
+
+    PayloadVersion version = new PayloadVersion("v1", Samples.id("blob"), 5);
+    fixture.commit(
+        new Mutation.Put(
+            new Secret(Metadata.of(Samples.id("cloud"), "cloud", Map.of()), List.of(version), "")));
+    AssignedHooks sent = channel.awaitMessage(AssignedHooks.class, 1);
+    assertThat(sent.hooks().getFirst().secrets()).isEqualTo(Map.of("TOKEN", "content of v1"));
+    assertThat(sent.hooks().getFirst().environment())
+        .containsEntry("SKEP_ADDRESS", "10.9.0.1")
+        .containsEntry("SKEP_NODE_NAME", "m2")
+        .containsEntry("SKEP_NODE_LABEL_SERVER_ID", "7");
+    assertThat(sent.toString()).doesNotContain("content of");
+    assertThat(SessionCodec.decode(SessionCodec.encode(sent))).isEqualTo(sent);
+
+    label(M2, Map.of());
+    assertThat(channel.awaitMessage(AssignedHooks.class, 2).hooks()).isEmpty();
+    other.awaitMessage(AssignedHooks.class, 0);
+    assertThat(other.sent(AssignedHooks.class)).containsExactly(new AssignedHooks(List.of()));
+  }
+
+  @Test
+  void pushedImageOfAHookIsKeptAndOnlyCandidatesCanFetchIt() {
+    String image = new PushedImage("tool", "amd64", "0".repeat(64)).toString();
+    createHook(image);
+    ClusterState state = fixture.store.state();
+
+    assertThat(AssignmentView.findImageOwner(state, M2, image)).isPresent();
+    assertThat(AssignmentView.findImageOwner(state, M1, image)).isEmpty();
+    assertThat(AssignmentView.unusedImages(state, List.of(image))).isEmpty();
+    assertThat(RetainedImages.servicesByImage(state))
+        .containsEntry(image, List.of("floatingaddress/public"));
   }
 
   @Test
