@@ -22,13 +22,13 @@ final class RelaySelector implements AutoCloseable {
     /**
      * Takes one connection or datagram, without waiting for a peer.
      *
-     * @param buffer an empty buffer for one datagram, which all ports share
+     * @param buffer an empty direct buffer for one datagram, which all ports share
      */
     void onReady(ByteBuffer buffer);
   }
 
   private final Selector selector;
-  private final ByteBuffer buffer = ByteBuffer.allocate(UdpRelay.MAX_DATAGRAM_BYTES);
+  private final ByteBuffer buffer = ByteBuffer.allocateDirect(UdpRelay.MAX_DATAGRAM_BYTES);
 
   private RelaySelector(Selector selector) {
     this.selector = selector;

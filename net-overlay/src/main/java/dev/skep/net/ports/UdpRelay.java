@@ -1,17 +1,18 @@
 package dev.skep.net.ports;
 
 import dev.skep.net.netlink.NetworkNamespace;
+import dev.skep.net.netlink.UdpSocket;
+import dev.skep.net.netlink.UdpSocket.Flow;
 import dev.skep.net.sockets.GracePeriod;
 import dev.skep.net.sockets.ListeningSockets;
 import java.io.IOException;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;
-import java.net.Inet6Address;
 import java.net.InetSocketAddress;
-import java.net.SocketAddress;
 import java.nio.ByteBuffer;
 import java.nio.channels.DatagramChannel;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import org.jspecify.annotations.Nullable;
@@ -40,24 +41,27 @@ final class UdpRelay implements Relay {
   private final int port;
   private final InetSocketAddress target;
   private final DatagramChannel listener;
+  private final UdpSocket socket;
   private final RelaySelector selector;
   private final Semaphore connectionPermits;
-  private final Map<SocketAddress, DatagramSocket> clients = new ConcurrentHashMap<>();
+  private final Map<Flow, DatagramSocket> clients = new ConcurrentHashMap<>();
 
   /** The clients that await a response, with the {@link System#nanoTime} of their last request. */
-  private final Map<SocketAddress, Long> waiting = new ConcurrentHashMap<>();
+  private final Map<Flow, Long> waiting = new ConcurrentHashMap<>();
 
   private UdpRelay(
       NetworkNamespace node,
       RelaySelector selector,
       ListenAddress address,
       DatagramChannel listener,
+      UdpSocket socket,
       Semaphore connectionPermits) {
     this.port = address.port().number();
     this.target = address.target();
     this.node = node;
     this.connectionPermits = connectionPermits;
     this.listener = listener;
+    this.socket = socket;
     this.selector = selector;
   }
 
@@ -78,16 +82,17 @@ final class UdpRelay implements Relay {
     DatagramChannel listener =
         Relay.openIn(
             node, () -> sockets.openUdp(address.local(), Relay.isShared(address.port().number())));
-    UdpRelay relay = new UdpRelay(node, selector, address, listener, connectionPermits);
+    UdpSocket socket = new UdpSocket(listener, sockets.descriptor(listener));
+    UdpRelay relay = new UdpRelay(node, selector, address, listener, socket, connectionPermits);
     selector.register(listener, relay::receiveNext);
     return relay;
   }
 
   private void receiveNext(ByteBuffer datagram) {
     try {
-      if (listener.receive(datagram) instanceof InetSocketAddress sender
-          && sender.getAddress() instanceof Inet6Address) {
-        forward(datagram, sender);
+      Optional<Flow> client = socket.receive(datagram);
+      if (client.isPresent()) {
+        forward(datagram, client.get());
       }
     } catch (IOException e) {
       // Drop the datagram. UDP does not guarantee delivery.
@@ -95,7 +100,7 @@ final class UdpRelay implements Relay {
     }
   }
 
-  private void forward(ByteBuffer datagram, SocketAddress client) throws IOException {
+  private void forward(ByteBuffer datagram, Flow client) throws IOException {
     @Nullable DatagramSocket backend = clients.get(client);
     if (backend == null) {
       if (!connectionPermits.tryAcquire(PERMITS_PER_CLIENT)) {
@@ -118,7 +123,9 @@ final class UdpRelay implements Relay {
           waiting.put(client, System.nanoTime());
           return flow;
         });
-    backend.send(new DatagramPacket(datagram.array(), datagram.arrayOffset(), datagram.position()));
+    byte[] data = new byte[datagram.position()];
+    datagram.get(0, data);
+    backend.send(new DatagramPacket(data, data.length));
   }
 
   private DatagramSocket connectToBackend() throws IOException {
@@ -133,13 +140,13 @@ final class UdpRelay implements Relay {
     }
   }
 
-  private void relayResponses(DatagramSocket backend, SocketAddress client) {
+  private void relayResponses(DatagramSocket backend, Flow client) {
     DatagramPacket packet = new DatagramPacket(new byte[MAX_DATAGRAM_BYTES], MAX_DATAGRAM_BYTES);
     try (backend) {
       while (true) {
         packet.setLength(MAX_DATAGRAM_BYTES);
         backend.receive(packet);
-        listener.send(ByteBuffer.wrap(packet.getData(), 0, packet.getLength()), client);
+        socket.send(ByteBuffer.wrap(packet.getData(), 0, packet.getLength()), client);
         waiting.remove(client);
       }
     } catch (IOException e) {
@@ -165,7 +172,7 @@ final class UdpRelay implements Relay {
   @Override
   public void close() {
     stopReading();
-    Relay.closeQuietly(listener);
+    Relay.closeQuietly(socket);
     clients.values().forEach(DatagramSocket::close);
   }
 }

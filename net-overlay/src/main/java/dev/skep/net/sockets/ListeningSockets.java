@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -128,6 +129,11 @@ public final class ListeningSockets implements AutoCloseable {
       LOG.debug("using the default receive buffer for {}: {}", address, e.getMessage());
     }
     return channel;
+  }
+
+  /** Returns the file descriptor of an open channel that this instance has returned. */
+  public synchronized int descriptor(NetworkChannel channel) {
+    return Objects.requireNonNull(channels.get(channel));
   }
 
   private static boolean isIpv4Only(InetSocketAddress address) {

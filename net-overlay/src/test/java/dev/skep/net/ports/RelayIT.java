@@ -12,6 +12,7 @@ import dev.skep.net.netlink.NetlinkSocket;
 import dev.skep.net.netlink.NetlinkSocket.Family;
 import dev.skep.net.netlink.NetworkNamespace;
 import dev.skep.net.nftables.Nftables;
+import dev.skep.net.overlay.Lan;
 import dev.skep.net.sockets.ListeningSockets;
 import dev.skep.testbed.process.Prerequisites;
 import java.io.IOException;
@@ -24,6 +25,7 @@ import java.net.Socket;
 import java.net.SocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
 import org.junit.jupiter.api.AfterEach;
@@ -203,6 +205,27 @@ class RelayIT {
       DatagramPacket response = new DatagramPacket(new byte[100], 100);
       client.receive(response);
       assertThat(text(response)).isEqualTo("answer");
+    }
+  }
+
+  @Test
+  void respondsFromTheAddressThatTheClientUsed() throws Exception {
+    redirectToTask();
+    Lan.shell(node, "ip address add fd99::100/128 dev lo nodad preferred_lft 0");
+    try (DatagramSocket task = node.call(() -> new DatagramSocket(TASK_PORT));
+        Relay _ =
+            UdpRelay.open(node, sockets, selector, everywhere(Protocol.UDP), new Semaphore(4));
+        DatagramSocket client = node.call(() -> new DatagramSocket(0, address("::1")))) {
+      client.setSoTimeout(TIMEOUT_MILLIS);
+      task.setSoTimeout(TIMEOUT_MILLIS);
+      for (String host : List.of("::1", "fd99::100")) {
+        client.send(packet("question", new InetSocketAddress(address(host), PUBLISHED_PORT)));
+        DatagramPacket datagram = new DatagramPacket(new byte[100], 100);
+        task.receive(datagram);
+        task.send(datagram);
+        client.receive(datagram);
+        assertThat(datagram.getAddress()).isEqualTo(address(host));
+      }
     }
   }
 
